@@ -148,6 +148,8 @@ for (const [name, packages] of Object.entries(addons)) assets[name] = addonOf(pa
 /** Where there is none for this kind of machine, freedmemory.ts does without. */
 const caller = at("node_modules", "@koromix", `koffi-${process.platform}-${process.arch}`, `${process.platform}_${process.arch}`, "koffi.node");
 if (existsSync(caller)) assets["koffi.node"] = caller;
+const forkHandler = at("src", "base", "native", `children-${process.arch}.node`);
+if (existsSync(forkHandler)) assets["children.node"] = forkHandler;
 const noted = join(work, "compiled");
 mkdirSync(noted);
 const first = join(work, "pawl");

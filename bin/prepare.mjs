@@ -3,7 +3,7 @@
 // npm runs it as its `prepare` too: after it has installed the packages of a clone, and before it makes a package of one.
 import { createHash } from "node:crypto";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -67,6 +67,7 @@ function build() {
   mkdirSync(fresh);
   run(compiler, ["-p", at("tsconfig.json"), "--outDir", fresh], "the compiler");
   run(process.execPath, [at("bin", "dashboard.mjs"), join(fresh, "dashboard")], "the build of the dashboard");
+  cpSync(at("src", "base", "native"), join(fresh, "base", "native"), { recursive: true });
   writeFileSync(join(fresh, ".built"), wanted);
   rmSync(at("dist"), { recursive: true, force: true });
   renameSync(fresh, at("dist"));

@@ -16,6 +16,7 @@ import { createApi } from "./api/server.ts";
 import type { Api } from "./api/server.ts";
 import { createClient } from "./client/index.ts";
 import type { Client } from "./client/index.ts";
+import { withholdDescriptors } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
 import { startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
@@ -85,6 +86,7 @@ export async function startNode(config: Config, options: NodeOptions): Promise<R
   checkLimits();
   const { dataDir, id } = config.node;
   makeDataDir(dataDir, config.cluster.name, id);
+  withholdDescriptors();
   const hold = await holdDirectory(dataDir);
   try {
     checkStandstill(dataDir);

@@ -11,6 +11,7 @@ import type { Worker } from "node:worker_threads";
 import { pino } from "pino";
 import type { Logger } from "pino";
 import { isLoopback } from "./base/address.ts";
+import { withholdDescriptors } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
 import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
@@ -86,6 +87,7 @@ export async function createWorker(options: WorkerOptions): Promise<RunningWorke
 export async function startWorker(options: WorkerOptions): Promise<RunningWorker & { readonly attached: Promise<void> }> {
   const name = options.name ?? usualName();
   checkOptions(options, name);
+  withholdDescriptors();
   const logger = options.logger ?? pino({ level: "silent" });
   const container = containerOf(options);
   const folder = options.shell === true || container !== undefined ? guardedFolder(container?.socket) : undefined;

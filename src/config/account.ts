@@ -1,6 +1,7 @@
 // Owns: the system user as whom shell jobs run: whether there is one of that name, and whether this process may become it.
 
 import { readFileSync } from "node:fs";
+import { withholdDescriptors } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
 
 export type Account = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
@@ -22,6 +23,7 @@ export function accountOf(name: string): Account {
 function rowOf(name: string): string {
   // Loaded here alone: a node that starts does not wait for it.
   const { spawnSync } = process.getBuiltinModule("node:child_process");
+  withholdDescriptors();
   const { status, stdout } = spawnSync("getent", ["passwd", "--", name], { encoding: "utf8" });
   if (status !== null) return (stdout.split("\n", 1)[0] ?? "").trim();
   return readFileSync("/etc/passwd", "utf8").split("\n").find((line) => line.startsWith(`${name}:`)) ?? "";

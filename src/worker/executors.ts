@@ -5,6 +5,7 @@ import type { Usage } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import type { Executor, Logger } from "./executor.ts";
 import type { Handler, PluginRow } from "./plugin.ts";
+import { inheritanceWarning, withholdCapabilities } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
 import type { ContainerSettings } from "./container/engines.ts";
 import { checkOrder } from "./container/order.ts";
@@ -60,6 +61,8 @@ export async function buildExecutors(options: ExecutorOptions): Promise<Map<stri
   if (living.length > 0) logger.error({ executionIds: living }, "commands left behind by an earlier process of this node cannot be killed");
   const handlers = Object.entries(options.handlers ?? {}).map(([type, run]) => handlerExecutor(type, run));
   const own = [...(await loadPlugins(options.plugins, options.baseDir)), ...handlers];
+  const warning = options.shellEnabled || own.length > 0 ? inheritanceWarning() : undefined;
+  if (warning !== undefined) logger.warn({}, warning);
   const all = [
     noopExecutor(system),
     await httpOf(options),
@@ -112,10 +115,11 @@ export function usageIn(executors: ReadonlyMap<string, Executor>, executionId: s
 }
 
 function openShell({ system, dataDir, logger, shellAccount: account }: ExecutorOptions, journal: Journal, table: ProcessTable): Executor {
+  if (account !== undefined) withholdCapabilities();
   const cgroups = Cgroups.tried();
   const means = cgroups === undefined ? "session, parents and environment, as control groups cannot be made here" : "control groups";
   logger.info({}, `what a shell job starts ends with it, known by ${means}`);
-  const pipes = new Pipes(path.join(dataDir ?? "", "pipes"), account !== undefined);
+  const pipes = new Pipes(path.join(dataDir ?? "", "pipes"), account);
   return shellExecutor({ system, journal, table, cgroups, account, pipes });
 }
 

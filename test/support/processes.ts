@@ -70,6 +70,10 @@ function commandLines(): string[] {
 /** The single executable in the place of bin/pawl: `PAWL_TEST_EXECUTABLE=dist.binary/pawl npm test -- test/process/*.test.ts`. */
 const executable = process.env["PAWL_TEST_EXECUTABLE"] && resolve(process.env["PAWL_TEST_EXECUTABLE"]);
 
+/** How a test that needs a process of its own making starts the package, and the executable if there is one. */
+export const launcher: readonly string[] = [process.execPath, join(root, "bin", "pawl")];
+export const program: readonly string[] = executable ? [executable] : launcher;
+
 export type Ended = { readonly code: number | null; readonly signal: NodeJS.Signals | null };
 
 /** One process of the program. What it writes is kept; it ends with the process of the test at the latest. */

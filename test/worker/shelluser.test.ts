@@ -30,7 +30,7 @@ function asNobody(t: TestContext): ((payload: object, more?: Partial<RunContext>
   fs.writeFileSync(path.join(data, "open", "rows"), "secret");
   const cgroups = Cgroups.tried();
   const account = { ...accountOf("nobody"), home: os.tmpdir() };
-  const pipes = new Pipes(path.join(data, "pipes"), true);
+  const pipes = new Pipes(path.join(data, "pipes"), account);
   const shell = shellExecutor({ system: new ProcessSystem(), journal: journalIn(data), cgroups, account, table: processTable(), pipes });
   t.after(() => shell.close?.());
   return async (payload, more = {}) => {
@@ -72,4 +72,15 @@ test("it has its own name, home and groups, and writes where it may", async (t) 
 test("who cannot be one's user for commands is refused by name", () => {
   assert.throws(() => accountOf("no-such-user-here"), { code: "config", message: "there is no user no-such-user-here" });
   assert.throws(() => accountOf("root"), { code: "config", message: "root may do everything on this machine" });
+});
+
+test("results and checkpoints are closed to other users, and a link in a checkpoint's place is not followed", async (t) => {
+  const run = asNobody(t);
+  if (run === undefined) return;
+  const folder = await run({ command: 'stat -c "%a %g" "$(dirname "$PAWL_CHECKPOINT")"' });
+  assert.equal(folder.stdout, `1730 ${accountOf("nobody").gid}\n`);
+  const plant = 'ln -s "$DATA/admin.token" "$(dirname "$PAWL_CHECKPOINT")/checkpoint-999" && printf %s "$DATA/admin.token"';
+  const { stdout: target } = await run({ command: plant });
+  const resumed = await run({ command: 'cat "$PAWL_CHECKPOINT"' }, { tokenCounter: 999, checkpoint: "17" });
+  assert.deepEqual([resumed.stdout.trim(), fs.readFileSync(target, "utf8"), fs.statSync(target).uid], ["17", "secret", 0]);
 });

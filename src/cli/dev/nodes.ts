@@ -5,6 +5,7 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
+import { withholdDescriptors } from "../../base/children.ts";
 import { PawlError } from "../../base/errors.ts";
 import { processArguments } from "../../base/packed.ts";
 import { limits } from "../../limits.ts";
@@ -24,6 +25,7 @@ const SHARED = /^PAWL_(?:EMAIL_|CONTAINER_(?:SOCKET|MOUNTS)$)/;
 const LOG_TAIL_LINES = 5;
 
 export function startNodes(plan: DevPlan, env: Readonly<Record<string, string | undefined>>): RunningDevNode[] {
+  withholdDescriptors();
   return plan.nodes.map((node) => startNode(node, env));
 }
 

@@ -4,6 +4,7 @@
 // The lock is LevelDB's, on a database that holds nothing: Node has no call for one. The kernel lets go of it when the process ends.
 
 import { ClassicLevel } from "classic-level";
+import { chmodSync, mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, PawlError } from "../../base/errors.ts";
 
@@ -11,9 +12,14 @@ export type Hold = { release(): Promise<void> };
 
 /** Throws PawlError: "config" when another process, or another node of this one, holds the directory, "io" else. The directory exists. */
 export async function holdDirectory(dataDir: string): Promise<Hold> {
-  const level = new ClassicLevel(join(dataDir, "lock"), { writeBufferSize: 1 << 16 });
+  const folder = join(dataDir, "lock");
   try {
+    mkdirSync(folder, { recursive: true });
+    // Any user who can read the lock file can lock it, and keep the node from starting.
+    if (statSync(folder).uid === process.geteuid?.()) chmodSync(folder, 0o700);
+    const level = new ClassicLevel(folder, { writeBufferSize: 1 << 16 });
     await level.open();
+    return { release: () => level.close() };
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     if ((cause as { code?: unknown }).code === "LEVEL_LOCKED") {
@@ -21,5 +27,4 @@ export async function holdDirectory(dataDir: string): Promise<Hold> {
     }
     throw new PawlError("io", `${dataDir} cannot be held: ${messageOf(cause)}`, { cause });
   }
-  return { release: () => level.close() };
 }

@@ -30,8 +30,15 @@ export class CheckpointFile {
   /** Throws when it cannot be written. */
   begin(): void {
     if (this.checkpoint !== undefined) {
-      fs.writeFileSync(this.name, textOfCheckpoint(this.checkpoint), { mode: 0o600 });
-      if (this.account !== undefined) fs.chownSync(this.name, this.account.uid, this.account.gid);
+      // Another command may have put a link under this name, to a file that only this process can write.
+      fs.rmSync(this.name, { force: true });
+      const fd = fs.openSync(this.name, "wx", 0o600);
+      try {
+        fs.writeFileSync(fd, textOfCheckpoint(this.checkpoint));
+        if (this.account !== undefined) fs.fchownSync(fd, this.account.uid, this.account.gid);
+      } finally {
+        fs.closeSync(fd);
+      }
       this.seen = this.look();
     }
     this.watch();

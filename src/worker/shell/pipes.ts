@@ -7,6 +7,8 @@ import fs from "node:fs";
 import net from "node:net";
 import os from "node:os";
 import path from "node:path";
+import { PawlError } from "../../base/errors.ts";
+import type { Account } from "./gate.ts";
 
 export type OutputPipe = {
   /** For the command; to be closed here once that has started. */
@@ -18,7 +20,7 @@ const PIPES_FIRST = 16;
 /** Who gets a command's pipe by its descriptor may write to it by name, also as another user; the folder is this user's alone. */
 const PIPE_MODE = "622";
 const INPUT_MODE = 0o644;
-const OTHERS_MODE = 0o1733;
+const OTHERS_MODE = 0o1730;
 
 export class Pipes {
   private readonly folder: string;
@@ -28,12 +30,12 @@ export class Pipes {
   private made = 0;
   private areRefused = false;
 
-  /** `folder` belongs to this node alone; what an earlier process left in it goes. With `forOthers` commands run as another user. */
-  constructor(folder: string, forOthers = false) {
+  /** `folder` belongs to this node alone; what an earlier process left in it goes. With `account` commands run as another user. */
+  constructor(folder: string, account?: Account) {
     this.folder = folder;
     fs.rmSync(folder, { recursive: true, force: true });
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-    this.results = forOthers ? folderForOthers() : folder;
+    this.results = account === undefined ? folder : folderFor(account);
   }
 
   /** Undefined where the data folder's file system has no pipes: Node's sockets must do then. */
@@ -84,10 +86,14 @@ export class Pipes {
   }
 }
 
-/** Another user may make files there, and neither see nor remove those of others. It goes with this process. */
-function folderForOthers(): string {
+/** Only the account's group can enter it: the names in it are easy to guess. It goes with this process. */
+function folderFor({ name, gid }: Account): string {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-results-"));
-  fs.chmodSync(folder, OTHERS_MODE);
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
+  // A child that has the group needs no CAP_CHOWN for this.
+  if (spawnSync("chgrp", [String(gid), folder], { gid, stdio: "ignore" }).status !== 0) {
+    throw new PawlError("config", `shell.user: chgrp could not give ${folder} to the group of ${name}`, { field: "shell.user" });
+  }
+  fs.chmodSync(folder, OTHERS_MODE);
   return folder;
 }

@@ -1,0 +1,52 @@
+// Owns: what child processes inherit. LevelDB opens its files without close-on-exec, at any moment, and Node passes on whatever is open.
+// On Linux, native/children.c stops that for every child, whoever starts it. On macOS, Node does.
+
+import { fileURLToPath } from "node:url";
+import { messageOf } from "./errors.ts";
+import { packed } from "./packed.ts";
+
+type Addon = { withholdCapabilities(): void };
+
+/** The three streams, and the folder that the shell opens to list them. */
+const EXPECTED_DESCRIPTORS = 4;
+const PROBE_MAX_MS = 5_000;
+
+let addon: Addon | undefined;
+let failure: string | undefined;
+
+/** From now on, a child inherits only the descriptors that `stdio` lists. Where that is impossible, inheritanceWarning() reports it. */
+export function withholdDescriptors(): void {
+  if (addon !== undefined || process.platform !== "linux") return;
+  try {
+    addon = load() as Addon;
+  } catch (error) {
+    failure = messageOf(error);
+  }
+}
+
+/** Ambient capabilities survive a change of user, and a command with CAP_SETUID could become root. */
+export function withholdCapabilities(): void {
+  withholdDescriptors();
+  addon?.withholdCapabilities();
+}
+
+/** Asks a real child, since the answer depends on how this version of Node starts one. */
+export function inheritanceWarning(): string | undefined {
+  if (process.platform === "darwin") return undefined;
+  if (process.platform !== "linux") return warningOf(`Pawl can't prevent that on ${process.platform}`);
+  const { spawnSync } = process.getBuiltinModule("node:child_process");
+  const { stdout } = spawnSync("/bin/sh", ["-c", "set -- /dev/fd/*; echo $#"], { encoding: "utf8", env: {}, timeout: PROBE_MAX_MS });
+  const isLeaking = Number(stdout) > EXPECTED_DESCRIPTORS;
+  return isLeaking ? warningOf(failure ?? `Node.js ${process.version} bypasses Pawl's fork handler`) : undefined;
+}
+
+function warningOf(cause: string): string {
+  return `programs that jobs start here can inherit this process's open files (${cause}). Run such jobs on a separate \`pawl worker\``;
+}
+
+function load(): unknown {
+  if (packed !== undefined) return packed.addon("children");
+  const module = { exports: {} };
+  process.dlopen(module, fileURLToPath(new URL(`./native/children-${process.arch}.node`, import.meta.url)));
+  return module.exports;
+}

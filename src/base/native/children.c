@@ -1,0 +1,63 @@
+// Owns: what runs in every child of this process between fork and exec. Only there can no other thread open another file.
+// After a change, run `node bin/native.mjs`. The reasons are in docs/decisions/0048-what-a-child-inherits.md.
+
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <fcntl.h>
+#include <linux/close_range.h>
+#include <node_api.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define FIRST_PRIVATE_FD 3
+
+// glibc exports the first and musl the second, so one build serves both.
+extern int __register_atfork(void (*)(void), void (*)(void), void (*)(void), void *) __attribute__((weak));
+extern int pthread_atfork(void (*)(void), void (*)(void), void (*)(void)) __attribute__((weak));
+
+static volatile bool withholds_capabilities;
+
+// Uses system calls only, because a forked child must not allocate.
+static bool mark_listed_descriptors(void) {
+  int folder = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return false;
+  _Alignas(struct dirent64) char buffer[4096];
+  long bytes;
+  while ((bytes = syscall(SYS_getdents64, folder, buffer, sizeof buffer)) > 0) {
+    for (long at = 0; at < bytes;) {
+      const struct dirent64 *entry = (const struct dirent64 *)(buffer + at);
+      int fd = 0;
+      for (const char *digit = entry->d_name; *digit >= '0' && *digit <= '9'; digit++) fd = 10 * fd + (*digit - '0');
+      if (fd >= FIRST_PRIVATE_FD) fcntl(fd, F_SETFD, FD_CLOEXEC);
+      at += entry->d_reclen;
+    }
+  }
+  close(folder);
+  return bytes == 0;
+}
+
+// Descriptors are marked, not closed: libuv still needs its own, and it unmarks those that the caller listed in `stdio`.
+static void in_child(void) {
+  if (withholds_capabilities) prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0L, 0L, 0L);
+  // close_range needs Linux 5.11, and the list needs /proc.
+  if (syscall(SYS_close_range, FIRST_PRIVATE_FD, ~0U, CLOSE_RANGE_CLOEXEC) == 0 || mark_listed_descriptors()) return;
+  for (long fd = sysconf(_SC_OPEN_MAX) - 1; fd >= FIRST_PRIVATE_FD; fd--) fcntl(fd, F_SETFD, FD_CLOEXEC);
+}
+
+__attribute__((constructor)) static void on_load(void) {
+  if (__register_atfork) __register_atfork(NULL, NULL, in_child, NULL);
+  else pthread_atfork(NULL, NULL, in_child);
+}
+
+static napi_value withhold_capabilities(napi_env env, napi_callback_info info) {
+  withholds_capabilities = true;
+  return NULL;
+}
+
+NAPI_MODULE_INIT() {
+  napi_value function;
+  if (napi_create_function(env, NULL, 0, withhold_capabilities, NULL, &function) != napi_ok) return NULL;
+  napi_set_named_property(env, exports, "withholdCapabilities", function);
+  return exports;
+}

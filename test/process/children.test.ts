@@ -1,0 +1,147 @@
+// What the children of a node or worker inherit, as they list it themselves. Linux only: the list comes from /proc.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { hash } from "node:crypto";
+import { once } from "node:events";
+import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Client, NewJob } from "../../src/client/index.ts";
+import { TOKEN, launcher, layOut, program, root, temporaryFolder, until } from "../support/processes.ts";
+import type { RealNode } from "../support/processes.ts";
+
+const skip = process.platform !== "linux";
+const isRoot = process.getuid?.() === 0;
+/** The second command keeps the shell from becoming `ls`, which has a descriptor of its own. */
+const LIST = "ls -m /proc/$$/fd; true";
+const STREAMS = "0, 1, 2";
+/** Node itself only takes care of the first few descriptors that it was started with. */
+const LEFT_OPEN_FD = 200;
+
+const PLUGIN = `import { exec, execSync } from "node:child_process";
+import { promisify } from "node:util";
+export const list = { type: "list", run: async ({ logger }) => {
+  logger.info(String(execSync("${LIST}")).trim() + " and " + (await promisify(exec)("${LIST}")).stdout.trim());
+} };`;
+
+/** Runs `use` beside a process whose starter left a file open. */
+async function withProcess([file = "", ...args]: readonly string[], use: () => Promise<void>): Promise<void> {
+  const fd = openSync(import.meta.filename, "r");
+  const unused = Array.from({ length: LEFT_OPEN_FD - 3 }, () => "ignore" as const);
+  const child = spawn(file, args, { stdio: ["ignore", "ignore", "inherit", ...unused, fd], env: { PATH: process.env["PATH"] } });
+  closeSync(fd);
+  const ended = once(child, "exit");
+  try {
+    await use();
+  } finally {
+    child.kill("SIGTERM");
+    await ended;
+  }
+}
+
+async function outputOf(client: Client, job: NewJob): Promise<string> {
+  const { job_id } = await client.jobs.submit({ ...job, schedule_time: new Date().toISOString() });
+  const { execution_id } = await until(`${job.job_type} has run`, 60_000, async () => {
+    return (await client.executions.page({ job_id })).items.find(({ status }) => status === "completed");
+  });
+  return until("its output is there", 20_000, async () => {
+    return (await client.executions.logs(execution_id ?? "")).map(({ text }) => text).join("").trim() || undefined;
+  });
+}
+
+async function assertStreamsOnly(client: Client): Promise<void> {
+  const command = (): Promise<string> => outputOf(client, { job_type: "shell", payload: { command: LIST } });
+  const [ofPlugin, ...ofCommands] = await Promise.all([outputOf(client, { job_type: "list" }), ...Array.from({ length: 4 }, command)]);
+  assert.deepEqual([...new Set(ofCommands)], [STREAMS]);
+  assert.match(ofPlugin, new RegExp(`${STREAMS} and ${STREAMS}$`));
+}
+
+/** Submits jobs until LevelDB has written a table, for which it opens new files. */
+async function load({ api, dataDir }: RealNode): Promise<void> {
+  const line = JSON.stringify({ job_type: "noop", schedule: { every: "P1D" }, payload: { data: "x".repeat(4_000) } });
+  const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/x-ndjson" };
+  await until("a database has written a table", 120_000, async () => {
+    await (await fetch(`${api}/api/v1/jobs/batch?results=errors`, { method: "POST", headers, body: `${line}\n`.repeat(2_000) })).text();
+    return readdirSync(join(dataDir, "state-1")).some((name) => name.endsWith(".ldb")) && !existsSync(join(dataDir, "log-1"));
+  });
+}
+
+async function oneNode(t: TestContext): Promise<{ node: RealNode; client: Client; folder: string; plugins: readonly string[] }> {
+  const { nodes, client, folder } = await layOut(t, ["a"], "[storage]\nlog_memory_mib = 16\nlog_keep_mib = 16");
+  writeFileSync(join(folder, "list.mjs"), PLUGIN);
+  return { node: nodes[0] as RealNode, client, folder, plugins: ["--plugins", `list=${join(folder, "list.mjs")}`] };
+}
+
+const asNobody = isRoot ? ["--shell-user", "nobody"] : [];
+for (const [name, pawl, user] of [["the package", launcher, []], ["the executable, with shell.user", program, asNobody]] as const) {
+  test(`commands and programs of plugins get three descriptors from a node that is loading jobs: ${name}`, { skip }, async (t) => {
+    const { node, client, plugins } = await oneNode(t);
+    await withProcess([...pawl, "start", "--config", node.configFile, "--shell-enabled", ...plugins, ...user], async () => {
+      await node.ready();
+      await assertStreamsOnly(client);
+      const progress = { isLoading: true };
+      const loaded = load(node).finally(() => (progress.isLoading = false));
+      while (progress.isLoading) await assertStreamsOnly(client);
+      await loaded;
+    });
+  });
+}
+
+test("a worker passes on nothing that its starter left open; a node's files are closed to other users", { skip }, async (t) => {
+  const { node, client, folder, plugins } = await oneNode(t);
+  mkdirSync(node.dataDir, { mode: 0o755 });
+  node.start();
+  await node.ready();
+  const worker = ["worker", "--join", node.api, "--token-file", join(folder, "admin.token"), "--shell", ...plugins];
+  await withProcess([...program, ...worker], async () => {
+    await until("the worker has joined", 60_000, async () => JSON.stringify(await client.nodes.list()).includes('"list"'));
+    await assertStreamsOnly(client);
+  });
+  assert.deepEqual(readdirSync(node.dataDir).filter((name) => (statSync(join(node.dataDir, name)).mode & 0o077) !== 0), []);
+});
+
+test("a program that embeds a node passes on the descriptors that it lists, and none of the node's", { skip }, (t) => {
+  const text = `import { execSync } from "node:child_process";
+    import { createNode } from "${root}/dist/index.js";
+    const node = await createNode({ dataDir: ${JSON.stringify(temporaryFolder(t))} });
+    for (const stdio of [[0, 1, 2], [0, 1, 2, 1]]) execSync("${LIST}", { stdio });
+    await node.stop();`;
+  const listed = execFileSync(process.execPath, [moduleOf(t, text)]);
+  assert.equal(String(listed), `${STREAMS}\n${STREAMS}, 3\n`);
+});
+
+function moduleOf(t: TestContext, text: string): string {
+  const file = join(temporaryFolder(t), "program.mjs");
+  writeFileSync(file, text);
+  return file;
+}
+
+test("a command of shell.user gets none of the capabilities that let the node become that user", { skip }, async (t) => {
+  if (!isRoot || !existsSync("/usr/bin/setpriv")) return t.diagnostic("not tried: this needs root and setpriv");
+  const { node, client, folder } = await oneNode(t);
+  chmodSync(folder, 0o777);
+  const capabilities = "+kill,+setuid,+setgid,+dac_override";
+  const asService = ["setpriv", "--reuid=1", "--regid=1", "--clear-groups", `--inh-caps=${capabilities}`, `--ambient-caps=${capabilities}`];
+  await withProcess([...asService, ...program, "start", "--config", node.configFile, "--shell-enabled", ...asNobody], async () => {
+    await node.ready();
+    assert.match(await outputOf(client, { job_type: "shell", payload: { command: "grep CapPrm /proc/self/status" } }), /^CapPrm:\s+0+$/);
+  });
+});
+
+test("without the fork handler, the warning sees that files leak", { skip }, (t) => {
+  const text = `import { inheritanceWarning, withholdDescriptors } from "${root}/src/base/children.ts";
+    import { holdDirectory } from "${root}/src/storage/disk/hold.ts";
+    await holdDirectory(import.meta.dirname);
+    console.log(inheritanceWarning());
+    withholdDescriptors();
+    console.log(inheritanceWarning());`;
+  assert.match(String(execFileSync(process.execPath, [moduleOf(t, text)])), /can inherit this process's open files.*\nundefined\n$/);
+});
+
+test("the committed addons were built from today's source: else run `node bin/native.mjs`", () => {
+  const read = (name: string): Buffer => readFileSync(join(root, "src", "base", "native", name));
+  const sums = String(read("SHA256SUMS")).trim().split("\n").map((line) => line.split("  "));
+  assert.deepEqual(sums.map(([, name = ""]) => [hash("sha256", read(name)), name]), sums);
+});
