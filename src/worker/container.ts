@@ -17,7 +17,7 @@ import { ContainerFiles, fileNamesFor } from "./container/files.ts";
 import { Frames } from "./container/frames.ts";
 import { Meter } from "./container/meter.ts";
 import { checkOrder, openedMounts, parseOrder } from "./container/order.ts";
-import { labelsOf, removeContainer } from "./container/owner.ts";
+import { labelsOf, randomMark, removeContainer, removeIfOwn } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
 import { Rounds } from "./container/rounds.ts";
 import { failedWith, succeeded } from "./executor.ts";
@@ -58,6 +58,7 @@ class Containers {
   readonly usages = new Usages();
   private readonly options: ContainerOptions;
   private readonly rounds: Rounds;
+  /** Those that the engine has confirmed as ours. */
   private readonly running = new Set<string>();
 
   constructor(options: ContainerOptions) {
@@ -125,27 +126,17 @@ class Containers {
     return step(what, this.create(body, context));
   }
 
-  /** Another cluster that shares the engine may have the same token. */
+  /** Other clusters that share the engine have the same tokens, and a copied data directory has the same mark. */
   private async create(body: object, { token }: RunContext): Promise<string> {
-    const name = `pawl-${token}`;
-    try {
-      return await this.createAs(name, body);
-    } catch (error) {
-      if (!(error instanceof EngineError && error.status === 409)) throw error;
-      return this.createAs(`${name}-${this.options.owner.id.slice(0, 8)}`, body);
-    }
-  }
-
-  private async createAs(name: string, body: object): Promise<string> {
-    const { engine } = this.options;
-    this.running.add(name);
+    const { engine, system } = this.options;
+    const name = `pawl-${token}-${randomMark(system)}`;
     try {
       await engine.ask("/containers/create", { method: "POST", query: { name }, body });
+      this.running.add(name);
       return name;
     } catch (error) {
-      // Without an answer it may be there all the same.
-      if (error instanceof EngineError && error.status < 500) this.running.delete(name);
-      else await this.remove(name);
+      // Without an answer it may be there all the same. But Podman also answers 500 for a name that is taken.
+      if (!(error instanceof EngineError && error.status < 500)) await this.remove(name);
       throw error;
     }
   }
@@ -240,10 +231,10 @@ class Containers {
 
   /** Tries again while the engine itself starts anew, since the container may run on (D2). */
   private async remove(name: string): Promise<void> {
-    const { engine, system, logger } = this.options;
+    const { engine, system, logger, owner } = this.options;
     for (let tries = 1; ; tries++) {
       try {
-        await removeContainer(engine, name);
+        await (this.running.has(name) ? removeContainer(engine, name) : removeIfOwn(engine, name, owner));
         break;
       } catch (error) {
         if (tries === limits.containerRemovalsMax) {

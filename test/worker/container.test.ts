@@ -12,7 +12,9 @@ import type { RunContext } from "../../src/worker/executor.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
 import { openEngine, removeAllOf, usualSocket } from "../../src/worker/container/engines.ts";
+import { ownerIn } from "../../src/worker/container/owner.ts";
 import { partsOf } from "../../src/worker/container/pull.ts";
+import { processTable } from "../../src/worker/shell/processes.ts";
 import type { FakeContainer } from "./engine.ts";
 import { FakeEngine } from "./engine.ts";
 import { ProcessSystem, contextOf, settled, silent } from "./fixtures.ts";
@@ -70,7 +72,7 @@ test("a container runs with what its job says and no more, and is removed", asyn
   });
   assert.deepEqual(env.slice(0, 3), ["MODE=fast", "PAWL_EXECUTION_ID=space-1z", "PAWL_FENCING_TOKEN=451"]);
   assert.equal(labels["pawl.execution"], "space-1z");
-  assert.ok(engine.asked.includes("v1.44 POST containers/pawl-451/attach"));
+  assert.ok(engine.asked.some((asked) => /^v1.44 POST containers\/pawl-451-[0-9a-f]{12}\/attach$/.test(asked)));
   assert.equal(engine.containers.size, 0);
 });
 
@@ -243,10 +245,31 @@ test("what an earlier process of the same node left is removed at the next start
   engine.add("pawl-3", { ...labels, "pawl.owner": "elsewhere", "pawl.process": `another-boot ${labels["pawl.process"]}` });
   await removeAllOf(dataDir, engine.socket, realSystem);
   const [first = "", ...others] = engine.containers.keys();
-  assert.match(first, /^pawl-1-[0-9a-f]{8}$/);
+  assert.match(first, /^pawl-1-[0-9a-f]{12}$/);
   assert.deepEqual(others, ["pawl-3"]);
   kept.controller.abort(new Error("stopped"));
   assert.equal(await kept.answer, "stopped");
+});
+
+test("after a failed create, a container of that name is removed only if its labels are ours", async () => {
+  const { engine, errorOf } = await started();
+  engine.creating = (name, labels) => engine.add(name, labels);
+  assert.match(await errorOf({}), /already in use/);
+  assert.equal(engine.containers.size, 0);
+  engine.creating = (name, labels) => engine.add(name, { ...labels, "pawl.owner": "another-cluster" });
+  assert.match(await errorOf({}), /already in use/);
+  assert.equal(engine.containers.size, 1);
+});
+
+test("a node on a copy of a data directory leaves the containers of the running original alone", async () => {
+  const dataDir = folderOf();
+  const { engine } = await started([], dataDir);
+  const { id, maker } = ownerIn(dataDir, realSystem);
+  const parent = [...maker.split(" ", 2), process.ppid, processTable().startOf(process.ppid)].join(" ");
+  engine.add("of-the-original", { "pawl.owner": id, "pawl.process": parent });
+  engine.add("left-behind", { "pawl.owner": id, "pawl.process": `${parent}0` });
+  await started([], dataDir, engine);
+  assert.deepEqual([...engine.containers.keys()], ["of-the-original"]);
 });
 
 test("what watches a worker removes its containers once it is gone", async () => {

@@ -80,6 +80,8 @@ export class FakeEngine {
   readonly asked: string[] = [];
   /** Called with each container that begins. */
   begun: (container: FakeContainer) => void = () => undefined;
+  /** Called before a container is made. */
+  creating: (name: string, labels: Body["Labels"]) => void = () => undefined;
   network = "bridge";
   private made = 0;
   private readonly folder = mkdtempSync(join(tmpdir(), "engine-"));
@@ -130,7 +132,9 @@ export class FakeEngine {
       const body = JSON.parse(Buffer.concat(pieces).toString()) as Body;
       const name = query.get("name") ?? "";
       if (!this.images.has(body.Image)) return say(404, { message: `No such image: ${body.Image}` });
-      if (this.containers.has(name)) return say(409, { message: "The container name is already in use" });
+      this.creating(name, body.Labels);
+      // As Podman up to 5 does; Docker answers 409.
+      if (this.containers.has(name)) return say(500, { message: "The container name is already in use" });
       this.containers.set(name, this.containerOf(body));
       return say(201, { Id: name });
     }
@@ -182,6 +186,7 @@ export class FakeEngine {
       case "GET json":
         return say(200, {
           State: { ExitCode: container.code ?? 0, OOMKilled: container.wasShort }, HostConfig: { NetworkMode: this.network },
+          Config: { Labels: container.body.Labels },
         });
       case "DELETE ":
         container.end(137);

@@ -2,7 +2,7 @@
 // (W1) Only what is surely left behind is removed: what has the mark of this data directory, which one process has at a time, before that
 //      process starts anything; and what a process made that was seen from here and has ended. Others share the engine.
 
-import { existsSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { System } from "../../system.ts";
 import { processTable } from "../shell/processes.ts";
@@ -16,11 +16,16 @@ const OWNER = "pawl.owner";
 const MAKER = "pawl.process";
 const EXECUTION = "pawl.execution";
 
+export function randomMark(system: System): string {
+  return Math.floor(system.random() * 2 ** 48).toString(16).padStart(12, "0");
+}
+
 /** The mark of a data directory is drawn once and stays in it. */
 export function ownerIn(dataDir: string, system: System): Owner {
   const file = join(dataDir, "containers");
-  const drawn = (): string => Math.floor(system.random() * 2 ** 48).toString(16).padStart(12, "0");
-  if (!existsSync(file)) writeFileSync(file, drawn() + drawn(), { mode: 0o600, flush: true });
+  // A full disk may have left the file empty.
+  const isDrawn = existsSync(file) && statSync(file).size > 0;
+  if (!isDrawn) writeFileSync(file, randomMark(system) + randomMark(system), { mode: 0o600, flush: true });
   return { id: readFileSync(file, "utf8").trim(), maker: makerOf(process.pid) ?? "" };
 }
 
@@ -38,23 +43,42 @@ function makerOf(pid: number): string | undefined {
   }
 }
 
-function isLeft(labels: Labels, own: Owner): boolean {
-  if (labels[OWNER] === own.id) return true;
+/** Undefined when the process that made a container can't be seen from here. */
+function isMakerAlive(labels: Labels, own: Owner): boolean | undefined {
   const maker = labels[MAKER] ?? "";
   const [boot = "", space = "", pid] = maker.split(" ");
-  const isSeen = boot !== "" && own.maker.startsWith(`${boot} ${space} `);
-  return isSeen && makerOf(Number(pid)) !== maker;
+  if (boot === "" || !own.maker.startsWith(`${boot} ${space} `)) return undefined;
+  return makerOf(Number(pid)) === maker && processTable().read(Number(pid))?.hasEnded === false;
+}
+
+function isLeft(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
+  const isAlive = isMakerAlive(labels, own);
+  if (labels[OWNER] !== own.id) return isAlive === false;
+  return !(mayBeCopy && isAlive === true && labels[MAKER] !== own.maker);
 }
 
 type Listed = { readonly Id: string; readonly Labels: Labels | null };
 
-/** To be called before `own` starts anything. Returns the executions whose containers were removed. */
-export async function removeLeft(engine: Engine, own: Owner): Promise<string[]> {
+/**
+ * To be called before `own` starts anything. Returns the executions whose containers were removed. `mayBeCopy`: the directory may be a
+ * copy of one that a running node uses, with the same mark.
+ */
+export async function removeLeft(engine: Engine, own: Owner, mayBeCopy = false): Promise<string[]> {
   const filters = JSON.stringify({ label: [OWNER] });
   const all = (await engine.ask("/containers/json", { query: { all: "true", filters } })) as readonly Listed[];
-  const left = all.filter(({ Labels: labels }) => isLeft(labels ?? {}, own));
+  const left = all.filter(({ Labels: labels }) => isLeft(labels ?? {}, own, mayBeCopy));
   for (const { Id: id } of left) await removeContainer(engine, id);
   return left.map(({ Labels: labels }) => labels?.[EXECUTION] ?? "");
+}
+
+/** For a container that the engine may or may not have made for `own`. */
+export async function removeIfOwn(engine: Engine, name: string, own: Owner): Promise<void> {
+  try {
+    const { Config: config } = (await engine.ask(`/containers/${name}/json`)) as { readonly Config?: Pick<Listed, "Labels"> };
+    if (config?.Labels?.[OWNER] === own.id && config.Labels[MAKER] === own.maker) await removeContainer(engine, name);
+  } catch (error) {
+    if ((error as { readonly status?: number }).status !== 404) throw error;
+  }
 }
 
 /** Ends it if it runs. One that has gone, or is going, is no failure. */
