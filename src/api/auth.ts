@@ -25,8 +25,8 @@ export function checkToken(token: string): void {
   if (!IS_TOKEN.test(token)) throw new PawlError("config", `the API's token must be at most ${TOKEN_MAX_CHARS} visible ASCII characters`);
 }
 
-/** Whether a text is one of the admin's tokens, which may change while the node runs. */
-export function adminTokens(tokens: () => readonly string[]): (given: string) => boolean {
+/** Which of the admin's tokens a text is, by its position; -1 for none. They may change while the node runs. */
+export function adminTokens(tokens: () => readonly string[]): (given: string) => number {
   const field = Buffer.alloc(TOKEN_MAX_CHARS);
   let of: readonly string[] = [];
   let expected: readonly Buffer[] = [];
@@ -37,7 +37,7 @@ export function adminTokens(tokens: () => readonly string[]): (given: string) =>
       expected = present.map((token) => fieldOf(bareToken(token), Buffer.alloc(TOKEN_MAX_CHARS)));
     }
     fieldOf(bareToken(given), field);
-    return expected.filter((each) => timingSafeEqual(field, each)).length > 0;
+    return expected.map((each) => timingSafeEqual(field, each)).indexOf(true);
   };
 }
 

@@ -7,6 +7,7 @@
 // (A3) A filter speaks the public status words: "queued" also finds retrying executions, "running" also cancelling ones.
 
 import type { WorkerDoor } from "../worker/remote/door.ts";
+import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { RefusedJob } from "../jobs/reply.ts";
 import type { Answered, Change, ChangeOrigin, ChangeReply, Consistency, MembershipRequest, Query, Usage } from "../jobs/views.ts";
@@ -62,6 +63,7 @@ export interface Backend {
   subscribe(wake: () => void): () => void;
   /** Calls `changed` with all users and tokens, now and whenever one has changed. */
   watchPrincipals(changed: (rows: readonly Principal[]) => void): void;
+  loginState(): LoginState;
   /** For workers that are no members; undefined where none can attach themselves. */
   readonly workers?: WorkerDoor | undefined;
   health(): Health;

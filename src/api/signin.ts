@@ -3,15 +3,16 @@
 
 import { formatInstant } from "../base/time.ts";
 import { permissions } from "../jobs/access.ts";
-import type { ChangeOrigin } from "../jobs/views.ts";
+import { settingNames } from "../jobs/tables/settings.ts";
 import { limits } from "../limits.ts";
-import type { System } from "../system.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Caller, Credential } from "./access/callers.ts";
 import * as forms from "./access/forms.ts";
-import { countsFor, withoutLogin } from "./access/logins.ts";
+import { adminLogoutsIn, withoutLogin } from "./access/logins.ts";
 import type { LogIn, LoginParts } from "./access/loginroute.ts";
+import { ifNeeded, unlessLate } from "./access/orders.ts";
+import type { Warn } from "./access/orders.ts";
 import { grantsOf } from "./access/people.ts";
-import { change, fieldsOf, vouched } from "./access/rowchange.ts";
+import { change, fieldsOf, merged, vouched } from "./access/rowchange.ts";
 import * as answers from "./answers.ts";
 import { refuseCrossSite } from "./auth.ts";
 import type { Backend } from "./backend.ts";
@@ -22,10 +23,10 @@ import { newCode, noQuery } from "./schemas.ts";
 
 const MINUTE_MS = 60_000;
 
-export type SignInParts = Pick<LoginParts, "rows" | "callers"> & { readonly logIn: LogIn; readonly system: System };
+export type SignInParts = Pick<LoginParts, "rows" | "callers" | "codes" | "system"> & { readonly logIn: LogIn; readonly warn: Warn };
 
 export function signInRoutes(parts: SignInParts): readonly Route[] {
-  const { rows: { backend }, callers: { sessions } } = parts;
+  const { rows: { backend }, codes, system, warn } = parts;
   return [
     ...comingAndGoing(parts),
     route({
@@ -35,11 +36,16 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
       handle: async ({ caller }) => ({ body: { ...about(caller, parts), ...(await askedNode(backend)) } }),
     }),
     route({
-      method: "POST", path: `${PREFIX}/auth/codes`, permission: "cluster:admin", reach: "cluster", change: false,
-      summary: "Makes a code by which one browser can sign in once, at this node, as the admin",
+      method: "POST", path: `${PREFIX}/auth/codes`, permission: "signed-in", reach: "any", change: false,
+      summary: "Makes a code by which one browser can sign in once, at this node, as the caller",
       body: newCode, query: noQuery, answers: { 201: answers.madeCode },
-      handle: ({ body }) => {
-        const { code, expiresAtMs } = sessions.code((body.valid_minutes ?? limits.signInCodeMinutes) * MINUTE_MS);
+      handle: async (call) => {
+        const { body, caller, origin } = call;
+        const { code, expiresAtMs } = codes.make(caller, credentialOf(call), (body.valid_minutes ?? limits.signInCodeMinutes) * MINUTE_MS);
+        const action = "dashboard.code";
+        const by = vouched(caller.name, origin, caller.via);
+        // People need the dashboard most when there is no majority, and a code gives them no new rights.
+        await unlessLate(backend.change({ kind: "record", action, permission: "cluster:read" }, by), { action, by }, system, warn);
         return { status: 201, body: { code, expires_at: formatInstant(expiresAtMs) } };
       },
     }),
@@ -56,13 +62,12 @@ function comingAndGoing(parts: SignInParts): readonly Route[] {
       handle: async (call) => {
         checkSite(call);
         const who = await logIn.by(call.body, call.origin);
-        if (who !== "admin" && call.body.cookie !== true) {
+        if ("kind" in who && call.body.cookie !== true) {
           const { text, expiresAtMs } = sessions.logins.begin("terminal", who);
           return { body: { name: who.name, expires_at: formatInstant(expiresAtMs), token: text } };
         }
-        const { cookie, expiresAtMs } = sessions.begin(who === "admin" ? undefined : who);
-        const name = who === "admin" ? who : who.name;
-        return { body: { name, expires_at: formatInstant(expiresAtMs) }, headers: { "set-cookie": cookie } };
+        const { cookie, expiresAtMs } = "kind" in who ? sessions.begin(who) : who;
+        return { body: { name: who.name, expires_at: formatInstant(expiresAtMs) }, headers: { "set-cookie": cookie } };
       },
     }),
     route({
@@ -91,18 +96,33 @@ function checkSite({ header }: Pick<Call<unknown, unknown>, "header">): void {
   refuseCrossSite({ site: header("sec-fetch-site"), origin: header("origin"), host });
 }
 
-/** The admin's session is the browser's to forget; that of a user ends for whoever else has it, too. */
-async function logOut({ rows, callers, system }: SignInParts, call: Call<unknown, unknown>): Promise<Result> {
+function credentialOf({ header }: Pick<Call<unknown, unknown>, "header">): Credential {
+  return { authorization: header("authorization"), cookie: header("cookie") };
+}
+
+async function logOut(parts: SignInParts, call: Call<unknown, unknown>): Promise<Result> {
   checkSite(call);
-  const { sessions, people } = callers;
-  const bearer = /^Bearer (\S+)$/i.exec(call.header("authorization") ?? "")?.[1];
-  const login = bearer === undefined ? sessions.of(call.header("cookie"))?.login : sessions.logins.read("terminal", bearer);
-  const row = login && people.of(login.number)?.row;
-  if (login !== undefined && row !== undefined && countsFor(row, login)) {
-    const origin: ChangeOrigin = vouched(row.name, call.origin, "login");
-    await change(rows, row.name, (present) => ({ ...fieldsOf(present), ...withoutLogin(present, login, system.wallMs()) }), origin);
+  const { callers } = parts;
+  const caller = callers.find(credentialOf(call));
+  if (caller === undefined) callers.needCaughtUp();
+  else await endLogin(parts, caller, call);
+  return { body: { status: "signed_out" }, headers: { "set-cookie": callers.sessions.ended() } };
+}
+
+/** It ends for whoever has a copy, too. */
+async function endLogin({ rows, system }: SignInParts, { name, number, via, login }: Caller, call: Call<unknown, unknown>): Promise<void> {
+  if (login === undefined) return;
+  const origin = vouched(name, call.origin, via);
+  const row = rows.people.of(number)?.row;
+  if (row !== undefined) {
+    return change(rows, row.name, (present) => ({ ...fieldsOf(present), ...withoutLogin(present, login, system.wallMs()) }), origin);
   }
-  return { body: { status: "signed_out" }, headers: { "set-cookie": sessions.ended() } };
+  await merged(rows.backend, origin, () => {
+    const state = rows.backend.loginState();
+    const present = adminLogoutsIn(state);
+    const value = { ...present, ...withoutLogin(present, login, system.wallMs()) };
+    return { kind: "set", name: settingNames.adminLogouts, what: "logout", value, from: state.adminLogouts };
+  }).catch(ifNeeded);
 }
 
 function about({ name, number, rights, via, expiresAtMs }: Caller, { callers: { people } }: SignInParts): object {

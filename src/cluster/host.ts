@@ -162,7 +162,7 @@ export class Host {
     this.assembled = assembled;
     this.backups = this.backupsOf(assembled);
     this.committedAtOpening = assembled.replica.raft.status().commit;
-    this.noteClusterId();
+    this.noteState();
     assembled.replica.start(session, this.gate);
     this.voter = undefined;
   }
@@ -220,15 +220,15 @@ export class Host {
 
   private applied(): void {
     this.parts.applied?.();
-    this.noteClusterId();
-    this.feed.look(this.core.replica.state);
+    this.noteState();
     if (this.eventsWanted) this.parts.post({ kind: "events" });
     this.noteStanding();
   }
 
-  /** A state that was carried into another cluster has the id of the one before until all is applied that was committed at the opening. */
-  private noteClusterId(): void {
+  /** Until all that was committed at the opening is applied, a state may have revoked credentials, or an earlier cluster's id. */
+  private noteState(): void {
     const { clusterId, appliedIndex } = this.core.replica.state;
+    if (appliedIndex >= this.committedAtOpening) this.feed.look(this.core.replica.state);
     if (clusterId === "" || clusterId === this.clusterId || appliedIndex < this.committedAtOpening) return;
     this.clusterId = clusterId;
     this.parts.clusterIdKnown(clusterId);

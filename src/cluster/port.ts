@@ -6,6 +6,7 @@ import type { LinkIdentity } from "../net/identity.ts";
 import { PawlError } from "../base/errors.ts";
 import type { ErrorCode, Outcome } from "../base/errors.ts";
 import type { Actor, KeyUse } from "../jobs/command.ts";
+import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { NodeOffer } from "../jobs/tables/nodes.ts";
 import type { Answered, CertificateEnd, ChangeReply, Consistency, MembershipRequest, Query } from "../jobs/views.ts";
@@ -101,6 +102,7 @@ export type CoreToFace =
   /** Whether this node can serve: it has a leader and has applied what that leader committed before. */
   | { readonly kind: "standing"; readonly ready: boolean; readonly reason: string; readonly leader: string | undefined }
   /** All users and tokens, at the beginning and whenever one has changed. */
+  | { readonly kind: "logins"; readonly logins: LoginState }
   | { readonly kind: "principals"; readonly rows: readonly Principal[] }
   /** The cluster's key, then those before it; none while this node has none that counts. */
   | { readonly kind: "cluster_keys"; readonly keys: readonly string[] }

@@ -15,6 +15,8 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "user.password": "set a new password for",
   "user.code": "made a code to sign in for",
   "user.logout": "ended a login of",
+  "dashboard.code": "made a link to sign in to the dashboard",
+  "token.logout": "ended a dashboard session of the token",
   "token.create": "made the token",
   "token.delete": "deleted the token",
   "secret.put": "set the secret",

@@ -4,9 +4,10 @@ const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 export const accessLimits = {
-  /** Of a browser that signed in by the admin's token, or by a code of `pawl dashboard`. */
-  sessionMs: 7 * DAY_MS,
-  signInCodesMax: 64,
+  /** Codes of `pawl dashboard` that a node remembers. */
+  signInCodesMax: 4_096,
+  /** Of one user or token at one node. Each is an audit record, and a viewer must not be able to push out the others. */
+  signInCodesPerHourMax: 60,
   signInCodeMinutes: 10,
   /** Of the command line, of a browser, and of a code that is good for one new password. */
   loginMs: 30 * DAY_MS,

@@ -16,6 +16,7 @@ import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { findEnded } from "../jobs/tables/endedrows.ts";
 import type { State } from "../jobs/state.ts";
 import type { Principal, PrincipalFields } from "../jobs/tables/principals.ts";
+import { settingNames } from "../jobs/tables/settings.ts";
 import type { Change } from "../jobs/views.ts";
 import type { Plannable } from "./changes.ts";
 import { selectionText } from "./operations.ts";
@@ -219,6 +220,7 @@ class Judgement {
     const ofAdmins = { namespace: "access:admin", revoked: "cluster:admin" } as const;
     const permission = ofAdmins[name.split("/")[0] as keyof typeof ofAdmins] ?? (isOfNodes ? "cluster:operate" : "settings:write");
     this.need(permission, "*");
+    if (name === settingNames.adminLogouts) return { book: "access", action: "user.logout", target: this.name };
     const [sort = name, of] = name.split("/");
     const change = { [what]: [undefined, value ?? null] } as const;
     return { book: "access", action: `${sort}.${value === undefined ? "delete" : "set"}`, target: of, change };

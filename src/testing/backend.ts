@@ -60,6 +60,7 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: BackendP
     },
     usageOf: () => undefined,
     subscribe: () => () => undefined,
+    loginState: () => ({ epoch: "", adminLogouts: "" }),
     watchPrincipals: (changed) => changed([]),
     health: () => ({ live: true, ready: true }),
     metrics: refuse,

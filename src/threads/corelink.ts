@@ -16,6 +16,8 @@ import { CoreWatch } from "../cluster/figures/corewatch.ts";
 import { received } from "../cluster/port.ts";
 import type { ChangeRequest, CoreToFace, FaceToCore } from "../cluster/port.ts";
 import type { KeyUse } from "../jobs/command.ts";
+import { epochOf } from "../jobs/loginstate.ts";
+import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { Answered, CertificateEnd, Change, ChangeOrigin, ChangeReply, Consistency, Query } from "../jobs/views.ts";
 import { backupBytes } from "../storage/copies/backup.ts";
@@ -76,6 +78,7 @@ export class CoreLink {
   private toWorkers: (messages: readonly ToWorker[]) => void = () => undefined;
   private heardOfWorker: (executionId: string, token: number) => void = () => undefined;
   private self = "";
+  private logins: LoginState = { epoch: epochOf(""), adminLogouts: "" };
   private principals: readonly Principal[] = [];
   private readonly principalWatchers = new Set<(rows: readonly Principal[]) => void>();
   private isOpen = false;
@@ -163,6 +166,9 @@ export class CoreLink {
       case "job_types":
         this.offered = message.types;
         return;
+      case "logins":
+        this.logins = message.logins;
+        return;
       case "principals":
         this.principals = message.rows;
         for (const changed of this.principalWatchers) changed(message.rows);
@@ -244,6 +250,7 @@ export class CoreLink {
         wasReady: this.wasReady,
       }),
       metrics: async () => (await this.coreMetrics()) + (await faceMetrics()),
+      loginState: () => this.logins,
       watchPrincipals: (changed) => {
         this.principalWatchers.add(changed);
         changed(this.principals);

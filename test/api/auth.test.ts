@@ -71,7 +71,7 @@ test("a principal may do what it was given, no more", () => {
   assert.throws(() => need(reader, "jobs:read", "b"), /^PawlError: reader lacks jobs:read in b$/);
   assert.throws(() => need(reader, "jobs:read", "*"), /reader lacks jobs:read for all namespaces/);
   assert.throws(() => need(reader, "jobs:write", undefined), /reader lacks jobs:write$/);
-  const isAdmin = (token: string, given: string): boolean => adminTokens(() => [token])(given);
+  const isAdmin = (token: string, given: string): boolean => adminTokens(() => [token])(given) >= 0;
   assert.equal(isAdmin("a", "a"), true);
   // A token that no caller could send, or that would be cut, must not be known by less of it.
   for (const token of ["", "a b", "\u0141", "a".repeat(1025)]) assert.equal(codeOf(() => checkToken(token)), "config");

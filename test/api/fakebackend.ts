@@ -57,6 +57,12 @@ export class FakeBackend implements Backend {
     changed(this.principals);
   }
 
+  epoch = "";
+
+  loginState(): ReturnType<Backend["loginState"]> {
+    return { epoch: this.epoch, adminLogouts: this.settings.get(settingNames.adminLogouts) };
+  }
+
   tellPrincipals(rows: Principal[]): void {
     this.principals = rows;
     for (const changed of this.principalWatchers) changed(rows);

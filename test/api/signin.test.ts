@@ -37,7 +37,7 @@ test("a code signs in once; the cookie is for this site and this program alone",
   const good = await code(api);
   const answer = await login(api, { code: good });
   assert.equal(answer.statusCode, 200);
-  assert.match(String(answer.headers["set-cookie"]), /^pawl-[\w-]{12}=[\w.-]+; Max-Age=604800; Path=\/; HttpOnly; SameSite=Strict$/);
+  assert.match(String(answer.headers["set-cookie"]), /^pawl-[\w-]{12}=[\w.-]+; Max-Age=43200; Path=\/; HttpOnly; SameSite=Strict$/);
   const again = await login(api, { code: good });
   assert.equal(again.statusCode, 401);
   assert.match(again.json().detail, /this link was used already, or is too old: `pawl dashboard` prints a new one/);
@@ -73,11 +73,10 @@ test("each node takes the cookie until it ends; another token's and a changed on
   const second = await createApi({ ...options, token: TOKEN });
   const foreign = await createApi({ ...options, token: "another-token-0123456789" });
   assert.deepEqual([(await get(second, { cookie })).statusCode, (await get(foreign, { cookie })).statusCode], [200, 401]);
-  const [name = "", value = ""] = cookie.split("=");
-  const longer = `${name}=${Number(value.split(".", 1)[0]) + 1_000}${value.slice(value.indexOf("."))}`;
+  const longer = cookie.replace(/\.(\d{10})\./, (_, seconds) => `.${Number(seconds) + 1_000}.`);
   assert.equal((await get(api, { cookie: longer })).statusCode, 401);
   assert.equal((await get(api, { cookie, authorization: "Bearer wrong" })).statusCode, 401, "a token that is given counts alone");
-  system.advance(limits.sessionMs);
+  system.advance(limits.browserLoginMs);
   assert.equal((await get(api, { cookie })).statusCode, 401);
 });
 

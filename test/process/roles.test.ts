@@ -49,7 +49,7 @@ public     any        POST   /api/v1/auth/login                      {"name":"no
 public     any        POST   /api/v1/auth/logout
 own        any        POST   /api/v1/auth/password                   {"password":"x","new_password":"y"}
 own        any        GET    /api/v1/auth/me
-admin      cluster    POST   /api/v1/auth/codes
+own        any        POST   /api/v1/auth/codes
 admin      any        GET    /api/v1/users
 admin      any        POST   /api/v1/users                           {"name":"x y","grants":["viewer@reports"]}
 admin      any        GET    /api/v1/users/nobody

@@ -21,6 +21,7 @@ import { LogIn } from "./loginroute.ts";
 import { Passwords } from "./passwords.ts";
 import { Rates } from "./rates.ts";
 import { Refusals } from "./refusals.ts";
+import { SignInCodes } from "./signincodes.ts";
 import { tokenRoutes } from "./tokenroutes.ts";
 import { userRoutes } from "./userroutes.ts";
 
@@ -50,12 +51,14 @@ export function accessTo(options: AccessOptions): Access {
   const callers = new Callers({ ...options, refusals });
   const rows = { backend, people: callers.people };
   const passwords = new Passwords(system);
-  const logIn = new LogIn({ rows, callers, passwords, backOff: new BackOff(system), refusals, system });
+  const codes = new SignInCodes(system);
+  const logIn = new LogIn({ rows, callers, codes, passwords, backOff: new BackOff(system), refusals, system });
   const doors = new Doors(callers, system, options.isRotating);
   backend.watchPrincipals(() => doors.held.look());
   return {
     routes: [
-      ...signInRoutes({ rows, callers, logIn, system }), ...userRoutes(rows, system), ...tokenRoutes(rows, system), ...auditRoutes(backend),
+      ...signInRoutes({ rows, callers, codes, logIn, system, warn }),
+      ...userRoutes(rows, system), ...tokenRoutes(rows, system), ...auditRoutes(backend),
     ],
     metrics: () => refusals.text(),
     identify: (request) => callers.of(request.headers, request.ip),
@@ -87,6 +90,8 @@ class Doors {
     if ((site !== undefined || origin !== undefined) && (caller.isBrowser || isChange)) {
       refuseCrossSite({ site: [site].flat()[0], origin, host: request.host });
     }
+    // The leader judges rights again, but not logouts, and a node that was away may have missed one.
+    if (isChange && caller.login !== undefined) this.callers.needCaughtUp();
     this.rates.take(caller);
     const isRepeatable = route?.change === true && route.audit === "command" && key !== undefined;
     if (route !== undefined && !isRepeatable) checkRoute(route, caller);

@@ -13,8 +13,9 @@ import { adminTokens, bearerOf } from "../auth.ts";
 import type { Backend } from "../backend.ts";
 import { HttpRefusal } from "../problem.ts";
 import { Sessions } from "../session.ts";
+import type { Session } from "../session.ts";
 import { fits, tokenIdIn } from "./credentials.ts";
-import { Logins, countsFor } from "./logins.ts";
+import { Logins, adminLogoutsIn, countsFor } from "./logins.ts";
 import type { Login } from "./logins.ts";
 import { People } from "./people.ts";
 import type { Known } from "./people.ts";
@@ -38,6 +39,9 @@ export type Caller = {
   readonly login?: Login | undefined;
 };
 
+export type Credential = Pick<IncomingHttpHeaders, "authorization" | "cookie">;
+export type NamedSession = Session & { readonly name: string };
+
 export const admin: Caller = { name: "admin", number: 0, rights: everything, scope: "", isBrowser: false };
 
 /** Of routes that need no credential. What it would ask of the core is refused there. */
@@ -54,21 +58,24 @@ export type CallersOptions = {
 export class Callers {
   readonly people: People;
   readonly sessions: Sessions;
-  readonly isAdmin: (token: string) => boolean;
+  private readonly adminSeals: Seals;
+  private readonly adminPositionOf: (token: string) => number;
   private readonly options: CallersOptions;
 
   constructor(options: CallersOptions) {
     this.options = options;
     this.people = new People(options.backend);
     const { backend, hasTls, system, tokens } = options;
+    const sealsOf = (keys: () => readonly string[]): Seals => new Seals(() => keys().map((key) => key + backend.loginState().epoch));
     // Right after the start of a new cluster it has no key yet.
-    const logins = new Logins(new Seals(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]), system);
-    this.sessions = new Sessions(new Seals(tokens), logins, hasTls, system);
-    this.isAdmin = adminTokens(options.tokens);
+    const logins = new Logins(sealsOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]), system);
+    this.adminSeals = sealsOf(tokens);
+    this.sessions = new Sessions(this.adminSeals, logins, hasTls, system);
+    this.adminPositionOf = adminTokens(tokens);
   }
 
   /** Undefined when nothing good was sent. */
-  find({ authorization, cookie }: IncomingHttpHeaders): Caller | undefined {
+  find({ authorization, cookie }: Credential): Caller | undefined {
     const token = bearerOf(authorization);
     if (authorization === undefined) return this.ofCookie(cookie);
     return token === undefined ? undefined : this.ofToken(token);
@@ -82,10 +89,31 @@ export class Callers {
     const token = bearerOf(authorization);
     if (authorization === undefined && cookie === undefined) throw unknown("send the header Authorization: Bearer <token>");
     const isOfSomebody = token?.startsWith("pawl_") ?? authorization === undefined;
-    const { ready, wasReady = ready } = this.options.backend.health();
-    if (isOfSomebody && !wasReady) throw new PawlError("unavailable", "this node does not know yet who may come in");
+    if (isOfSomebody) this.needCaughtUp();
     if (authorization !== undefined) this.options.refusals.count("token", address);
     throw unknown(authorization === undefined ? "send the header Authorization: Bearer <token>" : "this token is not known here");
+  }
+
+  /** Throws unavailable (W3). */
+  needCaughtUp(): void {
+    const { ready, wasReady = ready } = this.options.backend.health();
+    if (!wasReady) throw new PawlError("unavailable", "this node does not know yet who may come in");
+  }
+
+  isAdmin(token: string): boolean {
+    return this.adminPositionOf(token) >= 0;
+  }
+
+  /** A browser session that has this credential's name and rights, and ends with it. Undefined when the credential is not good. */
+  sessionFrom(credential: Credential): NamedSession | undefined {
+    const caller = this.find(credential);
+    if (caller === undefined) return undefined;
+    const { name, number, login, expiresAtMs } = caller;
+    const holder = this.people.of(number)?.row ?? { number, ...adminLogoutsIn(this.options.backend.loginState()) };
+    // A browser can only share its own session: else it could renew itself for ever.
+    if (caller.isBrowser) return { name, ...this.sessions.begin(holder, login) };
+    const mark = login?.mark ?? this.adminSeals.all()[this.adminPositionOf(bearerOf(credential.authorization) ?? "")]?.mark;
+    return { name, ...this.sessions.begin(holder, { parentId: login?.id, mark, expiresAtMs }) };
   }
 
   private ofToken(token: string): Caller | undefined {
@@ -96,26 +124,27 @@ export class Callers {
     const row = id === undefined ? undefined : this.people.withId(id);
     if (!fits(token, row?.hash) || row === undefined || (row.expiresAtMs ?? Infinity) <= this.options.system.wallMs()) return undefined;
     const known = this.people.of(row.number);
-    if (known === undefined) return undefined;
-    const name = known.owner?.name ?? row.name;
-    return { ...callerOf(known), name, via: `token ${row.name}`, expiresAtMs: row.expiresAtMs, isBrowser: false };
+    return known && { ...callerOf(known), expiresAtMs: row.expiresAtMs, isBrowser: false };
   }
 
   private ofCookie(cookie: string | undefined): Caller | undefined {
-    const session = this.sessions.of(cookie);
-    if (session?.login !== undefined) return this.ofLogin(session.login, true);
-    return session && { ...admin, expiresAtMs: session.expiresAtMs, isBrowser: true };
+    return this.sessions.of(cookie).map((login) => this.ofLogin(login, true)).find((caller) => caller !== undefined);
   }
 
   private ofLogin(login: Login, isBrowser: boolean): Caller | undefined {
+    const own = { expiresAtMs: login.expiresAtMs, isBrowser, login };
     const known = this.people.of(login.number);
-    if (known === undefined || !countsFor(known.row, login)) return undefined;
-    return { ...callerOf(known), via: "login", expiresAtMs: login.expiresAtMs, isBrowser, login };
+    if (known?.row.kind !== "user" && !isBrowser) return undefined;
+    if (known !== undefined) return countsFor(known.row, login) ? { ...callerOf(known), ...own } : undefined;
+    // The cluster's key makes nobody the admin.
+    const isAdmin = login.number === 0 && this.adminSeals.withMark(login.mark) !== undefined;
+    return isAdmin && countsFor(adminLogoutsIn(this.options.backend.loginState()), login) ? { ...admin, ...own } : undefined;
   }
 }
 
-function callerOf({ row, rights, scope }: Known): Pick<Caller, "name" | "number" | "rights" | "scope" | "rate"> {
-  return { name: row.name, number: row.number, rights, scope, rate: row.rate };
+function callerOf({ row, owner, rights, scope }: Known): Pick<Caller, "name" | "number" | "via" | "rights" | "scope" | "rate"> {
+  const via = row.kind === "user" ? "login" : `token ${row.name}`;
+  return { name: (owner ?? row).name, number: row.number, via, rights, scope, rate: row.rate };
 }
 
 function unknown(why: string): HttpRefusal {

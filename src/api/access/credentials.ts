@@ -47,9 +47,10 @@ export function tokenIdIn(text: string): string | undefined {
   return sum !== undefined && sum === sumOf(body) ? id : undefined;
 }
 
-export function newCode(): { readonly code: string; readonly hash: string } {
+/** `epoch`: see jobs/loginstate.ts. A backup holds the hashes of codes that may have been used since. */
+export function newCode(epoch: string): { readonly code: string; readonly hash: string } {
   const code = letters(CODE_CHARS);
-  return { code, hash: hashOf(code) };
+  return { code, hash: hashOf(code + epoch) };
 }
 
 export function isCode(text: string): boolean {

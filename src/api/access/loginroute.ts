@@ -1,5 +1,5 @@
-// Owns: how somebody logs in: a user by name and password, or by a code that is good once and a new password; the admin by his token, or a
-// code of `pawl dashboard`. What a login is afterwards is logins.ts's.
+// Owns: how somebody logs in: a user by name and password, or by a code that is good once and a new password; the admin by his token;
+// anybody by a code of `pawl dashboard`. What a login is afterwards is logins.ts's.
 // (I1) Wrong names, wrong passwords and used codes get the same answer, after the same work.
 // (I2) A code is used up by the entry that sets the password: of two who have it one gets in.
 
@@ -9,17 +9,19 @@ import type { ChangeOrigin } from "../../jobs/views.ts";
 import type { System } from "../../system.ts";
 import { HttpRefusal } from "../problem.ts";
 import type { BackOff } from "./backoff.ts";
-import type { Callers } from "./callers.ts";
+import type { Callers, NamedSession } from "./callers.ts";
 import { fits, isCode } from "./credentials.ts";
 import type { LoginBody } from "./forms.ts";
 import type { Passwords } from "./passwords.ts";
 import type { Refusals, Why } from "./refusals.ts";
 import { change, fieldsOf, fresh, vouched } from "./rowchange.ts";
 import type { Rows } from "./rowchange.ts";
+import type { SignInCodes } from "./signincodes.ts";
 
 export type LoginParts = {
   readonly rows: Rows;
   readonly callers: Callers;
+  readonly codes: SignInCodes;
   readonly passwords: Passwords;
   readonly backOff: BackOff;
   readonly refusals: Refusals;
@@ -40,16 +42,17 @@ export class LogIn {
     this.parts = parts;
   }
 
-  /** The user, or "admin". Throws unauthorized. */
-  async by({ name, password, code, token }: LoginBody, origin: ChangeOrigin): Promise<Principal | "admin"> {
+  /** The user, or the browser session that a token or a link has opened. Throws unauthorized. */
+  async by({ name, password, code, token }: LoginBody, origin: ChangeOrigin): Promise<Principal | NamedSession> {
     const address = origin.from ?? "";
-    const { callers } = this.parts;
+    const { callers, codes } = this.parts;
     if (token !== undefined && code === undefined && name === undefined) {
-      return callers.isAdmin(token) ? "admin" : this.wrong("token", address);
+      const session = callers.isAdmin(token) ? callers.sessionFrom({ authorization: `Bearer ${token}` }) : undefined;
+      return session ?? this.wrong("token", address);
     }
     if (code !== undefined && token === undefined && name === undefined) {
-      if (password === undefined && callers.sessions.take(code)) return "admin";
-      return this.byCode(code, password, origin, address);
+      const credential = password === undefined ? codes.take(code) : undefined;
+      return (credential && callers.sessionFrom(credential)) ?? this.byCode(code, password, origin, address);
     }
     if (name !== undefined && password !== undefined && code === undefined && token === undefined) {
       return this.byPassword(name.trim().toLowerCase(), password, address);
@@ -93,9 +96,10 @@ export class LogIn {
 
   private withCode(code: string): Principal | undefined {
     const nowMs = this.parts.system.wallMs();
+    const { epoch } = this.parts.rows.backend.loginState();
     let found: Principal | undefined;
     for (const row of this.parts.rows.people.all()) {
-      if (row.code !== undefined && row.code.expiresAtMs > nowMs && fits(code, row.code.hash)) found = row;
+      if (row.kind === "user" && row.code !== undefined && row.code.expiresAtMs > nowMs && fits(code + epoch, row.code.hash)) found = row;
     }
     return found;
   }

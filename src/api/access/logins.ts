@@ -1,8 +1,10 @@
-// Owns: logins of users as texts: who it is, until when, and a signature. Nothing of them is kept, so a login writes nothing to the log.
+// Owns: logins as texts: who it is, until when, and a signature. Nothing of them is kept, so a login writes nothing to the log.
 // (L1) A login counts for as long as the user's row does not say otherwise: a new password ends all of them, a logout the one.
 // (L2) One of a browser is good as a cookie only, one of the command line as a bearer token only.
+// (L3) A session that was made from another credential never outlives it.
 
 import { randomBytes } from "node:crypto";
+import type { LoginState } from "../../jobs/loginstate.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -10,10 +12,26 @@ import type { Seals } from "./seals.ts";
 
 const SECOND_MS = 1_000;
 const PREFIX = "pawl_s_";
-const LOGIN = /^((browser|terminal)\.(\d{1,10})\.(\d{1,10})\.(\d{1,12})\.([\w-]{16}))\.([\w-]{43})$/;
+const LOGIN = /^((browser|terminal)\.(\d{1,10})\.(\d{1,10})\.(\d{1,12})\.([\w-]{16})(?:\.([\w-]{16}))?)\.([\w-]{43})$/;
 
 export type LoginKind = "browser" | "terminal";
-export type Login = { readonly number: number; readonly serial: number; readonly id: string; readonly expiresAtMs: number };
+export type Login = {
+  /** Of its user or token; 0 for the admin. */
+  readonly number: number;
+  readonly serial: number;
+  readonly id: string;
+  /** The login on a command line from which this session was made. */
+  readonly parentId: string | undefined;
+  /** Of the key that signed it. */
+  readonly mark: string;
+  readonly expiresAtMs: number;
+};
+
+/** Which logins of a user, a token or the admin have ended. */
+export type Logouts = Pick<Principal, "loginsFrom" | "endedLogins">;
+export type Holder = Logouts & Pick<Principal, "number">;
+/** What a session takes over from the credential that it is made from (L3). */
+export type Inherited = { readonly [Field in "id" | "parentId" | "mark" | "expiresAtMs"]?: Login[Field] | undefined };
 
 export class Logins {
   private readonly seals: Seals;
@@ -24,32 +42,38 @@ export class Logins {
     this.system = system;
   }
 
-  begin(kind: LoginKind, { number, loginsFrom = 0 }: Principal): { readonly text: string; readonly expiresAtMs: number } {
+  begin(kind: LoginKind, holder: Holder, inherited: Inherited = {}): { readonly text: string; readonly expiresAtMs: number } {
+    const { id = randomBytes(12).toString("base64url"), parentId, mark, expiresAtMs = Infinity } = inherited;
     const validMs = kind === "browser" ? limits.browserLoginMs : limits.loginMs;
-    const seconds = Math.floor((this.system.wallMs() + validMs) / SECOND_MS);
-    const content = `${kind}.${number}.${loginsFrom}.${seconds}.${randomBytes(12).toString("base64url")}`;
-    const text = `${content}.${this.seals.first().sign(content)}`;
+    const seconds = Math.floor(Math.min(this.system.wallMs() + validMs, expiresAtMs) / SECOND_MS);
+    const content = [kind, holder.number, holder.loginsFrom ?? 0, seconds, id, parentId ?? []].flat().join(".");
+    const text = `${content}.${(this.seals.withMark(mark) ?? this.seals.first()).sign(content)}`;
     return { text: kind === "terminal" ? PREFIX + text : text, expiresAtMs: seconds * SECOND_MS };
   }
 
   /** Undefined for what is none, has ended by itself or is of the other kind (L2). Whether it still counts is countsFor()'s. */
   read(kind: LoginKind, given: string): Login | undefined {
     if (kind === "terminal" && !given.startsWith(PREFIX)) return undefined;
-    const [, content = "", of, number, serial, seconds, id = "", signature = ""] =
+    const [, content = "", of, number, serial, seconds, id = "", parentId, signature = ""] =
       LOGIN.exec(kind === "terminal" ? given.slice(PREFIX.length) : given) ?? [];
-    if (of !== kind || !this.seals.isSigned(content, signature)) return undefined;
+    const seal = of === kind ? this.seals.signerOf(content, signature) : undefined;
     const expiresAtMs = Number(seconds) * SECOND_MS;
-    return expiresAtMs > this.system.wallMs() ? { number: Number(number), serial: Number(serial), id, expiresAtMs } : undefined;
+    if (seal === undefined || expiresAtMs <= this.system.wallMs()) return undefined;
+    return { number: Number(number), serial: Number(serial), id, parentId, mark: seal.mark, expiresAtMs };
   }
 }
 
-/** (L1) */
-export function countsFor({ kind, loginsFrom = 0, endedLogins = [] }: Principal, { serial, id }: Login): boolean {
-  return kind === "user" && serial === loginsFrom && !endedLogins.some((ended) => ended.id === id);
+/** (L1, L3) */
+export function countsFor({ loginsFrom = 0, endedLogins = [] }: Logouts, { serial, id, parentId }: Login): boolean {
+  return serial === loginsFrom && !endedLogins.some((ended) => ended.id === id || ended.id === parentId);
 }
 
-/** What a user's row says once this login has ended. */
-export function withoutLogin({ loginsFrom = 0, endedLogins = [] }: Principal, login: Login, nowMs: number): Partial<Principal> {
+export function adminLogoutsIn({ adminLogouts }: LoginState): Logouts {
+  return JSON.parse(adminLogouts || "{}") as Logouts;
+}
+
+/** What changes once this login has ended. */
+export function withoutLogin({ loginsFrom = 0, endedLogins = [] }: Logouts, login: Login, nowMs: number): Logouts {
   const ended = [...endedLogins.filter(({ untilMs }) => untilMs > nowMs), { id: login.id, untilMs: login.expiresAtMs }];
   return ended.length > limits.endedLoginsMax ? { loginsFrom: loginsFrom + 1, endedLogins: [] } : { endedLogins: ended };
 }

@@ -7,9 +7,9 @@ import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Backend } from "../backend.ts";
-import type { Action, Call, Route } from "../registry.ts";
+import type { Call, Route } from "../registry.ts";
 
-type Warn = (fields: object, message: string) => void;
+export type Warn = (fields: object, message: string) => void;
 
 /** The same row; if it is an order, with its record before it. */
 export function recorded(row: Route, backend: Backend, system: System, warn: Warn): Route {
@@ -23,7 +23,7 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
   return {
     ...row,
     handle: async (call) => {
-      if (audit === "cluster.backup" && call.caller.number === 0) await unlessLate(write(call), audit, system, warn);
+      if (audit === "cluster.backup" && call.caller.number === 0) await unlessLate(write(call), { action: audit }, system, warn);
       else await write(call);
       return row.handle(call);
     },
@@ -31,13 +31,13 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
 }
 
 /** (R1) */
-function ifNeeded(error: unknown): void {
+export function ifNeeded(error: unknown): void {
   if (!(error instanceof PawlError) || error.code !== "upgrade_pending") throw error;
 }
 
 /** (R2) */
-async function unlessLate(writing: Promise<void>, action: Action, system: System, warn: Warn): Promise<void> {
-  const failed = (error: unknown): void => warn({ err: error, action }, "this was done, but is not in the audit log");
+export async function unlessLate(writing: Promise<unknown>, record: object, system: System, warn: Warn): Promise<void> {
+  const failed = (error: unknown): void => warn({ err: error, ...record }, "this was done, but is not in the audit log");
   await new Promise<void>((resolve) => {
     const timer = system.after(limits.recordPatienceMs, resolve);
     void writing.catch(failed).then(() => {

@@ -5,7 +5,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
-import type { ChangeOrigin } from "../../jobs/views.ts";
+import type { Change, ChangeOrigin } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
@@ -17,7 +17,7 @@ export async function fresh(backend: Backend): Promise<void> {
 }
 
 /** (R2) */
-export function vouched(name: string, { from, route }: ChangeOrigin, via: string): ChangeOrigin {
+export function vouched(name: string, { from, route }: ChangeOrigin, via: string | undefined): ChangeOrigin {
   return { principal: name, from, route, via };
 }
 
@@ -32,12 +32,19 @@ export async function make({ backend }: Rows, value: PrincipalFields, origin: Ch
 export async function change(
   { backend, people }: Rows, name: string, next: (row: Principal) => PrincipalFields | undefined, origin: ChangeOrigin,
 ): Promise<void> {
-  for (let left: number = limits.changeMergesMax; ; left--) {
-    await fresh(backend);
+  await merged(backend, origin, () => {
     const row = people.named(name);
     if (row === undefined) throw unknownName(name);
+    return { kind: "principal", name, number: row.number, from: row.index, value: next(row) };
+  });
+}
+
+/** Makes a change from the newest state, and again when somebody else was faster (R1). */
+export async function merged(backend: Backend, origin: ChangeOrigin, next: () => Change): Promise<void> {
+  for (let left: number = limits.changeMergesMax; ; left--) {
+    await fresh(backend);
     try {
-      await backend.change({ kind: "principal", name, number: row.number, from: row.index, value: next(row) }, origin);
+      await backend.change(next(), origin);
       return await fresh(backend);
     } catch (error) {
       if (left === 0 || !(error instanceof PawlError) || error.code !== "conflict") throw error;

@@ -33,8 +33,12 @@ export class Seals {
     return this.all()[0] as Seal;
   }
 
-  isSigned(text: string, signature: string): boolean {
-    return this.all().some((seal) => {
+  withMark(mark: string | undefined): Seal | undefined {
+    return this.all().find((seal) => seal.mark === mark);
+  }
+
+  signerOf(text: string, signature: string): Seal | undefined {
+    return this.all().find((seal) => {
       const expected = Buffer.from(seal.sign(text));
       const given = Buffer.from(signature);
       return given.length === expected.length && timingSafeEqual(given, expected);

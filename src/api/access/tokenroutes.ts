@@ -80,7 +80,7 @@ function placeOf({ own, name, grants }: NewTokenBody, caller: Caller): Pick<Prin
     if (grants !== undefined && grants.length > 0) return { name, grants };
     throw new PawlError("unprocessable", "grants: say what the token may do, like submitter@reports", { field: "grants" });
   }
-  if (caller.login === undefined) {
+  if (caller.via !== "login") {
     throw new PawlError("forbidden", "own: only a user who has logged in makes tokens for himself; others name grants", { field: "own" });
   }
   return { name: `${caller.name}:${name}`, grants: grants ?? ALL_OF_HIS, owner: caller.number };

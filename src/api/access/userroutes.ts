@@ -45,7 +45,7 @@ export function userRoutes(rows: Rows, system: System): readonly Route[] {
       summary: "Makes a user, with a code that is good for one login, which sets the password",
       handle: async ({ body: { name, grants = [], rate }, origin }) => {
         checkGrants(grants);
-        const { code, hash } = newCode();
+        const { code, hash } = newCode(rows.backend.loginState().epoch);
         const expiresAtMs = system.wallMs() + limits.userCodeMs;
         await make(rows, { kind: "user", name, grants, ...(rate && { rate }), code: { hash, expiresAtMs } }, origin);
         return { status: 201, body: toldCode(rows, name, code, hash) };
@@ -57,7 +57,8 @@ export function userRoutes(rows: Rows, system: System): readonly Route[] {
       handle: async ({ body: { grants, rate }, param, origin, caller }) => {
         checkGrants(grants ?? []);
         const name = param("user");
-        await change(rows, name, (row) => withRate({ ...fieldsOf(changeable(row, caller)), grants: grants ?? row.grants }, rate), origin);
+        const granted = (row: Principal): PrincipalFields => ({ ...fieldsOf(changeable(user(row), caller)), grants: grants ?? row.grants });
+        await change(rows, name, (row) => withRate(granted(row), rate), origin);
         return { body: presentUser(seen(rows, caller, name), caller) };
       },
     }),
@@ -82,9 +83,9 @@ function loginsOf(rows: Rows, system: System, one: string): readonly Route[] {
       summary: "A code that is good for one login, which sets a new password",
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
-        const { code, hash } = newCode();
+        const { code, hash } = newCode(rows.backend.loginState().epoch);
         const made = { hash, expiresAtMs: system.wallMs() + limits.userCodeMs };
-        await change(rows, name, (row) => ({ ...fieldsOf(changeable(row, caller)), code: made }), origin);
+        await change(rows, name, (row) => ({ ...fieldsOf(changeable(user(row), caller)), code: made }), origin);
         return { status: 201, body: toldCode(rows, name, code, hash) };
       },
     }),
@@ -94,7 +95,7 @@ function loginsOf(rows: Rows, system: System, one: string): readonly Route[] {
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
         const loggedOut = (row: Principal): PrincipalFields => {
-          return { ...fieldsOf(changeable(row, caller)), loginsFrom: (row.loginsFrom ?? 0) + 1, endedLogins: undefined };
+          return { ...fieldsOf(changeable(user(row), caller)), loginsFrom: (row.loginsFrom ?? 0) + 1, endedLogins: undefined };
         };
         await change(rows, name, loggedOut, origin);
         return { body: presentUser(seen(rows, caller, name), caller) };
@@ -133,6 +134,12 @@ export function grantsSeen({ rights }: Caller, { grants }: Pick<Principal, "gran
 
 export function sees(caller: Caller, row: Principal): boolean {
   return caller.rights.may("access:admin", "*") || grantsSeen(caller, row).length > 0;
+}
+
+/** Users and tokens share their names, and a token has no password. */
+function user(row: Principal): Principal {
+  if (row.kind === "user") return row;
+  throw unknownName(row.name);
 }
 
 function seen({ people }: Rows, caller: Caller, name: string): Principal {

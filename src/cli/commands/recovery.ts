@@ -71,6 +71,9 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   const ended = `${unknown} end as unknown, ${cancelled} as cancelled`;
   out.line(`executions that had not ended: ${goOn} go on, those that had started with a newer token; ${ended}`);
   out.line(`fencing tokens from now on are above ${tokenText(outlook.tokenCounter, SHARD)}`);
+  if (outlook.principals === 0) return;
+  out.line(`users and tokens: ${outlook.principals}. Everybody must log in again. Later deletions and changes of passwords or grants`);
+  out.line("are lost: check `pawl user ls` and `pawl token ls`, and repeat them");
 }
 
 function tellNext({ node }: Config, { out }: Context): void {

@@ -1,6 +1,8 @@
-// Owns: what the face knows of the state without asking, as soon as an entry changes it: users and tokens, since it lets callers in, and
-// which types of jobs anybody has offered to run, since jobs of these are taken.
+// Owns: what the face knows of the state without asking, as soon as an entry changes it: users, tokens and logins, since it lets callers
+// in, and which types of jobs anybody has offered to run, since jobs of these are taken.
 
+import { epochOf } from "../../jobs/loginstate.ts";
+import type { LoginState } from "../../jobs/loginstate.ts";
 import type { State } from "../../jobs/state.ts";
 import { knownTypes, settingNames } from "../../jobs/tables/settings.ts";
 import type { CoreToFace } from "../port.ts";
@@ -9,6 +11,7 @@ import { PrincipalFeed } from "./principalfeed.ts";
 export class FaceFeed {
   private readonly post: (message: CoreToFace) => void;
   private readonly principals: PrincipalFeed;
+  private logins: LoginState | undefined;
   private types = "";
 
   constructor(post: (message: CoreToFace) => void) {
@@ -18,6 +21,12 @@ export class FaceFeed {
 
   /** After each entry. */
   look(state: State): void {
+    const epoch = epochOf(state.clusterId);
+    const adminLogouts = state.settings.get(settingNames.adminLogouts);
+    if (epoch !== this.logins?.epoch || adminLogouts !== this.logins.adminLogouts) {
+      this.logins = { epoch, adminLogouts };
+      this.post({ kind: "logins", logins: this.logins });
+    }
     this.principals.look(state);
     const types = state.settings.get(settingNames.types);
     if (types === this.types) return;

@@ -19,6 +19,8 @@ export type Outlook = {
   readonly cancelled: number;
   /** All tokens will be above this counter. */
   readonly tokenCounter: number;
+  /** Users and tokens, which count again even if they were deleted later. */
+  readonly principals: number;
 };
 
 const NOTHING = new Uint8Array(0);
@@ -56,5 +58,5 @@ export function outlookOf(state: State, entries: readonly Entry[]): Outlook {
   }
   const ended = (name: (typeof endings)[number]): number => tally.counts.get(name) ?? 0;
   const counts = { jobs: jobs.pool.count, unsureJobs, goOn: live.pool.count, unknown: ended("unknown"), cancelled: ended("cancelled") };
-  return { ...counts, unsureFromMs, tokenCounter: state.tokenCounter };
+  return { ...counts, unsureFromMs, tokenCounter: state.tokenCounter, principals: state.principals.rows.size };
 }

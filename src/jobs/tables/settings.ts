@@ -23,6 +23,8 @@ export const settingNames = {
   trouble: "trouble",
   /** The fingerprint of the key that protects secrets. */
   key: "key",
+  /** Dashboard sessions of the admin that ended before their time. */
+  adminLogouts: "logouts",
   /** Types of jobs that workers have offered to run, as a list. */
   types: "types",
 } as const;

@@ -1,0 +1,187 @@
+// The table of credentials in docs/access.md, row by row, at each of three real nodes: who the audit log names, what ends each one, and
+// which of them a restored cluster accepts. How long they last is tested with a clock that moves, in test/api/.
+
+import assert from "node:assert/strict";
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { Pawl, TOKEN, layOut, ran, until } from "../support/processes.ts";
+import type { RealCluster, RealNode } from "../support/processes.ts";
+
+type Credential = Readonly<Record<string, string>>;
+type Answer = { readonly status: number; readonly body: Record<string, string>; readonly cookie: Credential };
+
+const PASSWORD = "correct horse battery";
+const bearer = (token = ""): Credential => ({ authorization: `Bearer ${token}` });
+const admin = bearer(TOKEN);
+
+class Desk {
+  readonly cluster: RealCluster;
+  readonly first: RealNode;
+
+  constructor(cluster: RealCluster) {
+    this.cluster = cluster;
+    this.first = cluster.nodes[0] as RealNode;
+  }
+
+  async ask(by: Credential, request: string, body?: object, node = this.first): Promise<Answer> {
+    const [method = "", path = ""] = request.split(" ");
+    const sent = body && { headers: { ...by, "content-type": "application/json" }, body: JSON.stringify(body) };
+    const response = await fetch(`${node.api}/api/v1${path}`, { method, headers: by, ...sent });
+    const cookie = response.headers.get("set-cookie")?.split(";", 1)[0] ?? "";
+    return { status: response.status, body: (await response.json()) as Answer["body"], cookie: { cookie } };
+  }
+
+  async done(by: Credential, request: string, body?: object): Promise<Answer> {
+    const answer = await this.ask(by, request, body);
+    assert.ok(answer.status < 300, `${request}: ${JSON.stringify(answer.body)}`);
+    return answer;
+  }
+
+  async newUser(name: string): Promise<Credential> {
+    const { code } = (await this.done(admin, "POST /users", { name, grants: ["cluster:admin@*"] })).body;
+    const { token } = (await this.done({}, "POST /auth/login", { code, password: PASSWORD })).body;
+    await this.refuse({ code, password: PASSWORD });
+    return bearer(token);
+  }
+
+  async logIn(name: string, cookie = false): Promise<Credential> {
+    const answer = await this.done({}, "POST /auth/login", { name, password: PASSWORD, cookie });
+    return cookie ? answer.cookie : bearer(answer.body["token"]);
+  }
+
+  async newToken(name: string, owner?: Credential): Promise<Credential> {
+    const body = owner === undefined ? { name, grants: ["cluster:admin@*"] } : { name, own: true };
+    return bearer((await this.done(owner ?? admin, "POST /tokens", body)).body["token"]);
+  }
+
+  async link(by: Credential): Promise<object> {
+    return { code: (await this.done(by, "POST /auth/codes", {})).body["code"] };
+  }
+
+  async session(by: Credential): Promise<Credential> {
+    return (await this.done({}, "POST /auth/login", await this.link(by))).cookie;
+  }
+
+  /** Every node takes these for that name, or refuses them with that status, once it has applied what was committed. */
+  async expect(wanted: string | 401, ...credentials: readonly Credential[]): Promise<void> {
+    for (const node of this.cluster.nodes) {
+      await until(`${node.id} has caught up`, 30_000, async () => (await this.ask(admin, "GET /users", undefined, node)).status === 200);
+      const answers = await Promise.all(credentials.map((by) => this.ask(by, "GET /auth/me", undefined, node)));
+      assert.deepEqual(answers.map(({ status, body }) => body["name"] ?? status), credentials.map(() => wanted), node.id);
+    }
+  }
+
+  async refuse(login: object): Promise<void> {
+    for (const node of this.cluster.nodes) assert.equal((await this.ask({}, "POST /auth/login", login, node)).status, 401, node.id);
+  }
+
+  /** These credentials, and the sessions and links made from them, work until `end` and not after it. */
+  async endWith(name: string, credentials: readonly Credential[], end: () => Promise<unknown>): Promise<void> {
+    const all = [...credentials, ...(await Promise.all(credentials.map((by) => this.session(by))))];
+    const link = await this.link(credentials[0] as Credential);
+    await this.expect(name, ...all);
+    await end();
+    await this.expect(401, ...all);
+    await this.refuse(link);
+  }
+
+  async newestRecord(): Promise<string> {
+    const { items: [record] } = await this.cluster.client.audit.page({ book: "access", limit: 1 });
+    return [record?.action, record?.principal, record?.via].join(" ").trim();
+  }
+
+  async keyIsEverywhere(): Promise<void> {
+    for (const node of this.cluster.nodes) {
+      const set = (): Promise<Answer> => this.ask(admin, "PUT /secrets/probe", { value: "a value of some length" }, node);
+      await until(`${node.id} has the cluster key`, 30_000, async () => (await set()).status < 300);
+    }
+  }
+}
+
+async function eachEnds(desk: Desk): Promise<void> {
+  const login = await desk.newUser("anna");
+  const [own, ci] = [await desk.newToken("laptop", login), await desk.newToken("ci")];
+  const makers = [[login, "anna", " login"], [own, "anna", " token anna:laptop"], [ci, "ci", " token ci"], [admin, "admin", ""]] as const;
+  for (const [by, name, via] of makers) {
+    const session = await desk.session(by);
+    assert.equal(await desk.newestRecord(), `dashboard.code ${name}${via}`);
+    await desk.done(session, "POST /cluster/clock/confirm");
+    assert.equal(await desk.newestRecord(), `cluster.clock ${name}${via}`);
+    await desk.endWith(name, [session], () => desk.done(session, "POST /auth/logout"));
+    await desk.expect(name, by);
+  }
+  await desk.endWith("ci", [ci], () => desk.done(admin, "DELETE /tokens/ci"));
+  await desk.endWith("anna", [login], () => desk.done(login, "POST /auth/logout"));
+  await desk.endWith("anna", [await desk.logIn("anna", true)], () => desk.done(admin, "POST /users/anna/logout"));
+  await desk.endWith("anna", [await desk.logIn("anna")], () => desk.done(admin, "POST /cluster/key"));
+  const passwords = { password: PASSWORD, new_password: `${PASSWORD} stapled` };
+  await desk.endWith("anna", [await desk.logIn("anna")], () => desk.done(own, "POST /auth/password", passwords));
+  const last = bearer((await desk.done({}, "POST /auth/login", { name: "anna", password: passwords.new_password })).body["token"]);
+  const { code } = (await desk.done(admin, "POST /users/anna/code")).body;
+  await desk.endWith("anna", [last, own], () => desk.done(admin, "DELETE /users/anna"));
+  await desk.refuse({ code, password: PASSWORD });
+}
+
+async function adminTokenEnds(desk: Desk): Promise<void> {
+  const second = "a-second-admin-token-0123456789";
+  const write = async (text: string, status: number): Promise<void> => {
+    writeFileSync(join(desk.cluster.folder, "admin.token"), text);
+    for (const node of desk.cluster.nodes) {
+      const isRead = async (): Promise<boolean> => (await desk.ask(bearer(second), "GET /auth/me", undefined, node)).status === status;
+      await until(`${node.id} has read the file`, 30_000, isRead);
+    }
+  };
+  await write(`${TOKEN}\n${second}\n`, 200);
+  await desk.endWith("admin", [bearer(second)], () => write(TOKEN, 401));
+}
+
+/** Replaces all three nodes with a cluster restored from the backup, with the same keys. Returns what the command printed. */
+async function restore({ cluster: { nodes, folder, client }, first }: Desk, backup: string): Promise<string> {
+  const key = join(folder, "cluster.key");
+  copyFileSync(join(first.dataDir, "cluster.key"), key);
+  await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
+  for (const { dataDir } of nodes) rmSync(dataDir, { recursive: true });
+  const { code, stdout, stderr } = await ran(["restore", backup, "--config", first.configFile, "--cluster-key", key], 60_000);
+  assert.equal(code, 0, stderr);
+  first.start();
+  await first.ready();
+  for (const node of nodes.slice(1)) {
+    node.process = new Pawl(["start", "--config", node.configFile, "--join"]);
+    const peer = new RegExp(`id = "${node.id}"\npeer = "(.*)"`).exec(readFileSync(node.configFile, "utf8"))?.[1] ?? "";
+    await client.cluster.add({ id: node.id, peer, api: node.api, role: "learner" });
+  }
+  await Promise.all(nodes.map((node) => node.ready()));
+  return stdout;
+}
+
+test("each credential ends with its owner at all nodes, and a restored cluster accepts no login of the old one", async (t) => {
+  const desk = new Desk(await layOut(t, ["a", "b", "c"]));
+  const { nodes, folder } = desk.cluster;
+  for (const node of nodes) node.start();
+  await Promise.all(nodes.map((node) => node.ready()));
+  await desk.keyIsEverywhere();
+  await t.test("in a new cluster", () => eachEnds(desk));
+  await t.test("the admin token", () => adminTokenEnds(desk));
+
+  await t.test("what a backup holds", async () => {
+    const stolen = await desk.newUser("ben");
+    const [own, deploy] = [await desk.newToken("laptop", stolen), await desk.newToken("deploy")];
+    const sessions = await Promise.all([stolen, own, deploy, admin].map((by) => desk.session(by)));
+    const { code } = (await desk.done(admin, "POST /users/ben/code")).body;
+    const backup = join(folder, "backup.pawl");
+    assert.equal((await ran(["backup", backup, "--server", desk.first.api, "--token-file", join(folder, "admin.token")])).code, 0);
+    await desk.done(admin, "POST /users/ben/logout");
+    const later = [await desk.newUser("carla"), await desk.newToken("later")];
+    const printed = await restore(desk, backup);
+    await desk.keyIsEverywhere();
+    // Dora gets the number that Carla had.
+    await desk.expect("dora", await desk.newUser("dora"));
+    await desk.expect(401, stolen, ...sessions, ...later);
+    await desk.refuse({ code, password: PASSWORD });
+    await desk.expect("ben", own, await desk.logIn("ben"));
+    await desk.expect("deploy", deploy);
+    assert.match(printed, /users and tokens: 3\. Everybody must log in again/);
+  });
+  await t.test("in the restored cluster", () => eachEnds(desk));
+});
