@@ -85,7 +85,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     disk,
     system: realSystem,
     transport: { send },
-    clusterIdKnown: (id) => links?.setClusterId(id),
+    clusterIdKnown: (id) => links?.setClusterId(id) ?? true,
     setPeers: (peers, index) => links?.setPeers(peers, index),
     openLinks: async () => links?.start(),
     closeLinks: async () => links?.close(),

@@ -42,7 +42,7 @@ import type { Voter } from "./voter.ts";
 export type HostParts = Pick<AssembleOptions, "system" | "disk" | "transport"> & {
   readonly options: CoreOptions;
   readonly post: (message: CoreToFace) => void;
-  readonly clusterIdKnown: (id: string) => void;
+  readonly clusterIdKnown: (id: string) => boolean;
   /** Who is linked with from now on, by the log's entry at `index`. */
   readonly setPeers: (peers: readonly PeerAddress[], index: number) => void;
   /** Listens for the other nodes and dials them. Rejects with PawlError("config") when its address cannot be used. */
@@ -228,10 +228,10 @@ export class Host {
   /** Until all that was committed at the opening is applied, a state may have revoked credentials, or an earlier cluster's id. */
   private noteState(): void {
     const { clusterId, appliedIndex } = this.core.replica.state;
-    if (appliedIndex >= this.committedAtOpening) this.feed.look(this.core.replica.state);
-    if (clusterId === "" || clusterId === this.clusterId || appliedIndex < this.committedAtOpening) return;
+    if (clusterId === "" || appliedIndex < this.committedAtOpening) return;
+    if (clusterId !== this.clusterId && !this.parts.clusterIdKnown(clusterId)) return;
     this.clusterId = clusterId;
-    this.parts.clusterIdKnown(clusterId);
+    this.feed.look(this.core.replica.state);
   }
 
   private membersAre({ index, ids, places }: Circle): void {

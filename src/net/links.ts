@@ -233,10 +233,13 @@ export class Links {
     return this.peers.get(to)?.lanes[lane].send(message) ?? false;
   }
 
-  /** Once the cluster is founded or joined. Links to nodes of another cluster id are dropped. */
-  setClusterId(clusterId: string): void {
+  /**
+   * Once the cluster is founded or joined. Links to nodes of another cluster id are dropped. A node's id never changes: false when it has
+   * another one, as when it joins a restored cluster and is first sent the state from before the restore.
+   */
+  setClusterId(clusterId: string): boolean {
     const { identity } = this.context;
-    assert(identity.clusterId === "" || identity.clusterId === clusterId, "a node's cluster id never changes");
+    if (identity.clusterId !== "" && identity.clusterId !== clusterId) return false;
     const own = { ...identity, clusterId };
     this.context.identity = own;
     this.acceptor.drop((other) => whyRefuseCluster(own, other));
@@ -246,6 +249,7 @@ export class Links {
         if (other !== undefined && whyRefuseCluster(own, other) !== undefined) peer.lanes[lane].drop("the peer is of another cluster");
       }
     }
+    return true;
   }
 
   /** Sends what is queued (for at most limits.linkCloseMaxMs), then closes everything. */

@@ -27,7 +27,9 @@ class Desk {
   async ask(by: Credential, request: string, body?: object, node = this.first): Promise<Answer> {
     const [method = "", path = ""] = request.split(" ");
     const sent = body && { headers: { ...by, "content-type": "application/json" }, body: JSON.stringify(body) };
-    const response = await fetch(`${node.api}/api/v1${path}`, { method, headers: by, ...sent });
+    const response = await fetch(`${node.api}/api/v1${path}`, { method, headers: by, ...sent }).catch((cause: unknown) => {
+      throw new Error(`${request} at ${node.id}:\n${node.process?.tail}`, { cause });
+    });
     const cookie = response.headers.get("set-cookie")?.split(";", 1)[0] ?? "";
     return { status: response.status, body: (await response.json()) as Answer["body"], cookie: { cookie } };
   }
