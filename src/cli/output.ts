@@ -12,6 +12,7 @@ export type Sink = {
   /** `done` is called when it has left. */
   write(part: string | Uint8Array, done?: (error?: Error | null) => void): unknown;
   readonly isTTY?: boolean | undefined;
+  readonly fd?: number | undefined;
   readonly rows?: number | undefined;
 };
 

@@ -55,6 +55,22 @@ test("a new user's code is printed with what to do with it; a token is alone on 
   assert.equal(out.stdout, "ben is logged out everywhere; his tokens still count: pawl token ls\n");
 });
 
+test("--out writes a token that only its owner can read, whatever was there; without a file no token is made", async (t) => {
+  const body = { id: "i", name: "ci", expires_at: UNTIL, token: "pawl_t_1" };
+  const server = await fakeServer(t, { "POST /api/v1/tokens": { status: 201, body } });
+  const add = (...more: string[]) => ranWith(["token", "add", "ci", "--grant", "viewer@a", ...more], { env: server.env });
+  const file = join(folder(t), "ci.token");
+  assert.match((await add("--out", join(file, "below"))).stderr, /cannot be written \(ENOENT\)/);
+  assert.match((await add("--out", folder(t))).stderr, /is not a regular file/);
+  assert.equal(server.asked.length, 0);
+  for (const format of [[], ["--json"]]) {
+    for (const there of [file, `${file}.part`]) writeFileSync(there, "old", { mode: 0o644 });
+    const { code, stdout, stderr } = await add("--out", file, ...format);
+    assert.deepEqual([code, readFileSync(file, "utf8"), statSync(file).mode & 0o777], [0, "pawl_t_1\n", 0o600]);
+    assert.ok(stdout.includes(file) && !(stdout + stderr).includes("pawl_t_1"));
+  }
+});
+
 test("a token whose answer got lost is taken away, and another one made", async (t) => {
   let made = 0;
   const server = await fakeServer(t, {

@@ -6,6 +6,7 @@ import type { BackupSummary } from "../../offline.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { output } from "../output.ts";
 import type { Sink } from "../output.ts";
+import { warnIfOutputIsPublic } from "../privatefile.ts";
 import { inWords, progress } from "../progress.ts";
 
 export function addBackup(program: Command, context: Context): void {
@@ -25,6 +26,7 @@ async function save(file: string | undefined, options: GlobalOptions, context: C
   if (file === "-") {
     const { io } = context;
     if (io.stdout.isTTY === true) throw new PawlError("config", "a backup is nothing to read on a terminal: pawl backup - > FILE");
+    if (options.json !== true) warnIfOutputIsPublic(io);
     const source = await context.connect(options).cluster.backup();
     const summary = await passBackup(source, (bytes) => written(io.stdout, bytes), () => undefined);
     // Standard output is the backup.

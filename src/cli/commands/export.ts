@@ -1,16 +1,14 @@
 // Owns: `pawl job export`: the definitions of all jobs, one on each line, as `pawl job import` takes them.
 // (X1) A file has all jobs or is not there: it is written beside its place and moved there when it is whole.
 
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
 import type { Command } from "commander";
-import { PawlError, messageOf } from "../../base/errors.ts";
+import { PawlError } from "../../base/errors.ts";
 import type { Client, JobFilter, NewJob } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { writePrivately } from "../privatefile.ts";
 import { progress } from "../progress.ts";
 
 type Flags = GlobalOptions & { readonly out?: string; readonly type?: string };
-
-const OWN_MODE = 0o600;
 
 export function addExport(job: Command, context: Context): void {
   job
@@ -36,31 +34,17 @@ async function* definitions({ jobs }: Client, filter: JobFilter): AsyncGenerator
 }
 
 async function toFile(jobs: AsyncIterable<NewJob>, file: string, { json }: GlobalOptions, { io, out, onSignal }: Context): Promise<void> {
-  const part = `${file}.part`;
   let isStopped = false;
   onSignal(["SIGINT", "SIGTERM"], () => void (isStopped = true));
   const shown = progress(io, "export", (count, perSecond) => `${count} jobs, ${Math.round(perSecond)} a second`);
   let count = 0;
-  try {
-    const handle = openSync(part, "w", OWN_MODE);
-    try {
-      for await (const each of jobs) {
-        writeSync(handle, `${JSON.stringify(each)}\n`);
-        shown.at(++count);
-        if (isStopped) throw new PawlError("unavailable", `it was asked to stop; ${file} was not written`);
-      }
-      fsyncSync(handle);
-    } finally {
-      closeSync(handle);
+  await writePrivately(file, async (write) => {
+    for await (const each of jobs) {
+      write(`${JSON.stringify(each)}\n`);
+      shown.at(++count);
+      if (isStopped) throw new PawlError("unavailable", `it was asked to stop; ${file} was not written`);
     }
-    renameSync(part, file);
-  } catch (error) {
-    rmSync(part, { force: true });
-    if (error instanceof PawlError) throw error;
-    throw new PawlError("io", `${file}: cannot be written (${messageOf(error).split(":", 1)[0]})`, { cause: error });
-  } finally {
-    shown.end();
-  }
+  }).finally(shown.end);
   if (json) out.json({ file, jobs: count });
   else out.line(`exported ${count} to ${file}`);
 }

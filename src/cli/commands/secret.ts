@@ -7,6 +7,7 @@ import type { Secret } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedHidden } from "../hiddeninput.ts";
+import { warnIfOutputIsPublic } from "../privatefile.ts";
 import { secretTable } from "../views.ts";
 
 type OfNamespace = GlobalOptions & { readonly namespace?: string };
@@ -39,6 +40,7 @@ export function addSecret(program: Command, context: Context): void {
       const set = await context.connect(options).secrets.set(name, value, { namespace: options.namespace });
       if (options.json) return out.json(options.generate === true ? { ...set, value } : set);
       if (options.generate !== true) return out.line(`${name} set in ${set.namespace}, revision ${set.revision}`);
+      warnIfOutputIsPublic(io);
       io.stderr.write(`${name} set in ${set.namespace}; give this to those who check signatures, it is not shown again:\n`);
       out.line(value);
     });

@@ -1,4 +1,4 @@
-// Owns: `pawl token`: tokens of programs, and one's own. One that is made is alone on stdout, so that it can go into a file.
+// Owns: `pawl token`: tokens of programs, and one's own. A new one goes into a private file, or alone to stdout.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -6,6 +6,7 @@ import type { AccessToken, Client, MadeToken, NewAccessToken } from "../../clien
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
 import { plain } from "../output.ts";
+import { warnIfOutputIsPublic, writePrivately } from "../privatefile.ts";
 import { shortInstant } from "../views.ts";
 import { GRANT, collected, rateOf } from "./user.ts";
 
@@ -13,34 +14,28 @@ type Making = GlobalOptions & {
   readonly grant?: readonly string[];
   readonly rate?: string;
   readonly expires?: string;
+  readonly out?: string;
   readonly own?: boolean;
 };
 
 const examples = `
 Examples:
-  pawl token add ci --grant submitter@reports --expires 90d > ci.token
-  pawl token add laptop --own > my.token           for yourself, after \`pawl login\``;
+  pawl token add ci --grant submitter@reports --expires 90d --out ci.token
+  pawl token add laptop --own --out my.token       for yourself, after \`pawl login\``;
 
 export function addToken(program: Command, context: Context): void {
   const token = program.command("token").description("tokens for programs, each with what it may do");
   token
     .command("add")
     .argument("<name>")
-    .description("make a token, and print it once")
+    .description("make a token, and write it to a file or print it, once")
     .option("--grant <grant>", GRANT, collected)
     .option("--expires <duration>", "when it ends, like 90d; a year when absent")
     .option("--rate <n>", "requests a second that it may send to each node")
     .option("--own", "for yourself: it may do what you may, or less with --grant")
+    .option("--out <file>", "write the token to this file, which only you can read")
     .addHelpText("after", examples)
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<Making>();
-      const { grant: grants, expires, own } = options;
-      const until = expires === undefined ? undefined : isoOfTyped(expires, "--expires");
-      const made = await make(context.connect(options), { name, grants, expires: until, rate: rateOf(options.rate) ?? undefined, own });
-      if (options.json) return context.out.json(made);
-      context.io.stderr.write(`${made.name} is good until ${shortInstant(made.expires_at)}; it is not shown again:\n`);
-      context.out.line(made.token ?? "");
-    });
+    .action((name: string, _: unknown, command: Command) => add(name, command.optsWithGlobals<Making>(), context));
   token.command("ls").description("list tokens, without themselves").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const tokens = await context.connect(options).tokens.list();
@@ -55,6 +50,39 @@ export function addToken(program: Command, context: Context): void {
       if (options.json) context.out.json(done);
       else context.out.line(`${done.name} deleted: it is not taken any more`);
     });
+}
+
+async function add(name: string, options: Making, context: Context): Promise<void> {
+  const { grant: grants, expires, own, json, out: file = "-" } = options;
+  const { io, out } = context;
+  const until = expires === undefined ? undefined : isoOfTyped(expires, "--expires");
+  const wanted = { name, grants, expires: until, rate: rateOf(options.rate) ?? undefined, own };
+  const client = context.connect(options);
+  if (file !== "-") {
+    const { id, name: fullName, expires_at } = await makeInto(file, client, wanted);
+    if (json) return out.json({ id, name: fullName, expires_at, file });
+    return out.line(`wrote the token ${fullName} to ${file}; it expires at ${shortInstant(expires_at)}`);
+  }
+  const made = await make(client, wanted);
+  if (json) return out.json(made);
+  warnIfOutputIsPublic(io);
+  io.stderr.write(`${made.name} is good until ${shortInstant(made.expires_at)}; it is not shown again:\n`);
+  out.line(made.token ?? "");
+}
+
+/** A token that could not be saved is deleted again. */
+async function makeInto(file: string, client: Client, wanted: NewAccessToken): Promise<MadeToken> {
+  let made: MadeToken | undefined;
+  try {
+    return await writePrivately(file, async (write) => {
+      made = await make(client, wanted);
+      write(`${made.token}\n`);
+      return made;
+    });
+  } catch (error) {
+    if (made !== undefined) await client.tokens.remove(made.name);
+    throw error;
+  }
 }
 
 /** One whose answer was lost is of no use to anybody: it goes, and another one is made. */

@@ -280,7 +280,9 @@ export class BackupFile implements BackupSink {
 
   /** Throws PawlError("io") when it cannot be made. */
   static async create(path: string): Promise<BackupFile> {
-    return new BackupFile(path, await named(path, () => open(partOf(path), "w", 0o600)));
+    // A file that is there already would keep its owner and mode.
+    await named(path, () => rm(partOf(path), { force: true }));
+    return new BackupFile(path, await named(path, () => open(partOf(path), "wx", 0o600)));
   }
 
   async write(bytes: Uint8Array): Promise<void> {
