@@ -309,6 +309,9 @@ export const limits = {
   /** Below it nothing new is taken. LevelDB may hold each write buffer in two files for a while, beside a checkpoint. */
   diskReserveBytes: 256 * MIB,
   diskReserveEndBytes: 320 * MIB,
+  /** The same for inodes: a compaction writes many files before it deletes any. */
+  diskReserveInodes: 1_024,
+  diskReserveEndInodes: 1_280,
   diskCheckMs: 2_000,
   diskToldMaxMs: 5_000,
   diskStallStepDownMs: 2_000,
@@ -423,6 +426,11 @@ export const limits = {
   /** Connections that have shown no good credential, after a moment of grace. */
   silentPerAddressMax: 64,
   silenceGraceMs: 1_000,
+  /** Connections that the kernel holds for a busy node. Beyond that, a caller waits a second before it tries again. */
+  listenBacklog: 4_096,
+  /** What is read and dropped of a refused request, so that its sender gets to read the refusal. */
+  lingerMaxMs: 30_000,
+  lingerMaxBytes: 64 * MIB,
   streamsPerConnectionMax: 64,
   headersMaxBytes: 16 * KIB,
   headerPairsMax: 64,
@@ -462,3 +470,6 @@ export const limits = {
   benchLeadMs: 1_000,
   benchLooksMax: 30,
 } as const;
+
+export const diskReserve = { bytes: limits.diskReserveBytes, inodes: limits.diskReserveInodes } as const;
+export const diskReserveEnd = { bytes: limits.diskReserveEndBytes, inodes: limits.diskReserveEndInodes } as const;

@@ -77,6 +77,8 @@ export type RunningNode = {
   isAnswering(): boolean;
   /** For a process that ends without a stop: ends at once what runs here. Touches no disk, as that may be what failed. */
   abandon(): void;
+  /** After a failure: ends what runs without a grace and lets go of ports and data, so that this process can start a node again. */
+  discard(): Promise<void>;
   /** Whether nobody takes the log's last lines, so that the process cannot end by itself. */
   isLogStuck(): boolean;
 };
@@ -123,7 +125,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const about = {
     droppedLogLines: () => logOutput.dropped,
     certificateExpiresAtMs: () => certificates.end?.expiresAtMs,
-    warnings: () => exposureSamples(config),
+    warnings: () => [...exposureSamples(config), ["unused_certificate", Number(certificates.unused !== undefined)] as const],
     openCircuits: () => executors.get("http")?.restingCount?.() ?? 0,
     missedHeartbeats: () => runner.silenced,
     outputs: () => ({ keptBytes: files?.size ?? outputs.size, droppedBytes: files?.droppedBytes ?? 0 }), isOfNodeAlone,
@@ -152,14 +154,14 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     logger.info({ api: apiAddress, incarnation: claim.incarnation }, "node started");
     const client = createClient({ transport: embeddedTransport(api), server: "http://embedded", token: admin.own });
     const running = api;
-    const stop = async (): Promise<void> => {
-      await stopNode(running, link, runner, watches, logger);
+    const end = async (how: "in_order" | "at_once"): Promise<void> => {
+      await stopNode(how, running, link, runner, watches, logger);
       await files?.settle();
       await hold.release();
       await logOutput.close(system);
     };
-    const asked = { isAnswering: () => link.isAnswering, isLogStuck: () => logOutput.isStuck };
-    return { apiAddress, client, failed: link.failed, stop, abandon: () => executors.forEach((each) => each.close?.()), ...asked };
+    const ends = { stop: () => end("in_order"), discard: () => end("at_once"), abandon: () => executors.forEach((each) => each.close?.()) };
+    return { apiAddress, client, failed: link.failed, isAnswering: () => link.isAnswering, isLogStuck: () => logOutput.isStuck, ...ends };
   } catch (error) {
     for (const watch of watches) watch.stop();
     await api?.close();
@@ -264,11 +266,15 @@ async function openApi(
   return api;
 }
 
-async function stopNode(api: Api, link: CoreLink, runner: Runner, watches: readonly { stop(): void }[], logger: Logger): Promise<void> {
-  logger.info("stopping: handing over leadership, letting running work finish");
-  link.leave();
-  await runner.drain(limits.drainMs);
-  await runner.giveBack();
+async function stopNode(
+  how: "in_order" | "at_once", api: Api, link: CoreLink, runner: Runner, watches: readonly { stop(): void }[], logger: Logger,
+): Promise<void> {
+  if (how === "in_order") {
+    logger.info("stopping: handing over leadership, letting running work finish");
+    link.leave();
+    await runner.drain(limits.drainMs);
+    await runner.giveBack();
+  }
   await runner.close();
   await api.close();
   await link.stop();

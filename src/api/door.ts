@@ -14,8 +14,10 @@ export function starting(node: string): PawlError {
 }
 
 /** Without TLS alone: certificates are read with the rest. */
-export async function openDoor(node: string, listen: { readonly host: string; readonly port: number }): Promise<Door> {
-  const server = createServer({ maxHeaderSize: limits.headersMaxBytes }, (request, response) => answer(node, request, response));
+export async function openDoor(
+  node: string, listen: { readonly host: string; readonly port: number }, refusal = starting(node),
+): Promise<Door> {
+  const server = createServer({ maxHeaderSize: limits.headersMaxBytes }, (request, response) => answer(refusal, request, response));
   server.maxConnections = limits.connectionsMax;
   server.timeout = limits.doorSilentMs;
   await new Promise<void>((resolve) => {
@@ -26,9 +28,9 @@ export async function openDoor(node: string, listen: { readonly host: string; re
   return { close: () => void server.close() };
 }
 
-function answer(node: string, { method = "", url }: IncomingMessage, response: ServerResponse): void {
+function answer(refusal: PawlError, { method = "", url }: IncomingMessage, response: ServerResponse): void {
   const isAlive = ["GET", "HEAD"].includes(method) && url?.split("?", 1)[0] === "/livez";
-  const { problem } = problemOf(starting(node), !["GET", "HEAD"].includes(method));
+  const { problem } = problemOf(refusal, !["GET", "HEAD"].includes(method));
   const type = isAlive ? "application/json" : "application/problem+json";
   response.writeHead(isAlive ? 200 : problem.status, { "content-type": type, "cache-control": "no-store", connection: "close" });
   response.end(JSON.stringify(isAlive ? { status: "ok" } : problem));

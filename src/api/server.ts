@@ -25,8 +25,8 @@ import { bulkRoutes } from "./bulk.ts";
 import { clusterRoutes } from "./cluster.ts";
 import { calendarRoutes } from "./calendars.ts";
 import { clusterKeyRoutes } from "./clusterkey.ts";
-import { boundConnections, decideUpgrades } from "./connections.ts";
-import type { Connections } from "./connections.ts";
+import { boundConnections, decideUpgrades } from "../net/connections.ts";
+import type { Connections } from "../net/connections.ts";
 import { dashboardRoutes } from "./dashboard.ts";
 import { ApiDocument } from "./document.ts";
 import { eventStreams } from "./events.ts";
@@ -37,6 +37,7 @@ import { jobRoutes } from "./jobs.ts";
 import { FollowedOutputs } from "./followoutput.ts";
 import { insight } from "./insight.ts";
 import { parseBody } from "./json.ts";
+import { linger } from "./lingering.ts";
 import { occurrenceRoutes } from "./occurrences.ts";
 import { progressRoutes } from "./progress.ts";
 import { whyRoutes } from "./why/routes.ts";
@@ -133,7 +134,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   return {
     listen: async () => {
       checkListening(listen.host, token, options.tls !== undefined);
-      return app.listen(listen).catch((error: unknown) => {
+      return app.listen({ ...listen, backlog: limits.listenBacklog }).catch((error: unknown) => {
         throw cannotListen("the API", listen, error);
       });
     },
@@ -173,7 +174,7 @@ function bareServer({ tls, logger, system }: ApiOptions, access: Access): Bare {
     clientErrorHandler: (error, socket) => {
       if (!isOfList(error, socket)) answerGarbage(error, socket);
     },
-    frameworkErrors: (error, request, reply) => void fail(request, reply, refusalBefore(error, request, access), undefined),
+    frameworkErrors: (error, request, reply) => void fail(request, reply, refusalBefore(error, request, access), system),
   };
   const app: FastifyInstance = fastify(settings);
   const connections = boundConnections(app.server, system);
@@ -293,10 +294,11 @@ function answerFailures(app: FastifyInstance, routes: readonly Route[], system: 
   });
 }
 
-function fail(request: FastifyRequest, reply: FastifyReply, error: unknown, system: System | undefined): FastifyReply {
+function fail(request: FastifyRequest, reply: FastifyReply, error: unknown, system: System): FastifyReply {
   const { problem, headers, unexpected } = problemOf(error, isChange(request));
   if (unexpected) request.log.error({ err: error, method: request.method, url: request.url }, "a request failed");
-  if (error instanceof BugError) system?.soon(() => raise(error));
+  if (error instanceof BugError) system.soon(() => raise(error));
+  linger(request.raw, system);
   // As bytes: Fastify would add a charset to a text, which this media type does not have.
   return reply.code(problem.status).headers({ ...headers }).type("application/problem+json").send(Buffer.from(JSON.stringify(problem)));
 }

@@ -22,7 +22,7 @@ import { withOpenSecrets } from "../worker/startdetails.ts";
 import type { Access } from "./access/access.ts";
 import { need } from "./access/callers.ts";
 import type { Backend } from "./backend.ts";
-import type { Connections } from "./connections.ts";
+import type { Connections } from "../net/connections.ts";
 import { problemOf } from "./problem.ts";
 import { PREFIX } from "./registry.ts";
 import { checkedHello } from "./workerhello.ts";

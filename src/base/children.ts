@@ -1,5 +1,5 @@
 // Owns: what child processes inherit. LevelDB opens its files without close-on-exec, at any moment, and Node passes on whatever is open.
-// On Linux, native/children.c stops that for every child, whoever starts it. On macOS, Node does.
+// On Linux, native/children.c stops that for every child, whoever starts it. On macOS, Node does, unless the user changes.
 
 import { fileURLToPath } from "node:url";
 import { messageOf } from "./errors.ts";
@@ -31,8 +31,8 @@ export function withholdCapabilities(): void {
 }
 
 /** Asks a real child, since the answer depends on how this version of Node starts one. */
-export function inheritanceWarning(): string | undefined {
-  if (process.platform === "darwin") return undefined;
+export function inheritanceWarning(changesUser = false): string | undefined {
+  if (process.platform === "darwin" && !changesUser) return undefined;
   if (process.platform !== "linux") return warningOf(`Pawl can't prevent that on ${process.platform}`);
   const { spawnSync } = process.getBuiltinModule("node:child_process");
   const { stdout } = spawnSync("/bin/sh", ["-c", "set -- /dev/fd/*; echo $#"], { encoding: "utf8", env: {}, timeout: PROBE_MAX_MS });

@@ -20,6 +20,8 @@ export type ProcessParts = {
   /** Calls `run` when standard input has ended. */
   onInputEnd(run: () => void): void;
   exitNow(code: ExitCode): void;
+  /** From now on, output that can't be written is lost and doesn't end the process. */
+  outliveOutput?(): void;
   /** Of a node that answers already. */
   readonly door?: Door | undefined;
 };

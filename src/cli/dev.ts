@@ -20,6 +20,7 @@ import { aborted, show } from "./dev/show.ts";
 import { removeDevNote, writeDevNote } from "./devfile.ts";
 import { exitCodeOf, exitCodes } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
+import { onStopSignal } from "./signals.ts";
 
 /** Nobody else can reach these nodes, and people come back to the screen after a while. */
 const PAGE_VALID_MINUTES = 1_440;
@@ -48,7 +49,9 @@ async function dev(options: DevOptions, context: Context): Promise<ExitCode> {
   const { io } = context;
   const ending = new AbortController();
   let nodes: readonly RunningDevNode[] = [];
-  context.onSignal(["SIGINT", "SIGTERM", "SIGHUP"], () => {
+  // A closed terminal fails writes before its SIGHUP is handled, and there is a folder to remove (W1).
+  if (io.stdout.isTTY === true) context.outliveOutput?.();
+  onStopSignal(context, () => {
     if (ending.signal.aborted) for (const node of nodes) node.kill("SIGKILL");
     ending.abort();
   });

@@ -4,6 +4,7 @@
 import { openDoor } from "../api/door.ts";
 import type { Door } from "../api/door.ts";
 import { isLoopback } from "../base/address.ts";
+import type { PawlError } from "../base/errors.ts";
 import { loadConfig } from "../config/config.ts";
 import type { Config } from "../config/config.ts";
 import type { System } from "../system.ts";
@@ -17,8 +18,8 @@ export async function answerMeanwhile(system: System): Promise<void> {
 }
 
 /** Only where the API may surely listen as it is set. */
-export async function doorOf({ node, api, tls }: Config): Promise<Door | undefined> {
-  return isLoopback(api.host) && tls === undefined && api.port !== 0 ? openDoor(node.id, api) : undefined;
+export async function doorOf({ node, api, tls }: Config, refusal?: PawlError): Promise<Door | undefined> {
+  return isLoopback(api.host) && tls === undefined && api.port !== 0 ? openDoor(node.id, api, refusal) : undefined;
 }
 
 /** `args`: of `pawl start` (E1). */

@@ -6,6 +6,7 @@ import { limits } from "../limits.ts";
 import { exitCodes } from "./exitcodes.ts";
 import { leaveFirstProcess } from "./firstprocess.ts";
 import type { ExitCode } from "./exitcodes.ts";
+import { harmlessSignals } from "./signals.ts";
 import { realSystem } from "../system.ts";
 
 /**
@@ -19,6 +20,11 @@ function end(code: ExitCode): never {
 
 const isNode = ["start", "dev"].includes(process.argv[2] ?? "");
 if (isNode) leaveFirstProcess();
+// Node undoes what nohup has set, and the terminal may be closed while the program is still loading.
+const isDetached = (isNode || process.argv[2] === "worker") && !process.stdout.isTTY;
+if (isDetached) for (const name of harmlessSignals) process.on(name, () => undefined);
+// Other users could read the code in `ps` while its owner types a password.
+if (process.argv.includes("login") && process.argv.some((arg) => arg.startsWith("--code"))) process.title = "pawl login";
 
 /** In parts, between which those are answered who ask meanwhile. */
 async function early(): Promise<Door | undefined> {
@@ -51,6 +57,9 @@ async function main(): Promise<never> {
     },
     onInputEnd: (then) => void process.stdin.once("close", then).resume(),
     exitNow: end,
+    outliveOutput: () => {
+      for (const sink of [process.stdout, process.stderr]) sink.removeAllListeners("error").on("error", () => undefined);
+    },
     door,
   });
   if (code === exitCodes.disk) end(code);

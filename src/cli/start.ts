@@ -4,34 +4,32 @@
 // (P2) The first SIGTERM or SIGINT stops in order and ends with 0; the second ends the process at once.
 // (P3) A child of `pawl dev` stops when its parent's end of standard input closes, however the parent ended.
 
+import { dirname } from "node:path";
 import type { Command } from "commander";
+import type { Door } from "../api/door.ts";
+import { freeSpaceOf } from "../base/freespace.ts";
 import { loadAlsoFrom, startThread } from "../base/packed.ts";
 import { limits } from "../limits.ts";
 import { loadConfig } from "../config/config.ts";
+import type { Config } from "../config/config.ts";
 import { makeAdminToken } from "../config/admin-token.ts";
 import { exposures } from "../config/exposure.ts";
 import { allKeys } from "../config/keys.ts";
 import { flagOf, variableOf } from "../config/place.ts";
 import { certificateTerm } from "../net/certificatecheck.ts";
+import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
 import { exitCodes, nodeExitCodeOf } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Context } from "./context.ts";
 import { answerMeanwhile, doorOf } from "./earlydoor.ts";
+import { fullDiskError, outlastingFullDisks } from "./fulldisk.ts";
+import type { Life, RestartParts } from "./fulldisk.ts";
+import { onStopSignal } from "./signals.ts";
 import type { System } from "../system.ts";
 import { toldToSystemd } from "./systemd.ts";
 
 /** What `pawl start` needs of a node; src/node.ts has it. */
-export type Node = {
-  stop(): Promise<void>;
-  readonly apiAddress: string;
-  /** Settles only when the node cannot go on, with the reason. */
-  readonly failed: Promise<unknown>;
-  /** Whether its core thread has answered lately. */
-  isAnswering(): boolean;
-  /** Ends at once what runs there. */
-  abandon(): void;
-  isLogStuck(): boolean;
-};
+export type Node = Omit<Life, "discard">;
 
 type StartOptions = Readonly<Record<string, string | boolean | undefined>>;
 
@@ -58,25 +56,41 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   if (options["check"] === true) {
     const warning = certificateTerm(config, context.io.system.wallMs())?.warning;
     const told = exposures(config).map(({ text }) => text);
-    for (const text of warning === undefined ? told : [warning, ...told]) context.out.line(`warning: ${text}`);
+    const unused = config.tls && unusedCertificateWarning(dirname(config.tls.ca), config.node.id);
+    for (const text of [warning, unused, ...told]) if (text !== undefined) context.out.line(`warning: ${text}`);
     context.out.line(`ok: node ${config.node.id} of cluster ${config.cluster.name}, ${config.cluster.members.length} member(s)`);
     return exitCodes.ok;
   }
-  makeAdminToken(config.auth.adminTokenFile);
-  loadAlsoFrom(config.node.dataDir);
-  const core = startThread("core");
+  const { complain, io: { system } } = context;
   const stops = stopRequests(context);
-  const door = context.door ?? (await doorOf(config));
-  const { startNode } = await loadNode(context.io.system);
-  const node = await startNode(config, { system: context.io.system, core, door, isOfNodeAlone: true }).catch(async (error: unknown) => {
-    door?.close();
-    await core.terminate();
-    return failed(error, context);
+  const parts: RestartParts = {
+    system, complain,
+    freeSpace: () => freeSpaceOf(config.node.dataDir),
+    start: (door) => startOnce(config, door, system),
+    openDoor: (refusal) => doorOf(config, refusal),
+  };
+  loadAlsoFrom(config.node.dataDir);
+  const node = await parts.start(context.door).catch(async (error: unknown) => {
+    return failed((await fullDiskError(error, parts.freeSpace)) ?? error, context);
   });
   if (typeof node === "number") return node;
   // Elsewhere stdout holds the log alone, which says the same.
   if (context.io.stdout.isTTY) context.out.line(`node ${config.node.id}: API at ${node.apiAddress}`);
-  return runUntilStopped(toldToSystemd(node, context), stops, context);
+  return runUntilStopped(toldToSystemd(outlastingFullDisks(node, parts), context), stops, context);
+}
+
+async function startOnce(config: Config, opened: Door | undefined, system: System): Promise<Life> {
+  const core = startThread("core");
+  const door = opened ?? (await doorOf(config));
+  try {
+    makeAdminToken(config.auth.adminTokenFile);
+    const { startNode } = await loadNode(system);
+    return await startNode(config, { system, core, door, isOfNodeAlone: true });
+  } catch (error) {
+    door?.close();
+    await core.terminate();
+    throw error;
+  }
 }
 
 /** In parts, between which those are answered who ask meanwhile. */
@@ -115,7 +129,8 @@ function stopRequests(context: Context): StopRequests {
     if (ask) ask();
     else if (asked > 1) context.exitNow(exitCodes.refused);
   };
-  context.onSignal(["SIGTERM", "SIGINT"], note);
+  onStopSignal(context, note);
+  context.outliveOutput?.();
   if (context.io.env["PAWL_DEV_CHILD"] === "1") context.onInputEnd(() => asked === 0 && note());
   return (then) => {
     ask = then;

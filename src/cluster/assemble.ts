@@ -106,7 +106,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const space = new DiskSpace({
     self: id,
     system,
-    freeBytes: () => disk.freeBytes(),
+    freeSpace: () => disk.freeSpace(),
     membership: () => raft.membership().membership,
     alarm: (message) => events.alarm(message),
   });

@@ -51,7 +51,12 @@ function isOpen(file: string): boolean {
 }
 
 function modeOf(path: string): number | undefined {
-  return statSync(path, { throwIfNoEntry: false })?.mode;
+  try {
+    return statSync(path).mode;
+  } catch {
+    // Also a folder that was replaced with one that this user can't enter: that must not end a running node.
+    return undefined;
+  }
 }
 
 function isWeak(file: string): boolean {

@@ -5,12 +5,14 @@
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { dirname, join } from "node:path";
-import { PawlError } from "../base/errors.ts";
+import { createSecureContext } from "node:tls";
+import { PawlError, messageOf } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
 import { loadTls } from "./certificates.ts";
 import type { TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
+import { unusedCertificateWarning } from "./unusedcertificates.ts";
 
 export type Holder = { readonly cluster: string; readonly node: string };
 
@@ -58,11 +60,22 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: H
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
   if (expiresAtMs <= nowMs) {
-    const next = "make new ones with `pawl cluster certs`, or correct this machine's clock";
+    const renew = "make new ones with `pawl cluster certs`, or correct this machine's clock";
+    const next = unusedCertificateWarning(directory, holder.node) ?? renew;
     throw refused(first.file, `expired at ${formatInstant(expiresAtMs)}, and it is ${formatInstant(nowMs)} here`, next);
   }
+  checkUsable(tls, certFile);
   const file = first.file === certFile ? "node.pem" : "ca.pem";
   return { file, expiresAtMs, warning: warningOf(first.file, expiresAtMs, own, certFile, nowMs) };
+}
+
+/** TLS has demands of its own, such as the size of the key. */
+function checkUsable(tls: TlsMaterial, certFile: string): void {
+  try {
+    createSecureContext(tls);
+  } catch (error) {
+    throw refused(certFile, `can't be used for TLS (${messageOf(error)})`, "make new ones with `pawl cluster certs`");
+  }
 }
 
 function warningOf(file: string, expiresAtMs: number, own: X509Certificate, certFile: string, nowMs: number): string | undefined {

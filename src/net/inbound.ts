@@ -17,6 +17,8 @@ import type { Address } from "../base/address.ts";
 import { hangsOn } from "./certificatecheck.ts";
 import { BACKDATED_MS } from "./certificates.ts";
 import type { TlsMaterial } from "./certificates.ts";
+import { boundConnections } from "./connections.ts";
+import type { Connections } from "./connections.ts";
 import { FrameReader } from "./frame.ts";
 import { certificateUri, identityHeaders, readHello, refusals, whyRefuseHello } from "./identity.ts";
 import type { Hello, Lane, LinkIdentity, RefusalReason } from "./identity.ts";
@@ -51,6 +53,7 @@ export class Acceptor {
   private readonly context: LinkContext;
   private readonly hooks: InboundHooks;
   private readonly server: Http2Server | Http2SecureServer;
+  private readonly bound: Connections;
   private readonly sockets = new Set<Socket>();
   private readonly connections = new Map<Http2Session, Connection>();
   private framesReceived = 0;
@@ -66,7 +69,7 @@ export class Acceptor {
     this.server = createLinkServer(context);
     // The server's types know these events only under the name of one of its two kinds.
     const server = this.server as Http2Server;
-    server.maxConnections = limits.linkConnectionsMax;
+    this.bound = boundConnections(server, context.system, limits.linkConnectionsMax);
     server.on("error", (error) => context.log.warn({ reason: messageOf(error) }, "link server error"));
     server.on("connection", (socket: Socket) => this.watchSocket(socket));
     server.on("secureConnection", (socket: Socket) => this.watchSocket(socket));
@@ -85,7 +88,7 @@ export class Acceptor {
     return new Promise((resolve, reject) => {
       const refuse = (error: NodeJS.ErrnoException): void => reject(cannotListen("links", address, error));
       this.server.once("error", refuse);
-      this.server.listen({ host: address.host, port: address.port }, () => {
+      this.server.listen({ host: address.host, port: address.port, backlog: limits.listenBacklog }, () => {
         this.server.removeListener("error", refuse);
         resolve();
       });
@@ -180,6 +183,7 @@ export class Acceptor {
       if (known.lane === hello.lane || known.identity.incarnation < incarnation) other.session.destroy(); // (A2)
     }
     connection.hello = hello;
+    this.bound.known(connection.session.socket);
     connection.silentSweeps = 0;
     const reader = new FrameReader();
     const deliver = (message: readonly unknown[]): void => {

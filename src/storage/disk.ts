@@ -5,6 +5,8 @@
 //      (synchronous) and `page` (opened, read and closed in one go, never while a batch is written to the same database).
 // (D3) `done` is never called before the call that was given it has returned.
 
+import type { FreeSpace } from "../base/freespace.ts";
+
 export type KvOp =
   /** `isNew`: whoever writes it knows that the key has no value yet. */
   | { readonly put: string; readonly value: Uint8Array; readonly isNew?: boolean }
@@ -72,7 +74,7 @@ export interface Disk {
   /** Removes a closed database, if there is one, for good, and the files below `name/`. A crash on the way leaves all or nothing of it. */
   remove(name: string): Promise<void>;
   /** Bytes that can still be written. */
-  freeBytes(): Promise<number>;
+  freeSpace(): Promise<FreeSpace>;
   readonly files: Files;
   close(): Promise<void>;
 }

@@ -10,6 +10,7 @@ import { checkCertificates } from "../net/certificatecheck.ts";
 import type { CertificateTerm } from "../net/certificatecheck.ts";
 import { loadTls } from "../net/certificates.ts";
 import type { TlsMaterial } from "../net/certificates.ts";
+import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
 import type { System, Timer } from "../system.ts";
 
 type Log = { info(message: string): void; warn(message: string): void };
@@ -24,6 +25,8 @@ type Settings = {
 type Unfit = { readonly why: string; readonly sinceMs: number; isTold: boolean };
 
 export class CertificateWatch {
+  /** The warning about a newer certificate in the wrong place, while there is one. */
+  unused: string | undefined;
   private readonly settings: Settings;
   private readonly directory: string | undefined;
   private readonly system: System;
@@ -63,6 +66,7 @@ export class CertificateWatch {
     } catch (error) {
       this.log.warn(messageOf(error)); // expired while it runs
     }
+    if (this.unused !== undefined) this.log.warn(this.unused);
     this.timers.set("day", this.system.after(limits.certificateCheckMs, () => this.tellDaily()));
   }
 
@@ -72,6 +76,9 @@ export class CertificateWatch {
     if (directory === undefined) return;
     const look = (): void => {
       this.look(directory, replaced);
+      const unused = unusedCertificateWarning(directory, this.settings.node.id);
+      if (unused !== undefined && unused !== this.unused) this.log.warn(unused);
+      this.unused = unused;
       this.timers.set("look", this.system.after(limits.certificateLookMs, look));
     };
     look();

@@ -78,7 +78,7 @@ export class FaceMetrics {
       const leftMs = certificateExpiresAtMs - this.system.wallMs();
       out.gauge("pawl_certificate_expiry_seconds", "With TLS: time until the first certificate in use expires.", leftMs / 1000);
     }
-    const open = "1 for a secret of this node that others can read or guess; its log says more.";
+    const open = "1 for a secret of this node that others can read or guess, or an unused certificate; its log says more.";
     if (warnings !== undefined) out.labelled("pawl_warning", "gauge", open, "about", warnings());
     const zones = "Always 1. The version is that of the rules of time zones by which this node computes schedules.";
     out.labelled("pawl_timezone_data_info", "gauge", zones, "version", [[process.versions["tz"] ?? "unknown", 1]]);

@@ -61,7 +61,7 @@ export async function buildExecutors(options: ExecutorOptions): Promise<Map<stri
   if (living.length > 0) logger.error({ executionIds: living }, "commands left behind by an earlier process of this node cannot be killed");
   const handlers = Object.entries(options.handlers ?? {}).map(([type, run]) => handlerExecutor(type, run));
   const own = [...(await loadPlugins(options.plugins, options.baseDir)), ...handlers];
-  const warning = options.shellEnabled || own.length > 0 ? inheritanceWarning() : undefined;
+  const warning = options.shellEnabled || own.length > 0 ? inheritanceWarning(options.shellAccount !== undefined) : undefined;
   if (warning !== undefined) logger.warn({}, warning);
   const all = [
     noopExecutor(system),

@@ -8,10 +8,12 @@
 
 import fs from "node:fs";
 import path from "node:path";
+import { freeSpaceOf, shortageOf, unlimitedSpace } from "../base/freespace.ts";
+import type { FreeSpace } from "../base/freespace.ts";
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { checksum } from "../base/checksum.ts";
 import { messageOf, PawlError } from "../base/errors.ts";
-import { limits } from "../limits.ts";
+import { diskReserveEnd, limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { Logger, OutputStream } from "./executor.ts";
 
@@ -37,7 +39,7 @@ export type OutputFilesOptions = {
   readonly system: System;
   readonly logger: Logger;
   /** Free on the disk of that folder. */
-  readonly freeBytes?: (folder: string) => Promise<number>;
+  readonly freeSpace?: (folder: string) => Promise<FreeSpace>;
 };
 
 export class OutputFiles {
@@ -149,11 +151,11 @@ export class OutputFiles {
 
   /** The last of a disk is kept for what must go on (F3). */
   private async hasRoom(): Promise<boolean> {
-    const { system, folder, freeBytes = freeOn } = this.options;
+    const { system, folder, freeSpace = freeSpaceOf } = this.options;
     const nowMs = system.monotonicMs();
     if (nowMs - this.lookedAtMs < limits.diskCheckMs) return !this.isFull;
     this.lookedAtMs = nowMs;
-    this.isFull = (await freeBytes(folder).catch(() => Number.POSITIVE_INFINITY)) < limits.diskReserveEndBytes;
+    this.isFull = shortageOf(await freeSpace(folder).catch(() => unlimitedSpace), diskReserveEnd) !== undefined;
     if (this.isFull) this.warn("the disk is nearly full");
     else this.hasWarned = false;
     return !this.isFull;
@@ -187,11 +189,6 @@ export function openOutputFiles(options: OutputFilesOptions): OutputFiles | unde
     options.logger.warn({ why: messageOf(error) }, "what executions write is kept in memory alone");
     return undefined;
   }
-}
-
-async function freeOn(folder: string): Promise<number> {
-  const { bavail, bsize } = await fs.promises.statfs(folder);
-  return bavail * bsize;
 }
 
 /** The frames with their checksums, which are computed together. */

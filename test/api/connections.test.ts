@@ -6,7 +6,7 @@ import { EventEmitter, once } from "node:events";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { test } from "node:test";
-import { boundConnections, decideUpgrades } from "../../src/api/connections.ts";
+import { boundConnections, decideUpgrades } from "../../src/net/connections.ts";
 import { limits } from "../../src/limits.ts";
 import { TestSystem, TOKEN, face } from "./harness.ts";
 
@@ -47,8 +47,6 @@ test("when there is no room, the oldest connection without a good credential mak
   const server = new Server();
   const spoke = Array.from({ length: limits.connectionsMax - 2 }, () => server.connect("10.0.0.1", true));
   const silent = [server.connect("10.0.0.2", false), server.connect("10.0.0.3", false)];
-  assert.equal(server.connect("10.0.0.4", true).destroyed, true, "both may just be about to speak");
-  server.system.advance(limits.silenceGraceMs);
   const next = [server.connect("10.0.0.4", true), server.connect("10.0.0.4", true), server.connect("10.0.0.4", true)];
   assert.deepEqual(silent.map(({ destroyed }) => destroyed), [true, true]);
   assert.deepEqual(next.map(({ destroyed }) => destroyed), [false, false, true]);
@@ -104,7 +102,7 @@ test("a server is asked whether it takes up an upgrade, also where Node gave it 
 });
 
 test("a thousand connections without a good credential shut out nobody who has one", async (t) => {
-  const { api, system } = await face();
+  const { api } = await face();
   t.after(() => api.close());
   const { hostname, port } = new URL(await api.listen());
   const sockets: Socket[] = [];
@@ -123,7 +121,6 @@ test("a thousand connections without a good credential shut out nobody who has o
     callers.push(caller);
   }
   while (sockets.length < limits.connectionsMax) await once(await begin("\r\n"), "data");
-  system.advance(limits.silenceGraceMs);
   const request = `GET /api/v1/jobs HTTP/1.1\r\nHost: a\r\n${authorized}Connection: close\r\n\r\n`;
   assert.match(await answerTo(`http://${hostname}:${port}`, request), /^HTTP\/1.1 200 /);
   assert.equal(callers.some(({ readableEnded, destroyed }) => readableEnded || destroyed), false, "they are kept for their next request");

@@ -8,6 +8,7 @@ import { realSystem } from "../../src/system.ts";
 
 class Machine {
   free = Number.POSITIVE_INFINITY;
+  inodes = Number.POSITIVE_INFINITY;
   mono = 0;
   readonly alarms: string[] = [];
   readonly space: DiskSpace;
@@ -20,7 +21,8 @@ class Machine {
       return { cancel: () => undefined };
     };
     this.space = new DiskSpace({
-      self: "a", system: { ...realSystem, monotonicMs: () => this.mono, after }, freeBytes: async () => this.free,
+      self: "a", system: { ...realSystem, monotonicMs: () => this.mono, after },
+      freeSpace: async () => ({ bytes: this.free, inodes: this.inodes }),
       membership: () => ({ voters }), alarm: (message) => void this.alarms.push(message),
     });
   }
@@ -69,4 +71,16 @@ test("a leader refuses when the disks that are not low make no majority, in each
   assert.equal(joint.refused(), "disk_full");
   joint.space.heard("e", false);
   assert.equal(joint.refused(), undefined);
+});
+
+test("inodes have a reserve as bytes do, and the messages say which of both is short", async () => {
+  const at = new Machine(["a"]);
+  await at.space.watch();
+  const { diskReserveInodes: begin, diskReserveEndInodes: end } = limits;
+  for (const [inodes, isLow] of [[begin, false], [begin - 1, true], [end - 1, true], [end, false]] as const) {
+    at.inodes = inodes;
+    await at.looks(1e12);
+    assert.equal(at.space.refusal({ kind: "create" })?.message.includes(`(${inodes} inodes free`) ?? false, isLow, String(inodes));
+  }
+  assert.match(at.alarms[0] ?? "", /1023 inodes free, see `df -i`/);
 });

@@ -206,6 +206,8 @@ test("every command of the manual ends with 0, on the cluster that the manual se
   await own.run("node client-example.ts", "docs/embedding.md");
   writeFiles(cluster, own.places);
   for (const block of later) await own.run(block, CLUSTER);
+  const renewed = readFileSync(join("certs-2028", ANY_MACHINE, "node.pem"), "utf8");
+  assert.equal(readFileSync(join("var", ANY_MACHINE, "tls", "node.pem"), "utf8"), renewed, "a renewal replaces the certificate in use");
 });
 
 test("nothing that is run names another machine", () => {

@@ -4,6 +4,7 @@ import { mutant, SEEDS } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
 const judging = "test/planner/judge.test.ts";
+const sessions = "test/api/sessions.test.ts";
 
 export const access: readonly Mutant[] = [
   mutant("H19a", "what was judged before a right was taken away is done behind it", SEEDS, {
@@ -30,5 +31,30 @@ export const access: readonly Mutant[] = [
     file: "src/jobs/tables/audit.ts",
     find: "if (first !== undefined) this.write(",
     put: "if (first !== undefined && more < 0) this.write(",
+  }),
+  mutant("H19d", "a session outlives the login that it was made from", sessions, {
+    file: "src/api/access/logins.ts",
+    find: " || ended.id === parentId",
+    put: "",
+  }),
+  mutant("H19d", "a session expires later than the credential that it was made from", sessions, {
+    file: "src/api/access/logins.ts",
+    find: "validMs, expiresAtMs)",
+    put: "validMs)",
+  }),
+  mutant("H19d", "a session of the old admin token is signed with the new one", sessions, {
+    file: "src/api/access/logins.ts",
+    find: "this.seals.withMark(mark) ?? ",
+    put: "",
+  }),
+  mutant("H19d", "the admin's logout brings back the sessions that an earlier one had ended", sessions, {
+    file: "src/api/signin.ts",
+    find: "{ ...present, ...withoutLogin",
+    put: "{ ...withoutLogin",
+  }),
+  mutant("H19e", "a restored cluster accepts the logins of the old one", sessions, {
+    file: "src/jobs/loginstate.ts",
+    find: "clusterId.startsWith(HEIR_PREFIX) ? clusterId : ",
+    put: "",
   }),
 ];

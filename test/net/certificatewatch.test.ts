@@ -72,6 +72,35 @@ test("replaced files are taken over when they fit together; what does not for a 
   assert.equal(system.timers.size, 0);
 });
 
+test("a renewed certificate next to its place is named once; older ones and other nodes' are not", async () => {
+  const system = new FakeSystem();
+  system.nowMs = Date.now();
+  const members = ["a", "b"].map((id) => ({ id, hosts: [] }));
+  const madeAt = (nowMs: number): Promise<Made> => makeCertificates("test", members, { days: 100, nowMs });
+  const [earlier, later] = await Promise.all([madeAt(system.nowMs - 86_400_000), madeAt(system.nowMs + 60_000)]);
+  const put = (path: string, made: Made, id: string): string => {
+    mkdirSync(join(folder, path), { recursive: true });
+    writeFileSync(join(folder, path, "node.pem"), materialOf(made, id).cert);
+    return join(folder, path);
+  };
+  place(materialOf(old, "a", old));
+  put("tls/before", earlier, "a");
+  put("tls/b", later, "b");
+  const told: string[] = [];
+  const settings = { tls: { ca: join(tls, "ca.pem") }, cluster: { name: "test" }, node: { id: "a" } };
+  const watch = new CertificateWatch(settings, system, { info: () => undefined, warn: (text) => void told.push(text) });
+  watch.begin(() => undefined);
+  for (const path of ["tls/a", "tls/tls", "tls/certs/a", "a", "."]) {
+    const stray = put(path, later, "a");
+    system.advance(3 * limits.certificateLookMs);
+    assert.deepEqual(told.splice(0), [`the certificate in ${stray} is not in use. To use it: cp ${stray}/*.pem ${tls}/`]);
+    rmSync(join(stray, "node.pem"));
+  }
+  system.advance(limits.certificateLookMs);
+  assert.equal(watch.unused, undefined);
+  watch.stop();
+});
+
 async function pass(nodes: readonly TestNode[], ms: number): Promise<void> {
   for (let passed = 0; passed < ms; passed += 1_000) {
     for (const { system } of nodes) system.advance(1_000);

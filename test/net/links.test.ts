@@ -186,3 +186,26 @@ test("ten thousand small frames", async (t) => {
   assert.deepEqual(frames(b, "control").map((message) => message[1]), Array.from({ length: count }, (_, i) => i));
   await closeAll(a, b);
 });
+
+test("silent connections that fill the peer port keep no member out, and push none out", { timeout: 60_000 }, async (t) => {
+  const ports = await freePorts("a", "b");
+  const [a, b] = [makeNode("a", ports), makeNode("b", ports)];
+  const sockets: Socket[] = [];
+  t.after(() => {
+    for (const socket of sockets) socket.destroy();
+    return closeAll(a, b);
+  });
+  const flood = async (): Promise<void> => {
+    for (let count = 0; count < limits.linkConnectionsMax; count++) {
+      await new Promise((resolve) => sockets.push(connectTcp(b.port, "127.0.0.1").on("data", resolve).on("error", resolve)));
+    }
+  };
+  await b.links.start();
+  await flood();
+  await a.links.start();
+  await a.watch.until(() => upCount(a, "b") === 1);
+  await flood();
+  a.links.send("b", "control", ["still there"]);
+  await b.watch.until(() => frames(b, "control").length === 1);
+  assert.deepEqual(a.watch.of("down"), []);
+});

@@ -18,7 +18,7 @@ function apart(disk: Disk, prefix: string): Disk {
     open: (name, own) => ApartKv.open(disk, name, own, prefix, (run) => run(), sizes),
     databases: () => disk.databases(),
     remove: (name) => disk.remove(name),
-    freeBytes: () => disk.freeBytes(),
+    freeSpace: () => disk.freeSpace(),
     close: () => disk.close(),
     files: disk.files,
   };

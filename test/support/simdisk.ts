@@ -207,8 +207,8 @@ export class SimDisk implements Disk {
     return new SimKv(store, this);
   }
 
-  async freeBytes(): Promise<number> {
-    return this.storage.freeBytes;
+  async freeSpace(): ReturnType<Disk["freeSpace"]> {
+    return { bytes: this.storage.freeBytes, inodes: Infinity };
   }
 
   databases(): string[] {

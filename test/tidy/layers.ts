@@ -33,8 +33,10 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   dispatch: ["base", "jobs", "worker:types", ...everywhere],
   cluster: ["base", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
   client: ["base", "jobs", ...everywhere],
-  api: ["base", "jobs", "schedule", "client", "worker", ...everywhere],
-  cli: ["base", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", ...everywhere],
+  api: ["base", "jobs", "schedule", "client", "worker", "net/connections.ts", ...everywhere],
+  cli: [
+    "base", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts", ...everywhere,
+  ],
   config: ["base", ...everywhere],
   packed: ["base:types"],
   dashboard: ["api:types", "client/alertforms.ts", "jobs/access.ts"],

@@ -16,8 +16,9 @@ after(() => fs.rmSync(root, { recursive: true, force: true }));
 
 let folders = 0;
 const newFolder = (): string => path.join(root, String(++folders));
+const plenty = async () => ({ bytes: 1e12, inodes: 1e6 });
 const open = (folder: string, given: Partial<OutputFilesOptions> = {}): OutputFiles =>
-  new OutputFiles({ folder, maxBytes: 10_000, system: new ProcessSystem(), logger: silent, freeBytes: async () => 1e12, ...given });
+  new OutputFiles({ folder, maxBytes: 10_000, system: new ProcessSystem(), logger: silent, freeSpace: plenty, ...given });
 
 async function textOf(files: OutputFiles, executionId: string): Promise<string> {
   const found: string[] = [];
@@ -67,7 +68,7 @@ test("a disk that is nearly full, too slow or gone loses output, not work (F3)",
   const folder = newFolder();
   const system = new ProcessSystem();
   let free = limits.diskReserveEndBytes - 1;
-  const files = open(folder, { system, freeBytes: async () => free });
+  const files = open(folder, { system, freeSpace: async () => ({ bytes: free, inodes: Infinity }) });
   write(files, "x-1", "lost");
   await files.settle();
   free = 1e12;

@@ -8,6 +8,7 @@ import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodeOf, exitCodes } from "../exitcodes.ts";
+import { onStopSignal } from "../signals.ts";
 
 const IDLE = "5m";
 
@@ -54,14 +55,20 @@ export function addWorker(program: Command, context: Context): void {
       const given = withVariables(command.optsWithGlobals<Given>(), context.io.env);
       const { startWorker } = await import("../../workernode.ts");
       const { pino } = await import("pino");
-      const worker = await startWorker({ ...optionsOf(given, context), logger: pino({ base: null }) });
+      const { LogOutput } = await import("../../threads/logoutput.ts");
+      const log = new LogOutput();
+      context.outliveOutput?.();
+      const worker = await startWorker({ ...optionsOf(given, context), logger: pino({ base: null }, log.stream) });
       let asked = 0;
-      context.onSignal(["SIGTERM", "SIGINT"], () => {
+      onStopSignal(context, () => {
         if (++asked === 1) return void worker.stop();
         worker.abandon();
         context.exitNow(exitCodes.refused);
       });
-      context.exit(codeOf(await worker.ended, context));
+      const code = codeOf(await worker.ended, context);
+      await log.close(context.io.system);
+      if (log.isStuck) context.exitNow(code);
+      else context.exit(code);
     });
 }
 

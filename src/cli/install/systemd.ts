@@ -20,7 +20,8 @@ Environment=MALLOC_ARENA_MAX=2
 const HARDENED = `# What follows also holds for commands and plugins of jobs.
 # Where they need more, write below [Service] of \`systemctl edit pawl\`:
 #   files elsewhere         ReadWritePaths=/srv/reports       in /home: ProtectHome=no
-#   shell.user              AmbientCapabilities=CAP_KILL CAP_SETGID CAP_SETUID, and CapabilityBoundingSet= with the same
+#   shell.user              AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
+#                           and CapabilityBoundingSet= with the same
 #   container jobs          SupplementaryGroups=docker        as whoever may use Docker is root, the rest then holds back nobody
 #   sudo, or all there is   \`systemctl edit --full pawl\`, and no line from here to UMask
 NoNewPrivileges=yes

@@ -127,7 +127,8 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
     .gauge("pawl_history_records", "History records ever written.", replica.state.lastOrdinal)
     .gauge("pawl_history_missing", "Records that this node lacks and fetches from others.", history.missing)
     .gauge("pawl_scrub_rounds", "Rounds in which all that is stored was read again.", scrubber.rounds)
-    .gauge("pawl_disk_free_bytes", "Free space on the disk of the data.", space.freeBytes);
+    .gauge("pawl_disk_free_bytes", "Free space on the disk of the data.", space.free.bytes)
+    .gauge("pawl_disk_free_inodes", "Free inodes on that disk; +Inf where their number is not fixed.", space.free.inodes);
 }
 
 function durations(out: Exposition, timings: Timings): void {

@@ -4,9 +4,11 @@
 //      low or those that are not make no majority. What is refused was put into no entry.
 // (S2) It ends by itself when space has been freed, a good deal above where it began, so that it does not flicker.
 
+import { shortageOf, unlimitedSpace } from "../../base/freespace.ts";
+import type { FreeSpace } from "../../base/freespace.ts";
 import { messageOf, PawlError } from "../../base/errors.ts";
 import type { Change } from "../../jobs/views.ts";
-import { limits } from "../../limits.ts";
+import { diskReserve, diskReserveEnd, limits } from "../../limits.ts";
 import type { Membership } from "../../raft/types.ts";
 import type { System, Timer } from "../../system.ts";
 
@@ -21,15 +23,15 @@ const growth: ReadonlySet<string> = new Set(Object.entries(grows).flatMap(([kind
 export type DiskSpaceParts = {
   readonly self: string;
   readonly system: System;
-  readonly freeBytes: () => Promise<number>;
+  readonly freeSpace: () => Promise<FreeSpace>;
   readonly membership: () => Pick<Membership, "voters">;
   readonly alarm: (message: string) => void;
 };
 
 export class DiskSpace {
   /** As last seen. */
-  freeBytes = Number.POSITIVE_INFINITY;
-  isLow = false;
+  free = unlimitedSpace;
+  private shortage: string | undefined;
   private readonly parts: DiskSpaceParts;
   private readonly told = new Map<string, { readonly isLow: boolean; readonly atMs: number }>();
   private timer: Timer | undefined;
@@ -42,7 +44,7 @@ export class DiskSpace {
   /** Looks now, and from then on again and again. */
   async watch(): Promise<void> {
     try {
-      this.seen(await this.parts.freeBytes());
+      this.seen(await this.parts.freeSpace());
     } catch (error) {
       this.parts.alarm(`free space on the disk cannot be told: ${messageOf(error)}`);
     }
@@ -54,14 +56,17 @@ export class DiskSpace {
     this.timer?.cancel();
   }
 
-  private seen(freeBytes: number): void {
-    this.freeBytes = freeBytes;
+  private seen(free: FreeSpace): void {
+    this.free = free;
     const wasLow = this.isLow;
-    this.isLow = freeBytes < (wasLow ? limits.diskReserveEndBytes : limits.diskReserveBytes);
+    this.shortage = shortageOf(free, wasLow ? diskReserveEnd : diskReserve);
     if (this.isLow === wasLow) return;
-    const mib = Math.floor(freeBytes / (1 << 20));
-    const now = this.isLow ? "nearly full: new jobs, updates and triggers are refused until space is freed" : "no longer nearly full";
-    this.parts.alarm(`the disk is ${now} (${mib} MiB free)`);
+    const refusing = `nearly full: new jobs, updates and triggers are refused until space is freed (${this.shortage})`;
+    this.parts.alarm(`the disk is ${this.isLow ? refusing : "no longer nearly full"}`);
+  }
+
+  get isLow(): boolean {
+    return this.shortage !== undefined;
   }
 
   /** What another node says of its disk, with each beat to its leader. */
@@ -72,7 +77,7 @@ export class DiskSpace {
   /** Why a change is refused now (S1). Only a leader hears of others' disks. */
   refusal(change: { readonly kind: string }): PawlError | undefined {
     if (!growth.has(change.kind)) return undefined;
-    if (this.isLow) return full(`the disk of node ${this.parts.self} is nearly full`);
+    if (this.isLow) return full(`the disk of node ${this.parts.self} is nearly full (${this.shortage})`);
     const short = this.parts.membership().voters.some((set) => set.filter((id) => this.isShort(id)).length * 2 >= set.length);
     return short ? full("the disks of so many nodes are nearly full that the others make no majority") : undefined;
   }

@@ -17,8 +17,10 @@
 
 import { ClassicLevel } from "classic-level";
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
-import { open, rename, rm, statfs } from "node:fs/promises";
+import { open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { freeSpaceOf } from "../../base/freespace.ts";
+import type { FreeSpace } from "../../base/freespace.ts";
 import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { DirectorySync } from "./directorysync.ts";
@@ -100,9 +102,8 @@ export class LevelDisk implements Disk {
     return readdirSync(this.root, { withFileTypes: true }).filter((each) => each.isDirectory()).map(({ name }) => name);
   }
 
-  async freeBytes(): Promise<number> {
-    const { bavail, bsize } = await statfs(this.root);
-    return bavail * bsize;
+  freeSpace(): Promise<FreeSpace> {
+    return freeSpaceOf(this.root);
   }
 
   async close(): Promise<void> {

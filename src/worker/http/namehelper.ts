@@ -16,7 +16,7 @@ export type NamesApart = { readonly find: Resolver; close(): void };
  */
 const PROGRAM = `
 process.title = "pawl-names";
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => {});
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});
 process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
 const { lookup } = require("node:dns");
 process.on("message", ([id, name, options]) => {

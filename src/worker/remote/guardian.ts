@@ -13,7 +13,7 @@ import { processTable } from "../shell/processes.ts";
 const [, , folder = "", socket = ""] = process.argv;
 
 // A signal is meant for the worker, which may still have something to do.
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => undefined);
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"] as const) process.on(signal, () => undefined);
 
 process.stdin.resume().once("end", () => void clearUp().finally(() => process.exit(0)));
 

@@ -1,5 +1,5 @@
-// Owns: how many connections the API holds, and which of them goes when there is no room for another one. How long a request may take is
-// Node's to watch, by the settings of server.ts.
+// Owns: how many connections the API port or the peer port holds, and which of them goes when there is no room for another one.
+// How long a request may take is for each server to watch.
 // (N1) Who has shown nothing makes room for who may: the oldest connection goes first on which no request with a good credential has come.
 //      Connections that showed one stay, and when all have the new one is closed.
 // (N2) One address holds at most limits.silentPerAddressMax connections that have shown nothing. A moment of silence is everybody's: many
@@ -30,24 +30,24 @@ export type Connections = {
   readonly attached: (peer: Peer) => boolean;
 };
 
-export function boundConnections(server: Server, system: System): Connections {
+export function boundConnections(server: Server, system: System, max: number = limits.connectionsMax): Connections {
   /** The oldest first. */
   const open = new Map<string, Open>();
   const perAddress = new Map<string, number>();
   // One more than are held: Node would close it before anybody could decide whom else to close.
-  server.maxConnections = limits.connectionsMax + 1;
+  server.maxConnections = max + 1;
   let workers = 0;
   const countWorkers = (more: number): void => {
     workers += more;
     server.maxConnections += more;
   };
 
-  const unknown = (address?: string): Open[] => {
+  const unknown = (address: string): Open[] => {
     const beforeMs = system.monotonicMs() - limits.silenceGraceMs;
     const found: Open[] = [];
     for (const each of open.values()) {
       if (each.sinceMs > beforeMs) break;
-      if (!each.isKnown && (address === undefined || each.address === address)) found.push(each);
+      if (!each.isKnown && each.address === address) found.push(each);
     }
     return found;
   };
@@ -79,7 +79,7 @@ export function boundConnections(server: Server, system: System): Connections {
     if (fromThere > limits.silentPerAddressMax) {
       for (const other of unknown(address).slice(0, -limits.silentPerAddressMax)) end(other); // (N2)
     }
-    if (open.size > limits.connectionsMax) end(unknown()[0] ?? own); // (N1)
+    if (open.size > max) end(oldestUnknown(open.values()) ?? own); // (N1)
   });
   return {
     known: (peer) => {
@@ -104,6 +104,11 @@ export function boundConnections(server: Server, system: System): Connections {
  */
 export function decideUpgrades(server: { listenerCount(event: "upgrade"): number }): void {
   Object.assign(server, { shouldUpgradeCallback: () => server.listenerCount("upgrade") > 0 });
+}
+
+function oldestUnknown(open: Iterable<Open>): Open | undefined {
+  for (const each of open) if (!each.isKnown) return each;
+  return undefined;
 }
 
 function keyOf({ remoteAddress, remotePort }: Peer): string {

@@ -1,0 +1,47 @@
+// Owns: noticing a renewed certificate that was copied next to its place, as `cp -r certs/node-b tls` does the second time.
+
+import { X509Certificate } from "node:crypto";
+import { readFileSync, readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+const FOLDERS_MAX = 32;
+
+/** `directory`: the node's tls/. Older certificates that somebody keeps there, and those of other nodes, are no mistake. */
+export function unusedCertificateWarning(directory: string, node: string): string | undefined {
+  const used = certificateIn(directory);
+  if (!(used instanceof X509Certificate)) return undefined;
+  const near = [...entriesOf(directory), dirname(directory)].flatMap((folder) => [folder, join(folder, node)]);
+  for (const folder of near) {
+    const found = certificateIn(folder);
+    // `sudo cp -r` makes a folder that the node's user can't enter.
+    const isUnused = found === "denied" ? folder === join(directory, node) : isRenewal(found, used);
+    if (!isUnused) continue;
+    const then = found === "denied" ? ", then delete that folder" : "";
+    return `the certificate in ${folder} is not in use. To use it: cp ${folder}/*.pem ${directory}/${then}`;
+  }
+  return undefined;
+}
+
+/** By when it was made: a renewal may be valid for a shorter time. */
+function isRenewal(found: X509Certificate | undefined, used: X509Certificate): boolean {
+  if (found?.subject !== used.subject) return false;
+  const newerByMs = Date.parse(found.validFrom) - Date.parse(used.validFrom);
+  return newerByMs > 0 || (newerByMs === 0 && found.fingerprint256 !== used.fingerprint256);
+}
+
+function certificateIn(folder: string): X509Certificate | "denied" | undefined {
+  try {
+    return new X509Certificate(readFileSync(join(folder, "node.pem")));
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EACCES" ? "denied" : undefined;
+  }
+}
+
+/** Without hidden ones: Kubernetes prepares an update in those. */
+function entriesOf(directory: string): string[] {
+  try {
+    return readdirSync(directory).filter((name) => !/^\.|\.pem$/.test(name)).slice(0, FOLDERS_MAX).map((name) => join(directory, name));
+  } catch {
+    return [];
+  }
+}

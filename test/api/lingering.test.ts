@@ -1,0 +1,44 @@
+// A request that is refused while its body is still coming: the sender can read the refusal, but can't go on for ever.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
+import type { Socket } from "node:net";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { limits } from "../../src/limits.ts";
+import { TOKEN, face } from "./harness.ts";
+import type { TestSystem } from "./harness.ts";
+
+const PIECE = Buffer.alloc(2 ** 20, " ");
+
+/** Sends the head of a request, and waits for the refusal. */
+async function refused(t: TestContext, headers: string, bytes: number): Promise<{ socket: Socket; answer: string; system: TestSystem }> {
+  const { api, system } = await face();
+  const socket = connect({ port: Number(new URL(await api.listen()).port), host: "127.0.0.1", allowHalfOpen: true });
+  t.after(() => api.close().then(() => socket.destroy()));
+  socket.on("error", () => undefined);
+  socket.write(`POST /api/v1/jobs HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${bytes}\r\n${headers}\r\n\r\n`);
+  return { socket, system, answer: String(await once(socket, "data")) };
+}
+
+/** How much could be sent before the connection broke. */
+async function sent(socket: Socket, bytes: number): Promise<number> {
+  let count = 0;
+  while (count < bytes && !(await new Promise((resolve) => socket.write(PIECE, resolve)))) count += PIECE.length;
+  return count;
+}
+
+for (const [status, headers] of [[413, `Authorization: Bearer ${TOKEN}`], [401, "Connection: close"], [401, "Accept: */*"]] as const) {
+  test(`after a ${status} (${headers.split(":", 1)[0]}) the body is dropped, up to a size and a time`, async (t) => {
+    const { lingerMaxBytes: max } = limits;
+    const large = await refused(t, headers, max / 2);
+    assert.ok(large.answer.startsWith(`HTTP/1.1 ${status} `), large.answer);
+    assert.equal(await sent(large.socket, max / 2), max / 2);
+    const endless = await refused(t, headers, 4 * max);
+    assert.ok((await sent(endless.socket, 4 * max)) < 2 * max);
+    const slow = await refused(t, headers, max / 2);
+    slow.system.advance(limits.lingerMaxMs);
+    assert.ok((await sent(slow.socket, max / 2)) < max / 2);
+  });
+}

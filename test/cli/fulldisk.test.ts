@@ -1,0 +1,70 @@
+// When `pawl start` starts its node again after a full disk, and when it gives up. A real disk is in test/process/lasting.test.ts.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { outlastingFullDisks } from "../../src/cli/fulldisk.ts";
+import type { Life } from "../../src/cli/fulldisk.ts";
+import { diskReserve, limits } from "../../src/limits.ts";
+import { TestSystem } from "../api/harness.ts";
+
+const noSpace = new Error("IO error: 000005.log: No space left on device");
+const never = new Promise<never>(() => undefined);
+
+function machine(failure: Error, inodes: number, discarded = Promise.resolve()) {
+  const system = new TestSystem();
+  const events: string[] = [];
+  const disk: { inodes: number; startError?: Error | undefined } = { inodes };
+  const lifeOf = (failed: Promise<unknown>): Life => ({
+    failed, apiAddress: "", isAnswering: () => true, isLogStuck: () => false, abandon: () => undefined,
+    stop: async () => void events.push("stop"),
+    discard: () => discarded.then(() => void events.push("discard")),
+  });
+  const start = async (): Promise<Life> => {
+    events.push("start");
+    if (disk.startError !== undefined) throw disk.startError;
+    return lifeOf(never);
+  };
+  const node = outlastingFullDisks(lifeOf(Promise.resolve(failure)), {
+    system, start,
+    freeSpace: async () => ({ bytes: 1e12, inodes: disk.inodes }), openDoor: async () => undefined, complain: () => undefined,
+  });
+  const ended = (error: unknown): void => void events.push(`ended: ${(error as Error).message}`);
+  node.failed.then(ended, ended);
+  /** What happens in the next minutes. */
+  const next = async (): Promise<string[]> => {
+    for (let round = 0; round < 10; round++) {
+      await new Promise<void>((resolve) => system.soon(resolve));
+      system.advance(limits.stopMaxMs);
+    }
+    return events.splice(0);
+  };
+  return { node, disk, next };
+}
+
+test("it waits for room, and for more room after a start that ran out of it", async () => {
+  const { node, disk, next } = machine(noSpace, 0);
+  assert.deepEqual(await next(), ["discard"]);
+  Object.assign(disk, { inodes: diskReserve.inodes / 8, startError: noSpace });
+  assert.deepEqual(await next(), ["start"]);
+  Object.assign(disk, { inodes: diskReserve.inodes / 4, startError: undefined });
+  assert.deepEqual(await next(), ["start"]);
+  await node.stop();
+  assert.deepEqual(await next(), ["stop"]);
+});
+
+test("a stop ends the wait, and starts nothing", async () => {
+  const { node, disk, next } = machine(noSpace, 0);
+  await next();
+  disk.inodes = diskReserve.inodes;
+  assert.deepEqual(await Promise.all([node.stop(), next()]), [undefined, []]);
+});
+
+test("other failures end the process, as do a disk that shows room, damaged data, and a node that doesn't let go", async () => {
+  assert.deepEqual(await machine(new Error("EIO"), 0).next(), ["ended: EIO"]);
+  assert.deepEqual(await machine(noSpace, diskReserve.inodes).next(), [`ended: ${noSpace.message}`]);
+  assert.deepEqual(await machine(noSpace, 0, never).next(), ["ended: the data directory's disk is full (0 inodes free, see `df -i`)"]);
+  const { disk, next } = machine(noSpace, 0);
+  await next();
+  Object.assign(disk, { inodes: diskReserve.inodes, startError: new Error("damaged") });
+  assert.deepEqual(await next(), ["start", "ended: damaged"]);
+});

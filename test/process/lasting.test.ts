@@ -1,0 +1,127 @@
+// A node or worker keeps running until it is told to stop: through signals, closed terminals, broken logs and full disks.
+
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Client } from "../../src/client/index.ts";
+import { ask, yearly } from "../support/asking.ts";
+import { Pawl, layOut, processesNaming, program, until } from "../support/processes.ts";
+import type { RealNode } from "../support/processes.ts";
+
+const skip = process.platform !== "linux";
+const PATIENCE_MS = 60_000;
+const plugin = (type: string): string => `export const ${type} = { type: "${type}", run: () => {
+  process.stdout.write("out\\n");
+  process.stderr.write("error\\n");
+} };`;
+
+type Stage = { node: RealNode; client: Client; folder: string; start: string[]; worker: string[] };
+
+/** The node alone runs jobs of the type "here", the worker those of the type "there". */
+async function stage(t: TestContext): Promise<Stage> {
+  let own = "";
+  t.after(() => own !== "" && spawnSync("/bin/sh", ["-c", `kill -9 ${processesNaming(own).join(" ")}`]));
+  const { nodes, client, folder } = await layOut(t, ["a"]);
+  own = folder;
+  const node = nodes[0] as RealNode;
+  const plugins = (type: string): string[] => {
+    writeFileSync(join(folder, `${type}.mjs`), plugin(type));
+    return ["--plugins", `${type}=${join(folder, `${type}.mjs`)}`];
+  };
+  const worker = ["--token-file", join(folder, "admin.token"), "worker", "--join", node.api, ...plugins("there")];
+  return { node, client, folder, worker, start: ["start", "--config", node.configFile, ...plugins("here")] };
+}
+
+async function runs(client: Client, job_type: string): Promise<void> {
+  await until(`somebody runs ${job_type}`, PATIENCE_MS, async () => JSON.stringify(await client.nodes.list()).includes(`"${job_type}"`));
+  const { job_id } = await client.jobs.submit({ job_type, schedule_time: new Date().toISOString() });
+  await until(`${job_type} has run`, PATIENCE_MS, async () => (await client.jobs.get(job_id)).status === "completed");
+}
+
+test("without a terminal, neither HUP, USR1 and USR2 nor a log reader that goes away ends a node or a worker", async (t) => {
+  const { node, client, start, worker } = await stage(t);
+  node.process = new Pawl(start);
+  await node.ready();
+  for (const [pawl, type] of [[new Pawl(worker), "there"], [node.process, "here"]] as const) {
+    await runs(client, type);
+    for (const signal of ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const) pawl.child.kill(signal);
+    await runs(client, type);
+    assert.doesNotMatch(pawl.stderr, /debugger|inspector/i);
+    for (const stream of [pawl.child.stdout, pawl.child.stderr]) stream?.destroy();
+    for (let round = 0; round < 2; round++) await runs(client, type);
+    assert.deepEqual(await pawl.kill("SIGTERM"), { code: 0, signal: null });
+  }
+});
+
+test("a log on a full disk ends neither a node nor a worker", { skip }, async (t) => {
+  const { node, client, start, worker } = await stage(t);
+  const full = openSync("/dev/full", "w");
+  const [file = "", ...first] = program;
+  const children = [worker, start].map((args) => spawn(file, [...first, ...args], { stdio: ["ignore", full, full] }));
+  closeSync(full);
+  await node.ready();
+  for (const type of ["there", "here", "there", "here"]) await runs(client, type);
+  for (const child of children) {
+    assert.ok(child.kill("SIGTERM"));
+    assert.deepEqual(await once(child, "exit"), [0, null]);
+  }
+});
+
+test("when their terminal is closed, a node and a worker stop in order", { skip }, async (t) => {
+  if (!existsSync("/usr/bin/script")) return t.diagnostic("not tried: this needs script(1) for a terminal");
+  const { node, client, folder, start, worker } = await stage(t);
+  const terminals = [worker, start].map((args, at) => {
+    const codeFile = join(folder, `code-${at}`);
+    // As a login shell does, this one passes the hangup on.
+    const line = `'${[...program, ...args].join("' '")}' & trap 'kill -HUP $!' HUP; wait; wait $!; echo $? >${codeFile}`;
+    const env = { ...process.env, SHELL: "/bin/sh" };
+    return { codeFile, terminal: spawn("script", ["-qc", line, "/dev/null"], { env, stdio: ["pipe", "ignore", "ignore"] }) };
+  });
+  await node.ready();
+  await runs(client, "there");
+  for (const { codeFile, terminal } of terminals) {
+    terminal.kill("SIGKILL");
+    assert.equal(await until("it ends", PATIENCE_MS, () => (existsSync(codeFile) && readFileSync(codeFile, "utf8")) || undefined), "0\n");
+  }
+});
+
+test("a disk that runs out of inodes, then of bytes: the node says which, and goes on when there is room", { skip }, async (t) => {
+  let mounted = "";
+  t.after(() => spawnSync("umount", ["-l", mounted]));
+  const { node, client } = await stage(t);
+  mkdirSync((mounted = node.dataDir));
+  const mount = spawnSync("mount", ["-t", "tmpfs", "-o", "size=330m,nr_inodes=2000", "pawl-test", mounted]);
+  if (mount.status !== 0) return t.diagnostic("not tried: this needs the right to mount a small file system");
+  node.start();
+  await node.ready();
+  const kept: string[] = [];
+  let count = 0;
+  const answers = (status: number): Promise<unknown> => until(`it answers ${status}`, PATIENCE_MS, async () => {
+    assert.ok(node.process?.isRunning, node.process?.tail);
+    const answer = await ask(node, "POST", "/jobs", yearly(`job-${++count}`));
+    if (answer?.status === 201) kept.push(`job-${count}`);
+    return answer?.status === status;
+  });
+  const filler = join(mounted, "filler");
+  mkdirSync(filler);
+  for (let left = statfsSync(mounted).ffree; left > 100; left--) writeFileSync(join(filler, String(left)), "");
+  await answers(507);
+  await until("the log says which", PATIENCE_MS, () => /inodes free, see `df -i`/.test(node.process?.stdout ?? ""));
+  rmSync(filler, { recursive: true });
+  await answers(201);
+
+  spawnSync("dd", ["if=/dev/zero", `of=${filler}`, "bs=4M"]);
+  await until("a write fails", PATIENCE_MS, async () => {
+    await ask(node, "POST", "/cluster/clock/confirm");
+    return /disk is full \(0 MiB free\)\. This node starts again by itself/.test(node.process?.stderr ?? "");
+  });
+  rmSync(filler);
+  await answers(201);
+  for (const id of kept) assert.equal((await client.jobs.get(id)).job_id, id);
+  await runs(client, "noop");
+  assert.deepEqual(await node.kill("SIGTERM"), { code: 0, signal: null });
+});
