@@ -25,7 +25,7 @@ type Plan = {
 export function benchLogins(scale: Scale, { rate = 1_000 }: BenchOptions): Promise<Figure[]> {
   const plan: Plan = scale === "full"
     ? { perSecond: rate, logins: 200, rounds: 6, seconds: 10, leadSeconds: 1 }
-    : { perSecond: 100, logins: 20, rounds: 1, seconds: 0.5, leadSeconds: 0.1 };
+    : { perSecond: 100, logins: 4, rounds: 1, seconds: 0.5, leadSeconds: 0.1 };
   return Ticking.with({ nodes: 1 }, plan.perSecond, plan.seconds * 1000, async ({ cluster, nodes }) => {
     const [node] = nodes as [BenchNode];
     const spans = { alone: [] as Pair[], refused: [] as Pair[], wrong: [] as Pair[] };

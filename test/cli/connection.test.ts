@@ -134,7 +134,7 @@ test("a server that was named without a scheme is asked in clear text only when 
 test("token files as people save them are read, or refused with the cause", (t) => {
   const dir = folder(t);
   const token = "b4c2727dd5addbc64ac25c063d99bc58";
-  const isAdmin = adminTokens(() => [token]);
+  const isAdmin = (given: string): boolean => adminTokens(() => [token])(given) >= 0;
   const sent = (text: string, encoding: BufferEncoding = "utf8"): string => {
     writeFileSync(join(dir, "t"), text, encoding);
     return findConnection({ server: "http://a", tokenFile: join(dir, "t") }, {}).token;
@@ -146,7 +146,7 @@ test("token files as people save them are read, or refused with the cause", (t) 
   for (const text of saved) assert.equal(isAdmin(sent(text)), true, text);
   assert.equal(sent(`\ufeff${token}\r\n`, "utf16le"), token);
   // A node whose own file has quotes takes what it always took.
-  for (const text of [`"${token}"`, token]) assert.equal(adminTokens(() => [`"${token}"`])(text), true);
+  for (const text of [`"${token}"`, token]) assert.equal(adminTokens(() => [`"${token}"`])(text), 0);
   for (const wrong of [`"${token}`, `${token}"`, `""${token}""`, `A B=${token}`]) {
     assert.equal(isAdmin(wrong), false, wrong);
   }

@@ -78,12 +78,13 @@ test("a clone that was never built builds itself before it is packed", async (t)
   writeFileSync(join(clone, "src", "index.ts"), "export const one: number = 1;\n");
   // The dashboard, and what it shares with the nodes.
   const shared = ["base/errors", "client/alertforms", "jobs/access"];
-  for (const name of ["dashboard", ...shared.map((each) => `${each}.ts`)]) {
+  for (const name of ["dashboard", "base/native", ...shared.map((each) => `${each}.ts`)]) {
     cpSync(join(root, "src", name), join(clone, "src", name), { recursive: true });
   }
   const { stdout } = await run("tar", ["-tzf", await pack(clone, clone)]);
   const compiled = ["index", ...shared].flatMap((name) => [`dist/${name}.d.ts`, `dist/${name}.js`]);
-  const files = ["bin/package.json", "bin/pawl", "bin/process.json", ...compiled, "package.json"].sort();
+  const native = readdirSync(join(root, "src/base/native")).map((name) => `dist/base/native/${name}`);
+  const files = ["bin/package.json", "bin/pawl", "bin/process.json", ...compiled, ...native, "package.json"].sort();
   const [pages, others] = [true, false].map((isPage) => {
     return stdout.trim().split("\n").filter((file) => file.startsWith("package/dist/dashboard/") === isPage).sort();
   }) as [string[], string[]];
