@@ -27,6 +27,7 @@ import { clusterKeyFile } from "./threads/clusterkeyfile.ts";
 import { LogOutput } from "./threads/logoutput.ts";
 import { CoreLink } from "./threads/corelink.ts";
 import { FaceMetrics } from "./threads/facemetrics.ts";
+import { giveBackFreed } from "./threads/freedmemory.ts";
 import { letHeapGrow } from "./threads/v8settings.ts";
 import type { CoreOptions } from "./cluster/port.ts";
 import type { Config } from "./config/config.ts";
@@ -276,8 +277,11 @@ async function stopNode(
     await runner.giveBack();
   }
   await runner.close();
+  // Only the end of the process keeps it from running beside its own retry.
+  if (how === "at_once" && runner.isBusy) throw new PawlError("io", "this process must end after all: a job has ignored its abort signal");
   await api.close();
   await link.stop();
+  if (how === "at_once") await giveBackFreed();
   for (const watch of watches) watch.stop();
   logger.info("stopped");
 }

@@ -10,7 +10,7 @@ import type { Chunk } from "../client/ndjson.ts";
 import { BulkWriter } from "../jobs/bulk.ts";
 import { limits } from "../limits.ts";
 import type { Caller } from "./access/callers.ts";
-import { checkMayMake, placed } from "./access/newjobs.ts";
+import { checkMayMake, placed, scoped } from "./access/newjobs.ts";
 import type { Backend, BulkReply } from "./backend.ts";
 import { submissionOf } from "./givenback.ts";
 import { parseText } from "./json.ts";
@@ -61,7 +61,8 @@ export function readChunk(
       if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line has more than ${limits.bodyMaxBytes} bytes`);
       const body = checked(parseText(textOf(lines[place]), "the line"));
       const ownId = body.job_id ?? idOfLine(firstLine + place);
-      const spec = jobSpecOf(placed(body, caller), backend, nowMs, ownId);
+      const asked = jobSpecOf(placed(body, caller), backend, nowMs, ownId);
+      const spec = scoped(asked, asked.namespace, caller);
       checkMayMake(caller, spec);
       jobId = ownId;
       writer.add(jobId, spec);

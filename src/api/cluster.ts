@@ -3,6 +3,7 @@
 //      as this node sees it: with 200 when that shows what was asked for, with 202 while it is on its way.
 
 import { Readable } from "node:stream";
+import { need } from "./access/callers.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
 import { changed } from "./changed.ts";
@@ -48,7 +49,11 @@ export function clusterRoutes(
       change: true, audit: "command",
       summary: "Says that the leader's clock is right, after a gap so long that it waits for that",
       query: noQuery, answers: { 200: answers.confirmed },
-      handle: async ({ origin }) => changed(backend, { kind: "confirm_clock" }, origin),
+      handle: async ({ origin, caller }) => {
+        // Even with an Idempotency-Key: a leader must trust its clock before it can judge any change.
+        need(caller, "cluster:admin", "*");
+        return changed(backend, { kind: "confirm_clock" }, origin);
+      },
     }),
     route({
       method: "POST", path: `${PREFIX}/cluster/clock/lower`, permission: "cluster:admin", reach: "cluster",

@@ -5,6 +5,8 @@ import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
+import { realSystem } from "../system.ts";
+import { linger } from "./lingering.ts";
 import { problemOf } from "./problem.ts";
 
 export type Door = { close(): void };
@@ -17,7 +19,10 @@ export function starting(node: string): PawlError {
 export async function openDoor(
   node: string, listen: { readonly host: string; readonly port: number }, refusal = starting(node),
 ): Promise<Door> {
-  const server = createServer({ maxHeaderSize: limits.headersMaxBytes }, (request, response) => answer(refusal, request, response));
+  const server = createServer({ maxHeaderSize: limits.headersMaxBytes }, (request, response) => {
+    linger(request, realSystem);
+    answer(refusal, request, response);
+  });
   server.maxConnections = limits.connectionsMax;
   server.timeout = limits.doorSilentMs;
   await new Promise<void>((resolve) => {

@@ -11,7 +11,7 @@ import type { System } from "../system.ts";
 import { limits } from "../limits.ts";
 import * as answers from "./answers.ts";
 import type { Caller } from "./access/callers.ts";
-import { placed } from "./access/newjobs.ts";
+import { placed, scoped } from "./access/newjobs.ts";
 import type { Backend } from "./backend.ts";
 import { calendared } from "./calendardays.ts";
 import { changed, changedJob, notThere } from "./changed.ts";
@@ -134,7 +134,8 @@ async function cancelWhole(backend: Backend, change: Extract<Change, { kind: "ca
 async function submit(backend: Backend, system: System, { body, origin, caller }: Call<NewJobBody, unknown>): Promise<Result> {
   const nowMs = system.wallMs();
   const jobId = body.job_id ?? (origin.key === undefined ? timeOrderedId(nowMs) : derivedId(origin));
-  const spec = jobSpecOf(placed(body, caller), backend, nowMs, jobId);
+  const asked = jobSpecOf(placed(body, caller), backend, nowMs, jobId);
+  const spec = scoped(asked, asked.namespace, caller);
   try {
     await checkSecrets(backend, caller.rights, spec, spec.payload);
   } catch (refusal) {

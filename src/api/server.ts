@@ -14,7 +14,7 @@ import { BugError, PawlError } from "../base/errors.ts";
 import { cannotListen } from "../base/listening.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
-import { accessTo } from "./access/access.ts";
+import { accessTo, discreet } from "./access/access.ts";
 import type { Access } from "./access/access.ts";
 import { recorded } from "./access/orders.ts";
 import { checkListening, checkToken } from "./auth.ts";
@@ -125,7 +125,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...workerRoutes(backend),
     ...clusterRoutes(backend, system, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
   ];
-  const routes = rows.map((row) => shared.of(recorded(row, backend, system, warn)));
+  const routes = rows.map((row) => shared.of(recorded(discreet(row), backend, system, warn)));
   guard(app, access, backend);
   answerFailures(app, routes, system);
   app.addHook("preClose", async () => [streams, looking, followed, access, workers].forEach((each) => each?.close()));

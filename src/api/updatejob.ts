@@ -11,6 +11,7 @@ import { secretNamesIn } from "../jobs/views/abouts.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { Caller } from "./access/callers.ts";
+import { scoped } from "./access/newjobs.ts";
 import type { Backend } from "./backend.ts";
 import { changed, changedJob, isNotFound, notThere } from "./changed.ts";
 import { mergedChange } from "./mergechange.ts";
@@ -39,7 +40,7 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
   }
   const condition = conditionOf(header("if-match"), body.revision);
   for (let tries = 1; ; tries++) {
-    const isRead = condition !== undefined || needsJob(body);
+    const isRead = condition !== undefined || needsJob(body) || body.alert !== undefined;
     const job = isRead ? (await read(backend, origin, { kind: "job", jobId })).answer.job : undefined;
     const isThere = job !== undefined && job.endedAtMs === undefined;
     const made = madeFrom(backend, body, jobId, job, condition, system.wallMs());
@@ -47,7 +48,8 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
       if (!isRead) throw made;
       return firstAnswer(backend, origin, isThere ? made : notThere(jobId, job));
     }
-    const change = { kind: "update", jobId, patch: made, ...(job && { from: { uid: job.uid, revision: job.revision } }) } as const;
+    const patch = job === undefined ? made : scoped(made, job.spec.namespace, caller);
+    const change = { kind: "update", jobId, patch, ...(job && { from: { uid: job.uid, revision: job.revision } }) } as const;
     if (!isThere) return changedJob(backend, change, origin);
     try {
       await checkNamed(backend, caller, jobId, job, made);

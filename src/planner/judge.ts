@@ -23,17 +23,22 @@ import { selectionText } from "./operations.ts";
 
 export type Judged = { readonly actor: Actor; readonly event: AuditTold };
 
+/** The index of no row. Apply repeats the answer to such a change, but never makes it: the key may have expired by then. */
+const UNJUDGED = -1;
+
 /** Throws forbidden or not_found. `isKnown`: its Idempotency-Key was seen before, so that it is only answered again. */
 export function judge(state: State, change: Plannable, isKnown: () => boolean): Judged | undefined {
   const { by } = change;
   if (by === undefined) return undefined;
   const { number, principal } = by;
-  const rights = number === 0 || isKnown() ? everything : state.principals.rightsOf(number);
+  // A checkpoint goes into the log without its actor, so apply could not hold it to a repetition.
+  const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
+  const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
   if (rights === undefined) throw new PawlError("unauthorized", "this token is not known here");
   const judgement = new Judgement(state, rights, principal);
   if (change.kind === "save") return judgement.mayReport(change.executionId);
   const event = judgement.of(change);
-  return { actor: { ...by, index: number === 0 ? 0 : state.principals.indexOf(number) }, event };
+  return { actor: { ...by, index: isRepeated ? UNJUDGED : state.principals.indexOf(number) }, event };
 }
 
 const words: Readonly<Partial<Record<Change["kind"], readonly [action: string, permission: Permission]>>> = {
@@ -118,6 +123,7 @@ class Judgement {
     this.need("jobs:write", namespace);
     if (runsPrograms(jobType)) this.need("shell:write", namespace);
     if (schedule?.kind === "alert") this.need("settings:write", namespace);
+    this.mayHear(schedule);
     if (schedule?.kind !== "after") return;
     for (const { jobId } of schedule.upstreams) {
       if (!this.specs.has(jobId)) this.specs.set(jobId, this.specOf(jobId));
@@ -171,6 +177,12 @@ class Judgement {
     const isNewCommand = shared?.jobType !== undefined || payload !== undefined;
     if (runsPrograms(jobType) && isNewCommand) this.need("shell:write", spec.namespace);
     if (schedule?.kind === "alert") this.need("settings:write", spec.namespace);
+    this.mayHear(schedule ?? (isNewCommand ? spec.schedule : undefined));
+  }
+
+  /** An alert sends the ids and errors of the jobs that it matches to wherever its payload says. */
+  private mayHear(schedule: WhenSpec | undefined): void {
+    if (schedule?.kind === "alert") this.need("jobs:read", schedule.match.namespace ?? "*");
   }
 
   /** Each job is judged when its turn comes; here who may do so nowhere is refused at once. */

@@ -199,6 +199,11 @@ export class Runner {
     for (const executor of this.options.executors.values()) executor.close?.();
   }
 
+  /** After close(): whether a plugin or handler has ignored its abort. */
+  get isBusy(): boolean {
+    return this.running > 0;
+  }
+
   private untilNothingRuns(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.options.system.after(timeoutMs, resolve);

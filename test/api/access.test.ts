@@ -330,3 +330,35 @@ test("both of the admin's tokens count while one takes the place of the other", 
   assert.deepEqual(await answers(), [401, 200]);
   assert.equal((await api.inject({ url: "/api/v1/jobs", headers: { cookie } })).statusCode, 401);
 });
+
+test("an own token shares its user's rate", async () => {
+  const all = await face();
+  const anna = await userWith(all, "anna", "viewer@*");
+  const { token } = (await by(all.api, anna, "POST", "/tokens", { name: "fast", own: true, rate: 100 })).json();
+  await ask(all.api, "PUT", "/api/v1/users/anna", { rate: 1 });
+  const codes = [];
+  for (const each of [anna, token, token]) codes.push((await by(all.api, each, "GET", "/jobs")).statusCode);
+  assert.deepEqual(codes, [200, 200, 429]);
+});
+
+test("an Idempotency-Key neither confirms the clock nor shows what exists to somebody without the permission", async () => {
+  const all = await face();
+  const token = await tokenWith(all, "ci", "viewer@a");
+  const before = all.backend.changes.length;
+  for (const path of ["/cluster/clock/confirm", "/queues/none/resume", "/nodes/none/resume"]) {
+    assert.equal((await by(all.api, token, "POST", path, undefined, { "idempotency-key": "k" })).statusCode, 403, path);
+  }
+  assert.equal(all.backend.changes.length, before);
+});
+
+test("a team's alert that names no namespace is about the team's own", async () => {
+  const all = await face();
+  const token = await tokenWith(all, "ci", "operator@a");
+  const alert = { on: ["failed"] };
+  const matchOf = async (id: string) => (await ask(all.api, "GET", `/api/v1/jobs/${id}`)).json().alert.match;
+  await by(all.api, token, "POST", "/jobs", { job_id: "own", job_type: "noop", alert });
+  await by(all.api, TOKEN, "POST", "/jobs", { job_id: "all", job_type: "noop", alert });
+  assert.deepEqual([await matchOf("own"), await matchOf("all")], [{ namespace: "a" }, {}]);
+  await by(all.api, token, "PUT", "/jobs/own", { alert: { ...alert, match: { job_id: "etl-*" } } });
+  assert.match(JSON.stringify(all.backend.changes.at(-1)?.change), /"update".*"match":{[^}]*"namespace":"a"/);
+});

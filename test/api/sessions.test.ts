@@ -50,6 +50,7 @@ test("a token's session has the token's rights, makes no tokens of its own, and 
   assert.equal((await post(api, session, "/users", { name: "eve", grants: ["admin@*"] })).statusCode, 403);
   assert.equal((await post(api, session, "/tokens", { name: "more", own: true })).statusCode, 403);
   assert.equal((await post(api, admin, "/users/ci/code")).statusCode, 404, "a token gets no password");
+  assert.equal((await api.inject({ method: "DELETE", url: "/api/v1/users/ci", headers: admin })).statusCode, 404);
   system.advance(HOUR_MS);
   assert.deepEqual(await names(api, session), [undefined]);
 });

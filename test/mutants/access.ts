@@ -19,8 +19,13 @@ export const access: readonly Mutant[] = [
   }),
   mutant("H19b", "who repeats a change that was made is told that he may not", judging, {
     file: "src/planner/judge.ts",
-    find: "number === 0 || isKnown() ? everything",
+    find: "number === 0 || isRepeated ? everything",
     put: "number === 0 ? everything",
+  }),
+  mutant("H19b", "a key that expires on the way lends all rights", judging, {
+    file: "src/planner/judge.ts",
+    find: "isRepeated ? UNJUDGED : ",
+    put: "",
   }),
   mutant("H19c", "a repeated change is written down again", judging, {
     file: "src/jobs/apply/applyaccess.ts",

@@ -237,3 +237,26 @@ test("what was done to a user is told in one word, with the namespace that it co
     ["user.update", undefined, true], ["user.delete", undefined, true],
   ]);
 });
+
+test("a key that expires between the judgement and its entry lends no rights", () => {
+  const cluster = new Cluster();
+  const ours = cluster.grant("a", "submitter@a");
+  assert.equal(cluster.ask(ours, create("x", "a"), "key"), "submitted");
+  const expire = (): void => void cluster.machine.entry([], limits.keyGenerations * 3_600 * SECOND);
+  assert.equal(cluster.ask(ours, create("y", "b", { jobType: "shell" }), "key", expire), "stale");
+});
+
+test("nobody makes, widens or redirects an alert about jobs that they can't see", () => {
+  const cluster = new Cluster();
+  const ours = cluster.grant("a", "operator@a");
+  const about = (match: object): WhenSpec => ({ kind: "alert", on: ["failed"], match, everyMs: 0 });
+  const make = (by: number, jobId: string, match: object): string => {
+    return cluster.ask(by, { kind: "create", jobId, spec: spec(about(match), {}, { namespace: "a" }) });
+  };
+  const refusal = "forbidden: a lacks jobs:read for all namespaces";
+  assert.deepEqual([make(ours, "x", {}), make(ours, "x", { namespace: "b" })], [refusal, "forbidden: a lacks jobs:read in b"]);
+  assert.deepEqual([make(ours, "own", { namespace: "a" }), make(0, "all", {})], ["submitted", "submitted"]);
+  assert.equal(cluster.ask(ours, { kind: "update", jobId: "own", patch: { schedule: about({}) } }), refusal);
+  assert.equal(cluster.ask(ours, { kind: "update", jobId: "all", patch: { payload: {} } }), refusal);
+  assert.equal(cluster.ask(ours, { kind: "update", jobId: "own", patch: { payload: {} } }), "updated");
+});

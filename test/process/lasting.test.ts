@@ -14,9 +14,10 @@ import type { RealNode } from "../support/processes.ts";
 
 const skip = process.platform !== "linux";
 const PATIENCE_MS = 60_000;
-const plugin = (type: string): string => `export const ${type} = { type: "${type}", run: () => {
+const plugin = (type: string): string => `export const ${type} = { type: "${type}", run: ({ payload }) => {
   process.stdout.write("out\\n");
   process.stderr.write("error\\n");
+  if (payload?.hangs) return new Promise(() => {});
 } };`;
 
 type Stage = { node: RealNode; client: Client; folder: string; start: string[]; worker: string[] };
@@ -92,11 +93,11 @@ test("when their terminal is closed, a node and a worker stop in order", { skip 
 test("a disk that runs out of inodes, then of bytes: the node says which, and goes on when there is room", { skip }, async (t) => {
   let mounted = "";
   t.after(() => spawnSync("umount", ["-l", mounted]));
-  const { node, client } = await stage(t);
+  const { node, client, start } = await stage(t);
   mkdirSync((mounted = node.dataDir));
   const mount = spawnSync("mount", ["-t", "tmpfs", "-o", "size=330m,nr_inodes=2000", "pawl-test", mounted]);
   if (mount.status !== 0) return t.diagnostic("not tried: this needs the right to mount a small file system");
-  node.start();
+  node.process = new Pawl(start);
   await node.ready();
   const kept: string[] = [];
   let count = 0;
@@ -114,14 +115,21 @@ test("a disk that runs out of inodes, then of bytes: the node says which, and go
   rmSync(filler, { recursive: true });
   await answers(201);
 
-  spawnSync("dd", ["if=/dev/zero", `of=${filler}`, "bs=4M"]);
-  await until("a write fails", PATIENCE_MS, async () => {
-    await ask(node, "POST", "/cluster/clock/confirm");
-    return /disk is full \(0 MiB free\)\. This node starts again by itself/.test(node.process?.stderr ?? "");
-  });
+  const fillUntil = (message: RegExp): Promise<unknown> => {
+    spawnSync("dd", ["if=/dev/zero", `of=${filler}`, "bs=4M"]);
+    return until("a write fails", PATIENCE_MS, async () => {
+      await ask(node, "POST", "/cluster/clock/confirm");
+      return message.test(node.process?.stderr ?? "");
+    });
+  };
+  await fillUntil(/disk is full \(0 MiB free\)\. This node starts again by itself/);
   rmSync(filler);
   await answers(201);
   for (const id of kept) assert.equal((await client.jobs.get(id)).job_id, id);
   await runs(client, "noop");
-  assert.deepEqual(await node.kill("SIGTERM"), { code: 0, signal: null });
+
+  await client.jobs.submit({ job_type: "here", payload: { hangs: true }, schedule_time: new Date().toISOString() });
+  await until("the plugin runs", PATIENCE_MS, () => /^out$/m.test(node.process?.stdout ?? ""));
+  await fillUntil(/a job has ignored its abort signal/);
+  assert.deepEqual(await node.process.ended, { code: 74, signal: null }, "it must not run beside its own retry");
 });

@@ -8,6 +8,7 @@ import type { EventEmitter } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import type { FastifyRequest } from "fastify";
+import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
 import { refuseCrossSite } from "../auth.ts";
 import type { Asker, Route } from "../registry.ts";
@@ -93,6 +94,8 @@ class Doors {
     // The leader judges rights again, but not logouts, and a node that was away may have missed one.
     if (isChange && caller.login !== undefined) this.callers.needCaughtUp();
     this.rates.take(caller);
+    const owner = this.callers.people.of(caller.number)?.owner;
+    if (owner !== undefined) this.rates.take(owner);
     const isRepeatable = route?.change === true && route.audit === "command" && key !== undefined;
     if (route !== undefined && !isRepeatable) checkRoute(route, caller);
     this.known.set(request, caller);
@@ -113,6 +116,20 @@ class Doors {
     if (caller.number === 0 && !caller.isBrowser && !this.isRotating) return;
     this.held.hold(connection, caller.scope, () => this.callers.find(headers)?.scope, end);
   }
+}
+
+/** The same route. A caller who only got past the door with a key (D2) doesn't learn from a refusal what exists. */
+export function discreet(route: Route): Route {
+  if (route.audit !== "command" || route.reach !== "cluster") return route;
+  const handle: Route["handle"] = async (call) => {
+    try {
+      return await route.handle(call);
+    } catch (error) {
+      if (error instanceof PawlError && ["not_found", "invalid", "unprocessable"].includes(error.code)) checkRoute(route, call.caller);
+      throw error;
+    }
+  };
+  return { ...route, handle };
 }
 
 /** (D1) */

@@ -3,7 +3,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms } from "../../jobs/access.ts";
-import type { JobSpec } from "../../jobs/spec.ts";
+import type { JobPatch, JobSpec } from "../../jobs/spec.ts";
 import { need } from "./callers.ts";
 import type { Caller } from "./callers.ts";
 
@@ -20,9 +20,18 @@ export function placed<Body extends { readonly namespace?: string | undefined }>
   throw new PawlError("unprocessable", `${field}: say in which one: ${[only, ...others].join(", ")}`, { field });
 }
 
+/** An alert that names no namespace is about all of them, or about its own if the caller can't see all. */
+export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, namespace: string, { rights }: Caller): Spec {
+  const { schedule } = spec;
+  if (schedule?.kind !== "alert" || schedule.match.namespace !== undefined || rights.may("jobs:read", "*")) return spec;
+  return { ...spec, schedule: { ...schedule, match: { ...schedule.match, namespace } } };
+}
+
 /** Throws forbidden. */
 export function checkMayMake(caller: Caller, { namespace, class: { jobType }, schedule }: JobSpec): void {
   need(caller, "jobs:write", namespace);
   if (runsPrograms(jobType)) need(caller, "shell:write", namespace);
-  if (schedule.kind === "alert") need(caller, "settings:write", namespace);
+  if (schedule.kind !== "alert") return;
+  need(caller, "settings:write", namespace);
+  need(caller, "jobs:read", schedule.match.namespace ?? "*");
 }

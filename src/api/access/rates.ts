@@ -18,7 +18,7 @@ export class Rates {
   }
 
   /** Throws overloaded when a request comes too early. */
-  take({ name, number, rate }: Caller): void {
+  take({ name, number, rate }: Pick<Caller, "name" | "number" | "rate">): void {
     if (rate === undefined) return;
     const nowMs = this.system.monotonicMs();
     const costMs = SECOND_MS / rate;

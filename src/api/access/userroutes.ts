@@ -67,7 +67,7 @@ export function userRoutes(rows: Rows, system: System): readonly Route[] {
       answers: { 200: forms.deleted },
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
-        await change(rows, name, (row) => void changeable(row, caller), origin);
+        await change(rows, name, (row) => void changeable(user(row), caller), origin);
         return { body: { status: "deleted", name } };
       },
     }),
