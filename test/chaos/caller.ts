@@ -38,7 +38,9 @@ const ONCE_OPEN_MAX = 100;
 const NEVER = "2999-01-01T00:00:00Z";
 
 /** What a cluster in trouble may answer; any other refusal of these requests is wrong, and sending them again is no use. */
-const worthAnotherTry: ReadonlySet<string> = new Set(["no_quorum", "not_leader", "unavailable", "timeout", "overloaded", "capacity"]);
+const worthAnotherTry: ReadonlySet<string> = new Set([
+  "no_quorum", "not_leader", "unavailable", "timeout", "overloaded", "capacity", "disk_full",
+]);
 
 type Mine = { readonly id: string; version: number };
 type Change = Pick<TransportRequest, "method" | "path"> & {
