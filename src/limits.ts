@@ -471,5 +471,6 @@ export const limits = {
   benchLooksMax: 30,
 } as const;
 
-export const diskReserve = { bytes: limits.diskReserveBytes, inodes: limits.diskReserveInodes } as const;
-export const diskReserveEnd = { bytes: limits.diskReserveEndBytes, inodes: limits.diskReserveEndInodes } as const;
+// Not `bytes` and `inodes`: constants must not share their shape with measurements (docs/decisions/0030).
+export const diskReserve = { minBytes: limits.diskReserveBytes, minInodes: limits.diskReserveInodes } as const;
+export const diskReserveEnd = { minBytes: limits.diskReserveEndBytes, minInodes: limits.diskReserveEndInodes } as const;

@@ -3,6 +3,7 @@
 import { statfs } from "node:fs/promises";
 
 export type FreeSpace = { readonly bytes: number; readonly inodes: number };
+export type Reserve = { readonly minBytes: number; readonly minInodes: number };
 
 export const unlimitedSpace: FreeSpace = { bytes: Infinity, inodes: Infinity };
 
@@ -12,9 +13,9 @@ export async function freeSpaceOf(path: string): Promise<FreeSpace> {
   return { bytes: bavail * bsize, inodes: files === 0 ? Infinity : ffree };
 }
 
-/** What is short, in words; undefined when there is enough of both. */
-export function shortageOf(free: FreeSpace, needed: FreeSpace): string | undefined {
-  const bytes = free.bytes < needed.bytes ? [`${Math.floor(free.bytes / 2 ** 20)} MiB free`] : [];
-  const inodes = free.inodes < needed.inodes ? [`${free.inodes} inodes free, see \`df -i\``] : [];
+/** What is short of that share of the reserve, in words; undefined when there is enough of both. */
+export function shortageOf(free: FreeSpace, { minBytes, minInodes }: Reserve, share = 1): string | undefined {
+  const bytes = free.bytes < share * minBytes ? [`${Math.floor(free.bytes / 2 ** 20)} MiB free`] : [];
+  const inodes = free.inodes < share * minInodes ? [`${free.inodes} inodes free, see \`df -i\``] : [];
   return [...bytes, ...inodes].join(" and ") || undefined;
 }

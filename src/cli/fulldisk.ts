@@ -84,7 +84,7 @@ class Lives {
     await this.discard(failed, full);
     for (let share = FIRST_SHARE; this.current === undefined; share = Math.min(1, 2 * share)) {
       const door = await openDoor(refusal);
-      await this.untilFree({ bytes: share * diskReserve.bytes, inodes: share * diskReserve.inodes });
+      await this.untilFree(share);
       if (this.isStopping) return door?.close();
       try {
         this.current = await start(door);
@@ -103,9 +103,9 @@ class Lives {
     this.current = undefined;
   }
 
-  private async untilFree(needed: FreeSpace): Promise<void> {
+  private async untilFree(share: number): Promise<void> {
     do await this.pause(limits.diskCheckMs);
-    while (!this.isStopping && shortageOf(await this.parts.freeSpace().catch(() => unlimitedSpace), needed) !== undefined);
+    while (!this.isStopping && shortageOf(await this.parts.freeSpace().catch(() => unlimitedSpace), diskReserve, share) !== undefined);
   }
 
   private pause(ms: number): Promise<void> {

@@ -44,9 +44,9 @@ function machine(failure: Error, inodes: number, discarded = Promise.resolve()) 
 test("it waits for room, and for more room after a start that ran out of it", async () => {
   const { node, disk, next } = machine(noSpace, 0);
   assert.deepEqual(await next(), ["discard"]);
-  Object.assign(disk, { inodes: diskReserve.inodes / 8, startError: noSpace });
+  Object.assign(disk, { inodes: diskReserve.minInodes / 8, startError: noSpace });
   assert.deepEqual(await next(), ["start"]);
-  Object.assign(disk, { inodes: diskReserve.inodes / 4, startError: undefined });
+  Object.assign(disk, { inodes: diskReserve.minInodes / 4, startError: undefined });
   assert.deepEqual(await next(), ["start"]);
   await node.stop();
   assert.deepEqual(await next(), ["stop"]);
@@ -55,16 +55,16 @@ test("it waits for room, and for more room after a start that ran out of it", as
 test("a stop ends the wait, and starts nothing", async () => {
   const { node, disk, next } = machine(noSpace, 0);
   await next();
-  disk.inodes = diskReserve.inodes;
+  disk.inodes = diskReserve.minInodes;
   assert.deepEqual(await Promise.all([node.stop(), next()]), [undefined, []]);
 });
 
 test("other failures end the process, as do a disk that shows room, damaged data, and a node that doesn't let go", async () => {
   assert.deepEqual(await machine(new Error("EIO"), 0).next(), ["ended: EIO"]);
-  assert.deepEqual(await machine(noSpace, diskReserve.inodes).next(), [`ended: ${noSpace.message}`]);
+  assert.deepEqual(await machine(noSpace, diskReserve.minInodes).next(), [`ended: ${noSpace.message}`]);
   assert.deepEqual(await machine(noSpace, 0, never).next(), ["ended: the data directory's disk is full (0 inodes free, see `df -i`)"]);
   const { disk, next } = machine(noSpace, 0);
   await next();
-  Object.assign(disk, { inodes: diskReserve.inodes, startError: new Error("damaged") });
+  Object.assign(disk, { inodes: diskReserve.minInodes, startError: new Error("damaged") });
   assert.deepEqual(await next(), ["start", "ended: damaged"]);
 });
