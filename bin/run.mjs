@@ -3,6 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { endAfter } from "./deadline.mjs";
 import { testFiles } from "./testfiles.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
@@ -34,6 +35,11 @@ if (rest.length > 0 && ["lint", "docs", "pictures", "bench:docs"].includes(task)
   process.stderr.write(`${task} takes no arguments\n`);
   process.exit(2);
 }
+const testMinutes = Number(process.env.PAWL_TEST_MINUTES || 30);
+if (task === "test" && !(testMinutes > 0 && testMinutes <= 1_440)) {
+  process.stderr.write("PAWL_TEST_MINUTES must be a number above 0, and at most 1440\n");
+  process.exit(2);
+}
 const [command, args] = tasks[task]();
 // The tests of processes run the single executable. Where it cannot be made, test/process/executable.test.ts says so.
 const executable = join(root, "dist.binary", "pawl");
@@ -43,6 +49,7 @@ const hasExecutable = isWhole && spawnSync(node, [join(root, "bin", "binary.mjs"
 const compiled = { NODE_COMPILE_CACHE: join(root, "dist.tests", "compiled") };
 const env = task === "test" ? { ...compiled, ...(isWhole && { PAWL_TEST_EXECUTABLE: hasExecutable ? executable : "" }), ...process.env } : process.env;
 const child = spawn(command, args, { cwd: root, stdio: "inherit", env });
+if (task === "test") endAfter(testMinutes, child);
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill(signal));
 child.on("error", (error) => {
   process.stderr.write(`pawl: ${error.message}\n`);

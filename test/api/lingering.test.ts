@@ -16,7 +16,10 @@ const PIECE = Buffer.alloc(2 ** 20, " ");
 async function refused(t: TestContext, headers: string, bytes: number): Promise<{ socket: Socket; answer: string; system: TestSystem }> {
   const { api, system } = await face();
   const socket = connect({ port: Number(new URL(await api.listen()).port), host: "127.0.0.1", allowHalfOpen: true });
-  t.after(() => api.close().then(() => socket.destroy()));
+  t.after(() => {
+    socket.destroy();
+    return api.close();
+  });
   socket.on("error", () => undefined);
   socket.write(`POST /api/v1/jobs HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${bytes}\r\n${headers}\r\n\r\n`);
   return { socket, system, answer: String(await once(socket, "data")) };

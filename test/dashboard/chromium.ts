@@ -9,6 +9,7 @@ import type { Browser } from "playwright-core";
 const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome-stable", "google-chrome"];
 const APPS = ["/Applications/Google Chrome.app/Contents/MacOS/Google Chrome", "/Applications/Chromium.app/Contents/MacOS/Chromium"];
 const FONT = "fonts-dejavu-core";
+const APT_MAX_MS = 300_000;
 
 export type Chromium = { readonly path: string } | { readonly missing: string };
 
@@ -54,15 +55,15 @@ async function install(): Promise<void> {
 
 async function aptGet(...args: readonly string[]): Promise<void> {
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-  const child = spawn("apt-get", args, { env, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn("apt-get", args, { env, stdio: ["ignore", "pipe", "pipe"], timeout: APT_MAX_MS });
   let said = "";
   const hear = (text: string): void => {
     said = `${said}${text}`.slice(-2_000);
   };
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", hear);
-  const code = await new Promise<number | null>((resolve, reject) => {
+  const code = await new Promise<number | string | null>((resolve, reject) => {
     child.once("error", (error) => reject(new Error(`no Chromium can be installed here: ${error.message}`)));
-    child.once("close", resolve);
+    child.once("exit", (status, signal) => resolve(status ?? signal));
   });
   if (code !== 0) throw new Error(`apt-get ${args.join(" ")} ended with ${code}:\n${said}`);
 }
