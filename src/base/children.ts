@@ -24,7 +24,7 @@ export function withholdDescriptors(): void {
   }
 }
 
-/** Ambient capabilities survive a change of user, and a command with CAP_SETUID could become root. */
+/** Ambient and inheritable capabilities survive a change of user, and a command with CAP_SETUID could become root. */
 export function withholdCapabilities(): void {
   withholdDescriptors();
   addon?.withholdCapabilities();

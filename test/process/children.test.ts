@@ -4,12 +4,14 @@ import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { hash } from "node:crypto";
 import { once } from "node:events";
-import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readdirSync, readlinkSync, statSync, writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Client, NewJob } from "../../src/client/index.ts";
-import { TOKEN, launcher, layOut, program, root, temporaryFolder, until } from "../support/processes.ts";
+import { TOKEN, launcher, layOut, processesNaming, program, root, temporaryFolder, until } from "../support/processes.ts";
 import type { RealNode } from "../support/processes.ts";
 
 const skip = process.platform !== "linux";
@@ -19,6 +21,8 @@ const LIST = "ls -m /proc/$$/fd; true";
 const STREAMS = "0, 1, 2";
 /** Node itself only takes care of the first few descriptors that it was started with. */
 const LEFT_OPEN_FD = 200;
+/** A test's own timeout ends neither a call that blocks nor a child. */
+const bounded = { timeout: 240_000, killSignal: "SIGKILL" } as const;
 
 const PLUGIN = `import { exec, execSync } from "node:child_process";
 import { promisify } from "node:util";
@@ -26,19 +30,30 @@ export const list = { type: "list", run: async ({ logger }) => {
   logger.info(String(execSync("${LIST}")).trim() + " and " + (await promisify(exec)("${LIST}")).stdout.trim());
 } };`;
 
-/** Runs `use` beside a process whose starter left a file open. */
-async function withProcess([file = "", ...args]: readonly string[], use: () => Promise<void>): Promise<void> {
+/** Runs `use` while a process runs whose starter left a file open. */
+async function withProcess([file = "", ...args]: readonly string[], use: (pid: number) => Promise<void>, env = {}): Promise<void> {
   const fd = openSync(import.meta.filename, "r");
   const unused = Array.from({ length: LEFT_OPEN_FD - 3 }, () => "ignore" as const);
-  const child = spawn(file, args, { stdio: ["ignore", "ignore", "inherit", ...unused, fd], env: { PATH: process.env["PATH"] } });
+  const child = spawn(file, args, {
+    stdio: ["ignore", "ignore", "inherit", ...unused, fd], env: { PATH: process.env["PATH"], ...env }, ...bounded,
+  });
   closeSync(fd);
   const ended = once(child, "exit");
   try {
-    await use();
+    await use(child.pid ?? 0);
   } finally {
     child.kill("SIGTERM");
     await ended;
   }
+}
+
+function assertNotPassedOn(parent: number, children: readonly number[]): void {
+  const holds = (pid: number): boolean => {
+    const link = `/proc/${pid}/fd/${LEFT_OPEN_FD}`;
+    return existsSync(link) && readlinkSync(link) === import.meta.filename;
+  };
+  assert.notDeepEqual(children, []);
+  assert.deepEqual([parent, ...children].filter(holds), [parent]);
 }
 
 async function outputOf(client: Client, job: NewJob): Promise<string> {
@@ -75,12 +90,19 @@ async function oneNode(t: TestContext): Promise<{ node: RealNode; client: Client
 }
 
 const asNobody = isRoot ? ["--shell-user", "nobody"] : [];
-for (const [name, pawl, user] of [["the package", launcher, []], ["the executable, with shell.user", program, asNobody]] as const) {
-  test(`commands and programs of plugins get three descriptors from a node that is loading jobs: ${name}`, { skip }, async (t) => {
+const ways = [
+  ["the package, while it loads jobs", launcher, [], true],
+  ["the package, with shell.user", launcher, asNobody, false],
+  ["the executable", program, [], false],
+  ["the executable, with shell.user, while it loads jobs", program, asNobody, true],
+] as const;
+for (const [name, pawl, user, isBusy] of ways) {
+  test(`commands and programs of plugins get three descriptors from a node: ${name}`, { skip }, async (t) => {
     const { node, client, plugins } = await oneNode(t);
     await withProcess([...pawl, "start", "--config", node.configFile, "--shell-enabled", ...plugins, ...user], async () => {
       await node.ready();
       await assertStreamsOnly(client);
+      if (!isBusy) return;
       const progress = { isLoading: true };
       const loaded = load(node).finally(() => (progress.isLoading = false));
       while (progress.isLoading) await assertStreamsOnly(client);
@@ -95,11 +117,21 @@ test("a worker passes on nothing that its starter left open; a node's files are 
   node.start();
   await node.ready();
   const worker = ["worker", "--join", node.api, "--token-file", join(folder, "admin.token"), "--shell", ...plugins];
-  await withProcess([...program, ...worker], async () => {
+  await withProcess([...program, ...worker], async (pid) => {
     await until("the worker has joined", 60_000, async () => JSON.stringify(await client.nodes.list()).includes('"list"'));
     await assertStreamsOnly(client);
-  });
+    const guardians = processesNaming(join(folder, "pawl-worker-"));
+    assertNotPassedOn(pid, guardians);
+  }, { TMPDIR: folder });
   assert.deepEqual(readdirSync(node.dataDir).filter((name) => (statSync(join(node.dataDir, name)).mode & 0o077) !== 0), []);
+});
+
+test("the nodes of `pawl dev` get nothing that its starter left open", { skip }, async (t) => {
+  const home = temporaryFolder(t);
+  await withProcess([...program, "dev", "--nodes", "1"], async (pid) => {
+    await until("it is ready", 60_000, () => existsSync(join(home, ".pawl", "dev.json")));
+    assertNotPassedOn(pid, processesNaming(home));
+  }, { HOME: home, TMPDIR: home });
 });
 
 test("a program that embeds a node passes on the descriptors that it lists, and none of the node's", { skip }, (t) => {
@@ -108,7 +140,7 @@ test("a program that embeds a node passes on the descriptors that it lists, and 
     const node = await createNode({ dataDir: ${JSON.stringify(temporaryFolder(t))} });
     for (const stdio of [[0, 1, 2], [0, 1, 2, 1]]) execSync("${LIST}", { stdio });
     await node.stop();`;
-  const listed = execFileSync(process.execPath, [moduleOf(t, text)]);
+  const listed = execFileSync(process.execPath, [moduleOf(t, text)], bounded);
   assert.equal(String(listed), `${STREAMS}\n${STREAMS}, 3\n`);
 });
 
@@ -126,7 +158,8 @@ test("a command of shell.user gets none of the capabilities that let the node be
   const asService = ["setpriv", "--reuid=1", "--regid=1", "--clear-groups", `--inh-caps=${capabilities}`, `--ambient-caps=${capabilities}`];
   await withProcess([...asService, ...program, "start", "--config", node.configFile, "--shell-enabled", ...asNobody], async () => {
     await node.ready();
-    assert.match(await outputOf(client, { job_type: "shell", payload: { command: "grep CapPrm /proc/self/status" } }), /^CapPrm:\s+0+$/);
+    const sets = await outputOf(client, { job_type: "shell", payload: { command: "grep -E '^Cap(Inh|Prm|Eff|Amb)' /proc/self/status" } });
+    assert.match(sets, /^(Cap\w+:\s+0+\s*){4}$/);
   });
 });
 
@@ -137,7 +170,8 @@ test("without the fork handler, the warning sees that files leak", { skip }, (t)
     console.log(inheritanceWarning());
     withholdDescriptors();
     console.log(inheritanceWarning());`;
-  assert.match(String(execFileSync(process.execPath, [moduleOf(t, text)])), /can inherit this process's open files.*\nundefined\n$/);
+  const printed = execFileSync(process.execPath, [moduleOf(t, text)], bounded);
+  assert.match(String(printed), /can inherit this process's open files.*\nundefined\n$/);
 });
 
 test("the committed addons were built from today's source: else run `node bin/native.mjs`", () => {
