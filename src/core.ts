@@ -10,7 +10,9 @@ import { sendable } from "./cluster/port.ts";
 import type { CoreOptions, CoreToFace, FaceToCore } from "./cluster/port.ts";
 import type { Transport } from "./cluster/transport.ts";
 import { readAdminToken } from "./config/admin-token.ts";
+import { noteJoinedCluster } from "./config/identity.ts";
 import { Timings } from "./cluster/figures/timings.ts";
+import { HEIR_PREFIX } from "./jobs/loginstate.ts";
 import { maxStateVersion } from "./jobs/versions.ts";
 import { loadTls } from "./net/certificates.ts";
 import { noMembership } from "./net/identity.ts";
@@ -43,7 +45,7 @@ function adminTokens(file: string | undefined): readonly string[] {
 }
 
 /** Who is told what of the links. */
-function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms): LinkEvents {
+function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, dataDir: string): LinkEvents {
   return {
     frame: (from, _lane, message) => {
       if (!clusterKey.take(from, message) && !terms.take(from, message)) host.frame(from, message);
@@ -55,6 +57,13 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms): Lin
     down: (peer) => {
       host.linkDown(peer);
       terms.down(peer);
+    },
+    joined: (clusterId) => {
+      try {
+        noteJoinedCluster(dataDir, clusterId.startsWith(HEIR_PREFIX) ? clusterId : undefined);
+      } catch (error) {
+        host.fail(error as Error);
+      }
     },
     reached: () => host.peers.reachedAsListed(),
     refused: (_peer, reason, isByPeer) => {
@@ -85,7 +94,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     disk,
     system: realSystem,
     transport: { send },
-    clusterIdKnown: (id) => links?.setClusterId(id) ?? true,
+    clusterIdKnown: (id) => links?.setClusterId(id, options.joinedClusterId) ?? true,
     setPeers: (peers, index) => links?.setPeers(peers, index),
     openLinks: async () => links?.start(),
     closeLinks: async () => links?.close(),
@@ -113,7 +122,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     tls: options.tlsDir === undefined ? undefined : loadTls(options.tlsDir),
     system: realSystem,
     log: { info: log("info"), warn: log("warn") },
-    events: heard(host, clusterKey, terms),
+    events: heard(host, clusterKey, terms, options.dataDir),
   });
   port.on("message", (message: FaceToCore) => {
     if (message.kind === "certificates") {

@@ -206,7 +206,7 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
   }
 }
 
-function coreOptions(config: Config, { incarnation, joined }: Claim, types: readonly string[]): CoreOptions {
+function coreOptions(config: Config, { incarnation, joined, joinedClusterId }: Claim, types: readonly string[]): CoreOptions {
   return {
     node: config.node.id,
     incarnation,
@@ -214,6 +214,7 @@ function coreOptions(config: Config, { incarnation, joined }: Claim, types: read
     cluster: config.cluster.name,
     version,
     joining: joined,
+    joinedClusterId,
     members: config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api })),
     listen: config.peer,
     place: placeOf(config),

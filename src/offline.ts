@@ -15,7 +15,7 @@ import { clearRestore, restoreBackup } from "./cluster/recovery/offlinerestore.t
 import type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
 import { Remains } from "./cluster/recovery/remains.ts";
 import type { Config } from "./config/config.ts";
-import { claimRejoining, claimRestored, isClaimed, makeDataDir } from "./config/identity.ts";
+import { claimRejoining, claimRestored, isClaimed, makeDataDir, noteJoinedCluster } from "./config/identity.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
 import { HEIR_PREFIX } from "./jobs/loginstate.ts";
 import { limits } from "./limits.ts";
@@ -117,7 +117,10 @@ export async function recover(
     checkStandstill(dataDir);
     const remains = await Remains.open(use, heirOf(config, options, system));
     const isWanted = decide(remains);
-    if (isWanted) await remains.force();
+    if (isWanted) {
+      noteJoinedCluster(dataDir, undefined);
+      await remains.force();
+    }
     await remains.close();
     return isWanted;
   });

@@ -101,8 +101,8 @@ export type CoreToFace =
   | { readonly kind: "find_logs"; readonly peer: string; readonly id: number; readonly executionId: string }
   /** Whether this node can serve: it has a leader and has applied what that leader committed before. */
   | { readonly kind: "standing"; readonly ready: boolean; readonly reason: string; readonly leader: string | undefined }
-  /** All users and tokens, at the beginning and whenever one has changed. */
   | { readonly kind: "logins"; readonly logins: LoginState }
+  /** All users and tokens, at the beginning and whenever one has changed. */
   | { readonly kind: "principals"; readonly rows: readonly Principal[] }
   /** The cluster's key, then those before it; none while this node has none that counts. */
   | { readonly kind: "cluster_keys"; readonly keys: readonly string[] }
@@ -126,6 +126,8 @@ export type CoreOptions = {
   readonly version: string;
   /** It has its membership from the cluster alone, never from its settings: `members` are whom it may ask. */
   readonly joining: boolean;
+  /** Of the restored cluster that it has joined. A state with another id is from before the restore. */
+  readonly joinedClusterId?: string | undefined;
   readonly logKeepBytes: number;
   readonly logMemoryBytes: number;
   readonly members: readonly { readonly id: string; readonly host: string; readonly port: number; readonly api: string }[];

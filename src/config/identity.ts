@@ -4,19 +4,29 @@
 // (I2) `claimIdentity` returns an incarnation that is higher than any it returned before for this directory, and durable.
 // (I3) A directory that was made to join stays one that joined: its membership comes from the cluster, never from settings. Its
 //      incarnations begin with the seconds since 1970, above those of any directory that the node had before.
+// (I4) A node that joins a restored cluster notes that cluster's id: the first state that it gets may still have the old one.
 
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf, PawlError } from "../base/errors.ts";
 import { syncDir, writeDurably } from "./durable.ts";
 
-type Identity = { readonly cluster: string; readonly node: string; readonly incarnation: number; readonly joined?: true };
+type Identity = {
+  readonly cluster: string;
+  readonly node: string;
+  readonly incarnation: number;
+  readonly joined?: true;
+  /** (I4) */
+  readonly joinedClusterId?: string | undefined;
+};
 
 export type Claim = {
   /** Number of this start. */
   readonly incarnation: number;
   /** (I3) */
   readonly joined: boolean;
+  /** (I4) */
+  readonly joinedClusterId?: string;
 };
 
 /** Throws PawlError("config") when the directory belongs to another cluster or node, or is not one. Reads only. */
@@ -92,10 +102,17 @@ export function claimRejoining(dataDir: string, cluster: string, node: string, a
   attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, joined: true }));
 }
 
+/** (I4) Undefined takes the note away. */
+export function noteJoinedCluster(dataDir: string, joinedClusterId: string | undefined): void {
+  const known = readIdentity(dataDir);
+  if (known && known.joinedClusterId !== joinedClusterId) attempt(dataDir, () => write(dataDir, { ...known, joinedClusterId }));
+}
+
 function raise(dataDir: string, before: Identity): Claim {
+  const { joinedClusterId } = before;
   const incarnation = before.incarnation + 1;
   write(dataDir, { ...before, incarnation });
-  return { incarnation, joined: before.joined === true };
+  return { incarnation, joined: before.joined === true, ...(joinedClusterId !== undefined && { joinedClusterId }) };
 }
 
 function write(dataDir: string, identity: Identity): void {
@@ -121,10 +138,11 @@ function damaged(file: string): never {
 function parseIdentity(text: string): Identity | undefined {
   try {
     const value: Partial<Record<keyof Identity, unknown>> | null = JSON.parse(text);
-    const { cluster, node, incarnation, joined } = value ?? {};
+    const { cluster, node, incarnation, joined, joinedClusterId } = value ?? {};
     const named = typeof cluster === "string" && typeof node === "string";
     if (!named || !Number.isSafeInteger(incarnation) || (joined !== undefined && joined !== true)) return undefined;
-    return { cluster, node, incarnation: incarnation as number, ...(joined ? { joined } : {}) };
+    const noted = typeof joinedClusterId === "string" ? { joinedClusterId } : {};
+    return { cluster, node, incarnation: incarnation as number, ...(joined ? { joined } : {}), ...noted };
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

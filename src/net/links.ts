@@ -33,6 +33,8 @@ export interface LinkEvents {
   /** `address`: where it was reached. */
   up(peer: string, identity: LinkIdentity, address: Address): void;
   down(peer: string): void;
+  /** This node is new, and has taken the cluster id of a member. It has sent that member nothing yet. */
+  joined?(clusterId: string): void;
   /** Another node reached this one where its settings say that it is (identity.ts I5). */
   reached(): void;
   /** The peer did not accept this node (`isByPeer`), or was not who it should be; tried again after a while. */
@@ -235,11 +237,12 @@ export class Links {
 
   /**
    * Once the cluster is founded or joined. Links to nodes of another cluster id are dropped. A node's id never changes: false when it has
-   * another one, as when it joins a restored cluster and is first sent the state from before the restore.
+   * another one, as when it joins a restored cluster and is first sent the state from before the restore. `joinedId`: the one that it took
+   * in an earlier process.
    */
-  setClusterId(clusterId: string): boolean {
+  setClusterId(stateId: string, joinedId = stateId): boolean {
     const { identity } = this.context;
-    if (identity.clusterId !== "" && identity.clusterId !== clusterId) return false;
+    const clusterId = identity.clusterId || joinedId;
     const own = { ...identity, clusterId };
     this.context.identity = own;
     this.acceptor.drop((other) => whyRefuseCluster(own, other));
@@ -249,7 +252,7 @@ export class Links {
         if (other !== undefined && whyRefuseCluster(own, other) !== undefined) peer.lanes[lane].drop("the peer is of another cluster");
       }
     }
-    return true;
+    return clusterId === stateId;
   }
 
   /** Sends what is queued (for at most limits.linkCloseMaxMs), then closes everything. */
@@ -274,7 +277,10 @@ export class Links {
     if (this.closing !== undefined) return;
     const own = this.context.identity;
     // One that joins knows no cluster id: it takes that of a member whose address it was given.
-    if (own.clusterId === "" && own.membership === noMembership && identity.clusterId !== "") this.setClusterId(identity.clusterId);
+    if (own.clusterId === "" && own.membership === noMembership && identity.clusterId !== "") {
+      this.setClusterId(identity.clusterId);
+      this.events.joined?.(identity.clusterId);
+    }
     this.meet(identity);
     const peer = this.peers.get(outbound.peer.id);
     if (peer === undefined || peer.up || !steadyLanes.every((lane) => peer.lanes[lane].identity !== undefined)) return;

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { cpSync, mkdirSync, readFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:http2";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { createClient } from "../../src/client/index.ts";
 import type { Client } from "../../src/client/index.ts";
-import { layOut, ran, TOKEN, until } from "../support/processes.ts";
+import { layOut, Pawl, ran, TOKEN, until } from "../support/processes.ts";
 import type { RealCluster, RealNode } from "../support/processes.ts";
 
 /** Certificates as the command makes them, copied to where the nodes look for them. */
@@ -127,4 +127,37 @@ test("a node with a certificate of another authority does not join", async (t) =
   place(certificates, stranger);
   stranger.start();
   await until("all members are healthy", 30_000, async () => (await healthyMembers(client)) === 3);
+});
+
+test("a certificate that was revoked before a backup is refused by the restored cluster", async (t) => {
+  const cluster = await layOut(t, ["a", "b"]);
+  const certificates = await withCertificates(cluster);
+  const [a, b] = cluster.nodes as [RealNode, RealNode];
+  const client = secureClient(t, [a], certificates);
+  const pawl = async (...args: readonly string[]): Promise<void> => {
+    const { code, stderr } = await ran(args, 60_000);
+    assert.equal(code, 0, stderr);
+  };
+  const asAdmin = [
+    "--server", a.api.replace("http:", "https:"), "--token-file", join(cluster.folder, "admin.token"),
+    "--ca-file", join(certificates, "a", "ca.pem"),
+  ];
+  for (const node of cluster.nodes) node.start();
+  await until("all members are healthy", 30_000, async () => (await healthyMembers(client)) === 2);
+  await pawl("cluster", "remove", "b", "--revoke", "--force", ...asAdmin);
+  const backup = join(cluster.folder, "backup.pawl");
+  await pawl("backup", backup, ...asAdmin);
+  for (const node of cluster.nodes) {
+    await node.kill("SIGKILL");
+    rmSync(node.dataDir, { recursive: true });
+    place(certificates, node);
+  }
+  await pawl("restore", backup, "--config", a.configFile);
+  a.start();
+  await until("it leads itself", 30_000, async () => (await healthyMembers(client)) === 1);
+  const peer = /id = "b"\npeer = "(.*)"/.exec(readFileSync(b.configFile, "utf8"))?.[1] ?? "";
+  await client.cluster.add({ id: "b", peer, api: b.api, role: "learner" });
+  const joining = (b.process = new Pawl(["start", "--config", b.configFile, "--join"]));
+  await until("b is refused", 30_000, () => joining.stdout.includes("revoked_certificate"));
+  assert.equal(await healthyMembers(client), 1);
 });
