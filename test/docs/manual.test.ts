@@ -21,7 +21,8 @@ const pages = manualPages();
 const README_LINES_MAX = 120;
 
 const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".ts"));
-const ofTests = ["dashboard/chromium.ts", "support/processes.ts"].map((name) => readFileSync(join(root, "test", name), "utf8")).join("");
+const ofTests = ["test/dashboard/chromium.ts", "test/support/processes.ts", "bin/run.mjs"]
+  .map((name) => readFileSync(join(root, name), "utf8")).join("");
 const code = sources.map((name) => readFileSync(join(root, "src", name), "utf8")).join("") + ofTests;
 
 function commandLines(): string[][] {
