@@ -7,6 +7,7 @@
 #include <linux/capability.h>
 #include <linux/close_range.h>
 #include <node_api.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -37,8 +38,10 @@ static bool mark_listed_descriptors(void) {
   return bytes == 0;
 }
 
-// The ambient capabilities go with the inheritable ones. The others stay until the change of user, which needs them.
-static void clear_inheritable_capabilities(void) {
+// Only these two sets outlast the change of user, which needs the others.
+static void clear_inherited_capabilities(void) {
+  // capset would clear the ambient set too, but a security policy may deny that call.
+  prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0L, 0L, 0L);
   struct __user_cap_header_struct self = {_LINUX_CAPABILITY_VERSION_3, 0};
   struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
   if (syscall(SYS_capget, &self, sets) != 0) return;
@@ -48,7 +51,7 @@ static void clear_inheritable_capabilities(void) {
 
 // Descriptors are marked, not closed: libuv still needs its own, and it unmarks those that the caller listed in `stdio`.
 static void in_child(void) {
-  if (withholds_capabilities) clear_inheritable_capabilities();
+  if (withholds_capabilities) clear_inherited_capabilities();
   // close_range needs Linux 5.11, and the list needs /proc.
   if (syscall(SYS_close_range, FIRST_PRIVATE_FD, ~0U, CLOSE_RANGE_CLOEXEC) == 0 || mark_listed_descriptors()) return;
   for (long fd = sysconf(_SC_OPEN_MAX) - 1; fd >= FIRST_PRIVATE_FD; fd--) fcntl(fd, F_SETFD, FD_CLOEXEC);
