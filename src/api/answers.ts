@@ -145,6 +145,7 @@ export const execution = Type.Object({
   attempts: Type.Optional(Type.Array(attempt, { description: "Not in lists; those that the node that is asked remembers" })),
   redrive_of: Type.Optional(Type.String({ description: "The execution that failed and is run once more. From here on: not in lists" })),
   upstream: Type.Optional(Type.Array(upstreamRun, { description: "The executions of other jobs that it follows, with their results" })),
+  for_run: Type.Optional(Type.String({ description: "The execution of its chain's first job that it is for" })),
   news: Type.Optional(Type.Object({ events: Type.Array(newsEvent), more: count }, { description: "What an alert tells" })),
   result: Type.Optional(Type.Unknown({ description: "What it gave back, where the job keeps that" })),
   checkpoint: Type.Optional(Type.Unknown({ description: "How far it has got: what a next attempt begins with" })),
@@ -216,12 +217,19 @@ const jobFields = {
 const upstreams = Type.Array(Type.Object({ job_id: text, on: countingEnd, met: Type.Boolean(), last_status: orNull(text) }), {
   description: "Of a job with depends_on: whose ends it has, and whom it waits for",
 });
-export const job = Type.Object({ ...jobFields, upstreams: Type.Optional(upstreams), schedule_text: text, payload: Type.Unknown() });
+const awaitedRun = Type.Optional(Type.Object({ execution_id: text, job_id: orNull(text) }, {
+  description: "The run of the chain's first job that some upstream jobs have ended for, while others haven't",
+}));
+export const job = Type.Object({
+  ...jobFields, upstreams: Type.Optional(upstreams), awaited_run: awaitedRun, schedule_text: text, payload: Type.Unknown(),
+});
 export const jobs = Type.Array(Type.Object(jobFields), { description: "Without payloads unless asked for, so that a page stays small" });
 export const executions = Type.Array(execution);
 
 export const graph = Type.Object({
-  nodes: Type.Array(Type.Object({ job_id: text, status: jobStatus, detail, last_status: orNull(text), running: count })),
+  nodes: Type.Array(Type.Object({
+    job_id: text, status: jobStatus, detail, last_status: orNull(text), running: count, awaited_run: awaitedRun,
+  })),
   edges: Type.Array(Type.Object({ from: text, to: text, on: countingEnd, met: Type.Boolean() })),
   more: Type.Integer({ minimum: 0, description: "Jobs that belong to it and are left out, the farthest first" }),
 });

@@ -14,15 +14,14 @@ import type {
   EventView,
   ExecutionStatus,
   ExecutionView,
-  GraphView,
   JobStatus,
   JobView,
   NodeView,
   QueueView,
   RecentRun,
-  UpstreamView,
   WaitsByReason,
 } from "../jobs/views.ts";
+import type { AwaitedRun, GraphView, UpstreamView } from "../jobs/views/chainviews.ts";
 import { runsOf } from "../jobs/views/runrows.ts";
 import { presentFollowing } from "./following.ts";
 import { limits } from "../limits.ts";
@@ -39,8 +38,8 @@ export type Json = Readonly<Record<string, unknown>>;
 
 export function presentJob(view: JobView): Json {
   const { payload, schedule } = view.spec;
-  const upstreams = view.upstreams?.map(presentUpstream);
-  return { ...presentListedJob(view), ...present("upstreams", upstreams), schedule_text: whenInWords(schedule), payload };
+  const chain = { ...present("upstreams", view.upstreams?.map(presentUpstream)), ...presentAwaited(view.awaitedRun) };
+  return { ...presentListedJob(view), ...chain, schedule_text: whenInWords(schedule), payload };
 }
 
 /** A job as lists show it: without its payload, so that a page stays small. */
@@ -89,6 +88,10 @@ export function presentListedJob(view: JobView): Json {
 
 function presentUpstream({ jobId, on, isMet, status }: UpstreamView): Json {
   return { job_id: jobId, on, met: isMet, last_status: status ?? null };
+}
+
+function presentAwaited(run: AwaitedRun | undefined): Json {
+  return present("awaited_run", run && { execution_id: run.executionId, job_id: run.jobId ?? null });
 }
 
 function presentRecent({ executionId, scheduledAtMs, status, tookMs }: RecentRun): Json {
@@ -159,12 +162,13 @@ export function presentExecution(view: ExecutionView): Json {
 }
 
 /** What few executions have. */
-function presentAbout({ redriveOf, upstream, news, result, aside, checkpoint }: ExecutionView): Json {
+function presentAbout({ redriveOf, upstream, forRun, news, result, aside, checkpoint }: ExecutionView): Json {
   return {
     ...present("redrive_of", redriveOf),
     ...present("upstream", upstream?.map(({ jobId, executionId, status, result: given }) => {
       return { job_id: jobId, execution_id: executionId ?? null, status, ...(given === undefined ? {} : { result: JSON.parse(given) }) };
     })),
+    ...present("for_run", forRun),
     ...present("news", news && newsForm(news)),
     ...(result === undefined ? {} : { result: JSON.parse(result) }),
     ...(checkpoint === undefined ? {} : { checkpoint: JSON.parse(checkpoint.text), checkpoint_at: formatInstant(checkpoint.atMs) }),
@@ -192,8 +196,8 @@ function retriesOf(execution: ExecutionView | undefined): number {
 
 export function presentGraph({ nodes, edges, more }: GraphView): Json {
   return {
-    nodes: nodes.map(({ jobId, status, lastStatus, runningCount }) => {
-      return { job_id: jobId, ...statusOf(status), last_status: lastStatus ?? null, running: runningCount };
+    nodes: nodes.map(({ jobId, status, lastStatus, runningCount, awaitedRun }) => {
+      return { job_id: jobId, ...statusOf(status), last_status: lastStatus ?? null, running: runningCount, ...presentAwaited(awaitedRun) };
     }),
     edges: edges.map(({ from, to, on, isMet }) => ({ from, to, on, met: isMet })),
     more,

@@ -7,6 +7,7 @@
 import type { JobGraph } from "../client/index.ts";
 import { plain, statusText } from "./output.ts";
 import type { Paint } from "./output.ts";
+import { runText } from "./views.ts";
 import type { TableView } from "./views.ts";
 
 type Node = JobGraph["nodes"][number];
@@ -79,7 +80,9 @@ class GraphRows {
 
   private rowsOf(edge: Edge, side: Side, depth: number): string[][] {
     const jobId = edge[side];
-    const needs = `${edge.on} of ${plain(edge.from)}${edge.met ? ", done" : ""}`;
+    const run = this.nodes.get(edge.to)?.awaited_run;
+    const awaited = run === undefined ? "" : ` for run ${plain(runText(run))}`;
+    const needs = `${edge.on} of ${plain(edge.from)}${edge.met ? ", done" : awaited}`;
     // (G2)
     if (this.shown.has(jobId)) return [["  ".repeat(depth) + plain(jobId), this.paint("gray", "see above"), "", needs]];
     this.shown.add(jobId);

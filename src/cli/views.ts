@@ -2,8 +2,8 @@
 
 import { formatInstant, parseDuration } from "../base/time.ts";
 import type {
-  AlertState, Attempt, Calendar, Cluster, DeadLetter, DeadLetterErrors, Execution, Halt, Holiday, ListedCalendar, ListedJob, Node,
-  Operation, Queue, RateLimit, ScheduleRule, Secret,
+  AlertState, Attempt, AwaitedRun, Calendar, Cluster, DeadLetter, DeadLetterErrors, Execution, Halt, Holiday, ListedCalendar, ListedJob,
+  Node, Operation, Queue, RateLimit, ScheduleRule, Secret,
 } from "../client/index.ts";
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
@@ -173,9 +173,14 @@ function fieldText(name: string, field: unknown): string {
   if (typeof field === "number" && name.endsWith("_ms")) return roughDuration(field);
   if (typeof field !== "object" || field === null || name === "payload") return JSON.stringify(field);
   if (name === "waiting_for" && "text" in field) return String(field.text);
+  if (name === "awaited_run") return runText(field as AwaitedRun);
   if (Array.isArray(field)) return field.length === 0 ? "none" : field.map((item: unknown) => itemText(name, item)).join(", ");
   const parts = Object.entries(field).map(([inner, part]) => inner + (name === "labels" ? `=${part}` : ` ${fieldText(inner, part)}`));
   return parts.length === 0 ? "none" : parts.join(", ");
+}
+
+export function runText({ execution_id: id, job_id: jobId }: AwaitedRun): string {
+  return jobId === null ? id : `${id} of ${jobId}`;
 }
 
 /** One of the jobs that a job runs after, else the item as it is. */

@@ -162,7 +162,10 @@ export type Job = ListedJob & {
   payload: unknown;
   /** Of a job with depends_on: whose ends it has, and whom it waits for. */
   upstreams?: readonly { job_id: string; on: CountingEnd; met: boolean; last_status: LastStatus | null }[];
+  awaited_run?: AwaitedRun;
 };
+/** The run of a chain's first job that some upstream jobs have ended for, while others haven't. `job_id`: null in another namespace. */
+export type AwaitedRun = { execution_id: string; job_id: string | null };
 
 export type Execution = {
   execution_id: string | null;
@@ -191,6 +194,8 @@ export type Execution = {
   redrive_of?: string;
   /** Which executions of the jobs before it it follows. */
   upstream?: readonly { job_id: string; execution_id: string | null; status: string; result?: unknown }[];
+  /** The execution of its chain's first job that it is for. */
+  for_run?: string;
   /** What an alert tells: events, and how many there were besides. */
   news?: { events: readonly NewsEvent[]; more: number };
   /** What it gave back, where the job keeps that. */
@@ -212,6 +217,7 @@ export type NewsEvent = {
 export type JobGraph = {
   nodes: readonly {
     job_id: string; status: JobStatus; detail?: "retrying" | "cancelling"; last_status: LastStatus | null; running: number;
+    awaited_run?: AwaitedRun;
   }[];
   edges: readonly { from: string; to: string; on: CountingEnd; met: boolean }[];
   more: number;

@@ -2,6 +2,7 @@
 // gave back, what it redrives, and why it was put aside. One cold row, written when there is something to say, kept as long as history.
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
+import type { Span } from "./spans.ts";
 
 /** The end of an execution: ordinal of its history record, and an index into `endings`; KEPT more where what it gave back is kept. */
 export type EndRef = readonly [ordinal: number, ending: number];
@@ -14,6 +15,8 @@ export type About = {
   readonly redriveOf?: number;
   /** In the order in which its job names the jobs that it runs after. */
   readonly after?: readonly EndRef[];
+  /** Which runs of its chain's first job it is for. A list, so that chains with several first jobs would need no new form. */
+  readonly spans?: readonly [Span];
   readonly news?: News;
   /** As JSON. */
   readonly result?: string;

@@ -2,6 +2,7 @@
 // definition is stored is definitionrows.ts's, the form of the spec in it specform.ts's.
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
+import { endings } from "./history.ts";
 import { isTimed } from "./spec.ts";
 import type { AfterSpec, AlertSpec, AnySpec, ClassSpec, CronSpec, DaysSpec, JobSpec, RuleSpec, WhenSpec } from "./spec.ts";
 import { specFrom } from "./views/specform.ts";
@@ -110,11 +111,14 @@ export type EndedFacts = {
   readonly endedAtMs: number;
   /** Its last history record; 0 for none. */
   readonly ordinal: number;
+  /** How that record ended, where `status` doesn't say: a schedule is "completed" even if its last run failed. From version 3 on. */
+  readonly lastEnding?: number | undefined;
 };
 
 export function encodeEnded(ended: Ended): Uint8Array {
   writeFacts(scratch, ended);
   scratch.bytes(ended.definition);
+  if (ended.lastEnding !== undefined) scratch.u8(ended.lastEnding);
   return scratch.copy();
 }
 
@@ -125,6 +129,7 @@ export function encodeEndedNow(facts: EndedFacts, definition: Definition): Uint8
   scratch.u32(0);
   writeDefinition(scratch, definition);
   scratch.patchU32(lengthAt, scratch.length - lengthAt - LENGTH_BYTES);
+  if (facts.lastEnding !== undefined) scratch.u8(facts.lastEnding);
   return scratch.copy();
 }
 
@@ -141,7 +146,13 @@ export function decodeEnded(value: Uint8Array): Ended {
   const input = new ByteReader(value);
   input.u8();
   const what = { status: input.string(), revision: input.u32(), lastScheduledAtMs: input.f64(), endedAtMs: input.f64() };
-  return { ...what, ordinal: input.u48(), definition: input.bytes() };
+  const ended = { ...what, ordinal: input.u48(), definition: input.bytes() };
+  return input.left === 0 ? ended : { ...ended, lastEnding: input.u8() };
+}
+
+/** How the last record of an ended job ended: an index into `endings`. */
+export function lastEndingOf({ status, lastEnding }: EndedFacts): number {
+  return lastEnding ?? endings.indexOf(status as (typeof endings)[number]);
 }
 
 /** Whose number it was until then: what history records of that job are named by. */

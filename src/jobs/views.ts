@@ -5,11 +5,13 @@ import type { Aside, Checkpoint, News, UpstreamRun } from "./about.ts";
 import type { Permission } from "./access.ts";
 import type { Actor } from "./command.ts";
 import type { AlertView, CalendarFields, CalendarView, DeadLetterFilter, DeadLetterView, FailureView, SecretView } from "./followups.ts";
+import type { AwaitedRun, GraphView, UpstreamView } from "./views/chainviews.ts";
+import type { ExecutionStatus, JobStatus } from "./views/statuses.ts";
 import type { endings, origins } from "./history.ts";
 import type { DueTimesAsked, DueTimesView, ManyJobsChange, OperationView } from "./manyjobs.ts";
 import type { Remembered } from "./past.ts";
 import type { doneWords, RefusedJob } from "./reply.ts";
-import type { CountingEnd, JobPatch, JobSpec } from "./spec.ts";
+import type { JobPatch, JobSpec } from "./spec.ts";
 import type { Halt, NamespaceView, QueueSettings } from "./tables/groups.ts";
 import type { AuditRecord, Book } from "./auditrecord.ts";
 import type { PrincipalFields } from "./tables/principals.ts";
@@ -18,11 +20,7 @@ import type { NodeView } from "./views/nodes.ts";
 
 export type { AlertView, DeadLetterFilter, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
 
-/** "waiting": it has no due times of its own, and nothing has made it due. */
-export type JobStatus = "scheduled" | "waiting" | "paused" | "completed" | "cancelled";
-export type ExecutionStatus =
-  | "queued" | "running" | "retrying" | "cancelling"
-  | "completed" | "failed" | "cancelled" | "missed" | "skipped" | "unknown";
+export type { ExecutionStatus, JobStatus };
 
 /** Who asks, and with which Idempotency-Key (scope: principal, route, key) and body. */
 export type ChangeOrigin = {
@@ -265,29 +263,7 @@ export type JobView = Remembered & {
   readonly waitingFor?: WaitingFor | undefined;
   /** Where one job was asked for that runs after others. */
   readonly upstreams?: readonly UpstreamView[] | undefined;
-};
-
-/** One that a job runs after. `isMet`: it has had an end that counts, and that no run has used. `status`: how it ended last. */
-export type UpstreamView = {
-  readonly jobId: string;
-  readonly on: CountingEnd;
-  readonly isMet: boolean;
-  readonly status?: ExecutionStatus | undefined;
-};
-
-export type GraphNode = {
-  readonly jobId: string;
-  readonly status: JobStatus | ExecutionStatus;
-  /** How its newest execution ended. */
-  readonly lastStatus?: ExecutionStatus | undefined;
-  readonly runningCount: number;
-};
-
-/** `more`: jobs that belong to it and are not shown. */
-export type GraphView = {
-  readonly nodes: readonly GraphNode[];
-  readonly edges: readonly { readonly from: string; readonly to: string; readonly on: CountingEnd; readonly isMet: boolean }[];
-  readonly more: number;
+  readonly awaitedRun?: AwaitedRun | undefined;
 };
 
 /** Executions in few words, newest first, as numbers: views/runrows.ts makes them and turns them back. Their ids begin with `idSpace`. */
@@ -329,6 +305,8 @@ export type ExecutionView = {
   // Of few; where one execution was asked for.
   readonly redriveOf?: string | undefined;
   readonly upstream?: readonly UpstreamRun[] | undefined;
+  /** The execution of its chain's first job that it is for. */
+  readonly forRun?: string | undefined;
   readonly news?: News | undefined;
   /** What it gave back, as JSON. */
   readonly result?: string | undefined;

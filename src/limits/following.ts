@@ -6,6 +6,9 @@ export const followingLimits = {
   dependantsMax: 100_000,
   /** In all: each takes some hundred bytes of memory in each node. */
   dependenciesMax: 2_000_000,
+  /** Unused ends that a join keeps of one job, and that all joins keep beyond one per job. Replicas must agree on both for good. */
+  endsPerDependencyMax: 8,
+  extraEndsMax: 1_000_000,
   /** Dependants that are told of an end by one entry, so that a wide fan holds no loop. Replicas must agree on it for good. */
   dependantsPerEntryMax: 512,
   /** Jobs that are deleted together with the one that they run after, by one entry. */

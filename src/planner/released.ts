@@ -22,6 +22,6 @@ export function releasedBy({ jobs, links, live }: State, { outcome, sequence, to
   if (followers.length > FEW) return [];
   return followers.first(FEW).filter((each) => {
     const isIdle = jobs.enabled(each) && jobs.dueAtMs[each] === 0 && jobs.liveCount[each] === 0;
-    return isIdle && links.edgesOf(each).every(({ upstream, on, end }) => (upstream === job ? on !== FAILURE : end !== 0));
+    return isIdle && links.edgesOf(each).every(({ upstream, on, ends }) => (upstream === job ? on !== FAILURE : ends.length > 0));
   });
 }

@@ -6,9 +6,10 @@ import { isTimed, patched } from "../../src/jobs/spec.ts";
 import type { JobSpec } from "../../src/jobs/spec.ts";
 import type {
   Answer, Answered, Change, ChangeOrigin, ChangeReply, ClusterView, Consistency, EventPosition, EventView, ExecutionView, JobView,
-  ActivityView, AlertView, DeadLetterView, DueTimesView, FailureView, ForecastView, GraphView, MembershipRequest, NodeView,
+  ActivityView, AlertView, DeadLetterView, DueTimesView, FailureView, ForecastView, MembershipRequest, NodeView,
   OperationView, Page, Query, SecretView, Usage, Waits,
 } from "../../src/jobs/views.ts";
+import type { GraphView } from "../../src/jobs/views/chainviews.ts";
 import type { BulkReply, Backend, Health, Member, OutputPart } from "../../src/api/backend.ts";
 import { Bulk } from "../../src/jobs/bulk.ts";
 import type { RefusedJob } from "../../src/jobs/reply.ts";

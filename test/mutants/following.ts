@@ -10,13 +10,13 @@ const notices = "test/planner/overdue.test.ts";
 export const followers: readonly Mutant[] = [
   mutant("H18a", "an end is named by two runs", SEEDS, {
     file: "src/jobs/tables/links.ts",
-    find: "      used.push([edge.end, edge.ending]);\n      edge.end = 0;\n",
-    put: "      used.push([edge.end, edge.ending]);\n",
+    find: "common === undefined ? noEnds : edge.ends.filter",
+    put: "common === undefined ? edge.ends : edge.ends.filter",
   }),
   mutant("H18a", "a failure in between clears nothing", following, {
     file: "src/jobs/apply/following.ts",
-    find: "  edge.end = isGood ? ordinal : 0;\n  edge.ending = isGood ? ending : 0;\n",
-    put: "  if (!isGood) return;\n  edge.end = ordinal;\n  edge.ending = ending;\n",
+    find: "isGood === undefined || isReleased ? ends : noEnds",
+    put: "ends",
   }),
   mutant("H18a", "what others made due is missed when it is late", "test/planner/released.test.ts", {
     file: "src/planner/misfire.ts",
@@ -29,13 +29,13 @@ export const followers: readonly Mutant[] = [
     put: "    this.tellings.delete(job);\n    telling.isStored = true;\n",
   }),
   mutant("H18b", "after a restart a fan is told from its beginning", following, {
-    file: "src/jobs/tables/links.ts",
+    file: "src/jobs/tables/linkrows.ts",
     find: "  const from = input.u32();\n  const ends",
     put: "  const from = Math.min(1, input.u32());\n  const ends",
   }),
   mutant("H18c", "one that failed leaves though others wait for it", following, {
     file: "src/jobs/apply/following.ts",
-    find: "if (isLast && !(edge.end === 0 && jobs.has(job, jobFlags.dead))) links.detach",
+    find: "if (isLast && !awaitsRedrive(state, edge)) links.detach",
     put: "if (isLast) links.detach",
   }),
   mutant("H18c", "who is made after an end waits for another one", following, {

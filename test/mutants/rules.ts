@@ -24,7 +24,7 @@ export const timelines: readonly string[] = [
   "H15",
   ...Array.from({ length: 16 }, (_, i) => `H16.${i + 1}`),
   ...lettered("H17", "e"),
-  ...lettered("H18", "e"),
+  ...lettered("H18", "h"),
   ...lettered("H19", "e"),
   ...lettered("H20", "d"),
   ...lettered("H21", "b"),

@@ -1,6 +1,7 @@
 // Owns: what must hold of what follows executions (I13): each run of a job names for every one before it an end that counts and that no
-// earlier run has named, and at rest nobody has all that it waits for and is idle; a job is a dead letter just while its newest execution
-// failed and nobody has decided about that; and an alert tells or counts each failure once. Worked out anew from the records of the log.
+// earlier run has named, and at rest nobody has all that it waits for and is idle (of joins: chainjudge.ts); a job is a dead letter just
+// while its newest execution failed and nobody has decided about that; and an alert tells or counts each failure once. Worked out anew
+// from the records of the log.
 
 import { KEPT } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -20,15 +21,26 @@ import { demand } from "./oracle.ts";
 export const ALERT = "watch";
 
 type End = { readonly ordinal: number; readonly how: string };
-type Follower = { readonly upstreams: readonly UpstreamSpec[]; readonly madeAfter: number; readonly used: number[] };
+/** `usedUpTo`: the newest record when it was made, or last used its ends. */
+type Follower = { readonly upstreams: readonly UpstreamSpec[]; readonly named: Set<number>; usedUpTo: number; isJoin: boolean };
 
 const failures = new Set(["failed", "unknown"]);
 /** By what is waited for: which ends count. */
-const counting: Readonly<Record<UpstreamSpec["on"], ReadonlySet<string>>> = {
+export const counting: Readonly<Record<UpstreamSpec["on"], ReadonlySet<string>>> = {
   success: new Set(["completed"]),
   failure: failures,
   completion: new Set(["completed", "failed", "unknown", "cancelled"]),
 };
+
+const endsOne = new Set<string>(endings.map((name) => `execution.${name}`));
+
+/** Finds the history record of an event that ends an execution or a due time, among those of one entry. */
+export function recordsByEvent(
+  events: readonly StoredEvent[], records: readonly HistoryRow[],
+): (event: StoredEvent) => HistoryRow | undefined {
+  const byEvent = new Map(events.filter(({ type }) => endsOne.has(type)).map((event, at) => [event, records[at]]));
+  return (event) => byEvent.get(event);
+}
 
 export class Followers {
   private readonly state: State;
@@ -40,6 +52,7 @@ export class Followers {
   /** Jobs that are deleted, by id, and rows whose job was, since an id can be used again. */
   private readonly deleted = new Set<string>();
   private readonly deletedRows = new Set<string>();
+  private newestOrdinal = 0;
   private failed = 0;
   private told = 0;
   private isWatched = false;
@@ -67,7 +80,7 @@ export class Followers {
     if (jobId === ALERT) this.isWatched = true;
     if (schedule?.kind !== "after") return;
     const { upstreams } = schedule;
-    this.followers.set(jobId, { upstreams, madeAfter: this.state.lastOrdinal, used: upstreams.map(() => 0) });
+    this.followers.set(jobId, { upstreams, named: new Set(), usedUpTo: this.state.lastOrdinal, isJoin: false });
   }
 
   private nameOf(who: string, { job, generation }: StoredEvent): string {
@@ -88,11 +101,13 @@ export class Followers {
 
   private queued(jobId: string, sequence: number): void {
     this.jobOf.set(sequence, jobId);
-    const { after, news, redriveOf } = aboutOf(this.state, sequence) ?? {};
+    const { after, spans, news, redriveOf } = aboutOf(this.state, sequence) ?? {};
     if (jobId === ALERT && news !== undefined && redriveOf === undefined) this.told += news.events.length + news.more;
     const follower = this.followers.get(jobId);
     if (after === undefined || follower === undefined || redriveOf !== undefined) return;
     demand(after.length === follower.upstreams.length, "I13", `${jobId} names ${after.length} ends`);
+    follower.isJoin ||= after.length > 1 && spans !== undefined;
+    follower.usedUpTo = this.newestOrdinal;
     for (const [at, [ordinal, ending]] of after.entries()) {
       const { jobId: before, on } = follower.upstreams[at] as UpstreamSpec;
       const end = this.ends.get(ordinal);
@@ -100,20 +115,22 @@ export class Followers {
       const known = `${end?.how} of ${end?.jobId}`;
       demand(known === `${how} of ${before}`, "I13", `${jobId} names ${ordinal} as ${how} of ${before}, it is ${known}`);
       demand(counting[on].has(how), "I13", `${jobId} runs for ${before} on ${on}, which ended as ${how}`);
-      demand(ordinal > (follower.used[at] as number), "I13", `${jobId} names end ${ordinal} of ${before} again`);
-      follower.used[at] = ordinal;
+      demand(follower.isJoin || !follower.named.has(ordinal), "I13", `${jobId} names end ${ordinal} of ${before} again`);
+      follower.named.add(ordinal);
     }
   }
 
   private ended(jobId: string, isDeleted: boolean, { sequence, ordinal, ending }: HistoryRow): void {
     const how = endings[ending] as string;
     this.ends.set(ordinal, { jobId, how });
+    this.newestOrdinal = ordinal;
     const isFailure = failures.has(how);
+    const follower = this.followers.get(jobId);
     // Of an earlier job with the id of one that is there.
     if (isDeleted && !this.deleted.has(jobId)) return;
     if (sequence !== 0 || isFailure) this.newest.set(jobId, { ordinal, how, sequence });
     // What made it due is used up with a due time that became no execution.
-    else this.followers.get(jobId)?.used.fill(ordinal);
+    else if (follower !== undefined) follower.usedUpTo = ordinal;
     if (isFailure && this.isWatched && jobId !== ALERT && !isDeleted) this.failed++;
   }
 
@@ -128,13 +145,14 @@ export class Followers {
     demand(told === this.failed, "I13", `${this.failed} executions failed, ${told} were told`);
   }
 
-  private isNotIdle(jobId: string, { upstreams, madeAfter, used }: Follower): void {
+  private isNotIdle(jobId: string, { upstreams, usedUpTo }: Follower): void {
     const { jobs } = this.state;
     const job = findJob(this.state, jobId);
     if (job === 0 || jobs.has(job, jobFlags.paused) || jobs.dueAtMs[job] !== 0 || jobs.liveCount[job] !== 0) return;
-    const isReleased = upstreams.every((each, at) => {
+    if (this.state.links.isJoin(job)) return;
+    const isReleased = upstreams.every((each) => {
       const end = this.newest.get(each.jobId);
-      return end !== undefined && end.ordinal > Math.max(madeAfter, used[at] as number) && counting[each.on].has(end.how);
+      return end !== undefined && end.ordinal > usedUpTo && counting[each.on].has(end.how);
     });
     demand(!isReleased, "I13", `${jobId} has all that it waits for, and is idle`);
   }

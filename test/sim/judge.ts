@@ -15,6 +15,7 @@
 //   I14                  tokens.ts: nothing is done for who was taken away, and what is done is written down
 //   I15                  checkpoints.ts: an attempt goes on where those before it got to
 //   I16                  manyjobs.ts: an operation changes each of its jobs once
+//   I17                  chainjudge.ts: a run follows its run
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -22,7 +23,6 @@ import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { decodeDefinition, decodeEnded, specOf } from "../../src/jobs/definition.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { endings } from "../../src/jobs/history.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -36,6 +36,7 @@ import type { LogPosition } from "../../src/storage/log.ts";
 import { Invariants } from "../raft/invariants.ts";
 import type { Observed } from "../raft/invariants.ts";
 import { Causes } from "./causes.ts";
+import type { ChainJudge } from "./chainjudge.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { Executions } from "./executions.ts";
 import type { StartSeen } from "./face.ts";
@@ -43,7 +44,7 @@ import type { Seen } from "./linear.ts";
 import { ManyJobs } from "./manyjobs.ts";
 import { Memberships } from "./memberships.ts";
 import { SLOTS } from "./node.ts";
-import { Followers } from "./followers.ts";
+import { Followers, recordsByEvent } from "./followers.ts";
 import type { SimNode } from "./node.ts";
 import { demand, Oracle } from "./oracle.ts";
 import { groupsAgree, Places } from "./places.ts";
@@ -58,7 +59,6 @@ type Watched = { turns: number; writes: number; checkedIndex: number };
 
 /** Answers to votes and appends, by their numbers in src/raft/wire.ts. */
 const promises = new Set([3, 5]);
-const endsOne = new Set<string>(endings.map((name) => `execution.${name}`));
 
 /** A number over the entries of a node's log from one index to another. */
 function logHash(node: SimNode, from: number, to: number): number {
@@ -80,6 +80,8 @@ export class Judge {
   readonly followers: Followers;
   readonly checkpoints = new Checkpoints();
   readonly manyJobs: ManyJobs;
+  /** Where the seed has drawn a graph. */
+  chains: ChainJudge | undefined;
   private readonly tokens: Tokens;
   private readonly world: World;
   private readonly executions: Executions;
@@ -224,17 +226,18 @@ export class Judge {
     this.appliedAtMs[entry.index] = this.world.nowMs;
     if (entry.kind === "membership") this.memberships.committed(entry.index, this.world.nowMs, decodeMembership(entry.data));
     const records = reference.records.filter((record) => record.sequence === 0);
-    const ended = new Map(reference.records.filter(({ sequence }) => sequence !== 0).map((record) => [record.sequence, record]));
     for (const record of reference.records) if (record.sequence !== 0 && record.origin !== 0) this.triggers.add(record.sequence);
     this.oracle.entry(state.clockMs);
     const events = state.events.after(this.eventsSeen, Number.MAX_SAFE_INTEGER) ?? [];
+    const recordOf = recordsByEvent(events, reference.records);
+    this.chains?.entry(events, recordOf);
     for (const event of events) {
       this.eventsSeen = event.position;
       if (event.type.startsWith("job.")) this.defined(event, entry.index);
       else this.executions.event(event);
       this.manyJobs.event(event);
       this.causes.event(event);
-      this.followers.event(event, endsOne.has(event.type) ? (ended.get(event.sequence) ?? records[0]) : undefined);
+      this.followers.event(event, recordOf(event));
       this.oracle.event(
         event,
         () => records.shift() as (typeof records)[number],

@@ -174,7 +174,10 @@ export class Remotes {
   }
 
   private start(name: string): void {
-    this.workers.push(new SimWorker(name, this.around, (connection) => void this.connections.set(connection.id, connection)));
+    const worker = new SimWorker(name, this.around, (connection) => void this.connections.set(connection.id, connection));
+    this.workers.push(worker);
+    // A process that began to leave during the storm may be replaced long after it.
+    if (!this.around.storming) worker.findMembers();
   }
 
   /** Another process has the name soon, at times while this one has not ended. */

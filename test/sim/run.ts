@@ -5,6 +5,8 @@ import { messageOf, PawlError } from "../../src/base/errors.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { entryKinds } from "../../src/raft/wire.ts";
 import { Callers } from "./callers.ts";
+import { drawGraph, playChain } from "./chaingraph.ts";
+import { ChainJudge } from "./chainjudge.ts";
 import { settle } from "./ending.ts";
 import type { FaceWeather, StartSeen } from "./face.ts";
 import { edgeFaults } from "./faults/edge.ts";
@@ -29,6 +31,8 @@ export type RunResult = {
   readonly starts: number;
   /** Attempts that went on from a checkpoint. */
   readonly checkpoints: number;
+  /** Runs of jobs after several others in a drawn graph. */
+  readonly joinRuns: number;
   readonly occurrences: number;
   /** Of them, such as came due while nobody was there. */
   readonly missed: number;
@@ -57,6 +61,8 @@ const OPEN_TURNS = 5000;
 /** By src/cluster/frames.ts. */
 const SNAPSHOT_FRAME = "s";
 const ATTACHED_SHARE = 0.25;
+const CHAIN_SHARE = 0.3;
+const CHAIN_JOBS_MAX = 7;
 const STORM_MS = 20_000;
 
 /** Some seeds have workers that are no members. By numbers of its own: the others are what they are without them. */
@@ -332,6 +338,14 @@ export class Simulation implements Field {
     if (!this.isEdge) world.at(900, () => this.judge.manyJobs.begin(world, this.nodes, () => !this.storming));
     world.at(1000, () => this.checkpoints());
     this.remotes.begin();
+    if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
+  }
+
+  private beginChain(): void {
+    const { world, judge } = this;
+    const graph = drawGraph(world.random, CHAIN_JOBS_MAX, world.pick([1_000, 1_500, 3_000]));
+    judge.chains = new ChainJudge(judge.reference.state, graph);
+    world.at(400, () => playChain(world, this.nodes, judge.reference.state, graph, () => !this.storming));
   }
 
   /** The code with which a node answers a change within `withinMs`, or "nothing". */
@@ -352,6 +366,7 @@ export class Simulation implements Field {
       entries: this.judge.reference.state.appliedIndex,
       starts: this.judge.target.count,
       checkpoints: this.judge.checkpoints.handedOn,
+      joinRuns: this.judge.chains?.joinRuns ?? 0,
       occurrences: this.judge.oracle.occurrences,
       missed: this.judge.oracle.missed,
       changes: this.callers.attempted.length,

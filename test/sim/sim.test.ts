@@ -27,6 +27,7 @@ describe("simulation", () => {
     if (failure) assert.fail(`${failure.text}\nreplay: npm run sim -- --seed ${failure.seed} --storm ${STORM_MS / 1000}`);
     for (const what of ["occurrences", "changes", "reads"]) assert.ok(totals.sum(what) > 20 * SEEDS, `too few ${what} to prove anything`);
     assert.ok(totals.sum("missed") > SEEDS, "too little came due while nobody was there to prove anything");
+    assert.ok(totals.sum("joinRuns") > SEEDS, "too few runs of joins to prove anything");
     for (const what of ["installed snapshot", "wiped"]) assert.ok(totals.count(what) * 10 > SEEDS, `too few: ${what}`);
     for (const what of ["worker killed", "worker cut off", "name taken"]) assert.ok(totals.count(what) > 0, `none: ${what}`);
   });

@@ -5,7 +5,7 @@ import type { RunResult } from "./run.ts";
 export class Totals {
   seeds = 0;
   private readonly sums: Record<string, number> = {
-    simulatedMs: 0, entries: 0, starts: 0, checkpoints: 0, occurrences: 0, missed: 0, changes: 0, reads: 0,
+    simulatedMs: 0, entries: 0, starts: 0, checkpoints: 0, joinRuns: 0, occurrences: 0, missed: 0, changes: 0, reads: 0,
   };
   private readonly faults = new Map<string, number>();
 

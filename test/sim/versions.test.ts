@@ -67,8 +67,8 @@ test("a new cluster waits a little for a member that starts later, and begins wi
     return versionsOf(simulation);
   };
   assert.deepEqual(await late(first, 3_000), [1, 1, 1]);
-  assert.deepEqual(await late(ownVersions, 3_000), [2, 2, 2]);
-  assert.deepEqual(await late(ownVersions, 30_000), [2, 2, undefined], "not for ever");
+  assert.deepEqual(await late(ownVersions, 3_000), [3, 3, 3]);
+  assert.deepEqual(await late(ownVersions, 30_000), [3, 3, undefined], "not for ever");
 });
 
 /** A new job, due next year, whose schedule was read as only the second version does. */
@@ -132,5 +132,5 @@ test("H14: a node that is too old for a snapshot ends before it takes it up", as
   isolate(simulation, old, "both", 25_000);
   old.versions = newer;
   const tooOld = simulation.until(simulation.world.nowMs + 45_000);
-  await assert.rejects(tooOld, { code: "too_new", message: /^the snapshot at \d+: the state has version 3.*upgrade Pawl on this node/ });
+  await assert.rejects(tooOld, { code: "too_new", message: /^the snapshot at \d+: the state has version 4.*upgrade Pawl on this node/ });
 });

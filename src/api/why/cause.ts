@@ -90,6 +90,7 @@ function endOf(facts: Facts, atMs: number): Cause | undefined {
   const next = `\`pawl job history ${jobId}\` shows what it did; to run it again, make it again`;
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
   if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
+  if (job.execution?.reason === "upstream") return ofRun(facts, job.execution, job.execution.scheduledAtMs);
   const over = isTimed(schedule) ? ofEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;
   if (over !== undefined) return over;
   return { code: "ended", text: `It had ended at ${clock.at(overMs)}: it was not to run again.`, next };

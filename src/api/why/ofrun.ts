@@ -1,7 +1,8 @@
 // Owns: what the record of a due time says, or its execution that has not ended, in words.
 
 import { DEFAULT_QUEUE } from "../../jobs/tables/groups.ts";
-import type { ExecutionView, WaitingFor } from "../../jobs/views.ts";
+import type { ExecutionStatus, ExecutionView, WaitingFor } from "../../jobs/views.ts";
+import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import type { Cause, Facts } from "./facts.ts";
 import { lengthText } from "./moment.ts";
 
@@ -80,9 +81,27 @@ function unrun({ job, beside, clock }: Facts, { status, reason = "", executionId
     const text = "It was skipped: as many executions as the cluster can hold had not ended.";
     return { code: "skipped", text: text + others, next: again };
   }
-  const text = reason === "upstream" ? "It was skipped: what it waits for can never happen any more." : `It was skipped: ${reason}.`;
+  const text = reason === "upstream" ? `It was skipped: ${deadEnd(job.upstreams ?? [])}.` : `It was skipped: ${reason}.`;
   return { code: "skipped", text, next: `\`pawl job graph ${id}\` shows what it runs after` };
 }
+
+const wanted = { success: "succeeds", failure: "fails", completion: "ends" } as const;
+const outcomes: Readonly<Partial<Record<ExecutionStatus, string>>> = {
+  completed: "succeeded", failed: "failed", unknown: "ended with an unknown outcome", cancelled: "was cancelled", missed: "was missed",
+  skipped: "was skipped",
+};
+
+/** Why a job that runs after others can never run. */
+function deadEnd(upstreams: readonly UpstreamView[]): string {
+  const culprit = upstreams.find(({ on, status, isOver }) => isOver && !countingStatuses[on].includes(status ?? ""));
+  if (culprit === undefined) return "the jobs that it runs after will never end as it needs them to";
+  const { jobId, on, status } = culprit;
+  return `it runs when ${jobId} ${wanted[on]}, but ${jobId} ${(status && outcomes[status]) ?? "never ran"} and won't run again`;
+}
+
+const countingStatuses: Readonly<Record<UpstreamView["on"], readonly string[]>> = {
+  success: ["completed"], failure: ["failed", "unknown"], completion: ["completed", "failed", "unknown", "cancelled"],
+};
 
 const instead = {
   fire_once: "one run stands for all that were missed",

@@ -10,8 +10,9 @@ import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobStatus } from "../../jobs/views/show.ts";
-import { upstreamsOf } from "../../jobs/views/upstreams.ts";
-import type { ExecutionStatus, GraphNode, GraphView } from "../../jobs/views.ts";
+import { awaitedRunOf, unmetIn, upstreamsOf } from "../../jobs/views/upstreams.ts";
+import type { GraphNode, GraphView } from "../../jobs/views/chainviews.ts";
+import type { ExecutionStatus } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Read } from "./slices.ts";
 
@@ -31,7 +32,9 @@ function nodeOf(state: State, jobId: string): GraphNode | undefined {
     return status && { jobId, status, lastStatus: status, runningCount: 0 };
   }
   const lastStatus = endings[state.jobs.lastEnding(job)];
-  return { jobId, status: jobStatus(state, job), ...(lastStatus && { lastStatus }), runningCount: state.jobs.liveCount[job] as number };
+  const runningCount = state.jobs.liveCount[job] as number;
+  const awaitedRun = awaitedRunOf(state, job);
+  return { jobId, status: jobStatus(state, job), ...(lastStatus && { lastStatus }), runningCount, ...(awaitedRun && { awaitedRun }) };
 }
 
 class JobGraph {
@@ -78,7 +81,7 @@ class JobGraph {
       const edge = state.links.edgesOf(each).find(({ upstream }) => upstream === job);
       if (edge === undefined) continue;
       const to = definitionOf(state, each).jobId;
-      this.add({ from: jobId, to, on: countingEnds[edge.on] as CountingEnd, isMet: edge.end !== 0 }, to);
+      this.add({ from: jobId, to, on: countingEnds[edge.on] as CountingEnd, isMet: !unmetIn(state, each)(edge) }, to);
     }
   }
 

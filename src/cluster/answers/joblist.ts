@@ -14,7 +14,7 @@ import { endings } from "../../jobs/history.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
 import { turnsByMany } from "../../jobs/views/manychanges.ts";
 import { showEnded, showJob } from "../../jobs/views/show.ts";
-import { upstreamsOf } from "../../jobs/views/upstreams.ts";
+import { awaitedRunOf, upstreamsOf } from "../../jobs/views/upstreams.ts";
 import { jobWaitsFor } from "../../jobs/views/waiting.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobSpec } from "../../jobs/spec.ts";
@@ -53,7 +53,9 @@ export class JobList {
     if (view === undefined) return undefined;
     const keptFromMs = this.state.historyFromDay * DAY_MS;
     const byMany = turnsByMany(this.state, job, view);
-    return { ...view, ...(upstreams && { upstreams }), ...(keptFromMs > 0 && { keptFromMs }), ...(byMany.length > 0 && { byMany }) };
+    const awaitedRun = awaitedRunOf(this.state, job);
+    const chain = { ...(upstreams && { upstreams }), ...(awaitedRun && { awaitedRun }) };
+    return { ...view, ...chain, ...(keptFromMs > 0 && { keptFromMs }), ...(byMany.length > 0 && { byMany }) };
   }
 
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {

@@ -11,7 +11,8 @@ import type { CalendarView } from "../../jobs/followups.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
-import type { Answer, GraphView, Page, Query } from "../../jobs/views.ts";
+import type { Answer, Page, Query } from "../../jobs/views.ts";
+import type { GraphView } from "../../jobs/views/chainviews.ts";
 
 const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   job: "jobs:read", jobs: "jobs:read", graph: "jobs:read", alerts: "jobs:read", operations: "jobs:read", due_times: "jobs:read",

@@ -258,7 +258,7 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
 }
 
 /** When a job runs next that has no due times of its own. */
-function follows({ status, alert, upstreams = [], waiting_for: wait }: Definition): ComponentChildren {
+function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run: awaited }: Definition): ComponentChildren {
   if (status === "paused") return alert === undefined ? "It is paused, and runs when resumed." : "It is paused, and tells nobody.";
   if (alert !== undefined)
     return (
@@ -269,10 +269,17 @@ function follows({ status, alert, upstreams = [], waiting_for: wait }: Definitio
   const open = upstreams.filter(({ met }) => !met);
   const failed = open.find(({ on, last_status: last }) => on === "success" && (last === "failed" || last === "unknown"));
   const isDecided = wait?.text.includes(", which ") !== true;
+  const run = awaited && (
+    <>
+      {" "}
+      for <a href={to(["executions", awaited.execution_id])}>this run of {awaited.job_id ?? "the first job"}</a>
+    </>
+  );
   if (failed !== undefined && status === "waiting")
     return (
       <>
-        It waits for {failed.job_id}, which{" "}
+        It waits for {failed.job_id}
+        {run}, which{" "}
         <a class="failed" href={isDecided ? to(["jobs", failed.job_id]) : to(["failures"], { q: failed.job_id, job: failed.job_id })}>
           failed
         </a>
@@ -280,9 +287,12 @@ function follows({ status, alert, upstreams = [], waiting_for: wait }: Definitio
       </>
     );
   if (wait !== undefined && wait.reason !== "upstream") return `${waitText(wait)}.`;
-  return ["scheduled", "waiting", "queued", "running"].includes(status)
-    ? `It runs when ${open.length === 1 ? open[0]?.job_id : `${open.length} others`} ${open.length === 1 ? "has" : "have"} ended.`
-    : "It does not run again.";
+  if (!["scheduled", "waiting", "queued", "running"].includes(status)) return "It does not run again.";
+  return (
+    <>
+      It runs when {open.length === 1 ? `${open[0]?.job_id} has` : `${open.length} others have`} ended{run}.
+    </>
+  );
 }
 
 function endOf(newest: Execution | undefined): ComponentChildren {

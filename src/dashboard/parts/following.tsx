@@ -109,9 +109,10 @@ function News({ news: { events, more } }: { readonly news: NonNullable<Execution
 type Rows = readonly (readonly [string, ComponentChildren])[];
 
 /** For the list of what happened. */
-export function decisions({ redrive_of: failed, put_aside: aside }: Execution): Rows {
+export function decisions({ redrive_of: failed, for_run: first, put_aside: aside }: Execution): Rows {
   return [
     ...(failed === undefined ? [] : [["Makes good", <LinkTo id={failed} />] as const]),
+    ...(first === undefined ? [] : [["For run", <LinkTo id={first} />] as const]),
     ...(aside === undefined
       ? []
       : [

@@ -13,15 +13,16 @@ import { pastWith, scheduleBefore } from "../past.ts";
 import type { Turn } from "../past.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { dropDeadLetter } from "../tables/deadletters.ts";
+import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf, addDefinition } from "../tables/definitionrows.ts";
 import { changeEnded, findEnded, forgetEnded } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { calendarProblem } from "./applycalendars.ts";
+import { addAbout } from "./chains.ts";
 import {
   cancelLive, closeIfOver, dropVersion, ending, leaveIfDone, makeExecution, origin, recordUnrun, retire, unlink,
 } from "./executions.ts";
-import { release } from "./following.ts";
+import { release, spansByHand } from "./following.ts";
 import { tie, tieProblem } from "./linking.ts";
 import { moveRunning } from "../tables/occupancy.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -353,10 +354,19 @@ export function trigger(state: State, ref: JobRef, index: number): Reply {
   const problem = current(state, ref);
   if (problem) return problem;
   const { jobId } = definitionOf(state, ref.job);
+  const spans = spansByHand(state, ref.job, newestRun(state, ref.job, jobId), false);
   const slot = makeExecution(state, ref.job, state.clockMs, origin.trigger);
   if (slot === 0) return refused("capacity", `all ${state.capacity.liveMax} live executions are in use; retry when some have ended`);
   if (state.alerts.rows.has(ref.job)) tellTest(state, slot, jobId);
+  else if (spans !== undefined) addAbout(state, slot, { atMs: state.clockMs, spans });
   return { kind: "done", status: "triggered", jobId, sequence: state.live.sequence[slot] as number, index };
+}
+
+/** The number of the job's newest execution, if that is live or a dead letter; else 0. */
+function newestRun(state: State, job: number, jobId: string): number {
+  const slot = state.jobs.liveHead[job] as number;
+  if (slot !== 0) return state.live.sequence[slot] as number;
+  return state.jobs.has(job, jobFlags.dead) ? (findDeadLetter(state, jobId)?.sequence ?? 0) : 0;
 }
 
 /** An alert that somebody runs says so, in place of events. */

@@ -8,6 +8,7 @@ import type { About } from "../about.ts";
 import { takeRef } from "../command.ts";
 import { refused, stale } from "../reply.ts";
 import type { Reply } from "../reply.ts";
+import { noEnd } from "../spans.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
@@ -15,7 +16,9 @@ import type { DeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { findJob } from "./applychanges.ts";
+import { addAbout } from "./chains.ts";
 import { leaveIfDone, makeExecution, origin, tellFollowers } from "./executions.ts";
+import { spansByHand } from "./following.ts";
 import { revive, reviveProblem } from "./revive.ts";
 
 /** The dead letter that somebody decides about, or why there is none. */
@@ -52,8 +55,8 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
   const sequence = state.live.sequence[slot] as number;
   const { after, news }: Partial<About> = aboutOf(state, letter) ?? {};
   const again = letter.sequence === 0 ? {} : { redriveOf: letter.sequence };
-  const about = { atMs: state.clockMs, ...again, ...(after && { after }), ...(news && { news }) };
-  state.cold.add(coldKeys.about(sequence), encodeAbout(about));
+  const spans = spansByHand(state, job, letter.sequence, true);
+  addAbout(state, slot, { atMs: state.clockMs, ...again, ...(after && { after }), ...(spans && { spans }), ...(news && { news }) });
   state.redriven++;
   return { kind: "done", status: "redriven", jobId, sequence, index };
 }
@@ -68,7 +71,7 @@ export function applyAside(state: State, body: ByteReader, index: number): Reply
   const job = findJob(state, jobId);
   settle(state, job, jobId);
   // Those who waited for it wait for nothing now.
-  if (job !== 0 && state.jobs.has(job, jobFlags.held)) tellFollowers(state, job, [0, 0]);
+  if (job !== 0 && state.jobs.has(job, jobFlags.held)) tellFollowers(state, job, noEnd);
   else if (job !== 0) leaveIfDone(state, job);
   return { kind: "done", status: "put_aside", jobId, sequence: undefined, index };
 }

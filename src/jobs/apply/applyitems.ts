@@ -1,6 +1,7 @@
 // Owns: the two hot commands: what the leader planned and what became of attempts. Loops over packed items, no object per item.
 
 import { isFull, sharedObstacle } from "./admission.ts";
+import { addAbout, chainOf } from "./chains.ts";
 import {
   cancelLive,
   ending,
@@ -12,9 +13,10 @@ import {
   requeueExecution,
   retryExecution,
   startExecution,
+  unlink,
 } from "./executions.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";
-import type { About } from "../about.ts";
+import type { About, EndRef } from "../about.ts";
 import { PlanCursor, planType, ResultCursor, resultOutcome } from "../items.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -69,11 +71,11 @@ function applyDue(state: State, item: PlanCursor): void {
   const isMadeDue = state.jobs.has(job, jobFlags.follows);
   // What others brought about is not theirs to bring about again.
   if (isMadeDue && state.live.pool.count >= state.capacity.liveMax) return;
-  const about = advance(state, job, atMs, item.nextDueMs);
+  const about = advance(state, job, atMs, item.nextDueMs, !isSkipped);
   if (isSkipped) return recordUnrun(state, job, ending.skipped, atMs, atMs, 1, "overlap");
   const node = item.session === 0 ? undefined : state.nodes.withSession(item.session);
   const slot = makeExecution(state, job, atMs, origin.scheduled, node);
-  if (slot !== 0 && about !== undefined) state.cold.add(coldKeys.about(state.live.sequence[slot] as number), encodeAbout(about));
+  if (slot !== 0 && about !== undefined) addAbout(state, slot, about);
   if (slot !== 0) return made(state, job);
   recordUnrun(state, job, ending.skipped, atMs, atMs, 1, "capacity");
 }
@@ -97,28 +99,33 @@ function applyYield(state: State, item: PlanCursor): void {
 }
 
 /** Returns what made the job due, where that was no schedule: it has done so now. */
-function advance(state: State, job: number, lastAtMs: number, nextDueMs: number): About | undefined {
+function advance(state: State, job: number, lastAtMs: number, nextDueMs: number, isRun = false): About | undefined {
   const { jobs } = state;
   jobs.lastAtMs[job] = lastAtMs;
   jobs.dueAtMs[job] = nextDueMs;
   state.armJob(job);
   jobs.rows.touch(job);
-  return jobs.has(job, jobFlags.follows) ? reasonsOf(state, job) : undefined;
+  return jobs.has(job, jobFlags.follows) ? reasonsOf(state, job, isRun) : undefined;
 }
 
-function reasonsOf(state: State, job: number): About {
+function reasonsOf(state: State, job: number, isRun: boolean): About {
   const { links, alerts, clockMs } = state;
   const news = alerts.take(job, clockMs);
   if (news !== undefined) return { atMs: clockMs, news };
-  const after = links.use(job);
+  chainOf(state, job);
+  const { ends, span } = links.use(job, isRun);
   if (links.isOver(job)) becomeOneShot(state, job);
-  return { atMs: clockMs, after };
+  const after = ends.map(({ ordinal, ending: how }): EndRef => [ordinal, how]);
+  return span === undefined ? { atMs: clockMs, after } : { atMs: clockMs, after, spans: [span] };
 }
 
 /** This is the last run of a job: nobody whom it follows will end again. */
-function becomeOneShot({ jobs, links }: State, job: number): void {
-  links.remove(job);
+function becomeOneShot(state: State, job: number): void {
+  const { jobs, links } = state;
   jobs.flags[job] = ((jobs.flags[job] as number) & ~jobFlags.follows) | jobFlags.oneShot;
+  // Version 2 left the other upstream jobs marked as followed, so that they could not be deleted until their next run.
+  if (state.version < 3) links.remove(job);
+  else unlink(state, job);
 }
 
 function applyRange(state: State, item: PlanCursor): void {

@@ -39,6 +39,11 @@ function forget(state: State, jobId: string): void {
 export function isAged(state: State, key: string, value: Uint8Array): boolean {
   const keptFromMs = state.historyFromDay * DAY_MS;
   if (key.startsWith(coldKeys.ended(""))) return decodeEnded(value).endedAtMs < keptFromMs;
-  if (key.startsWith(coldKeys.abouts)) return decodeAbout(value).atMs < keptFromMs;
+  if (key.startsWith(coldKeys.abouts)) return decodeAbout(value).atMs < keptFromMs && !isOfLive(state, key);
   return key.startsWith(coldKeys.lefts) && decodeLeft(value).leftAtMs < keptFromMs;
+}
+
+/** An execution that outlives the history still needs to know what it follows. */
+function isOfLive(state: State, aboutKey: string): boolean {
+  return state.version > 2 && state.live.find(Number.parseInt(aboutKey.slice(coldKeys.abouts.length), 16)) !== 0;
 }

@@ -30,7 +30,9 @@ import { limitRuns } from "../tables/runcounts.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";
 import { KEPT } from "../about.ts";
-import type { EndRef } from "../about.ts";
+import { noEnd, unnumbered } from "../spans.ts";
+import type { End } from "../spans.ts";
+import { spanOf } from "./chains.ts";
 import { hear, isOver } from "./following.ts";
 import { noteExecution, noteUnrun } from "./outcomes.ts";
 import { limits } from "../../limits.ts";
@@ -206,6 +208,8 @@ export function endExecution(
   if (record.startAtMs > 0) timeRun(state.classOf(job), record.endAtMs - record.startAtMs);
   appendRecord(state, job, leaving);
   const { ordinal, sequence } = record;
+  const span = jobs.has(job, jobFlags.followed) ? spanOf(state, job, sequence) : unnumbered;
+  if (state.links.spans.size > 0) state.links.spans.delete(sequence);
   noteExecution(state, job, leaving);
   event(state, endingEvent[how] as number, slot, record.node);
   // Only an attempt before the one that runs now, or one that is to be tried again, has left a note.
@@ -221,8 +225,9 @@ export function endExecution(
   live.rows.touch(slot);
   live.pool.free(slot);
   if (version !== jobs.revision[job]) dropVersion(state, job, version);
-  if (leaving) leave(state, job, leaving);
-  else if (jobs.has(job, jobFlags.followed)) tellFollowers(state, job, [ordinal, how + (state.links.keptOf === sequence ? KEPT : 0)]);
+  if (leaving) return leave(state, job, leaving);
+  if (!jobs.has(job, jobFlags.followed)) return;
+  tellFollowers(state, job, { ordinal, ending: how + (state.links.keptOf === sequence ? KEPT : 0), from: span.from, to: span.to });
 }
 
 /** A due time, or a range of them, that became no execution; a job that has no other ends with it. */
@@ -249,7 +254,7 @@ export function recordUnrun(state: State, job: number, how: number, fromMs: numb
   state.events.add(endingEvent[how] as number, job, state.jobs.generation[job] as number, 0, 0, 0, 0, fromMs, space);
   if (leaving) leave(state, job, leaving);
   else if (state.jobs.has(job, jobFlags.followed) && state.jobs.liveCount[job] === 0 && isOver(state, job)) {
-    tellFollowers(state, job, [ordinal, how]);
+    tellFollowers(state, job, { ordinal, ending: how, ...unnumbered });
   }
 }
 
@@ -281,11 +286,11 @@ export function leaveIfDone(state: State, job: number): void {
   const { jobs, links } = state;
   const isHeard = jobs.has(job, jobFlags.held) || links.tellings.has(job);
   if (!jobs.has(job, jobFlags.followed) || isHeard || jobs.liveCount[job] !== 0 || !isOver(state, job)) return;
-  tellFollowers(state, job, [0, 0]);
+  tellFollowers(state, job, noEnd);
 }
 
 /** (X4) */
-export function tellFollowers(state: State, job: number, end: EndRef): void {
+export function tellFollowers(state: State, job: number, end: End): void {
   state.links.tell(job, end);
   goOn(state, [job]);
 }
@@ -314,7 +319,7 @@ function tellSome(state: State, job: number): void {
     }
     links.budget--;
     telling.from = follower + 1;
-    hear(state, follower, job, telling.ends[0] as EndRef, telling.ends.length === 1);
+    hear(state, follower, job, telling.ends[0] as End, telling.ends.length === 1);
     closeIfOver(state, follower);
   }
   links.keepTelling(job);
@@ -370,7 +375,9 @@ export function retire(state: State, job: number, status: string, definition: De
   const { jobs } = state;
   const revision = jobs.revision[job] as number;
   const lastScheduledAtMs = jobs.lastAtMs[job] as number;
-  addEnded(state, { status, revision, lastScheduledAtMs, endedAtMs: state.clockMs, ordinal: jobs.history(job) }, definition);
+  const isUntold = status === "completed" && jobs.lastEnding(job) > ending.completed && state.version > 2;
+  const lastEnding = isUntold ? jobs.lastEnding(job) : undefined;
+  addEnded(state, { status, revision, lastScheduledAtMs, endedAtMs: state.clockMs, ordinal: jobs.history(job), lastEnding }, definition);
   jobs.ids.remove(job);
 }
 

@@ -7,19 +7,26 @@
 //   cancelled                        clears     clears     counts
 //   missed, skipped                  as before  as before  as before
 //
+// Nothing clears the ends of a join: an end for that run just never comes (spans.ts).
 // (F1) Who has all that it waits for is released: from then on only newer ends that count change what it will name.
 // (F2) One that has run for the last time, and does not count, is waited for as long as it may be redriven. Then nobody waits any more.
 
+import { limits } from "../../limits.ts";
 import { KEPT } from "../about.ts";
 import type { EndRef } from "../about.ts";
 import { endings } from "../history.ts";
 import { isStopped } from "../refresh.ts";
+import { merged, unnumbered, withEnd } from "../spans.ts";
+import type { End, Span } from "../spans.ts";
 import type { State } from "../state.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
-import type { Edge } from "../tables/links.ts";
+import { noEnds } from "../tables/linkrows.ts";
+import type { Edge } from "../tables/linkrows.ts";
 import { setAnew } from "../unsure.ts";
+import { chainOf, spanOf } from "./chains.ts";
 
 const COMPLETED = endings.indexOf("completed");
+const FAILED = endings.indexOf("failed");
 const CANCELLED = endings.indexOf("cancelled");
 
 /** Whether an end releases those that run after it so; undefined where there was no execution. */
@@ -37,32 +44,54 @@ export function isOver(state: State, job: number): boolean {
 }
 
 /** What an end says to one that runs after the job, the newest or one before it; ordinal 0: nothing but that there will be no other. */
-export function hear(state: State, follower: number, job: number, [ordinal, ending]: EndRef, isNewest: boolean): void {
+export function hear(state: State, follower: number, job: number, end: End, isNewest: boolean): void {
   const { jobs, links } = state;
   const edge = links.edgesOf(follower).find(({ upstream }) => upstream === job);
   if (edge === undefined) return;
+  const done = chainOf(state, follower)?.done ?? 0;
   const wasReleased = links.isReleased(follower);
-  if (ordinal !== 0) weigh(edge, [ordinal, ending], wasReleased);
+  const isGood = end.ordinal === 0 ? undefined : counts(edge.on, end.ending);
+  if (!links.isJoin(follower)) links.setEnds(edge, newestOf(edge.ends, end, isGood, wasReleased));
+  else if (isGood && (end.to > done || done === 0)) links.setEnds(edge, endsOfJoin(state, edge.ends, end, wasReleased));
   const isLast = isNewest && jobs.liveCount[job] === 0 && isOver(state, job);
-  if (isLast && !(edge.end === 0 && jobs.has(job, jobFlags.dead))) links.detach(follower, edge);
+  if (isLast && !awaitsRedrive(state, edge)) links.detach(follower, edge);
   links.keep(follower);
   if (!wasReleased && links.isReleased(follower)) release(state, follower);
 }
 
 /** (F1) */
-function weigh(edge: Edge, [ordinal, ending]: EndRef, isReleased: boolean): void {
-  const isGood = counts(edge.on, ending);
-  if (isGood === undefined || (!isGood && isReleased)) return;
-  edge.end = isGood ? ordinal : 0;
-  edge.ending = isGood ? ending : 0;
+function newestOf(ends: readonly End[], end: End, isGood: boolean | undefined, isReleased: boolean): readonly End[] {
+  if (isGood) return [ends[0] === undefined ? end : merged(ends[0], end)];
+  return isGood === undefined || isReleased ? ends : noEnds;
+}
+
+/** An end without a number gives way to one that has a number, unless the join is due because of it (F1). */
+function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased: boolean): readonly End[] {
+  const numbered = ends.filter(({ to }) => to !== 0);
+  if (end.to === 0) return numbered.length === 0 ? [end] : ends;
+  const hasRoom = numbered.length < limits.endsPerDependencyMax && links.extraEnds < limits.extraEndsMax;
+  return [...ends.filter(({ to }) => to === 0 && isReleased), ...withEnd(numbered, end, hasRoom)];
+}
+
+/** (F2) An unused end of an earlier run is no reason to give up on the last one. */
+function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): boolean {
+  return jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (version > 2 && counts(on, FAILED) === false));
+}
+
+/**
+ * What a run is for that somebody asks for. `repeated`: the run that is redriven, or the job's newest one. A first job begins a new
+ * count, unless it is over: those after it that only needed it to end will not run again.
+ */
+export function spansByHand(state: State, job: number, repeated: number, isRedrive: boolean): readonly [Span] | undefined {
+  const chain = chainOf(state, job);
+  if (chain?.first) return [isRedrive ? spanOf(state, job, repeated) : chain.last];
+  return state.version > 2 && repeated !== 0 && isOver(state, job) ? [spanOf(state, job, repeated)] : undefined;
 }
 
 /** What a new job finds of one before it that is over: `isRedrivable` as in F2. */
 export function edgeAfter(upstream: number, on: number, [ordinal, ending]: EndRef, isRedrivable: boolean): Edge {
-  const edge = { upstream, on, end: 0, ending: 0 };
-  weigh(edge, [ordinal, ending], false);
-  if (edge.end !== 0 || !isRedrivable) edge.upstream = 0;
-  return edge;
+  if (ordinal !== 0 && counts(on, ending)) return { upstream: 0, on, ends: [{ ordinal, ending, ...unnumbered }] };
+  return { upstream: isRedrivable ? upstream : 0, on, ends: noEnds };
 }
 
 /** A job that has all that it waits for is due now. */

@@ -2,6 +2,9 @@
 // job had been there: who is quicker makes no difference.
 // (L1) Only jobs that are there can be named, and nobody comes to run after others later: so there are no circles.
 
+import { KEPT } from "../about.ts";
+import type { EndRef } from "../about.ts";
+import { lastEndingOf } from "../definition.ts";
 import type { Ended } from "../definition.ts";
 import { endings } from "../history.ts";
 import { refused } from "../reply.ts";
@@ -12,8 +15,10 @@ import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { Edge } from "../tables/links.ts";
+import { noEnds } from "../tables/linkrows.ts";
+import type { Edge } from "../tables/linkrows.ts";
 import { limits } from "../../limits.ts";
+import { newChain } from "./chains.ts";
 import { closeIfOver } from "./executions.ts";
 import { edgeAfter, isOver, release } from "./following.ts";
 import { revive, reviveProblem } from "./revive.ts";
@@ -68,8 +73,9 @@ export function tie(state: State, job: number, when: AfterSpec | AlertSpec | und
   const { jobs, links, alerts, clockMs } = state;
   jobs.mark(job, jobFlags.follows, true);
   if (when.kind === "alert") return alerts.define(job, when, clockMs);
-  links.add(job, when.upstreams.map((each) => edgeTo(state, each, find)));
-  for (const { upstream } of links.edgesOf(job)) if (upstream !== 0) jobs.mark(upstream, jobFlags.followed, true);
+  const edges = when.upstreams.map((each) => edgeTo(state, each, find));
+  links.add(job, { edges, chain: state.version < 3 ? undefined : newChain(state, edges) });
+  for (const { upstream } of edges) if (upstream !== 0) jobs.mark(upstream, jobFlags.followed, true);
   if (links.isReleased(job)) release(state, job);
   closeIfOver(state, job);
 }
@@ -79,17 +85,27 @@ function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: Find): Edge {
   const code = countingEnds.indexOf(on);
   const job = find(jobId);
   if (job === 0) return edgeToEnded(state, jobId, code);
-  if (jobs.liveCount[job] !== 0 || !isOver(state, job)) return { upstream: job, on: code, end: 0, ending: 0 };
-  return edgeAfter(job, code, [jobs.history(job), Math.max(0, jobs.lastEnding(job))], jobs.has(job, jobFlags.dead));
+  if (jobs.liveCount[job] !== 0 || !isOver(state, job)) return { upstream: job, on: code, ends: noEnds };
+  const end = lastEnd(state, jobId, jobs.history(job), Math.max(0, jobs.lastEnding(job)));
+  return edgeAfter(job, code, end, jobs.has(job, jobFlags.dead));
+}
+
+/** The end that a job that is over has left for a new follower. The arguments are those of its last record, which may be no run. */
+function lastEnd(state: State, jobId: string, ordinal: number, ending: number): EndRef {
+  if (state.version < 3) return [ordinal, ending];
+  const letter = findDeadLetter(state, jobId);
+  if (letter !== undefined) return [letter.ordinal, letter.ending];
+  // Whether a result was kept is no longer known here: whoever starts the run looks.
+  return [ordinal, endings[ending] === "completed" ? ending + KEPT : ending];
 }
 
 /** One that failed comes back into the table, where somebody waits for it from now on. */
 function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const ended = findEnded(state, jobId) as Ended;
-  const ending = endings.indexOf(ended.status as (typeof endings)[number]);
+  const ordinal = state.version < 3 ? Math.max(1, ended.ordinal) : ended.ordinal;
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
-  const edge = edgeAfter(0, on, [Math.max(1, ended.ordinal), ending], false);
-  if (edge.end !== 0 || !isRedrivable) return edge;
+  const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);
+  if (edge.ends.length > 0 || !isRedrivable) return edge;
   edge.upstream = revive(state, ended);
   state.jobs.mark(edge.upstream, jobFlags.held, true);
   return edge;

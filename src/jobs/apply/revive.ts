@@ -5,9 +5,8 @@
 
 import { hashText } from "../../base/checksum.ts";
 import { assert } from "../../base/errors.ts";
-import { classText, decodeDefinition, specOf } from "../definition.ts";
+import { classText, decodeDefinition, lastEndingOf, specOf } from "../definition.ts";
 import type { Ended } from "../definition.ts";
-import { endings } from "../history.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
@@ -22,7 +21,8 @@ export function reviveProblem(state: State, { definition }: Ended): Reply | unde
 }
 
 /** Returns its new number. Nothing makes it due. */
-export function revive(state: State, { status, revision, lastScheduledAtMs, ordinal, definition: stored }: Ended): number {
+export function revive(state: State, ended: Ended): number {
+  const { revision, lastScheduledAtMs, ordinal, definition: stored } = ended;
   const { jobs, classes } = state;
   const definition = decodeDefinition(stored);
   const job = jobs.pool.take();
@@ -32,7 +32,7 @@ export function revive(state: State, { status, revision, lastScheduledAtMs, ordi
   jobs.revision[job] = revision;
   jobs.lastAtMs[job] = lastScheduledAtMs;
   jobs.setHistory(job, ordinal);
-  jobs.setLastEnding(job, endings.indexOf(status as (typeof endings)[number]));
+  jobs.setLastEnding(job, lastEndingOf(ended));
   addDefinition(state, job, revision, definition);
   jobs.mark(job, jobFlags.revived, true);
   jobs.mark(job, jobFlags.dead, findDeadLetter(state, definition.jobId) !== undefined);

@@ -1,40 +1,36 @@
 // Owns: which jobs run after which, and what they still wait for. Kept in memory whole, since each end of a job asks for it; a row of a job
 // that runs after others is a cold row besides, from which all of it is laid back. What the ends do is apply/following.ts's.
-// (K1) A job is told of each end of those before it once, in the order of the ends, and of each it remembers the newest one that counts
-//      until a run uses it. So nothing has to be compared later, and whoever runs names ends that no earlier run has named.
+// (K1) A job is told of each end of those before it once, in the order of the ends, and remembers those that count until a run uses
+//      them: the newest of each, or a few of each if it is a join, which waits for ends that are for the same run (spans.ts).
 // (K2) Many are told by several entries: how far they are is a row too, and followers stand in the order of their numbers, which no restart
 //      changes.
 
-import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { BugError } from "../../base/errors.ts";
-import type { EndRef } from "../about.ts";
+import { commonSpan, endFor, merged, noEnd } from "../spans.ts";
+import type { End, Span } from "../spans.ts";
 import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
+import { decodeFollower, decodeTelling, encodeFollower, encodeTelling, noEnds } from "./linkrows.ts";
+import type { Chain, Edge, Follower, Telling } from "./linkrows.ts";
 import { SortedNumbers } from "./sortednumbers.ts";
 
-/** One job that another one runs after. */
-export type Edge = {
-  /** Its number; 0 once no further end of it can come. */
-  upstream: number;
-  /** An index into `countingEnds`. */
-  readonly on: number;
-  /** The end that counts and that no run has used: its ordinal and how it ended; 0 and 0 for none. */
-  end: number;
-  ending: number;
-};
-
-/** How far the followers of a job know of its ends: the first of them is being told, from the follower with this number on. */
-export type Telling = { from: number; readonly ends: EndRef[]; isStored: boolean };
-
 const nobody = new SortedNumbers();
-const scratch = new ByteWriter(1_024);
+const unlinked: Follower = { edges: [], chain: undefined };
+
+/** The ends that a run uses, and what it is for; no span where the job is a first job. */
+export type Used = { readonly ends: readonly End[]; readonly span: Span | undefined };
 
 export class Links {
   private readonly cold: ColdRows;
-  private readonly edges = new Map<number, Edge[]>();
+  private readonly rows = new Map<number, Follower>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, Telling>();
+  /** What live executions are for, as their `about` rows say. Complete for those after `loadedSequence`. Not state. */
+  readonly spans = new Map<number, Span>();
+  loadedSequence = 0;
   count = 0;
+  /** Unused ends beyond the first of each edge. */
+  extraEnds = 0;
   /** Followers that the present entry may still tell. Set when an entry begins. */
   budget = 0;
   /** The newest execution whose result is kept. */
@@ -47,7 +43,17 @@ export class Links {
   }
 
   edgesOf(job: number): readonly Edge[] {
-    return this.edges.get(job) ?? [];
+    return this.rows.get(job)?.edges ?? [];
+  }
+
+  followerOf(job: number): Follower | undefined {
+    return this.rows.get(job);
+  }
+
+  /** Whether the job runs after several others whose paths all begin at one job. */
+  isJoin(job: number): boolean {
+    const follower = this.rows.get(job);
+    return follower !== undefined && follower.edges.length > 1 && Boolean(follower.chain?.first);
   }
 
   followersOf(job: number): Pick<SortedNumbers, "length" | "from" | "first" | "last"> {
@@ -56,45 +62,62 @@ export class Links {
 
   /** Jobs that run after others, and may again. */
   get size(): number {
-    return this.edges.size;
+    return this.rows.size;
   }
 
   /** All that run after others. */
   jobs(): Iterable<number> {
-    return this.edges.keys();
+    return this.rows.keys();
   }
 
-  /** Whether every job before it has had an end that counts. */
+  /** Whether every job before it has had an end that counts; for a join, an end for the same run. */
   isReleased(job: number): boolean {
     const edges = this.edgesOf(job);
-    return edges.length > 0 && edges.every(({ end }) => end !== 0);
+    return edges.length > 0 && edges.every(({ ends }) => ends.length > 0) && (!this.isJoin(job) || this.readySpan(job) !== undefined);
   }
 
-  /** Whether one before it can have no further end, and a run has used the last. */
+  private readySpan(job: number): Span | undefined {
+    const { edges, chain } = this.rows.get(job) as Follower;
+    const done = chain?.done ?? 0;
+    return commonSpan(edges.map(({ ends }) => ends), done === 0 ? 0 : done + 1);
+  }
+
+  /** Whether one before it can have no further end, and a run has used the last; or the last ends of a join have no run in common. */
   isOver(job: number): boolean {
-    return this.edgesOf(job).some(({ upstream, end }) => upstream === 0 && end === 0);
+    const edges = this.edgesOf(job);
+    if (edges.some(({ upstream, ends }) => upstream === 0 && ends.length === 0)) return true;
+    return edges.length > 1 && edges.every(({ upstream }) => upstream === 0) && !this.isReleased(job);
   }
 
-  add(job: number, edges: Edge[]): void {
-    this.hold(job, edges);
-    this.cold.add(coldKeys.after(job), encodeEdges(edges));
+  add(job: number, follower: Follower): void {
+    this.hold(job, follower);
+    this.cold.add(coldKeys.after(job), encodeFollower(follower));
+  }
+
+  setChain(job: number, chain: Chain): void {
+    (this.rows.get(job) as Follower).chain = chain;
+    this.keep(job);
+  }
+
+  setEnds(edge: Edge, ends: readonly End[]): void {
+    this.extraEnds += Math.max(1, ends.length) - Math.max(1, edge.ends.length);
+    edge.ends = ends.length === 0 ? noEnds : ends;
   }
 
   /** What was changed of its edges is stored. */
   keep(job: number): void {
-    this.cold.put(coldKeys.after(job), encodeEdges(this.edgesOf(job)));
+    this.cold.put(coldKeys.after(job), encodeFollower(this.rows.get(job) ?? unlinked));
   }
 
-  /** The ends that a run of the job uses; it waits for others from then on. */
-  use(job: number): EndRef[] {
-    const used: EndRef[] = [];
-    for (const edge of this.edgesOf(job)) {
-      used.push([edge.end, edge.ending]);
-      edge.end = 0;
-      edge.ending = 0;
-    }
+  /** A released job uses its ends, and waits for others from then on. If that makes no run, its next run catches up on this one. */
+  use(job: number, isRun: boolean): Used {
+    const { edges, chain } = this.rows.get(job) ?? unlinked;
+    const common = this.isJoin(job) ? this.readySpan(job) : undefined;
+    const used = edges.map(({ ends }) => (common === undefined ? ends[0] : endFor(ends, common.to)) ?? noEnd);
+    for (const edge of edges) this.setEnds(edge, common === undefined ? noEnds : edge.ends.filter(({ to }) => to > common.to));
+    const span = chain?.first ? advance(chain, common ?? used[0] ?? noEnd, isRun) : undefined;
     if (!this.isOver(job)) this.keep(job);
-    return used;
+    return { ends: used, span };
   }
 
   /** No further end of the one before it can come. */
@@ -109,22 +132,23 @@ export class Links {
     if (edges.length === 0) return [];
     const left = edges.map(({ upstream }) => upstream).filter((upstream) => upstream !== 0);
     for (const upstream of left) this.unfollow(upstream, job);
-    this.edges.delete(job);
+    for (const edge of edges) this.setEnds(edge, noEnds);
+    this.rows.delete(job);
     this.count -= edges.length;
     this.cold.del(coldKeys.after(job));
     return left;
   }
 
-  /** One more end that followers have to know of. Of many that wait to be told the newest of each kind is enough. */
-  tell(job: number, end: EndRef): void {
+  /** One more end that followers have to know of. Of many that wait to be told the newest of each kind stands for all. */
+  tell(job: number, end: End): void {
     const telling = this.tellings.get(job);
     if (telling === undefined) {
       this.tellings.set(job, { from: 1, ends: [end], isStored: false });
       return;
     }
-    const same = telling.ends.findIndex(([, ending], at) => at > 0 && ending === end[1]);
-    if (same > 0) telling.ends.splice(same, 1);
-    telling.ends.push(end);
+    const same = telling.ends.findIndex(({ ending }, at) => at > 0 && ending === end.ending);
+    const [earlier] = same > 0 ? telling.ends.splice(same, 1) : [];
+    telling.ends.push(earlier === undefined ? end : merged(earlier, end));
   }
 
   /** All followers know of the first end. Returns whether they know of all. */
@@ -152,17 +176,20 @@ export class Links {
 
   /** Load: a row as it was stored. */
   restoreEdges(job: number, value: Uint8Array): void {
-    this.hold(job, decodeEdges(value));
+    this.hold(job, decodeFollower(value));
   }
 
   restoreTelling(job: number, value: Uint8Array): void {
     this.tellings.set(job, decodeTelling(value));
   }
 
-  private hold(job: number, edges: Edge[]): void {
-    this.edges.set(job, edges);
-    this.count += edges.length;
-    for (const { upstream } of edges) if (upstream !== 0) this.follow(upstream, job);
+  private hold(job: number, follower: Follower): void {
+    this.rows.set(job, follower);
+    this.count += follower.edges.length;
+    for (const { upstream, ends } of follower.edges) {
+      this.extraEnds += Math.max(0, ends.length - 1);
+      if (upstream !== 0) this.follow(upstream, job);
+    }
   }
 
   private follow(upstream: number, job: number): void {
@@ -178,45 +205,11 @@ export class Links {
   }
 }
 
-const FORM = 1;
-
-function encodeEdges(edges: readonly Edge[]): Uint8Array {
-  scratch.u8(FORM);
-  for (const { upstream, on, end, ending } of edges) {
-    scratch.u32(upstream);
-    scratch.u8(on | (ending << 4));
-    scratch.u48(end);
-  }
-  return scratch.copy();
-}
-
-function decodeEdges(value: Uint8Array): Edge[] {
-  const input = new ByteReader(value);
-  input.u8();
-  const edges: Edge[] = [];
-  while (input.left > 0) {
-    const upstream = input.u32();
-    const bits = input.u8();
-    edges.push({ upstream, on: bits & 15, ending: bits >>> 4, end: input.u48() });
-  }
-  return edges;
-}
-
-function encodeTelling({ from, ends }: Telling): Uint8Array {
-  scratch.u8(FORM);
-  scratch.u32(from);
-  for (const [ordinal, ending] of ends) {
-    scratch.u48(ordinal);
-    scratch.u8(ending);
-  }
-  return scratch.copy();
-}
-
-function decodeTelling(value: Uint8Array): Telling {
-  const input = new ByteReader(value);
-  input.u8();
-  const from = input.u32();
-  const ends: EndRef[] = [];
-  while (input.left > 0) ends.push([input.u48(), input.u8()]);
-  return { from, ends, isStored: true };
+/** Returns the span with what was skipped before it. */
+function advance(chain: Chain, { from, to }: Span, isRun: boolean): Span {
+  const span = { from: chain.skippedFrom === 0 ? from : Math.min(from, chain.skippedFrom), to };
+  chain.done = Math.max(chain.done, to);
+  chain.skippedFrom = isRun ? 0 : span.from;
+  if (isRun) chain.last = span;
+  return span;
 }

@@ -83,12 +83,13 @@ export function withAbout(
   const about = aboutOf(state, sequence);
   const checkpoint = checkpointOf(state, state.live.find(sequence));
   if (about === undefined && checkpoint === undefined) return execution;
-  const { redriveOf, after, news, result, aside }: Partial<About> = about ?? {};
+  const { redriveOf, after, spans, news, result, aside }: Partial<About> = about ?? {};
   return {
     ...execution,
     ...(checkpoint && { checkpoint }),
     ...(redriveOf !== undefined && { redriveOf: executionId(state.idSpace, redriveOf) }),
     ...(after && definition && { upstream: upstreamRuns(state, definition, after, recordOf) }),
+    ...(spans !== undefined && spans[0].to !== 0 && { forRun: executionId(state.idSpace, spans[0].to) }),
     ...(news && { news }),
     ...(result !== undefined && { result }),
     ...(aside && { aside }),

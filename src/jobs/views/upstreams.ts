@@ -1,40 +1,75 @@
 // Owns: what a job that runs after others knows of them, for those who ask. Names come from its definition, in whose order its edges stand
 // (tables/links.ts).
 
+import { executionId } from "../../base/token.ts";
 import { findJob } from "../apply/applychanges.ts";
-import { specOf } from "../definition.ts";
+import { isOver } from "../apply/following.ts";
+import { lastEndingOf, specOf } from "../definition.ts";
 import { endings } from "../history.ts";
+import { endFor } from "../spans.ts";
 import type { JobSpec } from "../spec.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { ExecutionStatus, UpstreamView, WaitingFor } from "../views.ts";
+import type { Edge } from "../tables/linkrows.ts";
+import type { ExecutionStatus, WaitingFor } from "../views.ts";
+import type { AwaitedRun, UpstreamView } from "./chainviews.ts";
 
 /** `job`: 0 of one that has ended. */
 export function upstreamsOf(state: State, job: number, { schedule }: JobSpec): UpstreamView[] | undefined {
   if (schedule.kind !== "after") return undefined;
   const edges = state.links.edgesOf(job);
+  const isUnmet = unmetIn(state, job);
   return schedule.upstreams.map(({ jobId, on }, at) => {
-    const status = lastStatusOf(state, jobId);
-    return { jobId, on, isMet: edges[at]?.end !== 0, ...(status && { status }) };
+    const upstream = findJob(state, jobId);
+    const status = lastStatusOf(state, upstream, jobId);
+    const isDone = upstream === 0 || (state.jobs.liveCount[upstream] === 0 && isOver(state, upstream));
+    const edge = edges[at];
+    return { jobId, on, isMet: edge === undefined || !isUnmet(edge), isOver: isDone, ...(status && { status }) };
   });
 }
 
-function lastStatusOf(state: State, jobId: string): ExecutionStatus | undefined {
-  const job = findJob(state, jobId);
-  return job === 0 ? (findEnded(state, jobId)?.status as ExecutionStatus | undefined) : endings[state.jobs.lastEnding(job)];
+function lastStatusOf(state: State, job: number, jobId: string): ExecutionStatus | undefined {
+  const ended = job === 0 ? findEnded(state, jobId) : undefined;
+  return endings[ended === undefined ? state.jobs.lastEnding(job) : lastEndingOf(ended)];
 }
 
 /** For whom a job waits that is not due, and what would go on with it. */
 export function waitsForUpstream(state: State, job: number): WaitingFor | undefined {
   const { jobs, links } = state;
-  const at = links.edgesOf(job).findIndex(({ end }) => end === 0);
-  if (at < 0 || jobs.has(job, jobFlags.paused)) return undefined;
+  const edges = links.edgesOf(job);
+  const open = edges.filter(unmetIn(state, job));
+  const edge = open.find(({ upstream }) => jobs.has(upstream, jobFlags.dead)) ?? open[0];
+  if (edge === undefined || jobs.has(job, jobFlags.paused)) return undefined;
   const { schedule } = specOf(definitionOf(state, job));
-  const jobId = schedule.kind === "after" ? schedule.upstreams[at]?.jobId : undefined;
+  const jobId = schedule.kind === "after" ? schedule.upstreams[edges.indexOf(edge)]?.jobId : undefined;
   if (jobId === undefined) return undefined;
-  const upstream = links.edgesOf(job)[at]?.upstream ?? 0;
-  const way = jobs.has(upstream, jobFlags.dead) ? `, which failed: \`pawl dead-letter redrive ${jobId}\` runs it again` : "";
-  return { reason: "upstream", text: `waits for ${jobId}${way}` };
+  const awaited = awaitedRunOf(state, job);
+  const run = awaited === undefined ? "" : ` (for run ${awaited.executionId}${awaited.jobId === undefined ? "" : ` of ${awaited.jobId}`})`;
+  const hasFailed = jobs.has(edge.upstream, jobFlags.dead) && (awaited === undefined || jobs.liveCount[edge.upstream] === 0);
+  const way = hasFailed ? `, which failed: \`pawl dead-letter redrive ${jobId}\` runs it again` : "";
+  return { reason: "upstream", text: `waits for ${jobId}${run}${way}` };
+}
+
+/** The newest run that a join has an end for, while it isn't ready; else 0. */
+function awaitedNumber({ links }: State, job: number): number {
+  if (!links.isJoin(job) || links.isReleased(job)) return 0;
+  return Math.max(...links.edgesOf(job).map(({ ends }) => ends.at(-1)?.to ?? 0));
+}
+
+export function awaitedRunOf(state: State, job: number): AwaitedRun | undefined {
+  const run = awaitedNumber(state, job);
+  if (run === 0) return undefined;
+  const first = state.links.followerOf(job)?.chain?.first ?? "";
+  const jobId = first.slice(first.indexOf(" ") + 1);
+  const number = findJob(state, jobId);
+  const isNamed = number !== 0 && state.spaceOf(number) === state.spaceOf(job);
+  return { executionId: executionId(state.idSpace, run), jobId: isNamed ? jobId : undefined };
+}
+
+/** A test for the edges that a job still waits for. */
+export function unmetIn(state: State, job: number): (edge: Edge) => boolean {
+  const run = awaitedNumber(state, job);
+  return ({ ends }) => (run === 0 ? ends.length === 0 : endFor(ends, run) === undefined);
 }

@@ -1,0 +1,112 @@
+// Owns: a chain under test: a state machine whose runs begin and end when the test says so. Runs of the first job are called 1, 2, 3.
+
+import assert from "node:assert/strict";
+import type { CountingEnd, JobSpec } from "../../src/jobs/spec.ts";
+import { aboutOf } from "../../src/jobs/views/abouts.ts";
+import { specBytes } from "../../src/jobs/views/specform.ts";
+import { everySecond, Machine, SECOND, spec } from "./machine.ts";
+
+export type Outcome = "completed" | "failed" | "cancelled";
+
+/** Of "job", or "job:failure". */
+export function after(...upstreams: readonly string[]): JobSpec {
+  const named = upstreams.map((each) => each.split(":") as [string, CountingEnd?]);
+  return spec({ kind: "after", upstreams: named.map(([jobId, on = "success"]) => ({ jobId, on })) }, { overlap: "queue" });
+}
+
+export class ChainPlay {
+  machine: Machine;
+  private readonly session: number;
+  private readonly specs = new Map<string, JobSpec>();
+  private readonly firstRuns: number[] = [];
+  private readonly sequences = new Map<number, number>();
+
+  constructor(jobs: Readonly<Record<string, JobSpec>>, version = 3, jobsMax = 100) {
+    this.machine = new Machine({ jobsMax, liveMax: 100 });
+    this.upgrade(version);
+    this.session = this.machine.up("node-a", { slots: 100 });
+    for (const [jobId, of] of Object.entries({ extract: spec(everySecond), ...jobs })) this.add(jobId, of);
+  }
+
+  upgrade(to: number): void {
+    this.machine.entry([{ kind: "raiseVersion", to }]);
+  }
+
+  add(jobId: string, of: JobSpec): void {
+    const reply = this.machine.create(jobId, of, of.schedule.kind === "after" ? 0 : this.machine.clockMs + SECOND);
+    assert.equal(reply.kind, "done", JSON.stringify(reply));
+    this.specs.set(jobId, of);
+  }
+
+  /** Goes on from a checkpoint, which must hold all that counts. */
+  restart(): void {
+    const other = this.machine.restarted();
+    assert.deepEqual(other.image(), this.machine.image());
+    this.machine = other;
+  }
+
+  isDue(jobId: string): boolean {
+    const job = this.machine.job(jobId);
+    return job !== 0 && this.machine.state.jobs.dueAtMs[job] !== 0;
+  }
+
+  /** Starts what is due of a job, and returns its live row. */
+  start(jobId: string, isLast = false): number {
+    const { machine } = this;
+    assert.ok(this.isDue(jobId), `${jobId} is not due`);
+    machine.clockMs = Math.max(machine.clockMs, machine.state.jobs.dueAtMs[machine.job(jobId)] as number);
+    const recurs = !isLast && this.specs.get(jobId)?.schedule.kind === "every";
+    machine.fire(jobId, recurs ? machine.clockMs + SECOND : 0, this.session);
+    return this.newest(jobId);
+  }
+
+  /** Starts a run by hand. */
+  ask(kind: "trigger" | "redrive", jobId: string): number {
+    const { machine } = this;
+    const common = { key: undefined, jobId, sequence: 0, ref: machine.ref(jobId) };
+    assert.equal(machine.one({ kind, ...common }).kind, "done");
+    const slot = this.newest(jobId);
+    machine.start(slot, this.session);
+    return slot;
+  }
+
+  private newest(jobId: string): number {
+    const slot = this.machine.liveOf(jobId).at(-1) as number;
+    if (jobId === "extract") this.firstRuns.push(this.machine.state.live.sequence[slot] as number);
+    return slot;
+  }
+
+  end(slot: number, outcome: Outcome = "completed", result = ""): void {
+    const sequence = this.machine.state.live.sequence[slot] as number;
+    this.sequences.set(this.machine.state.lastOrdinal + 1, sequence);
+    this.machine.result(slot, outcome, 0, outcome === "failed" ? "exit 1" : result);
+  }
+
+  /** Runs each of these in turn; "job!" fails. */
+  run(...jobIds: readonly string[]): void {
+    for (const each of jobIds) this.end(this.start(each.replace("!", "")), each.endsWith("!") ? "failed" : "completed");
+  }
+
+  setPaused(jobId: string, paused: boolean): void {
+    const fields = { key: undefined, ref: this.machine.ref(jobId), specJson: specBytes({ ...(this.specs.get(jobId) as JobSpec), paused }) };
+    assert.equal(this.machine.one(paused ? { kind: "pause", ...fields } : { kind: "resume", ...fields, nextDueMs: 0 }).kind, "done");
+  }
+
+  /** Runs a job if it is due. Returns what it ran for and the runs that it named, as "3: 2-3 3"; "waits" if it isn't due. */
+  report(jobId = "report"): string {
+    if (!this.isDue(jobId)) return "waits";
+    const slot = this.start(jobId);
+    const sequence = this.machine.state.live.sequence[slot] as number;
+    const named = (aboutOf(this.machine.state, sequence)?.after ?? []).map(([ordinal]) => this.spanText(this.sequences.get(ordinal) ?? 0));
+    this.end(slot);
+    return `${this.spanText(sequence)}: ${named.join(" ")}`;
+  }
+
+  /** "?" for a run without a number. */
+  private spanText(sequence: number): string {
+    const { from, to } = aboutOf(this.machine.state, sequence)?.spans?.[0] ?? { from: sequence, to: sequence };
+    if (!this.firstRuns.includes(to)) return "?";
+    const [oldest, newest] = [from, to].map((run) => this.firstRuns.findIndex((each) => each >= run) + 1);
+    return oldest === newest ? `${newest}` : `${oldest}-${newest}`;
+  }
+}

@@ -1,0 +1,88 @@
+// Owns: mistakes against "a run follows its run".
+
+import { mutant, SEEDS } from "./mutant.ts";
+import type { Mutant } from "./mutant.ts";
+
+const plays = "test/jobs/chains.test.ts";
+const graphs = "test/jobs/chaingraphs.test.ts";
+const links = "src/jobs/tables/links.ts";
+const following = "src/jobs/apply/following.ts";
+const spans = "src/jobs/spans.ts";
+
+export const chains: readonly Mutant[] = [
+  mutant("H18c", "a job that is added after an end gets no result", plays, {
+    file: "src/jobs/apply/linking.ts",
+    find: "? ending + KEPT : ending",
+    put: "? ending : ending",
+  }),
+  mutant("H18c", "a schedule that ended with a failure counts as a success", plays, {
+    file: "src/jobs/apply/executions.ts",
+    find: "isUntold ? jobs.lastEnding(job) : undefined",
+    put: "undefined",
+  }),
+  mutant("H18f", "a join takes any end of each upstream job", SEEDS, {
+    file: links,
+    find: "follower.edges.length > 1 && Boolean",
+    put: "follower.edges.length > 1_000 && Boolean",
+  }),
+  mutant("H18f", "a join goes back to an older run", graphs, {
+    file: links,
+    find: "  chain.done = Math.max(chain.done, to);\n",
+    put: "",
+  }),
+  mutant("H18f", "a redrive in the middle is for the newest run", graphs, {
+    file: following,
+    find: "isRedrive ? spanOf(state, job, repeated) : chain.last",
+    put: "chain.last",
+  }),
+  mutant("H18f", "a trigger in the middle is for no run", plays, {
+    file: links,
+    find: "  if (isRun) chain.last = span;\n",
+    put: "",
+  }),
+  mutant("H18f", "an end for an older run replaces a newer one", plays, {
+    file: spans,
+    find: "first.to > second.to ? [first, second] : [second, first]",
+    put: "[second, first]",
+  }),
+  mutant("H18f", "the redrive of a first job that runs once begins a new count", plays, {
+    file: following,
+    find: "repeated !== 0 && isOver(state, job)",
+    put: "false",
+  }),
+  mutant("H18f", "a join whose last ends don't match waits for ever", plays, {
+    file: links,
+    find: "return edges.length > 1 && edges.every(({ upstream }) => upstream === 0)",
+    put: "return false && edges.every(({ upstream }) => upstream === 0)",
+  }),
+  mutant("H18g", "a busy job doesn't catch up on the runs that it missed", graphs, {
+    file: spans,
+    find: "{ ...stays, from: goes.from }",
+    put: "stays",
+  }),
+  mutant("H18g", "a job doesn't catch up on the runs that it skipped for overlap", graphs, {
+    file: links,
+    find: "chain.skippedFrom = isRun ? 0 : span.from;",
+    put: "",
+  }),
+  mutant("H18g", "a join drops an end that reaches beyond its run", plays, {
+    file: links,
+    find: "edge.ends.filter(({ to }) => to > common.to)",
+    put: "edge.ends.filter(({ from }) => from > common.to)",
+  }),
+  mutant("H18g", "joins keep any number of ends together", plays, {
+    file: following,
+    find: " && links.extraEnds < limits.extraEndsMax",
+    put: "",
+  }),
+  mutant("H18h", "after a restart a live run is for nothing", graphs, {
+    file: "src/jobs/state.ts",
+    find: "    this.links.loadedSequence = this.lastSequence;\n",
+    put: "",
+  }),
+  mutant("H18h", "a run from before the upgrade is taken for a run of the first job", plays, {
+    file: "src/jobs/apply/chains.ts",
+    find: "chainOf(state, job)?.first ? unnumbered : { from: sequence, to: sequence }",
+    put: "{ from: sequence, to: sequence }",
+  }),
+];
