@@ -30,7 +30,10 @@ export type Checkpoint = { readonly token: number; readonly atMs: number; readon
 export type Aside = { readonly atMs: number; readonly by: string; readonly reason: string };
 
 /** What an alert tells: the first events in full, and how many there were besides. */
-export type News = { readonly events: readonly NewsEvent[]; readonly more: number };
+export type News = { readonly events: readonly NewsEvent[]; readonly more: number; readonly undelivered?: Undelivered };
+
+/** How many of a message's events an earlier message failed to deliver, and that message's last error. */
+export type Undelivered = { readonly count: number; readonly error: string };
 
 export const newsKinds = ["failed", "recovered", "missed", "overdue", "cluster", "test"] as const;
 
