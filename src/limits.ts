@@ -15,6 +15,7 @@ import { retentionLimits } from "./limits/retention.ts";
 import { scheduleLimits } from "./limits/schedules.ts";
 import { secretLimits } from "./limits/secrets.ts";
 import { whyLimits } from "./limits/why.ts";
+import { sharingLimits } from "./limits/sharing.ts";
 import { workerLimits } from "./limits/workers.ts";
 
 const KIB = 1024;
@@ -35,6 +36,7 @@ export const limits = {
   ...retentionLimits,
   ...scheduleLimits,
   ...secretLimits,
+  ...sharingLimits,
   ...workerLimits,
   // Identifiers and definitions, as callers send them.
   jobIdMaxChars: 128,

@@ -4,6 +4,8 @@ import type { Queue } from "../jobs/tables/groups.ts";
 import { Heap } from "./heap.ts";
 import type { ClassSpec } from "../jobs/spec.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
+import { limits } from "../limits.ts";
 
 /** Items of the wheel, one behind the other, by their places (waitplaces.ts). */
 export class Standing {
@@ -33,12 +35,46 @@ export class Line extends Standing {
   isOver = false;
   /** Its name among the pinned ones (lines.ts, L4); "" for others. */
   pinnedAs = "";
+  /** When the last one of it started, and the claim of its first one (claims.ts). */
+  startedAtMs = 0;
+  claim: Claim | undefined;
 
   constructor(id: number, shared: ShardClass, needs: ClassSpec, lane: Lane) {
     super(id);
     this.shared = shared;
     this.needs = needs;
     this.lane = lane;
+  }
+}
+
+/** What a run may lack that others take from it: a place with its key or in its queue, or room on a node. */
+export type Want = "key" | "queue" | "node";
+
+/** The first run of a line that has waited long. */
+export class Claim {
+  readonly line: Line;
+  readonly item: number;
+  readonly sinceMs: number;
+  /** Later runs that took what it needs. */
+  overtakes = 0;
+  /** When it last took its seats at the nodes. */
+  seatedAtMs = 0;
+  /** It holds later runs back from what is `held`. */
+  isActive = false;
+  held = new Set<Want>();
+  /** What it lacks of that, since when nothing has improved, and how long it keeps the rest meanwhile. */
+  awaited: Want | undefined;
+  awaitedAtMs = 0;
+  patienceMs: number = limits.claimAfterMs;
+  /** The node that it holds, what that lacked at the last look, and those that it has held. */
+  node: NodeRow | undefined;
+  shortage = 0;
+  readonly tried = new Set<NodeRow>();
+
+  constructor(line: Line, item: number, sinceMs: number) {
+    this.line = line;
+    this.item = item;
+    this.sinceMs = sinceMs;
   }
 }
 
@@ -49,6 +85,7 @@ export class Lane {
   readonly lines = new Heap<Line>((one, other) => one.headDueAtMs < other.headDueAtMs);
   readonly isReady: boolean;
   at = -1;
+  startedAtMs = 0;
   /** Nothing more of it can start in this plan. */
   isClosed = false;
 
@@ -66,7 +103,12 @@ export class Lane {
 }
 
 /** Lanes of one priority: those of executions, and those of due times, the one with the earliest head first. */
-type Group = { readonly ready: Heap<Lane>; readonly due: Heap<Lane> };
+export type Group = {
+  readonly ready: Heap<Lane>;
+  readonly due: Heap<Lane>;
+  /** If the last start was that of an execution, since when that had waited: an older due time is next. Else 0. */
+  readySinceMs: number;
+};
 
 function isEarlier(one: Lane, other: Lane): boolean {
   return (one.lines.first as Line).headDueAtMs < (other.lines.first as Line).headDueAtMs;
@@ -76,7 +118,7 @@ export class QueueShare {
   readonly queue: Queue;
   readonly lanes = new Map<string, Lane>();
   /** By priority. */
-  readonly groups: readonly Group[] = [0, 1, 2].map(() => ({ ready: new Heap(isEarlier), due: new Heap(isEarlier) }));
+  readonly groups: readonly Group[] = [0, 1, 2].map(() => ({ ready: new Heap(isEarlier), due: new Heap(isEarlier), readySinceMs: 0 }));
   /** By priority: in how many lanes somebody stands, closed or not. */
   readonly open = [0, 0, 0];
   /** How far it is, and each of its priorities; and how far the last one of these was that had its turn (S1). */

@@ -47,6 +47,11 @@ export class Lines {
     return this.full.count > 0 || this.keyed.size > 0;
   }
 
+  /** Whether somebody stands aside for this key. */
+  waitsFor(key: ConcurrencyKey | undefined): boolean {
+    return key !== undefined && this.keyed.has(key);
+  }
+
   /** Each with those who stand in it, for who counts them (waits.ts); one that is a Standing alone has due times whose job is full. */
   get all(): readonly Standing[] {
     return this.lines;
@@ -76,6 +81,14 @@ export class Lines {
     if (inFront) this.prepend(line, place);
     else this.append(line, place);
     this.placed(line);
+  }
+
+  /** Since when an item has waited. A due time that became a queued execution is as old as it was. */
+  waitingSinceMs(item: number): number {
+    const { live, memory } = this.state;
+    const slot = this.state.liveOfItem(item);
+    const wasDueTime = slot !== 0 && live.attempt[slot] === 0 && !live.isOfPast(slot);
+    return (wasDueTime ? live.scheduledAtMs[slot] : memory.dueAtMs[item]) as number;
   }
 
   lineFor(item: number): Line {
@@ -214,7 +227,7 @@ export class Lines {
     this.keyed.delete(key);
     for (const line of lines) {
       line.isAside = false;
-      this.placed(line);
+      this.shares.placed(line, true);
     }
   }
 

@@ -15,23 +15,26 @@
 //      not in each plan: with a thousand queues that wait, most of the leader's time would go there.
 
 import { isFull, runsMost, sharedObstacle } from "../jobs/apply/admission.ts";
-import { PlanWriter, ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
+import type { Obstacle } from "../jobs/apply/admission.ts";
+import { PlanWriter, ResultCursor } from "../jobs/items.ts";
 import type { ConcurrencyKey, Queue } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import { lane } from "../jobs/state.ts";
 import type { State } from "../jobs/state.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import type { Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
+import { Claims } from "./claims.ts";
+import { Deadlines } from "./deadlines.ts";
 import { Lines } from "./lines.ts";
 import type { Lane, Line } from "./line.ts";
 import { isMisfire, misfireItems, servedSince, unsureItem } from "./misfire.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
 import { releasedBy } from "./released.ts";
-import { retryAt } from "./retry.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import { waitsIn } from "./waits.ts";
 
@@ -71,7 +74,6 @@ export class Planner {
   private readonly due: DueLists;
   private readonly book: ScheduleBook;
   private readonly usable: (session: number) => boolean;
-  private readonly random: () => number;
   /** (P6) On the clock of the entries; Infinity: all is judged by now. */
   private readonly lookedAfterSinceMs: () => number;
   private readonly lines: Lines;
@@ -80,14 +82,17 @@ export class Planner {
   /** (P2) */
   private readonly reserved = new Reserved();
   private readonly pools = new Pools(this.reserved);
-  /** Of the deadlines: whether some were passed over, and whether all were read. */
-  private deadlinesPassed = false;
-  private deadlinesRead = false;
+  private readonly claims: Claims;
+  private readonly deadlines: Deadlines;
+  /** The run in question: its line, and since when it has waited. */
+  private asking: Line | undefined;
+  private sinceMs = 0;
+  /** Whether somebody found no free slot in the last plan. */
+  private isOut = false;
   private lookedAgainAtMs = Number.NEGATIVE_INFINITY;
   /** Whether also those are asked for who can become something without a slot, though there is none (P7). */
   private asksAll = false;
   private readonly writer = new PlanWriter();
-  private readonly timeouts = new ResultWriter();
   private items: number[] = [];
   private seen: number[] = [];
   private taken: number[] = [];
@@ -96,8 +101,6 @@ export class Planner {
   private ended: number[] = [];
   private endedKeys = new Set<ConcurrencyKey>();
   private toQueue: Lane[] = [];
-  /** Monotonic time at which this leader took over: attempts get their deadline in full after a failover (H7). */
-  private readonly electedAtMs: number;
 
   constructor(
     state: State,
@@ -111,11 +114,12 @@ export class Planner {
     this.state = state;
     this.due = due;
     this.book = book;
-    this.electedAtMs = electedAtMs;
     this.usable = usable;
-    this.random = random;
     this.lookedAfterSinceMs = servedSinceMs;
     this.lines = new Lines(state, (item) => due.isDue(item));
+    const heads = { head: (line: Line) => this.lines.head(line), waitingSinceMs: (line: Line) => this.headSinceMs(line) };
+    this.claims = new Claims(state, heads, this.pools, this.reserved);
+    this.deadlines = new Deadlines(state, { due, isProposed: this.isProposed.bind(this), note: this.note.bind(this) }, electedAtMs, random);
     this.inFlight = new Uint8Array(state.memory.items);
     for (let at = 0; at < lane.count; at++) due.rewind(at);
   }
@@ -129,7 +133,8 @@ export class Planner {
     if (results && (this.lines.hasAside || this.pools.free < budget)) this.freeBy(results);
     this.lookAgain(monotonicMs);
     this.read(Math.max(READS_PER_PLAN, 2 * budget));
-    const left = this.planDeadlines(nowMs, monotonicMs, budget);
+    this.claims.begin(nowMs);
+    const left = this.deadlines.plan(nowMs, monotonicMs, budget);
     this.serve(nowMs, results && this.state.links.count > 0 ? left - this.startReleased(results, nowMs, left) : left);
     return this.finish();
   }
@@ -153,7 +158,7 @@ export class Planner {
     const wasRead = this.inFlight[item] === 2;
     this.inFlight[item] = 0;
     if (!this.due.isDue(item) || !(wasRead || this.unchanged(item, seen))) return;
-    if (this.state.memory.lanes[item] === lane.deadline) this.deadlinesPassed = true;
+    if (this.state.memory.lanes[item] === lane.deadline) this.deadlines.werePassed = true;
     else this.lines.enter(item, !wasRead);
   }
 
@@ -178,17 +183,19 @@ export class Planner {
     const { jobs } = state;
     const item = new ResultCursor(results);
     const before = writer.count;
-    while (writer.count - before < budget && item.next()) {
+    while (!this.isOut && writer.count - before < budget && item.next()) {
       for (const job of releasedBy(state, item)) {
         const line = this.lines.lineFor(job);
-        const taken = { queue: line.lane.share.inFlight, key: this.reserved.withKey(line.shared.key) };
-        if (line.count > 0 || this.inFlight[job] !== 0 || sharedObstacle(state, line.shared, nowMs, taken) !== undefined) continue;
+        const { shared, lane: { share } } = line;
+        const isBehind = line.count > 0 || this.lines.waitsFor(shared.key) || (shared.queue.settings !== undefined && share.isOpen);
+        this.sinceMs = nowMs;
+        if (isBehind || this.inFlight[job] !== 0 || (this.obstacleOf(line, nowMs) ?? this.claims.obstacle(line, nowMs))) continue;
         const session = this.place(line);
         if (session === 0) return writer.count - before;
         const dueMs = Math.max(nowMs, (jobs.lastAtMs[job] as number) + 1);
         writer.due(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs, 0, session);
         this.note(job, dueMs);
-        this.lines.shares.started(line.lane);
+        this.lines.shares.started(line.lane, nowMs);
       }
     }
     return writer.count - before;
@@ -205,9 +212,7 @@ export class Planner {
     this.lookedAgainAtMs = monotonicMs;
     this.asksAll = true;
     this.lines.lookAgain();
-    if (!this.deadlinesPassed || !this.deadlinesRead) return;
-    this.deadlinesPassed = false;
-    this.due.rewind(lane.deadline);
+    this.deadlines.lookAgain();
   }
 
   /** Those that came due join their lines: of each lane some, however many there are in another one, then the rest. */
@@ -233,11 +238,12 @@ export class Planner {
   }
 
   private finish(): Planned | undefined {
-    const count = this.writer.count + this.timeouts.count;
+    const { timeouts } = this.deadlines;
+    const count = this.writer.count + timeouts.count;
     if (count + this.freed.length === 0) return undefined;
     const planned: Planned = {
       plan: this.writer.count > 0 ? this.writer.take() : undefined,
-      timeouts: this.timeouts.count > 0 ? this.timeouts.take() : undefined,
+      timeouts: timeouts.count > 0 ? timeouts.take() : undefined,
       count,
       items: Uint32Array.from(this.items),
       seen: Float64Array.from(this.seen),
@@ -271,7 +277,7 @@ export class Planner {
     const { shares } = this.lines;
     shares.begin();
     let left = budget;
-    let isOut = false;
+    this.isOut = false;
     const { asksAll } = this;
     this.asksAll = false;
     for (let looks = 0; left > 0 && looks < SCANS_PER_PLAN; looks++) {
@@ -279,10 +285,10 @@ export class Planner {
       if (line === undefined) return;
       const used = this.planHead(line, line.lane, nowMs);
       left -= used;
-      isOut ||= used === 0 && this.pools.free <= 0;
-      if (isOut && !asksAll) return;
+      this.isOut ||= used === 0 && this.pools.free <= 0;
+      if (this.isOut && !asksAll) return;
       // There may be more of them.
-      this.asksAll ||= asksAll && (left <= 0 || (isOut && used > 0));
+      this.asksAll ||= asksAll && (left <= 0 || (this.isOut && used > 0));
     }
   }
 
@@ -298,33 +304,65 @@ export class Planner {
       lines.shares.closeLane(from);
       return 0;
     }
+    this.sinceMs = lines.waitingSinceMs(item);
     if (this.isBarred(line, from, nowMs)) return 0;
     const slot = this.state.liveOfItem(item);
     const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);
     if (used > 0) {
       lines.shift(line);
-      lines.shares.started(from);
-    } else if (line.count > 0 && lines.head(line) === item) lines.shares.closeLane(from);
+      lines.shares.started(from, this.sinceMs);
+    } else if (line.count > 0 && lines.head(line) === item) {
+      lines.shares.closeLane(from);
+      if (this.pools.free > 0) this.claims.lacks(line, "node");
+    }
     return used;
   }
 
-  /** Whether something that others share is full or paused: the whole queue waits then, or all with this key. */
-  private isBarred(line: Line, { share }: Lane, nowMs: number): boolean {
-    const { shared } = line;
-    const taken = { queue: share.inFlight, key: this.reserved.withKey(shared.key) };
-    const obstacle = sharedObstacle(this.state, shared, nowMs, taken);
-    if (obstacle === undefined) return false;
-    if (obstacle === "key") this.lines.setLineAside(line);
-    else this.lines.shares.close(share);
+  /** Whether something that others share is full, paused or claimed: the whole queue waits then, or all with this key. */
+  private isBarred(line: Line, from: Lane, nowMs: number): boolean {
+    const obstacle = this.obstacleOf(line, nowMs);
+    const barrier = obstacle ?? this.claims.obstacle(line, this.sinceMs);
+    if (barrier === undefined) return false;
+    // What its own job holds it waits for aside, or stops: else it would hide those behind it, and `cancel_running` would never cancel.
+    if (this.state.settings.halt === undefined && line.shared.queue.halt === undefined && this.waitsForOwn(line)) return false;
+    if (barrier === "key") {
+      this.claims.lacks(line, "key");
+      this.lines.setLineAside(line);
+    } else if (obstacle === undefined) this.lines.shares.closeLane(from);
+    else this.lines.shares.close(from.share);
     return true;
   }
+
+  private obstacleOf({ shared, lane: { share } }: Line, nowMs: number): Obstacle | undefined {
+    return sharedObstacle(this.state, shared, nowMs, { queue: share.inFlight, key: this.reserved.withKey(shared.key) });
+  }
+
+  /** Whether the first one of a line has to wait for another execution of its job. */
+  private waitsForOwn(line: Line): boolean {
+    const { state } = this;
+    const item = this.lines.head(line);
+    const slot = state.liveOfItem(item);
+    if (slot !== 0) return runsMost(state, slot, line.shared);
+    const { spec, queue } = line.shared;
+    if (state.version === 1 || !isFull(state, item, spec)) return false;
+    return spec.overlap !== "skip" || (state.jobs.dueAtMs[item] as number) <= this.servedSinceMs(queue);
+  }
+
+  private headSinceMs(line: Line): number | undefined {
+    const item = this.lines.head(line);
+    return item !== 0 && this.due.isDue(item) && !this.waitsForOwn(line) ? this.lines.waitingSinceMs(item) : undefined;
+  }
+
+  private readonly isClaimed = (node: NodeRow): boolean => this.claims.keepsNode(node, this.asking as Line, this.sinceMs);
 
   /** A session with a free slot and what those of the line need, taken in turn; 0 for none. */
   private place(line: Line): number {
     const { share, priority, isReady } = line.lane;
     if (!isReady && (share.queueing[priority] as number) > 0) return 0;
-    const session = this.pools.take(line);
+    this.asking = line;
+    const session = this.pools.take(line, this.isClaimed);
     if (session === 0) return 0;
+    this.claims.started(line);
     this.taken.push(session);
     this.takenBy.push(line);
     return session;
@@ -359,9 +397,7 @@ export class Planner {
     }
     const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared.queue));
     const isCaughtUp = state.version > 1 && dueMs <= judgedAtMs;
-    if (state.version > 1 && isFull(state, job, spec) && (isCaughtUp || spec.overlap !== "skip")) {
-      return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
-    }
+    if (this.waitsForOwn(line)) return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
     let written = 0;
     if (isMisfire(state, job, dueMs, judgedAtMs, spec)) {
       const fire = (atMs: number, nextMs: number): void => this.fire(line, job, atMs, nextMs, this.placeOrQueue(line), isCaughtUp);
@@ -392,7 +428,7 @@ export class Planner {
     const { overlap } = line.shared.spec;
     const session = this.place(line);
     const isFullSkip = state.version > 1 && overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
-    if (session === 0 && !isFullSkip && !this.isToQueue(nowMs - dueMs)) return 0;
+    if (session === 0 && !isFullSkip && (!this.isToQueue(nowMs - dueMs) || this.claims.isOvertaken(line))) return 0;
     if (session === 0 && !isFullSkip) this.countQueueing(line);
     const isNewest = !isCaughtUp && (overlap === "queue" || overlap === "cancel_running");
     const passed = isNewest ? book.missed(job, dueMs, nowMs) : undefined;
@@ -436,38 +472,6 @@ export class Planner {
     const revision = jobs.revision[job] as number;
     if (isCaughtUp && isBounded(shared)) this.writer.turn(job, generation, revision, dueMs, nextMs, session);
     else this.writer.due(job, generation, revision, dueMs, nextMs, session);
-  }
-
-  /** Attempts past their deadline and grace: the node should have ended them itself (H7). */
-  private planDeadlines(nowMs: number, monotonicMs: number, budget: number): number {
-    const { live } = this.state;
-    let left = budget;
-    for (let scans = 0; left > 0 && scans < SCANS_PER_PLAN; scans++) {
-      const item = this.due.readDue(lane.deadline);
-      this.deadlinesRead = item === 0;
-      if (item === 0) return left;
-      const slot = this.state.liveOfItem(item);
-      if (this.isProposed(item) || (live.timerAtMs[slot] as number) > nowMs || !this.state.occupies(slot)) continue;
-      const spec = this.state.classOfLive(slot);
-      if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs) {
-        this.deadlinesPassed = true;
-        continue;
-      }
-      const attempt = (live.attempt[slot] as number) - (live.losses[slot] as number);
-      const outcome = live.state[slot] === liveState.cancelling ? resultOutcome.cancelled : resultOutcome.timeout;
-      this.timeouts.add(
-        live.sequence[slot] as number,
-        live.token[slot] as number,
-        outcome,
-        live.startedAtMs[slot] as number,
-        nowMs,
-        retryAt(spec.retry, attempt, nowMs, this.random()),
-        "timeout: nothing was heard of it by its deadline",
-      );
-      this.note(item, live.timerAtMs[slot] as number);
-      left--;
-    }
-    return left;
   }
 
   /** Who paused a queue, or all of them, looked after none of its due times. */

@@ -7,7 +7,7 @@
 // (O4) Workers that leave when they have nothing to do are given what all others have no room for, the fullest first, so that the others
 //      of them become empty. They are put in order once in a plan, and only if it comes to that.
 
-import { mayRun } from "../jobs/apply/admission.ts";
+import { mayRun, spares } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../jobs/spec.ts";
 import type { NodeOffer, NodeRow } from "../jobs/tables/nodes.ts";
 import type { Line } from "./line.ts";
@@ -43,6 +43,7 @@ export class Pools {
   private poolOf: readonly number[] = [];
   private byNeeds = new WeakMap<ClassSpec, Fitting>();
   private byPools = new Map<string, Fitting>();
+  private suitedFor = new WeakMap<ClassSpec, readonly NodeRow[]>();
 
   constructor(reserved: Reserved) {
     this.reserved = reserved;
@@ -78,10 +79,21 @@ export class Pools {
     this.pools = [...pools.values()];
     this.byNeeds = new WeakMap();
     this.byPools = new Map();
+    this.suitedFor = new WeakMap();
+  }
+
+  /** The sessions that could run it if they ran nothing else. */
+  suited(needs: ClassSpec): readonly NodeRow[] {
+    const known = this.suitedFor.get(needs);
+    if (known !== undefined) return known;
+    const { sessions, leaving } = this.fitting(needs);
+    const suited = [...sessions, ...leaving].filter(({ offer, slots }) => slots > 0 && spares({ offer, cpuMilli: 0, memoryMib: 0 }, needs));
+    this.suitedFor.set(needs, suited);
+    return suited;
   }
 
   /** Gives a slot of a session, and what those of the line need, to one of them; 0 for none. */
-  take(line: Line): number {
+  take(line: Line, isClaimed: (node: NodeRow) => boolean = () => false): number {
     const { reserved } = this;
     const fitting = this.fitting(line.needs);
     if (fitting.plan !== this.plan) this.open(fitting);
@@ -92,18 +104,18 @@ export class Pools {
       const place = open[at] as number;
       const node = sessions[place] as NodeRow;
       if (reserved.freeOf(node) <= 0) open.splice(at, 1); // (O2)
-      else if (!reserved.spares(node, line.needs)) at++;
+      else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;
       else {
         fitting.turn = place;
         fitting.next = at + 1;
         return this.given(node, line);
       }
     }
-    return fitting.leaving.length === 0 ? 0 : this.takeLast(fitting, line);
+    return fitting.leaving.length === 0 ? 0 : this.takeLast(fitting, line, isClaimed);
   }
 
   /** (O4) */
-  private takeLast(fitting: Fitting, line: Line): number {
+  private takeLast(fitting: Fitting, line: Line, isClaimed: (node: NodeRow) => boolean): number {
     const { reserved } = this;
     if (fitting.lastPlan !== this.plan) {
       fitting.lastPlan = this.plan;
@@ -114,7 +126,7 @@ export class Pools {
     for (let at = 0; at < last.length; ) {
       const node = last[at] as NodeRow;
       if (reserved.freeOf(node) <= 0) last.splice(at, 1); // (O2)
-      else if (!reserved.spares(node, line.needs)) at++;
+      else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;
       else return this.given(node, line);
     }
     return 0;

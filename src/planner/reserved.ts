@@ -7,6 +7,8 @@ import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import type { Line } from "./line.ts";
 
+const amounts = ["cpuMilli", "memoryMib"] as const;
+
 export class Reserved {
   /** Given out less freed, by session. */
   private readonly slots = new Map<number, number>();
@@ -24,6 +26,20 @@ export class Reserved {
     if (needs.resources === undefined) return true;
     const taken = { cpuMilli: this.cpuMilli.get(session) ?? 0, memoryMib: this.memoryMib.get(session) ?? 0 };
     return spares({ offer, cpuMilli: cpuMilli + taken.cpuMilli, memoryMib: memoryMib + taken.memoryMib }, needs);
+  }
+
+  /**
+   * How far a node is from having room for `needs`, after one more start of `before`: the part of its processors, memory and slots that
+   * must become free, added up. 0 if there is room.
+   */
+  shortage(node: NodeRow, { resources }: ClassSpec, before?: ClassSpec): number {
+    let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node)) / Math.max(1, node.slots);
+    for (const name of amounts) {
+      const [needed = 0, offered = 0] = [resources?.[name], node.offer?.[name]];
+      const taken = node[name] + (this[name].get(node.session) ?? 0) + (before?.resources?.[name] ?? 0);
+      if (needed > 0) sum += Math.max(0, taken + needed - offered) / Math.max(1, offered);
+    }
+    return sum;
   }
 
   withKey(key: ConcurrencyKey | undefined): number {

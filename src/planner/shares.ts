@@ -2,6 +2,7 @@
 // Waldspurger and Weihl, 1995): each start moves its queue on by 1 / weight, and who is least far is next.
 // (S1) Who had nothing to start begins where the others are: idling saves nothing up.
 // (S2) Of 21 starts of a queue 16 are of high priority, 4 of medium and 1 of low, as far as there are such: none starves.
+//      Who waits for a key has not idled, and keeps its turn. Executions go before due times, but take turns with older ones.
 // (S3) What cannot start for a reason that many share is asked for once in a plan: a lane whose needs no node meets, a queue that is full.
 
 import type { Queue } from "../jobs/tables/groups.ts";
@@ -9,7 +10,7 @@ import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { ClassSpec } from "../jobs/spec.ts";
 import { Heap } from "./heap.ts";
 import { Lane, QueueShare } from "./line.ts";
-import type { Line } from "./line.ts";
+import type { Group, Line } from "./line.ts";
 
 const PRIORITY_WEIGHTS = [16, 4, 1] as const;
 
@@ -54,23 +55,23 @@ export class Shares {
     }
   }
 
-  /** A line has another head, or none. */
-  placed(line: Line): void {
+  /** A line has another head, or none. `hasWaited`: it stood aside for its key (S2). */
+  placed(line: Line, hasWaited = false): void {
     if (line.count === 0) return this.removed(line);
     const { lane } = line;
     const { share, lines } = lane;
     line.headDueAtMs = this.dueOf(line.first);
-    if (lines.size === 0) this.open(lane);
+    if (lines.size === 0) this.open(lane, hasWaited);
     lines.place(line);
     if (!lane.isClosed) lane.group.place(lane);
     if (share.at === -1 && !share.isClosed) this.join(share);
   }
 
   /** A priority that had nothing to start begins behind the one that has its turn (S1). */
-  private open({ share, priority }: Lane): void {
+  private open({ share, priority }: Lane, hasWaited: boolean): void {
     const open = share.open[priority] as number;
     share.open[priority] = open + 1;
-    if (open === 0) share.passes[priority] = Math.max(share.passes[priority] as number, share.front + strideOf(priority));
+    if (open === 0 && !hasWaited) share.passes[priority] = Math.max(share.passes[priority] as number, share.front + strideOf(priority));
   }
 
   removed(line: Line): void {
@@ -86,7 +87,7 @@ export class Shares {
   /** The line whose head is next; undefined when nothing more can start in this plan. */
   next(): Line | undefined {
     for (let share = this.busy.first; share !== undefined; share = this.busy.first) {
-      const lane = laneOf(share);
+      const lane = laneOf(share, this.dueOf);
       if (lane !== undefined) return lane.lines.first;
       this.close(share);
     }
@@ -109,8 +110,9 @@ export class Shares {
     this.closed.push(share);
   }
 
-  /** Something of this lane was started. */
-  started({ share, priority }: Lane): void {
+  /** Something of this lane was started that had waited since then. */
+  started({ share, priority, isReady }: Lane, sinceMs: number): void {
+    (share.groups[priority] as Group).readySinceMs = isReady ? sinceMs : 0;
     this.front = share.pass;
     share.pass += 1 / (share.queue.settings?.weight ?? 1);
     // One of which nothing could start is behind by as many starts as there were since.
@@ -127,10 +129,11 @@ export class Shares {
 }
 
 /** Of the priority that is least far the lane with ready executions, or with the earliest due time. */
-function laneOf({ groups, passes }: QueueShare): Lane | undefined {
+function laneOf({ groups, passes }: QueueShare, dueOf: (place: number) => number): Lane | undefined {
   let best: Lane | undefined;
-  for (const { ready, due } of groups) {
-    const lane = ready.first ?? due.first;
+  for (const { ready, due, readySinceMs } of groups) {
+    const line = readySinceMs === 0 ? undefined : due.first?.lines.first;
+    const lane = line !== undefined && dueOf(line.first) < readySinceMs ? line.lane : (ready.first ?? due.first);
     if (lane === undefined) continue;
     if (best === undefined || (passes[lane.priority] as number) < (passes[best.priority] as number)) best = lane;
   }

@@ -166,11 +166,11 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H7c", "the leader ends no attempt that a hung node holds", plannerPlanner, {
     file: "src/planner/planner.ts",
-    find: "const left = this.planDeadlines(nowMs, monotonicMs, budget);",
-    put: "const left = monotonicMs < 0 ? this.planDeadlines(nowMs, monotonicMs, budget) : budget;",
+    find: "const left = this.deadlines.plan(nowMs, monotonicMs, budget);",
+    put: "const left = monotonicMs < 0 ? this.deadlines.plan(nowMs, monotonicMs, budget) : budget;",
   }),
   mutant("H7c", "after a failover deadlines count from before", plannerPlanner, {
-    file: "src/planner/planner.ts",
+    file: "src/planner/deadlines.ts",
     find: "if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs) {",
     put: "if (monotonicMs < this.electedAtMs) {",
   }),

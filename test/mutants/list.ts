@@ -4,6 +4,7 @@ import { access } from "./access.ts";
 import { bulk } from "./bulk.ts";
 import { calendars } from "./calendars.ts";
 import { chains } from "./chains.ts";
+import { claims } from "./claims.ts";
 import { elections } from "./elections.ts";
 import { followers } from "./following.ts";
 import { hashes } from "./hashes.ts";
@@ -33,6 +34,7 @@ export const mutants: readonly Mutant[] = [
   ...attaching,
   ...bulk,
   ...limiting,
+  ...claims,
   ...followers,
   ...chains,
   ...access,

@@ -23,7 +23,7 @@ export const timelines: readonly string[] = [
   "H14",
   "H15",
   ...Array.from({ length: 16 }, (_, i) => `H16.${i + 1}`),
-  ...lettered("H17", "e"),
+  ...lettered("H17", "g"),
   ...lettered("H18", "h"),
   ...lettered("H19", "e"),
   ...lettered("H20", "d"),

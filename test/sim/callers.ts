@@ -12,6 +12,7 @@ import type { ClassSpec, JobSpec, ScheduleSpec } from "../../src/jobs/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 import type { Process, World } from "./world.ts";
+import { OFFER } from "./node.ts";
 import { ALERT } from "./followers.ts";
 import type { SimNode } from "./node.ts";
 import { PowerCut } from "../support/simdisk.ts";
@@ -289,6 +290,7 @@ export class Callers {
       ...(world.chance(0.4) ? { maxConcurrent: world.pick([1, 2]) } : {}),
       ...(world.chance(0.3) ? { concurrencyKey: world.pick(["default/a", "default/b"]) } : {}),
       ...(world.chance(0.5) ? { queue: world.pick(QUEUES) } : {}),
+      ...(world.chance(0.3) ? { resources: { cpuMilli: world.pick([OFFER.cpuMilli / 2, OFFER.cpuMilli]), memoryMib: 0 } } : {}),
     };
   }
 

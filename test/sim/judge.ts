@@ -16,6 +16,7 @@
 //   I15                  checkpoints.ts: an attempt goes on where those before it got to
 //   I16                  manyjobs.ts: an operation changes each of its jobs once
 //   I17                  chainjudge.ts: a run follows its run
+//   I18                  turns.ts: only so many later runs go before one that has waited long
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -51,6 +52,7 @@ import { groupsAgree, Places } from "./places.ts";
 import { digest, Reference } from "./reference.ts";
 import { Target } from "./target.ts";
 import { Tokens } from "./tokens.ts";
+import { Turns } from "./turns.ts";
 import type { World } from "./world.ts";
 
 type DiskView = { position(): LogPosition; readonly firstIndex: number; term(index: number): number | undefined };
@@ -80,6 +82,8 @@ export class Judge {
   readonly followers: Followers;
   readonly checkpoints = new Checkpoints();
   readonly manyJobs: ManyJobs;
+  readonly turns: Turns;
+  private term = 0;
   /** Where the seed has drawn a graph. */
   chains: ChainJudge | undefined;
   private readonly tokens: Tokens;
@@ -108,7 +112,8 @@ export class Judge {
     this.followers = new Followers(this.reference.state);
     this.tokens = new Tokens(this.reference.state);
     this.manyJobs = new ManyJobs(this.reference.state);
-    Places.watch(this.reference.state);
+    this.turns = new Turns(this.reference.state);
+    Places.watch(this.reference.state, this.turns);
   }
 
   /** An attempt began at the target. */
@@ -222,7 +227,10 @@ export class Judge {
   private commit(entry: Entry): void {
     const { reference } = this;
     const { state } = reference;
+    if (entry.term !== this.term) this.turns.forget();
+    this.term = entry.term;
     reference.apply(entry);
+    this.turns.entry();
     this.appliedAtMs[entry.index] = this.world.nowMs;
     if (entry.kind === "membership") this.memberships.committed(entry.index, this.world.nowMs, decodeMembership(entry.data));
     const records = reference.records.filter((record) => record.sequence === 0);

@@ -34,6 +34,8 @@ import type { World } from "./world.ts";
 
 export const capacity = { jobsMax: 60, liveMax: 90 } as const;
 export const SLOTS = 2;
+/** What each node has for jobs that say what they need. */
+export const OFFER = { cpuMilli: 1_000, memoryMib: 1_000 } as const;
 export const RETENTION_DAYS = 2;
 /** So little that who is away for some seconds needs a snapshot. */
 const logBounds = { keepBytes: 8_000, maxBytes: 24_000 } as const;

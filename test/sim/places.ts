@@ -6,6 +6,7 @@ import { ignoring } from "../../src/jobs/state.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { Queue, Rate } from "../../src/jobs/tables/groups.ts";
 import { demand } from "./oracle.ts";
+import type { Turns } from "./turns.ts";
 
 type Starts = { readonly rate: Rate; readonly atMs: number[] };
 
@@ -19,9 +20,13 @@ export class Places {
   }
 
   /** Every start that is applied to this state is looked at. */
-  static watch(state: State): void {
+  static watch(state: State, turns: Turns): void {
     const places = new Places(state);
-    state.watcher = { ...ignoring, started: (slot) => places.started(slot) };
+    const started = (slot: number): void => {
+      places.started(slot);
+      turns.started(slot);
+    };
+    state.watcher = { ...ignoring, started };
   }
 
   private started(slot: number): void {
@@ -42,6 +47,10 @@ export class Places {
     const inQueue = running((other) => (state.classOf(other).spec.queue ?? "default") === queue.name);
     demand(inQueue <= most, "I12", `${inQueue} of ${queue.name} run, ${most} may`);
     demand(jobs.pool.has(job) && groups.queues.get(queue.name) === queue, "I12", `${of} is in a queue that nobody knows`);
+    const node = nodes.withSession(live.session[slot] as number);
+    const here = slots.filter((other) => live.session[other] === live.session[slot]);
+    const cpuMilli = here.reduce((sum, other) => sum + (state.classOfLive(other).resources?.cpuMilli ?? 0), 0);
+    demand(cpuMilli <= (node?.offer?.cpuMilli ?? 0), "I12", `${node?.id} runs what needs ${cpuMilli} thousandths of a processor`);
     this.isWithinRate(queue);
   }
 

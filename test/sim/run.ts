@@ -2,7 +2,9 @@
 // everything must settle (ending.ts). The same seed gives the same run, bit for bit.
 
 import { messageOf, PawlError } from "../../src/base/errors.ts";
+import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Change } from "../../src/jobs/views.ts";
+import { limits } from "../../src/limits.ts";
 import { entryKinds } from "../../src/raft/wire.ts";
 import { Callers } from "./callers.ts";
 import { drawGraph, playChain } from "./chaingraph.ts";
@@ -16,7 +18,7 @@ import { History } from "./history.ts";
 import { Judge } from "./judge.ts";
 import { Network } from "./network.ts";
 import type { Memberships } from "./memberships.ts";
-import { SimNode } from "./node.ts";
+import { OFFER, SimNode } from "./node.ts";
 import { Operator } from "./operator.ts";
 import { Readers } from "./readers.ts";
 import { Remotes } from "./remotes.ts";
@@ -337,8 +339,19 @@ export class Simulation implements Field {
     // What many jobs are changed by is told by the time of the order, hours before the change where the power went meanwhile.
     if (!this.isEdge) world.at(900, () => this.judge.manyJobs.begin(world, this.nodes, () => !this.storming));
     world.at(1000, () => this.checkpoints());
+    world.at(300, () => this.tellOffers());
     this.remotes.begin();
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
+  }
+
+  /** As each real member does for itself (src/cluster/upkeep/offer.ts). */
+  private tellOffers(): void {
+    const { settings, version } = this.judge.reference.state;
+    for (const { id, up, assembled } of this.nodes) {
+      const change = { kind: "set", name: settingNames.offer(id), value: OFFER, what: "worker.cpu" } as const;
+      if (up && version > 1 && settings.get(change.name) === "") assembled?.replica.submit(change, undefined, 0, () => undefined);
+    }
+    this.world.at(limits.offerMs, () => this.tellOffers());
   }
 
   private beginChain(): void {

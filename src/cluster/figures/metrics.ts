@@ -49,6 +49,7 @@ function executions(out: Exposition, { replica, wheel }: Assembled): void {
   }
   following(out, replica);
   waits(out, replica);
+  out.counter("pawl_reservations_total", "Runs that reserved a key, queue or node while this node led.", replica.state.groups.claims);
   operations(out, replica);
   refreshes(out, replica.state);
   out.gauge("pawl_due_waiting", "Due jobs and ready executions that no applied entry has started.", dueWaiting(wheel));

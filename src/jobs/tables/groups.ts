@@ -97,6 +97,8 @@ export class Groups {
 
   /** Namespaces that may not have as many jobs as they like. */
   quotas = 0;
+  /** Runs that held later ones back while this process led (planner/claims.ts). Not state. */
+  claims = 0;
 
   /** Infinity takes the bound away. */
   limit(name: string, most: number): void {

@@ -1,0 +1,209 @@
+// Owns: the claims that keep a run from waiting for ever (docs/sharing.md, decision 0051). They are the leader's memory only.
+// (C1) A key, a queue and a node each have at most one claim, that of the oldest run, and it only holds back later runs: no deadlock.
+// (C2) A run that couldn't start even if everything else ended has no claim, and a claim costs nothing until somebody overtakes it.
+// (C3) A run claims one lacking thing at a time. If the next one is slow to come it lets the others go, and waits twice as long next time.
+
+import { sharedObstacle } from "../jobs/apply/admission.ts";
+import type { State } from "../jobs/state.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
+import { limits } from "../limits.ts";
+import { Claim } from "./line.ts";
+import type { Line, Want } from "./line.ts";
+import type { Pools } from "./pools.ts";
+import type { Reserved } from "./reserved.ts";
+
+/** What claims need to know about the first item of a line. */
+export interface Heads {
+  /** Undefined if it isn't due, or waits for its own job. */
+  waitingSinceMs(line: Line): number | undefined;
+  head(line: Line): number;
+}
+
+/** Holding a key idle affects fewest others, and holding a node the most. */
+const WANTS: readonly Want[] = ["key", "queue", "node"];
+
+export class Claims {
+  private readonly state: State;
+  private readonly heads: Heads;
+  private readonly pools: Pools;
+  private readonly reserved: Reserved;
+  /** By key, share of a queue, or node (C1). */
+  private readonly seats = new WeakMap<object, Claim>();
+  private isUsed = false;
+  private nowMs = 0;
+  /** The claims that the run in question overtakes if it starts. */
+  private readonly overtaken = new Set<Claim>();
+
+  constructor(state: State, heads: Heads, pools: Pools, reserved: Reserved) {
+    this.state = state;
+    this.heads = heads;
+    this.pools = pools;
+    this.reserved = reserved;
+  }
+
+  /** A plan begins. */
+  begin(nowMs: number): void {
+    this.nowMs = nowMs;
+  }
+
+  /** The first run of a line had its turn, and lacked this. */
+  lacks(line: Line, want: "key" | "node"): void {
+    const claim = line.claim !== undefined && this.stands(line.claim) ? line.claim : this.newClaim(line, want);
+    if (claim === undefined) return;
+    if (claim.isActive) this.advance(claim, want);
+    if (want === "key") return this.seat(claim, want, line.shared.key);
+    if (this.nowMs - claim.seatedAtMs < limits.rereadMs) return;
+    claim.seatedAtMs = this.nowMs;
+    for (const node of this.pools.suited(line.needs)) this.seat(claim, want, node);
+  }
+
+  /** The wait counts from the last start of its kind, so that others get their turns beside a backlog. */
+  private newClaim(line: Line, want: Want): Claim | undefined {
+    if (this.nowMs - (want === "key" ? line : line.lane).startedAtMs < limits.claimAfterMs) return undefined;
+    const sinceMs = this.heads.waitingSinceMs(line);
+    if (sinceMs === undefined || this.nowMs - sinceMs < limits.claimAfterMs || !this.canStart(line)) return undefined;
+    this.isUsed = true;
+    return (line.claim = new Claim(line, this.heads.head(line), sinceMs));
+  }
+
+  /** Whether the first run of this line has been overtaken, and would lose that count as a queued execution. */
+  isOvertaken({ claim }: Line): boolean {
+    return claim !== undefined && (claim.isActive || claim.overtakes > 0) && this.stands(claim);
+  }
+
+  /** What an older run has claimed that a run of this line would take, nodes aside. Asked first for each run. */
+  obstacle(line: Line, sinceMs: number): "key" | "queue" | undefined {
+    if (!this.isUsed) return undefined;
+    this.overtaken.clear();
+    if (this.holdsBack(line, sinceMs, "key", line.shared.key)) return "key";
+    return this.holdsBack(line, sinceMs, "queue", line.lane.share) ? "queue" : undefined;
+  }
+
+  keepsNode(node: NodeRow, line: Line, sinceMs: number): boolean {
+    return this.isUsed && this.holdsBack(line, sinceMs, "node", node);
+  }
+
+  /** The run that was asked about last starts. */
+  started(line: Line): void {
+    line.startedAtMs = line.lane.startedAtMs = this.nowMs;
+    if (!this.isUsed) return;
+    for (const claim of this.overtaken) claim.overtakes++;
+    this.overtaken.clear();
+    line.claim = undefined;
+  }
+
+  private holdsBack(line: Line, sinceMs: number, want: Want, seat: object | undefined): boolean {
+    const claim = seat && this.seats.get(seat);
+    if (seat === undefined || claim === undefined || sinceMs <= claim.sinceMs) return false;
+    if (!this.stands(claim)) {
+      this.seats.delete(seat);
+      return false;
+    }
+    if (!this.competes(claim.line, line, want, seat)) return false;
+    const isPassedOver = !outranks(line, claim.line) && (claim.isActive || !this.has(claim.line, want));
+    if (claim.overtakes < limits.overtakesMax && !isPassedOver) {
+      this.overtaken.add(claim);
+      return false;
+    }
+    if (!claim.isActive) this.state.groups.claims++;
+    claim.isActive = true;
+    this.advance(claim, want);
+    return holds(claim, want, seat);
+  }
+
+  /** (C2) */
+  private stands(claim: Claim): boolean {
+    const { line, item, sinceMs } = claim;
+    const isFirst = line.claim === claim && this.heads.head(line) === item;
+    return isFirst && this.heads.waitingSinceMs(line) === sinceMs && this.canStart(line);
+  }
+
+  private canStart({ shared, needs }: Line): boolean {
+    return this.state.settings.halt === undefined && shared.queue.halt === undefined && this.pools.suited(needs).length > 0;
+  }
+
+  /** Whether there is enough of it for a run of this line, after `more` other starts. */
+  private has({ shared, lane, needs }: Line, want: Want, more = 0): boolean {
+    if (want === "node") return this.pools.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
+    const key = want === "key" ? this.reserved.withKey(shared.key) + more : Number.NEGATIVE_INFINITY;
+    const obstacle = sharedObstacle(this.state, shared, this.nowMs, { queue: lane.share.inFlight + more, key });
+    return want === "key" ? obstacle !== "key" : obstacle === undefined;
+  }
+
+  /** Whether a run of `later` would take something that the older one needs. */
+  private competes(older: Line, later: Line, want: Want, seat: object): boolean {
+    if (want !== "node") return !this.has(older, want, 1);
+    const node = seat as NodeRow;
+    return this.reserved.shortage(node, older.needs, later.needs) > this.reserved.shortage(node, older.needs);
+  }
+
+  /** (C3) `wanted`: what somebody else is about to take. */
+  private advance(claim: Claim, wanted: Want): void {
+    const { line, awaited } = claim;
+    if (awaited !== undefined && !this.has(line, awaited)) this.waitOn(claim, awaited);
+    else {
+      claim.awaited = WANTS.find((want) => !this.has(line, want));
+      claim.awaitedAtMs = this.nowMs;
+      claim.held.add(claim.awaited ?? wanted);
+    }
+    if (claim.held.has("key")) this.seat(claim, "key", line.shared.key);
+    if (claim.held.has("queue")) this.seat(claim, "queue", line.lane.share);
+    if (claim.held.has("node")) this.holdNode(claim);
+  }
+
+  private waitOn(claim: Claim, awaited: Want): void {
+    const { line, node, held } = claim;
+    const shortage = awaited === "node" && node !== undefined ? this.reserved.shortage(node, line.needs) : claim.shortage;
+    if (shortage < claim.shortage) claim.awaitedAtMs = this.nowMs;
+    claim.shortage = shortage;
+    const hasOtherNode = awaited === "node" && this.pools.suited(line.needs).length > 1;
+    if (this.nowMs - claim.awaitedAtMs < claim.patienceMs || (held.size === 1 && !hasOtherNode)) return;
+    claim.awaitedAtMs = this.nowMs;
+    claim.patienceMs *= 2;
+    claim.held = new Set([awaited]);
+    claim.node = undefined;
+  }
+
+  /** Keeps its node, or takes the one that is closest to having room, of those that it hasn't tried yet. */
+  private holdNode(claim: Claim): void {
+    const { line, tried } = claim;
+    const suited = this.pools.suited(line.needs);
+    if (claim.node !== undefined && this.seats.get(claim.node) === claim && suited.includes(claim.node)) return;
+    const open = suited.filter((node) => !this.isTaken(node, "node", claim.sinceMs + 1, claim));
+    if (open.every((node) => tried.has(node))) tried.clear();
+    const shortage = (node: NodeRow): number => this.reserved.shortage(node, line.needs);
+    const cost = (node: NodeRow): number => (tried.has(node) && shortage(node) > 0 ? Number.POSITIVE_INFINITY : shortage(node));
+    claim.node = open.reduce<NodeRow | undefined>((best, node) => (best === undefined || cost(node) < cost(best) ? node : best), undefined);
+    if (claim.node === undefined) return;
+    claim.shortage = shortage(claim.node);
+    tried.add(claim.node);
+    this.seats.set(claim.node, claim);
+  }
+
+  /** A claim that is active elsewhere takes only a seat that nobody needs. */
+  private seat(claim: Claim, want: Want, seat: object | undefined): void {
+    if (seat === undefined) return;
+    const beforeMs = isElsewhere(claim, want, seat) ? Number.POSITIVE_INFINITY : claim.sinceMs + 1;
+    if (!this.isTaken(seat, want, beforeMs, claim)) this.seats.set(seat, claim);
+  }
+
+  /** Whether another run needs this seat that has waited since before then. */
+  private isTaken(seat: object, want: Want, beforeMs: number, asker: Claim): boolean {
+    const other = this.seats.get(seat);
+    return other !== undefined && other !== asker && other.sinceMs < beforeMs && !isElsewhere(other, want, seat) && this.stands(other);
+  }
+}
+
+function holds({ held, node }: Claim, want: Want, seat: object): boolean {
+  return held.has(want) && (want !== "node" || node === seat);
+}
+
+function isElsewhere(claim: Claim, want: Want, seat: object): boolean {
+  return claim.isActive && !holds(claim, want, seat);
+}
+
+/** Whether runs of one line get more turns than those of the other. */
+function outranks({ lane: one }: Line, { lane: other }: Line): boolean {
+  if (one.share === other.share) return one.priority < other.priority;
+  return (one.share.queue.settings?.weight ?? 1) > (other.share.queue.settings?.weight ?? 1);
+}

@@ -1,0 +1,74 @@
+// Owns: the timeouts that a leader proposes for attempts past their deadline and grace, which their nodes should have ended (H7).
+
+import { ResultWriter, resultOutcome } from "../jobs/items.ts";
+import { lane } from "../jobs/state.ts";
+import type { State } from "../jobs/state.ts";
+import { liveState } from "../jobs/tables/livetable.ts";
+import { limits } from "../limits.ts";
+import { retryAt } from "./retry.ts";
+
+/** The planner's side: the wheel, and its memory of what is in flight. */
+export type DeadlineItems = {
+  readonly due: { readDue(lane: number): number; rewind(lane: number): void };
+  isProposed(item: number): boolean;
+  note(item: number, seen: number): void;
+};
+
+const SCANS_PER_PLAN = 16_384;
+
+export class Deadlines {
+  readonly timeouts = new ResultWriter();
+  /** Whether some were passed over, and must be read again. */
+  werePassed = false;
+  private areRead = false;
+  private readonly state: State;
+  private readonly items: DeadlineItems;
+  /** Monotonic time at which this leader took over: attempts get their deadline in full after a failover. */
+  private readonly electedAtMs: number;
+  private readonly random: () => number;
+
+  constructor(state: State, items: DeadlineItems, electedAtMs: number, random: () => number) {
+    this.state = state;
+    this.items = items;
+    this.electedAtMs = electedAtMs;
+    this.random = random;
+  }
+
+  lookAgain(): void {
+    if (!this.werePassed || !this.areRead) return;
+    this.werePassed = false;
+    this.items.due.rewind(lane.deadline);
+  }
+
+  /** Returns what is left of the budget. */
+  plan(nowMs: number, monotonicMs: number, budget: number): number {
+    const { live } = this.state;
+    let left = budget;
+    for (let scans = 0; left > 0 && scans < SCANS_PER_PLAN; scans++) {
+      const item = this.items.due.readDue(lane.deadline);
+      this.areRead = item === 0;
+      if (item === 0) return left;
+      const slot = this.state.liveOfItem(item);
+      if (this.items.isProposed(item) || (live.timerAtMs[slot] as number) > nowMs || !this.state.occupies(slot)) continue;
+      const spec = this.state.classOfLive(slot);
+      if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs) {
+        this.werePassed = true;
+        continue;
+      }
+      const attempt = (live.attempt[slot] as number) - (live.losses[slot] as number);
+      const outcome = live.state[slot] === liveState.cancelling ? resultOutcome.cancelled : resultOutcome.timeout;
+      this.timeouts.add(
+        live.sequence[slot] as number,
+        live.token[slot] as number,
+        outcome,
+        live.startedAtMs[slot] as number,
+        nowMs,
+        retryAt(spec.retry, attempt, nowMs, this.random()),
+        "timeout: nothing was heard of it by its deadline",
+      );
+      this.items.note(item, live.timerAtMs[slot] as number);
+      left--;
+    }
+    return left;
+  }
+}

@@ -1,0 +1,67 @@
+// Owns: mistakes against "nobody waits for ever".
+
+import { mutant } from "./mutant.ts";
+import type { Mutant } from "./mutant.ts";
+
+const plays = "test/planner/claims.test.ts";
+const cluster = "test/sim/crowd.test.ts";
+const file = "src/planner/claims.ts";
+const planner = "src/planner/planner.ts";
+
+export const claims: readonly Mutant[] = [
+  mutant("H17e", "a priority loses its turn while it waits for a key", plays, {
+    file: "src/planner/shares.ts",
+    find: "open === 0 && !hasWaited",
+    put: "open === 0",
+  }),
+  mutant("H17e", "executions always go before due times", plays, {
+    file: "src/planner/shares.ts",
+    find: "isReady ? sinceMs : 0",
+    put: "0",
+  }),
+  mutant("H17e", "the next job of a chain takes the slot that others wait for", plays, {
+    file: planner,
+    find: "while (!this.isOut && ",
+    put: "while (",
+  }),
+  mutant("H17e", "a job that holds its own key is never asked to stop", plays, {
+    file: planner,
+    find: "line.shared.queue.halt === undefined && this.waitsForOwn(line)",
+    put: "false",
+  }),
+  mutant("H17f", "nobody claims a key", cluster, { file: planner, find: '      this.claims.lacks(line, "key");\n', put: "" }),
+  mutant("H17f", "nobody claims a node", cluster, { file: planner, find: 'this.claims.lacks(line, "node");', put: ";" }),
+  mutant("H17f", "twice as many later runs go first as the manual says", cluster, {
+    file,
+    find: "claim.overtakes < limits.overtakesMax",
+    put: "claim.overtakes < 2 * limits.overtakesMax",
+  }),
+  mutant("H17f", "a run waits no longer for the second thing each time", plays, { file, find: "    claim.patienceMs *= 2;\n", put: "" }),
+  mutant("H17f", "a run stays at a node that never becomes empty", plays, {
+    file,
+    find: "(held.size === 1 && !hasOtherNode)",
+    put: "held.size === 1",
+  }),
+  mutant("H17g", "a run that no node can run claims its key", plays, {
+    file,
+    find: " && this.pools.suited(needs).length > 0;",
+    put: ";",
+  }),
+  mutant("H17g", "a run of a paused queue claims its key", plays, { file, find: " && shared.queue.halt === undefined", put: "" }),
+  mutant("H17g", "a run keeps its key while it waits for hours for a node", plays, {
+    file,
+    find: "    claim.held = new Set([awaited]);\n",
+    put: "",
+  }),
+  mutant("H17g", "a claim holds higher priorities back at once", plays, {
+    file,
+    find: "!outranks(line, claim.line) && (claim.isActive",
+    put: "(claim.isActive",
+  }),
+  mutant("H17g", "each run of a backlog claims at once", plays, {
+    file,
+    find: "line.startedAtMs = line.lane.startedAtMs = this.nowMs;",
+    put: "",
+  }),
+  mutant("H17g", "a claim keeps every node", plays, { file, find: ' && (want !== "node" || node === seat)', put: "" }),
+];

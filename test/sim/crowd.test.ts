@@ -1,0 +1,38 @@
+// A whole simulated cluster under a load that never lets up, judged by I18: who waits for a busy key or a whole node starts, whoever leads.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { findJob } from "../../src/jobs/apply/applychanges.ts";
+import type { ClassSpec, ScheduleSpec } from "../../src/jobs/spec.ts";
+import { at, spec } from "../jobs/machine.ts";
+import { OFFER } from "./node.ts";
+import type { SimNode } from "./node.ts";
+import { Simulation } from "./run.ts";
+
+const key = (maxConcurrent: number): Partial<ClassSpec> => ({ concurrencyKey: "default/crowd", maxConcurrent });
+const part = (share: number): Partial<ClassSpec> => ({ resources: { cpuMilli: share * OFFER.cpuMilli, memoryMib: 0 } });
+
+for (const [what, nodes, busy, lone] of [["a key to itself", 3, key(4), key(1)], ["a whole node", 1, part(0.5), part(1)]] as const) {
+  test(`I18: a low-priority job that needs ${what} starts beside busy jobs, although the leader is killed meanwhile`, async () => {
+    const simulation = new Simulation({ seed: 71, nodes, faults: [], attached: 0 });
+    const { world, judge } = simulation;
+    Object.assign(simulation.face, { failRate: 0, slowRate: 1, slowMs: 3_000 });
+    await simulation.begin();
+    simulation.callers.stop();
+    simulation.storming = false;
+    await simulation.until(5_000);
+    const add = async (jobId: string, schedule: ScheduleSpec, policy: Partial<ClassSpec>): Promise<void> => {
+      const change = { kind: "create", jobId, spec: spec(schedule, { ...policy, overlap: "queue" }) } as const;
+      assert.equal(await simulation.askedAt(simulation.leader() as SimNode, 200, change), "submitted");
+    };
+    for (let i = 0; i < 8; i++) await add(`busy-${i}`, { kind: "every", everyMs: 1_000, anchorMs: 100 * i }, { ...busy, priority: "high" });
+    await add("lone", at(Math.floor(world.wallMs) + 3_000), { ...lone, priority: "low" });
+    await simulation.until(world.nowMs + 8_000);
+    simulation.crash(simulation.leader() as SimNode, 1_000);
+    const isThere = (): boolean => findJob(judge.reference.state, "lone") !== 0;
+    assert.ok(isThere(), "it found a gap, which proves nothing");
+    while (isThere() && world.nowMs < 120_000) await simulation.until(world.nowMs + 1_000);
+    assert.ok(!isThere(), "it has not run");
+    assert.ok(judge.turns.counted > 0, "nobody went first, which proves nothing");
+  });
+}

@@ -1,0 +1,99 @@
+// Owns: the bound on how many later runs go first (I18, docs/sharing.md), counted from the rows at each start.
+// It holds for the oldest run that waits for a key, or for the one node that can run it, while it lacks nothing else.
+
+import { hasRoom, isFull, runsMost, sharedObstacle } from "../../src/jobs/apply/admission.ts";
+import type { State } from "../../src/jobs/state.ts";
+import type { ShardClass } from "../../src/jobs/tables/classes.ts";
+import { liveState } from "../../src/jobs/tables/livetable.ts";
+import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
+import { rightNodes } from "../../src/jobs/views/waiting.ts";
+import { limits } from "../../src/limits.ts";
+import { demand } from "./oracle.ts";
+
+/** `name` stays the same when a due time becomes a queued execution. */
+export type Waiter = { readonly name: string; readonly sinceMs: number; readonly shared: ShardClass };
+type Oldest = Waiter & { readonly firstAtMs: number; overtakes: number };
+
+/** The leader looks ten times a second, and what it has proposed by then still starts. */
+const LOOK_MS = 1_500;
+const IN_FLIGHT_MAX = 4;
+
+/** Those that are due and could start if nothing else ran, oldest first. */
+export function waitersIn(state: State): Waiter[] {
+  const { jobs, live, clockMs } = state;
+  const waiters: Waiter[] = [];
+  for (let job = jobs.pool.nextUsed(0); job !== 0; job = jobs.pool.nextUsed(job)) {
+    const sinceMs = jobs.dueAtMs[job] as number;
+    if (sinceMs === 0 || sinceMs > clockMs || isFull(state, job, state.classOf(job).spec)) continue;
+    waiters.push({ name: `job ${job} due at ${sinceMs}`, sinceMs, shared: state.classOf(job) });
+  }
+  for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
+    const job = live.job[slot] as number;
+    const isReady = live.state[slot] === liveState.queued || live.state[slot] === liveState.retrying;
+    if (!isReady || (live.timerAtMs[slot] as number) > clockMs || runsMost(state, slot, state.classOf(job))) continue;
+    const sinceMs = (live.attempt[slot] === 0 && !live.isOfPast(slot) ? live.scheduledAtMs[slot] : live.timerAtMs[slot]) as number;
+    waiters.push({ name: `job ${job} due at ${sinceMs}`, sinceMs, shared: state.classOf(job) });
+  }
+  const canStart = ({ shared }: Waiter): boolean => shared.queue.halt === undefined && rightNodes(state, shared.spec).length > 0;
+  return state.settings.halt === undefined ? waiters.filter(canStart).sort((one, other) => one.sinceMs - other.sinceMs) : [];
+}
+
+export class Turns {
+  /** Later starts that were counted against the bound. */
+  counted = 0;
+  private readonly state: State;
+  /** By key, or by node. */
+  private oldest = new Map<object, Oldest>();
+
+  constructor(state: State) {
+    this.state = state;
+  }
+
+  /** Claims are a leader's memory: another leader counts anew. */
+  forget(): void {
+    this.oldest.clear();
+  }
+
+  /** An entry was applied. */
+  entry(): void {
+    const { state } = this;
+    const before = this.oldest;
+    const seen = new Set<object>();
+    this.oldest = new Map();
+    for (const waiter of waitersIn(state)) {
+      const { key, spec } = waiter.shared;
+      const nodes = rightNodes(state, spec);
+      const [only] = nodes.length === 1 && spec.resources !== undefined ? nodes : [];
+      const hasQueue = sharedObstacle(state, waiter.shared, state.clockMs, { queue: 0, key: Number.NEGATIVE_INFINITY }) === undefined;
+      const hasKey = sharedObstacle(state, waiter.shared, state.clockMs) !== "key";
+      const hasNode = nodes.some((node) => !seen.has(node) && hasRoom(node, spec));
+      for (const [place, hasRest] of [[key, hasQueue && hasNode], [only, hasQueue && hasKey && key === undefined]] as const) {
+        if (place === undefined || seen.has(place) || !hasRest) continue;
+        const known = before.get(place);
+        this.oldest.set(place, known?.name === waiter.name ? known : { ...waiter, firstAtMs: state.clockMs, overtakes: 0 });
+      }
+      if (key !== undefined) seen.add(key);
+      if (state.clockMs - waiter.sinceMs >= LOOK_MS) for (const node of nodes) seen.add(node);
+    }
+  }
+
+  /** An execution has started, and is counted where it runs. */
+  started(slot: number): void {
+    const { state } = this;
+    const { live } = state;
+    const { key, spec } = state.classOf(live.job[slot] as number);
+    const node = state.nodes.withSession(live.session[slot] as number) as NodeRow;
+    const sinceMs = live.scheduledAtMs[slot] as number;
+    const withKey = key && this.oldest.get(key);
+    if (withKey && sharedObstacle(state, withKey.shared, state.clockMs) === "key") this.overtaken(withKey, sinceMs, "key");
+    const onNode = this.oldest.get(node);
+    if (onNode && spec.resources !== undefined && !hasRoom(node, onNode.shared.spec)) this.overtaken(onNode, sinceMs, "node");
+  }
+
+  private overtaken(oldest: Oldest, sinceMs: number, what: string): void {
+    if (sinceMs <= oldest.sinceMs || this.state.clockMs - oldest.firstAtMs < limits.claimAfterMs + LOOK_MS) return;
+    this.counted++;
+    const isWithin = ++oldest.overtakes <= limits.overtakesMax + IN_FLIGHT_MAX;
+    demand(isWithin, "I18", `${oldest.overtakes} later runs took the ${what} of ${oldest.name}, after it was the oldest for ten seconds`);
+  }
+}
