@@ -5,4 +5,6 @@ export const sharingLimits = {
   claimAfterMs: 10_000,
   /** How many later runs may then go first by right of priority or weight. */
   overtakesMax: 20,
+  /** How often it looks for nodes that no older run needs. */
+  claimLookMs: 500,
 } as const;

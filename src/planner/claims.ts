@@ -52,7 +52,7 @@ export class Claims {
     if (claim === undefined) return;
     if (claim.isActive) this.advance(claim, want);
     if (want === "key") return this.seat(claim, want, line.shared.key);
-    if (this.nowMs - claim.seatedAtMs < limits.rereadMs) return;
+    if (this.nowMs - claim.seatedAtMs < limits.claimLookMs) return;
     claim.seatedAtMs = this.nowMs;
     for (const node of this.pools.suited(line.needs)) this.seat(claim, want, node);
   }

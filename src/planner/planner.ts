@@ -310,10 +310,11 @@ export class Planner {
     const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);
     if (used > 0) {
       lines.shift(line);
-      lines.shares.started(from, this.sinceMs);
+      // What no node can run is queued to be seen, which must not cost the others of its queue their turns.
+      if (!this.isToQueue(limits.queueAfterMs) || this.pools.suited(line.needs).length > 0) lines.shares.started(from, this.sinceMs);
     } else if (line.count > 0 && lines.head(line) === item) {
       lines.shares.closeLane(from);
-      if (this.pools.free > 0) this.claims.lacks(line, "node");
+      if (this.pools.free > 0 || line.needs.resources !== undefined) this.claims.lacks(line, "node");
     }
     return used;
   }

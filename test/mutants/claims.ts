@@ -63,5 +63,10 @@ export const claims: readonly Mutant[] = [
     find: "line.startedAtMs = line.lane.startedAtMs = this.nowMs;",
     put: "",
   }),
+  mutant("H17g", "what no node can run uses up turns", plays, {
+    file: planner,
+    find: "this.pools.suited(line.needs).length > 0",
+    put: "true",
+  }),
   mutant("H17g", "a claim keeps every node", plays, { file, find: ' && (want !== "node" || node === seat)', put: "" }),
 ];

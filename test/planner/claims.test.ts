@@ -141,6 +141,14 @@ for (const [what, policy] of Object.entries(hopeless)) {
   });
 }
 
+test("runs that no node can run don't use up the turns of their priority", () => {
+  const crowd = crowdOf([{ slots: 1 }], { high: busy({ priority: "high" }, 5, 500) });
+  crowd.add("hopeless", busy({ ...cpu(64), priority: "low" }, 50));
+  crowd.pass(15 * SECOND);
+  crowd.addOne("low", { priority: "low" });
+  assert.ok(crowd.until("low", 2 * MINUTE).others.length <= limits.overtakesMax);
+});
+
 test("a claim ends with the pause of its queue, and with its job", () => {
   for (const end of ["pause", "cancel"]) {
     const crowd = new Crowd([{ slots: 20 }]);

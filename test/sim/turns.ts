@@ -32,7 +32,8 @@ export function waitersIn(state: State): Waiter[] {
     const isReady = live.state[slot] === liveState.queued || live.state[slot] === liveState.retrying;
     if (!isReady || (live.timerAtMs[slot] as number) > clockMs || runsMost(state, slot, state.classOf(job))) continue;
     const sinceMs = (live.attempt[slot] === 0 && !live.isOfPast(slot) ? live.scheduledAtMs[slot] : live.timerAtMs[slot]) as number;
-    waiters.push({ name: `job ${job} due at ${sinceMs}`, sinceMs, shared: state.classOf(job) });
+    const name = live.originOf(slot) === 0 ? `job ${job} due at ${sinceMs}` : `execution ${live.sequence[slot]} due at ${sinceMs}`;
+    waiters.push({ name, sinceMs, shared: state.classOf(job) });
   }
   const canStart = ({ shared }: Waiter): boolean => shared.queue.halt === undefined && rightNodes(state, shared.spec).length > 0;
   return state.settings.halt === undefined ? waiters.filter(canStart).sort((one, other) => one.sinceMs - other.sinceMs) : [];
