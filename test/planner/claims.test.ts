@@ -6,7 +6,8 @@ import type { ClassSpec } from "../../src/jobs/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
-import { NOON, SECOND, spec } from "../jobs/machine.ts";
+import { after } from "../jobs/chainplay.ts";
+import { at, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { pick } from "../sim/chaingraph.ts";
 import { waitersIn } from "../sim/turns.ts";
 import { cpu, Crowd } from "./crowd.ts";
@@ -82,12 +83,12 @@ test("room is kept on one node for a job that needs all of it, and the others go
 });
 
 test("a job that needs a whole node moves on from one that a long run holds", () => {
-  const crowd = new Crowd([{ slots: 20, tags: ["a"] }, { slots: 20 }]);
+  const crowd = new Crowd([{ slots: 20, tags: ["a"] }, { slots: 20, tags: ["b"] }]);
   crowd.addOne("long", { ...cpu(0.5), placement: { tags: ["a"], mode: "all" } }, 60 * MINUTE);
-  crowd.add("small", busy(cpu(1)));
+  crowd.add("small", busy({ ...cpu(1), placement: { tags: ["b"], mode: "all" } }));
   crowd.pass(5 * SECOND);
   crowd.addOne("large", cpu(4));
-  assertWaited(crowd.until("large", 10 * MINUTE).waitedMs, 10, 30);
+  assertWaited(crowd.until("large", 10 * MINUTE).waitedMs, 20, 30);
 });
 
 test("small runs get their turns beside a backlog of large ones", () => {
@@ -142,7 +143,8 @@ for (const [what, policy] of Object.entries(hopeless)) {
 }
 
 test("runs that no node can run don't use up the turns of their priority", () => {
-  const crowd = crowdOf([{ slots: 1 }], { high: busy({ priority: "high" }, 5, 500) });
+  const crowd = crowdOf([{ slots: 20 }], { high: busy({ priority: "high" }, 5, 500) });
+  crowd.set(settingNames.queue("default"), { weight: 1, rate: { count: 1, perMs: SECOND, burst: 0 } });
   crowd.add("hopeless", busy({ ...cpu(64), priority: "low" }, 50));
   crowd.pass(15 * SECOND);
   crowd.addOne("low", { priority: "low" });
@@ -186,15 +188,15 @@ for (const [what, policy] of [["key", key(1)], ["queue", { queue: "one" }]] as c
 }
 
 test("a long chain doesn't keep the only slot from others", () => {
-  const crowd = new Crowd([{ slots: 1 }]);
-  crowd.add("link", { policy: {}, runMs: () => 100, waiting: 1, total: 1 });
-  crowd.step();
-  for (let i = 2; i < 100; i++) {
-    crowd.machine.create(`link.${i}`, spec({ kind: "after", upstreams: [{ jobId: `link.${i - 1}`, on: "success" }] }), 0);
-  }
-  crowd.pass(SECOND);
-  crowd.addOne("other", { priority: "high" });
-  assert.ok(crowd.until("other", MINUTE).others.length <= 2);
+  const { machine, leader } = new Crowd([{ slots: 1 }]);
+  machine.create("link.0", spec(at(NOON)), NOON);
+  for (let i = 1; i < 10; i++) machine.create(`link.${i}`, after(`link.${i - 1}`), 0);
+  leader.settle();
+  machine.create("other", spec(at(NOON), { priority: "high" }), NOON);
+  leader.settle();
+  const results = machine.resultsOf([machine.only("link.0")], "completed");
+  leader.apply(leader.plan(results), results);
+  assert.deepEqual(["other", "link.1"].map((jobId) => machine.liveOf(jobId).length), [1, 0]);
 });
 
 const MIXES = Number(process.env["PAWL_TEST_MIXES"] ?? 12);
