@@ -8,6 +8,7 @@ import { containerLimits } from "./limits/containers.ts";
 import { followingLimits } from "./limits/following.ts";
 import { linkLimits } from "./limits/links.ts";
 import { listLimits } from "./limits/lists.ts";
+import { messageLimits } from "./limits/messages.ts";
 import { operationLimits } from "./limits/operations.ts";
 import { progressLimits } from "./limits/progress.ts";
 import { restLimits } from "./limits/rest.ts";
@@ -30,6 +31,7 @@ export const limits = {
   ...whyLimits,
   ...linkLimits,
   ...listLimits,
+  ...messageLimits,
   ...operationLimits,
   ...progressLimits,
   ...restLimits,

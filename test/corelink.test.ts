@@ -3,9 +3,13 @@ import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import { pino } from "pino";
 import type { Backend } from "../src/api/backend.ts";
+import { PawlError } from "../src/base/errors.ts";
 import type { FaceToCore } from "../src/cluster/port.ts";
 import { CoreLink } from "../src/threads/corelink.ts";
 import type { System } from "../src/system.ts";
+import { OutputStore } from "../src/worker/outputs.ts";
+import { Vault } from "../src/worker/vault.ts";
+import { runnerWith, settled } from "./worker/fixtures.ts";
 
 /** A core that keeps what it is told, and answers what the test says. */
 class FakeCore extends EventEmitter {
@@ -135,4 +139,51 @@ test("a node that is away is named: in the place of its output, or alone", async
     [{ attempt: 1, stream: "log", text, truncated: false, away: "n2" }, { attempt: 2, stream: "stdout", text: "two", truncated: false }],
     "the output is kept by n2, which cannot be reached now",
   ]);
+});
+
+/** Plays a core whose state knows `execution`, in a cluster of n1 to n3. A node that is missing from `kept` can't be reached. */
+function answering(core: FakeCore, execution: object, kept: Readonly<Record<string, readonly number[]>>): void {
+  const cluster = { members: [{ id: "n1" }, { id: "n2" }, { id: "n3" }] };
+  core.postMessage = (message): void => {
+    core.told.push(message);
+    if (message.kind === "query") {
+      core.emit("message", { kind: "answered", id: message.id, answered: { answer: { kind: message.query.kind, execution, cluster } } });
+    } else if (message.kind === "logs") {
+      const parts = kept[message.node]?.map((attempt) => ({ attempt, stream: "stdout", text: `${attempt}`, truncated: false }));
+      core.emit("message", { kind: "logs", id: message.id, parts, isAway: parts === undefined });
+    }
+  };
+}
+
+test("after a restart nobody remembers where earlier attempts ran, so every member is asked", async () => {
+  const textsOf = async (execution: object, kept: Record<string, number[]>): Promise<unknown> => {
+    const { core, backend } = linked();
+    answering(core, execution, kept);
+    return (await backend.logs("c-1"))?.map(({ attempt, text }) => `${attempt}: ${text.trim()}`);
+  };
+  const forgotten = { attempt: 3, nodeId: "n3", attempts: [] };
+  assert.deepEqual(await textsOf(forgotten, { n2: [1, 2], n3: [3] }), ["1: 1", "2: 2", "3: 3"]);
+  const partly = { ...forgotten, attempts: [{ attempt: 3, nodeId: "n3" }] };
+  assert.deepEqual(await textsOf(partly, { n2: [2], n3: [1, 3] }), ["1: 1", "2: 2", "3: 3"]);
+  const mayHave = "2: warn n2 cannot be reached now, and may have the output of this or an earlier attempt";
+  assert.deepEqual(await textsOf(forgotten, { n3: [1, 3] }), ["1: 1", mayHave, "3: 3"]);
+  assert.deepEqual(await textsOf(forgotten, { n3: [1, 2, 3] }), ["1: 1", "2: 2", "3: 3"]);
+  assert.deepEqual(await textsOf(forgotten, { n2: [1, 2] }), ["1: 1", "2: 2", "3: warn n3, which ran this attempt, cannot be reached now"]);
+});
+
+test("only the node that ran a single attempt is asked for its output", async () => {
+  const { core, backend } = linked();
+  answering(core, { attempt: 1, nodeId: "n3", attempts: [] }, { n2: [], n3: [1] });
+  await backend.logs("c-1");
+  assert.deepEqual(core.told.flatMap((message) => (message.kind === "logs" ? [message.node] : [])), ["n3"]);
+});
+
+test("a node that is too busy to read its output files says so to the member that asks", async () => {
+  const { core, link } = linked();
+  const outputs = new OutputStore();
+  outputs.readAll = () => Promise.reject(new PawlError("overloaded", "16 others look for output"));
+  link.serve(runnerWith([]).runner, outputs, new Vault());
+  core.emit("message", { kind: "find_logs", peer: "n2", id: 7, executionId: "c-1" });
+  await settled();
+  assert.deepEqual(core.told, [{ kind: "logs_found", peer: "n2", id: 7, parts: undefined, isAway: true }]);
 });

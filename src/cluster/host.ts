@@ -328,9 +328,9 @@ export class Host {
       case "beat":
         return this.parts.post(passBeat(message, reaching(this.parts, this.assembled?.replica)));
       case "logs":
-        return this.logs.ask(message.id, message.node, message.executionId);
+        return this.logs.ask(message);
       case "logs_found":
-        return this.logs.found(message.peer, message.id, message.parts);
+        return this.logs.found(message);
       case "want_events":
         this.eventsWanted = message.wanted;
         return message.wanted ? this.parts.post({ kind: "events" }) : undefined;

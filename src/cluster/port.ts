@@ -65,9 +65,12 @@ export type FaceToCore =
   /** What another node runs is alive. Answered by "cluster_changed". */
   | { readonly kind: "beat"; readonly id: number; readonly node: string; readonly executionId: string; readonly token: number }
   /** Output kept by another node. */
-  | { readonly kind: "logs"; readonly id: number; readonly node: string; readonly executionId: string }
+  | { readonly kind: "logs"; readonly id: number; readonly node: string; readonly executionId: string; readonly attempt?: number }
   /** Output kept here, asked for by another node. */
-  | { readonly kind: "logs_found"; readonly peer: string; readonly id: number; readonly parts: readonly LogPart[] | undefined }
+  | {
+      readonly kind: "logs_found"; readonly peer: string; readonly id: number; readonly parts: readonly LogPart[] | undefined;
+      readonly isAway?: boolean;
+    }
   /** The first chunk of a new backup, and the next one; it ends with its last chunk or by "backup_end". */
   | { readonly kind: "backup_begin"; readonly id: number }
   | { readonly kind: "backup_next"; readonly id: number }
@@ -98,7 +101,7 @@ export type CoreToFace =
   | { readonly kind: "logs"; readonly id: number; readonly parts: readonly LogPart[] | undefined; readonly isAway?: boolean }
   /** What runs here is alive, as another node was told. */
   | { readonly kind: "beat"; readonly executionId: string; readonly token: number }
-  | { readonly kind: "find_logs"; readonly peer: string; readonly id: number; readonly executionId: string }
+  | { readonly kind: "find_logs"; readonly peer: string; readonly id: number; readonly executionId: string; readonly attempt?: number }
   /** Whether this node can serve: it has a leader and has applied what that leader committed before. */
   | { readonly kind: "standing"; readonly ready: boolean; readonly reason: string; readonly leader: string | undefined }
   | { readonly kind: "logins"; readonly logins: LoginState }

@@ -25,6 +25,8 @@ import { decodeChunk } from "../storage/state/copychunk.ts";
 import type { Chunk } from "../storage/state/copychunk.ts";
 import type { System } from "../system.ts";
 import { actorOf, keyOf } from "./asking.ts";
+import { findOutput } from "./outputsearch.ts";
+import type { FoundOutput, OutputSources } from "./outputsearch.ts";
 import type { Executor } from "../worker/executor.ts";
 import { usageIn } from "../worker/executors.ts";
 import type { OutputStore } from "../worker/outputs.ts";
@@ -67,7 +69,7 @@ export class CoreLink {
   private readonly clusterChanges = new Map<number, Waiting<true>>();
   private readonly chunks = new Map<number, Waiting<SentChunk>>();
   private readonly texts = new Map<number, (text: string) => void>();
-  private readonly logs = new Map<number, (found: Pick<Extract<CoreToFace, { kind: "logs" }>, "parts" | "isAway">) => void>();
+  private readonly logs = new Map<number, (found: FoundOutput) => void>();
   private outgoing: ChangeRequest[] = [];
   private readonly subscribers = new Set<() => void>();
   private standing: Standing = { ready: false, reason: "starting" };
@@ -209,12 +211,16 @@ export class CoreLink {
     this.settleFailed(error);
   }
 
-  private async tellLogs({ peer, id, executionId }: Extract<CoreToFace, { kind: "find_logs" }>): Promise<void> {
-    this.post({ kind: "logs_found", peer, id, parts: await this.ownLogs(executionId) });
+  private async tellLogs({ peer, id, executionId, attempt }: Extract<CoreToFace, { kind: "find_logs" }>): Promise<void> {
+    const found = await this.ownLogs(executionId, attempt).then((parts) => ({ parts }), (error: unknown) => {
+      if (!(error instanceof PawlError)) throw error;
+      return { parts: undefined, isAway: true };
+    });
+    this.post({ kind: "logs_found", peer, id, ...found });
   }
 
-  private async ownLogs(executionId: string): Promise<readonly OutputPart[] | undefined> {
-    const kept = (await this.outputs?.readAll(executionId)) ?? [];
+  private async ownLogs(executionId: string, only?: number): Promise<readonly OutputPart[] | undefined> {
+    const kept = (await (only === undefined ? this.outputs?.readAll(executionId) : this.outputs?.readAttempt(executionId, only))) ?? [];
     if (kept.length === 0) return undefined;
     return kept.map(({ attempt, stream, text, omittedBytes }) => ({ attempt, stream, text, truncated: omittedBytes > 0 }));
   }
@@ -239,7 +245,7 @@ export class CoreLink {
         if (node === self) this.runner?.heard(executionId, token);
         else await this.changeCluster({ kind: "beat", id: ++this.lastId, node, executionId, token });
       },
-      logs: (executionId, alsoOf) => this.findLogs(executionId, self, alsoOf),
+      logs: (executionId, alsoOf) => findOutput(this.outputSources(self), executionId, alsoOf),
       usageOf: (executionId, attempt) => usageIn(executors, executionId, attempt),
       subscribe: (wake) => this.subscribe(wake),
       health: () => ({
@@ -387,42 +393,21 @@ export class CoreLink {
     return { [Symbol.asyncIterator]: () => reader };
   }
 
-  /**
-   * Output stays on the node that made it: that of this one, of those that ran an attempt as far as it is remembered, and of one that is
-   * named. What a worker wrote that is no member is kept by those that it was attached to: any member may have some of it.
-   */
-  private async findLogs(executionId: string, self: string, alsoOf?: string): Promise<readonly OutputPart[] | undefined> {
-    const asked = this.query({ kind: "execution", executionId, withAttempts: true }, "stale");
-    // What is kept here is told whatever the state knows of its execution.
-    const found = await ((await this.ownLogs(executionId)) ? asked.catch(() => undefined) : asked);
-    const { nodeId, attempts = [] } = (found?.answer.kind === "execution" && found.answer.execution) || {};
-    const nodes = new Set([alsoOf, ...attempts.map((attempt) => attempt.nodeId), nodeId]);
-    const others = [...nodes].filter((node) => node !== undefined && node !== self) as string[];
-    const theirs = await Promise.all(others.map((node) => this.logsOf(node, executionId)));
-    const own = await this.ownLogs(executionId);
-    const unreached = others.filter((_, at) => theirs[at]?.isAway === true);
-    const members = unreached.length === 0 ? [] : await this.memberIds();
-    const away = unreached.filter((node) => members.includes(node));
-    const gates = unreached.length === away.length ? [] : members.filter((node) => node !== self && !nodes.has(node));
-    const atGates = await Promise.all(gates.map((node) => this.logsOf(node, executionId)));
-    const parts = [own, ...[...theirs, ...atGates].map((each) => each.parts)].flatMap((each) => each ?? []);
-    const missing = attempts.flatMap(({ attempt, nodeId: node = "" }) => (away.includes(node) ? [missingPart(attempt, node)] : []));
-    if (parts.length > 0) return [...parts, ...missing].sort((a, b) => a.attempt - b.attempt);
-    if (away.length === 0) return undefined;
-    throw new PawlError("unavailable", `the output is kept by ${away.join(" and ")}, which cannot be reached now`);
+  outputSources(self: string): OutputSources {
+    return {
+      self,
+      query: async (query) => (await this.query(query, "stale")).answer,
+      own: (executionId, attempt) => this.ownLogs(executionId, attempt),
+      ask: (node, executionId, attempt) => this.logsOf(node, executionId, attempt),
+    };
   }
 
-  private async memberIds(): Promise<readonly string[]> {
-    const { answer } = await this.query({ kind: "cluster" }, "stale");
-    return answer.kind === "cluster" ? answer.cluster.members.map(({ id }) => id) : [];
-  }
-
-  private async logsOf(node: string, executionId: string): Promise<Pick<Extract<CoreToFace, { kind: "logs" }>, "parts" | "isAway">> {
+  private async logsOf(node: string, executionId: string, attempt: number | undefined): Promise<FoundOutput> {
     if (this.ended) return { parts: undefined };
     const id = ++this.lastId;
     return new Promise((resolve) => {
       this.logs.set(id, resolve);
-      this.post({ kind: "logs", id, node, executionId });
+      this.post({ kind: "logs", id, node, executionId, ...(attempt !== undefined && { attempt }) });
     });
   }
 
@@ -460,10 +445,6 @@ export class CoreLink {
     this.watch.stop();
     await this.worker.terminate();
   }
-}
-
-function missingPart(attempt: number, away: string): OutputPart {
-  return { attempt, stream: "log", text: `warn ${away}, which ran this attempt, cannot be reached now\n`, truncated: false, away };
 }
 
 function settle<T>(waiting: Map<number, Waiting<T>>, id: number, value: T | undefined, error: PawlError | undefined): void {

@@ -169,6 +169,13 @@ export class OutputStore {
     return this.read(executionId);
   }
 
+  /** The output of one attempt. Files are searched only if memory doesn't have it. */
+  async readAttempt(executionId: string, attempt: number): Promise<AttemptOutput[]> {
+    const held = this.executions.get(executionId)?.captures.filter((capture) => capture.attempt === attempt) ?? [];
+    if (held.length > 0) return held.map((capture) => capture.read());
+    return (await this.readAll(executionId)).filter((each) => each.attempt === attempt);
+  }
+
   /** Of attempts that write now, memory has more. */
   private adopt(executionId: string, found: readonly Capture[]): void {
     const kept = this.executions.get(executionId) ?? this.newest(executionId, true);

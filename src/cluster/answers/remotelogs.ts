@@ -1,57 +1,81 @@
 // Owns: asking another node for the output that it keeps of an execution, and being asked for that of this one.
-// (L1) Each question has one answer: that of the node, or that it is away when its link is lost.
+// (L1) Each question has one answer: that of the node, or that it is away when its link is lost or it is too busy.
+// (L2) A node gets only a few questions at a time. It refuses too many at once, and an older Pawl ends instead.
 
-import type { CoreToFace, LogPart } from "../port.ts";
+import { limits } from "../../limits.ts";
+import type { CoreToFace, FaceToCore, LogPart } from "../port.ts";
 
 type Io = {
   readonly post: (message: CoreToFace) => void;
   readonly send: (to: string, message: readonly unknown[]) => boolean;
 };
 
-type Asked = { readonly id: number; readonly peer: string };
+type Question = Extract<FaceToCore, { kind: "logs" }>;
 
+/** Both can have a fourth element, which an older Pawl ignores: the only attempt that is wanted, and that the node is too busy. */
 const ASK = "logs?";
 const TOLD = "logs!";
 
 export class RemoteLogs {
   private readonly io: Io;
-  private readonly asked = new Map<number, Asked>();
+  private readonly asked = new Map<number, Question>();
+  private waiting: Question[] = [];
   private last = 0;
 
   constructor(io: Io) {
     this.io = io;
   }
 
-  ask(id: number, node: string, executionId: string): void {
+  ask(question: Question): void {
+    const { node, executionId, attempt } = question;
+    if ([...this.asked.values()].filter((each) => each.node === node).length >= limits.outputQuestionsOpenMax) {
+      if (this.waiting.length < limits.outputQuestionsWaitingMax) this.waiting.push(question);
+      else this.away(question);
+      return;
+    }
     const number = ++this.last;
-    if (this.io.send(node, [ASK, number, executionId])) this.asked.set(number, { id, peer: node });
-    else this.io.post({ kind: "logs", id, parts: undefined, isAway: true });
+    if (this.io.send(node, [ASK, number, executionId, ...(attempt === undefined ? [] : [attempt])])) this.asked.set(number, question);
+    else this.away(question);
   }
 
   /** What the face found of this node's, for the one that asked. */
-  found(peer: string, id: number, parts: readonly LogPart[] | undefined): void {
-    this.io.send(peer, [TOLD, id, parts ? JSON.stringify(parts) : null]);
+  found({ peer, id, parts, isAway }: Extract<FaceToCore, { kind: "logs_found" }>): void {
+    this.io.send(peer, [TOLD, id, parts ? JSON.stringify(parts) : null, ...(isAway === true ? [true] : [])]);
   }
 
   /** Whether a message of another node was about this. */
-  take(from: string, [kind, number, text]: readonly unknown[]): boolean {
-    if (kind === ASK) this.io.post({ kind: "find_logs", peer: from, id: Number(number), executionId: String(text) });
-    if (kind === TOLD) this.came(from, Number(number), text);
+  take(from: string, [kind, number, text, extra]: readonly unknown[]): boolean {
+    const only = typeof extra === "number" ? { attempt: extra } : {};
+    if (kind === ASK) this.io.post({ kind: "find_logs", peer: from, id: Number(number), executionId: String(text), ...only });
+    if (kind === TOLD) this.came(from, Number(number), text, extra === true);
     return kind === ASK || kind === TOLD;
   }
 
-  private came(from: string, number: number, text: unknown): void {
+  private came(from: string, number: number, text: unknown, isAway: boolean): void {
     const asked = this.asked.get(number);
-    if (asked?.peer !== from) return;
+    if (asked?.node !== from) return;
     this.asked.delete(number);
-    this.io.post({ kind: "logs", id: asked.id, parts: typeof text === "string" ? (JSON.parse(text) as readonly LogPart[]) : undefined });
+    const parts = typeof text === "string" ? (JSON.parse(text) as readonly LogPart[]) : undefined;
+    this.io.post({ kind: "logs", id: asked.id, parts, isAway });
+    for (const question of this.takeWaiting(from)) this.ask(question);
   }
 
   lost(peer: string): void {
     for (const [number, asked] of this.asked) {
-      if (asked.peer !== peer) continue;
+      if (asked.node !== peer) continue;
       this.asked.delete(number);
-      this.io.post({ kind: "logs", id: asked.id, parts: undefined, isAway: true });
+      this.away(asked);
     }
+    for (const question of this.takeWaiting(peer)) this.away(question);
+  }
+
+  private takeWaiting(peer: string): readonly Question[] {
+    const taken = this.waiting.filter(({ node }) => node === peer);
+    this.waiting = this.waiting.filter(({ node }) => node !== peer);
+    return taken;
+  }
+
+  private away({ id }: Question): void {
+    this.io.post({ kind: "logs", id, parts: undefined, isAway: true });
   }
 }

@@ -1,0 +1,74 @@
+// Finds the output of an execution. It stays on the members that ran the attempts, or that a worker was attached to at the time.
+// Only the last attempt's node is stored. The others are known from events in memory, so after a restart every member is asked.
+
+import type { OutputPart } from "../api/backend.ts";
+import { PawlError } from "../base/errors.ts";
+import type { Answer, AttemptView, ExecutionView, Query } from "../jobs/views.ts";
+
+export type FoundOutput = { readonly parts: readonly OutputPart[] | undefined; readonly isAway?: boolean };
+
+/** With `attempt`, a node can leave out the other attempts. An older member returns them all. */
+export type OutputSources = {
+  readonly self: string;
+  /** Answers from this node's own state. */
+  query(query: Query): Promise<Answer>;
+  own(executionId: string, attempt?: number): Promise<readonly OutputPart[] | undefined>;
+  ask(node: string, executionId: string, attempt?: number): Promise<FoundOutput>;
+};
+
+type Placed = Pick<AttemptView, "attempt" | "nodeId">;
+
+/** Implements Backend.logs(). */
+export async function findOutput(sources: OutputSources, executionId: string, alsoOf?: string): Promise<readonly OutputPart[] | undefined> {
+  const { self } = sources;
+  const asked = sources.query({ kind: "execution", executionId, withAttempts: true });
+  // Output that is kept here is returned even if the state no longer knows its execution.
+  const answered = asked.catch(() => undefined);
+  const answer = await ((await sources.own(executionId)) ? answered : asked);
+  const execution = answer?.kind === "execution" ? answer.execution : undefined;
+  const attempts = placedAttempts(execution);
+  const nodes = new Set([alsoOf, ...attempts.map(({ nodeId }) => nodeId), execution?.nodeId]);
+  const others = [...nodes].filter((node): node is string => node !== undefined && node !== self);
+  const theirs = await Promise.all(others.map((node) => sources.ask(node, executionId)));
+  const own = await sources.own(executionId);
+  const unreached = others.filter((_, at) => theirs[at]?.isAway === true);
+  const forgotten = (attempts[0]?.attempt ?? (execution?.attempt ?? 0) + 1) - 1;
+  const members = unreached.length === 0 && forgotten === 0 ? [] : await memberIds(sources);
+  const away = unreached.filter((node) => members.includes(node));
+  const ranOnWorker = away.length < unreached.length;
+  const rest = ranOnWorker || forgotten > 0 ? members.filter((node) => node !== self && !nodes.has(node)) : [];
+  const ofRest = await Promise.all(rest.map((node) => sources.ask(node, executionId)));
+  const parts = [own, ...[...theirs, ...ofRest].map((each) => each.parts)].flatMap((each) => each ?? []);
+  if (parts.length === 0 && away.length === 0) return undefined;
+  if (parts.length === 0) throw new PawlError("unavailable", `the output is kept by ${away.join(" and ")}, which cannot be reached now`);
+  const missing = attempts.flatMap(({ attempt, nodeId = "" }) => {
+    return away.includes(nodeId) ? [warning(attempt, nodeId, `${nodeId}, which ran this attempt, cannot be reached now`)] : [];
+  });
+  const silent = [...away, ...rest.filter((_, at) => ofRest[at]?.isAway === true)];
+  return [...parts, ...missing, ...possiblyMissing(forgotten, parts, silent)].sort((a, b) => a.attempt - b.attempt);
+}
+
+export async function memberIds(sources: Pick<OutputSources, "query">): Promise<readonly string[]> {
+  const answer = await sources.query({ kind: "cluster" });
+  return answer.kind === "cluster" ? answer.cluster.members.map(({ id }) => id) : [];
+}
+
+/** The attempts whose node is known, oldest first. */
+function placedAttempts(execution: ExecutionView | undefined): readonly Placed[] {
+  const { attempts = [], attempt = 0, nodeId } = execution ?? {};
+  return attempts.length === 0 && attempt > 0 && nodeId !== undefined ? [{ attempt, nodeId }] : attempts;
+}
+
+/** A warning for each unreachable member, if one of the first `forgotten` attempts has no output. */
+function possiblyMissing(forgotten: number, parts: readonly OutputPart[], unreached: readonly string[]): OutputPart[] {
+  const found = new Set(parts.map(({ attempt }) => attempt));
+  let attempt = forgotten;
+  while (found.has(attempt)) attempt--;
+  if (attempt <= 0) return [];
+  const text = "cannot be reached now, and may have the output of this or an earlier attempt";
+  return unreached.map((node) => warning(attempt, node, `${node} ${text}`));
+}
+
+function warning(attempt: number, away: string, text: string): OutputPart {
+  return { attempt, stream: "log", text: `warn ${text}\n`, truncated: false, away };
+}
