@@ -24,6 +24,7 @@ import { AdminTokenWatch } from "./threads/admintokenwatch.ts";
 import { CertificateWatch } from "./threads/certificatewatch.ts";
 import { ExposureWatch } from "./threads/exposurewatch.ts";
 import { clusterKeyFile } from "./threads/clusterkeyfile.ts";
+import { investigator } from "./threads/investigation.ts";
 import { LogOutput } from "./threads/logoutput.ts";
 import { CoreLink } from "./threads/corelink.ts";
 import { FaceMetrics } from "./threads/facemetrics.ts";
@@ -42,6 +43,7 @@ import { loadTls } from "./net/certificates.ts";
 import { holdDirectory } from "./storage/disk/hold.ts";
 import type { Hold } from "./storage/disk/hold.ts";
 import type { System } from "./system.ts";
+import type { Investigate } from "./worker/briefing.ts";
 import { buildExecutors, offeredTypes } from "./worker/executors.ts";
 import { openOutputFiles } from "./worker/outputfiles.ts";
 import { OutputStore } from "./worker/outputs.ts";
@@ -115,10 +117,9 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const vault = new Vault();
   const core = { ...coreOptions(config, claim, offeredTypes(executors)), certificateEnd: certificates.end, isOfNodeAlone };
   const link = new CoreLink(begun(options.core ?? startThread("core"), core), system, logger);
+  const investigate = investigator(link.outputSources(config.node.id), config.alerts, system);
   const runner = new Runner({
-    executors, system, outputs, vault, logger,
-    slots: config.worker.slots,
-    shard: 0,
+    executors, system, outputs, vault, logger, investigate, slots: config.worker.slots, shard: 0,
     report: (batch) => link.results(batch),
     saveCheckpoint: (...sent) => link.saveCheckpoint(...sent),
   });
@@ -135,7 +136,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const exposed = new ExposureWatch(() => exposures(config), system, logger);
   const admin = new AdminTokenWatch(config.auth.adminTokenFile, system, logger);
   const watches = [metrics, certificates, exposed, admin];
-  const backend = backendOf(config, link, executors, metrics);
+  const backend = backendOf(config, link, executors, metrics, investigate);
   let api: Api | undefined;
   // Waited for below, when the API listens.
   link.opened.catch(() => undefined);
@@ -235,10 +236,10 @@ function placeOf({ node, cluster }: Config): CoreOptions["place"] {
 }
 
 function backendOf(
-  config: Config, link: CoreLink, executors: Awaited<ReturnType<typeof buildExecutors>>, metrics: FaceMetrics,
+  config: Config, link: CoreLink, executors: Awaited<ReturnType<typeof buildExecutors>>, metrics: FaceMetrics, investigate: Investigate,
 ): Backend {
   const { node: { id: self }, cluster: { name: clusterName } } = config;
-  return link.backend({ executors, self, clusterName, version, faceMetrics: () => metrics.text() });
+  return link.backend({ executors, self, clusterName, version, investigate, faceMetrics: () => metrics.text() });
 }
 
 /** Who may write that file is admin: the audit log says when and where one became it. */

@@ -17,6 +17,7 @@ import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
+import type { Findings } from "./worker/briefing.ts";
 import { usualSocket } from "./worker/container/engines.ts";
 import type { ContainerSettings } from "./worker/container/engines.ts";
 import type { Executor } from "./worker/executor.ts";
@@ -155,6 +156,8 @@ class RemoteWorker implements RunningWorker {
   private readonly outputs = new OutgoingOutputs(realSystem, (outputs, isAnswered) => this.post({ kind: "outputs", outputs, isAnswered }));
   private readonly saves = new Map<number, { readonly resolve: () => void; readonly reject: (error: Error) => void }>();
   private lastSave = 0;
+  private readonly investigations = new Map<number, (findings: Findings | undefined) => void>();
+  private lastInvestigation = 0;
   private cluster = "";
   private running = 0;
   private idleSinceMs = realSystem.monotonicMs();
@@ -184,6 +187,7 @@ class RemoteWorker implements RunningWorker {
         this.post({ kind: "results", batch });
       },
       saveCheckpoint: (executionId, token, text) => this.save(executionId, token, text),
+      investigate: (executionId, withinMs) => this.investigate(executionId, withinMs),
     });
     if (options.exitWhenIdleMs !== undefined) this.watchIdle(options.exitWhenIdleMs);
   }
@@ -228,6 +232,8 @@ class RemoteWorker implements RunningWorker {
         return this.runner.heard(message.executionId, message.token);
       case "saved":
         return this.saved(message);
+      case "findings":
+        return this.investigations.get(message.id)?.(message.findings);
       case "outputs_left":
         return this.outputs.left();
       case "warn":
@@ -276,6 +282,21 @@ class RemoteWorker implements RunningWorker {
     this.saves.delete(id);
     if (error === undefined) waiting?.resolve();
     else waiting?.reject(new PawlError(error.code, error.message));
+  }
+
+  /** A worker has neither the state nor the output, so it asks its member. */
+  private investigate(executionId: string, withinMs: number): Promise<Findings | undefined> {
+    const id = ++this.lastInvestigation;
+    return new Promise((resolve) => {
+      const settle = (findings: Findings | undefined): void => {
+        timer.cancel();
+        this.investigations.delete(id);
+        resolve(findings);
+      };
+      const timer = realSystem.after(withinMs + Math.min(withinMs, limits.alertFetchRelayMs), () => settle(undefined));
+      this.investigations.set(id, settle);
+      this.post({ kind: "investigate", id, executionId, withinMs });
+    });
   }
 
   private watchIdle(idleMs: number): void {

@@ -158,6 +158,7 @@ export class WorkerSockets {
     if (frame.kind === "results") return this.tell({ kind: "results", connection, batch: frame.batch });
     if (frame.kind === "output") return this.write(line, frame);
     if (frame.kind === "save") return void this.save(line, frame);
+    if (frame.kind === "investigate") return void this.investigate(line, frame);
     this.gone(line, true);
     line.socket.close();
   }
@@ -187,6 +188,13 @@ export class WorkerSockets {
     }
   }
 
+  /** (S2) The frame's fields are whatever the worker sent. */
+  private async investigate(line: Line, { id, executionId, withinMs }: Extract<WorkerFrame, { kind: "investigate" }>): Promise<void> {
+    const isGiven = typeof executionId === "string" && this.attemptOf(line, executionId) !== undefined;
+    const boundedMs = typeof withinMs === "number" && withinMs > 0 ? Math.min(withinMs, limits.alertFetchMs) : 0;
+    this.send(line, { kind: "findings", id, findings: isGiven ? await this.door.investigate(executionId, boundedMs) : undefined });
+  }
+
   /** (S4) */
   private beat(message: FromWorker): void {
     this.beats.set(message.connection, message);
@@ -213,7 +221,9 @@ export class WorkerSockets {
     const line = this.lines.get(message.connection);
     if (line === undefined) return;
     if (message.kind === "refused") return this.refuse(line, message.refusal);
-    if (message.kind === "welcome") return this.send(line, { kind: "welcome", clusterId: message.clusterId, servers: this.servers });
+    if (message.kind === "welcome") {
+      return this.send(line, { kind: "welcome", clusterId: message.clusterId, servers: this.servers, investigates: true });
+    }
     if (message.kind === "start") return this.start(line, message);
     if (message.kind === "forget") for (const token of message.tokens) this.forget(line, token);
     this.send(line, message);

@@ -18,6 +18,7 @@ import { parseAddress } from "./address.ts";
 import { accountOf } from "./account.ts";
 import type { Account } from "./account.ts";
 import { readAdminToken } from "./admin-token.ts";
+import { dashboardUrlIn, memberUrl } from "./alerts.ts";
 import { readAuthorities } from "./authorities.ts";
 import { checkIdentity, hasJoined } from "./identity.ts";
 import { isName, keys, nameExpected } from "./keys.ts";
@@ -85,6 +86,8 @@ export type Config = {
   readonly container?: { readonly socket: string | undefined; readonly mounts: readonly string[] } | undefined;
   /** The mail server for email jobs, and their sender; undefined where such jobs are off. */
   readonly email?: { readonly server: MailServer; readonly from: MailAddress } | undefined;
+  /** What the messages of alerts contain. `timeZone` is undefined for the machine's. */
+  readonly alerts: { readonly includesOutput: boolean; readonly dashboardUrl: string | undefined; readonly timeZone: string | undefined };
   /** How long ended executions and ended jobs are kept; that of the leader counts. */
   readonly history: { readonly retentionDays: number };
   /** How much of the log is kept behind a checkpoint, in MiB. */
@@ -148,11 +151,12 @@ export function loadConfig(given: ConfigSources): Config {
   const plugins = checkedPlugins(pluginRows(sources, keys.plugins));
   const members = rows.map(memberOf);
   if (!own) members.push({ id: nodeId.value, peer: peer.value, api: formatAddress(api.value), isImplied: true });
+  const dashboard = settingOf<boolean>(sources, keys.dashboard)?.value ?? true;
   const config: Config = {
     node: { id: nodeId.value, dataDir },
     api: api.value,
     peer: peer.value,
-    dashboard: settingOf<boolean>(sources, keys.dashboard)?.value ?? true,
+    dashboard,
     cluster: { name, shards: 1, members, join },
     auth,
     worker: {
@@ -170,6 +174,7 @@ export function loadConfig(given: ConfigSources): Config {
     shell: shellOf(sources),
     ...containerOf(sources),
     ...emailOf(sources),
+    alerts: alertsOf(sources, dashboard ? memberUrl(own?.fields.api ?? formatAddress(api.value), tls !== undefined) : undefined),
     history: { retentionDays: settingOf<number>(sources, keys.retentionDays)?.value ?? limits.historyRetentionDefaultDays },
     storage: {
       logKeepMib: settingOf<number>(sources, keys.logKeepMib)?.value ?? limits.logKeepDefaultMib,
@@ -344,6 +349,15 @@ function emailOf(sources: Sources): Pick<Config, "email"> {
   if (server === undefined) return {};
   if (from === undefined) refuse(placeIn(sources.toml, keys.emailFrom.path), keys.emailFrom, "missing, and email.url is there");
   return { email: { server, from } };
+}
+
+function alertsOf(sources: Sources, ownUrl: string | undefined): Config["alerts"] {
+  const url = settingOf<string>(sources, keys.alertsDashboardUrl)?.value;
+  return {
+    includesOutput: settingOf<boolean>(sources, keys.alertsOutput)?.value ?? true,
+    dashboardUrl: url === undefined ? ownUrl : dashboardUrlIn(url),
+    timeZone: settingOf<string>(sources, keys.alertsTimezone)?.value,
+  };
 }
 
 function tagsOf(sources: Sources): readonly string[] {

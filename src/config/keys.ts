@@ -6,6 +6,7 @@ import { isAbsolute } from "node:path";
 import { parseMailAddress } from "../base/mailaddress.ts";
 import { limits } from "../limits.ts";
 import { isCidr, parseAddress } from "./address.ts";
+import { dashboardUrlIn, isTimeZone } from "./alerts.ts";
 import { parseMailServer } from "./mailserver.ts";
 
 export type KeyKind = "text" | "integer" | "boolean" | "list" | "members" | "plugins";
@@ -127,6 +128,20 @@ export const keys = {
   emailFrom: key(
     "email.from", "text", "an address", "pawl@example.com", "sender of email jobs",
     (value) => parseMailAddress(String(value)) !== undefined,
+  ),
+  alertsOutput: key(
+    "alerts.include_output", "boolean", "true or false", "true",
+    "whether alerts that this node or its workers send include the last lines of a failed run's output",
+    (value) => typeof value === "boolean",
+  ),
+  alertsDashboardUrl: key(
+    "alerts.dashboard_url", "text", `an http(s) URL of up to ${limits.dashboardUrlMaxChars} characters, without a login or query`,
+    "https://pawl.example.com", "address of the dashboard for links in alerts; this node's `api` in `cluster.members` when absent",
+    (value) => dashboardUrlIn(String(value)) !== undefined,
+  ),
+  alertsTimezone: key(
+    "alerts.timezone", "text", "an IANA time zone", "Europe/Berlin", "time zone of the times in alerts; the machine's when absent",
+    (value) => isTimeZone(String(value)),
   ),
   retentionDays: key(
     "history.retention_days", "integer", `an integer from 1 to ${limits.historyRetentionMaxDays}`, "30",

@@ -27,6 +27,7 @@ import type { System } from "../system.ts";
 import { actorOf, keyOf } from "./asking.ts";
 import { findOutput } from "./outputsearch.ts";
 import type { FoundOutput, OutputSources } from "./outputsearch.ts";
+import type { Investigate } from "../worker/briefing.ts";
 import type { Executor } from "../worker/executor.ts";
 import { usageIn } from "../worker/executors.ts";
 import type { OutputStore } from "../worker/outputs.ts";
@@ -52,6 +53,8 @@ export type BackendParts = {
   readonly version: string;
   /** What the face tells beside the core. */
   readonly faceMetrics: () => Promise<string>;
+  /** For alerts that run on workers. */
+  readonly investigate?: Investigate | undefined;
 };
 
 const gone = (): PawlError => new PawlError("unavailable", "this node is stopping; ask another one", { outcome: "unknown" });
@@ -275,13 +278,14 @@ export class CoreLink {
       },
       canOpen: (namespace, name, sealed) => this.vault.open(namespace, name, sealed) !== undefined,
       clusterKeys: () => this.vault.clusterKeys,
-      workers: this.workerDoor(),
+      workers: this.workerDoor(parts.investigate),
       memberApi: () => ({ selfId: self, clusterName, version }),
     };
   }
 
-  private workerDoor(): WorkerDoor {
+  private workerDoor(investigate: Investigate = async () => undefined): WorkerDoor {
     return {
+      investigate,
       needReady: () => {
         if (this.ended || this.stopping) throw new PawlError("unavailable", "this node is stopping; ask another one");
         if (!this.wasReady) throw starting(this.self);

@@ -3,8 +3,9 @@
 // (E1) An executor ends its run soon after `signal` aborts. It may ignore it, but then nobody waits for it.
 // (E2) What `run` throws is a failure of the attempt, never of the node; only a BugError ends the process.
 
-import type { News, UpstreamRun } from "../jobs/about.ts";
+import type { UpstreamRun } from "../jobs/about.ts";
 import type { Usage } from "../jobs/views.ts";
+import type { Briefing } from "./briefing.ts";
 import type { SecretOf } from "./secrets/references.ts";
 
 export const outputStreams = ["stdout", "stderr", "response", "log"] as const;
@@ -47,7 +48,7 @@ export type RunContext = {
   /** The executions that it follows, where its job runs after others. */
   readonly upstream?: readonly UpstreamRun[] | undefined;
   /** What happened, where its job is an alert. */
-  readonly news?: News | undefined;
+  readonly news?: Briefing | undefined;
   /** What the attempts before it have saved last, as JSON. */
   readonly checkpoint?: string | undefined;
   /** Saves how far it has got: a text of checkpointText(). */

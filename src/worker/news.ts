@@ -4,8 +4,9 @@
 // (N2) An error may hold anything. In the text it has no line breaks and no control characters, in the title it is not at all.
 
 import { formatInstant } from "../base/time.ts";
-import type { News, NewsEvent } from "../jobs/about.ts";
+import type { News, NewsEvent, Undelivered } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
+import type { Briefing } from "./briefing.ts";
 
 /** Whether there is something to do about it. */
 export function severityOf({ events }: News): "error" | "info" {
@@ -22,8 +23,10 @@ export function titleOf(news: News): string {
 }
 
 /** A line for each event that there is room for; the others are counted. */
-export function textOf({ events, more }: News): string {
-  const roomChars = limits.alertTextMaxChars - LAST_LINE_CHARS;
+export function textOf(news: Briefing): string {
+  const { events, more } = news;
+  const notes = notesOf(news);
+  const roomChars = limits.alertTextMaxChars - LAST_LINE_CHARS - notes.join("\n").length;
   const lineMaxChars = Math.floor(roomChars / Math.min(Math.max(events.length, 1), LINES_SURE)) - 1;
   const lines: string[] = [];
   let usedChars = 0;
@@ -34,14 +37,33 @@ export function textOf({ events, more }: News): string {
     lines.push(line);
   }
   const others = events.length - lines.length + more;
-  return [...lines, ...(others === 0 ? [] : [`and ${counted(others)} more`])].join("\n");
+  return [...lines, ...(others === 0 ? [] : [`and ${counted(others)} more`]), ...notes].join("\n");
+}
+
+/** Lines about the message itself. */
+export function notesOf({ late, undelivered }: Briefing): readonly string[] {
+  const notes: string[] = [];
+  if (late !== undefined) {
+    const attempt = late.attempt > 1 ? `, and this is attempt ${late.attempt} to deliver it` : "";
+    notes.push(`This message is late: its first event was ${ageText(late.ageMs)} ago${attempt}.`);
+  }
+  if (undelivered !== undefined) {
+    const error = plain(undelivered.error);
+    notes.push(`An earlier message failed to deliver ${counted(undelivered.count)} of these events${error === "" ? "." : `: ${error}`}`);
+  }
+  return notes.map((note) => cutTo(note, limits.alertNoteMaxChars));
+}
+
+function ageText(ageMs: number): string {
+  const minutes = Math.floor(ageMs / 60_000);
+  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
 /** So many events have their line however long their errors are. */
 const LINES_SURE = 10;
 const LAST_LINE_CHARS = 40;
 
-function counted(count: number): string {
+export function counted(count: number): string {
   return count.toLocaleString("en-US");
 }
 
@@ -54,28 +76,58 @@ function headOf({ event, jobId, text }: NewsEvent): string {
 
 const VERBS = { failed: "failed", recovered: "works again", missed: "missed a run", overdue: "is overdue", cluster: "" } as const;
 
-function lineOf(event: NewsEvent): string {
+export function lineOf(event: NewsEvent, timeText: (atMs: number) => string = formatInstant): string {
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
   const error = plain(text);
   if (event.event === "test") return `Test of an alert: ${error}`;
   const isOfDue = event.event === "missed" || event.event === "overdue";
-  const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${formatInstant(scheduledAtMs)}` : ` at ${formatInstant(atMs)}`;
+  const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
   const tries = event.event === "failed" && attempts > 1 ? ` after ${attempts} attempts` : "";
   return `${headOf(event)}${at}${tries}${jobId === undefined || error === "" ? "" : `: ${error}`}`;
 }
 
 function plain(text: string): string {
-  return text.replace(/\p{Cs}/gu, "\uFFFD").replace(CONTROLS, " ").trim();
+  return text.replace(/\p{Cs}/gu, "\uFFFD").replace(/\p{Bidi_Control}/gu, "").replace(CONTROLS, " ").trim();
 }
 
 /** Whole characters only. */
-function cutTo(text: string, maxChars: number): string {
+export function cutTo(text: string, maxChars: number): string {
   return text.length <= maxChars ? text : `${text.slice(0, maxChars - 3).replace(/[\uD800-\uDBFF]$/, "")}...`;
 }
 
+export function logsCommand(executionId: string): string {
+  return `pawl execution logs ${executionId}`;
+}
+
+export function linkTo({ dashboardUrl }: Briefing, executionId: string): string | undefined {
+  return dashboardUrl === undefined ? undefined : `${dashboardUrl}/executions/${executionId}`;
+}
+
+type NewsForm = { readonly events: readonly object[]; readonly more: number; readonly undelivered?: Undelivered };
+
 /** As the API shows it. */
-export function newsForm({ events, more }: News): { readonly events: readonly object[]; readonly more: number } {
-  return { events: events.map(eventForm), more };
+export function newsForm({ events, more, undelivered }: News): NewsForm {
+  return { events: events.map(eventForm), more, ...(undelivered && { undelivered }) };
+}
+
+/** As a webhook or a command gets it, with what was found out when it was sent. */
+export function messageForm(news: Briefing): NewsForm & { readonly late?: object } {
+  const { events, late } = news;
+  const detailed = events.map((event) => ({ ...eventForm(event), ...runForm(event, news) }));
+  return { ...newsForm(news), events: detailed, ...(late && { late: { age_ms: late.ageMs, attempt: late.attempt } }) };
+}
+
+function runForm({ event, executionId }: NewsEvent, news: Briefing): object {
+  if (event !== "failed" || executionId === undefined) return {};
+  const { nodeId, output, outputError } = news.runs?.find((run) => run.executionId === executionId) ?? {};
+  const url = linkTo(news, executionId);
+  return {
+    ...(nodeId !== undefined && { node_id: nodeId }),
+    ...(output !== undefined && { output }),
+    ...(outputError !== undefined && { output_error: `The output ${outputError}.` }),
+    logs_command: logsCommand(executionId),
+    ...(url !== undefined && { dashboard_url: url }),
+  };
 }
 
 function eventForm({ event, atMs, jobId, executionId, scheduledAtMs, attempts, text }: NewsEvent): object {

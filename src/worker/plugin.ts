@@ -4,15 +4,17 @@
 
 import path from "node:path";
 import { pathToFileURL } from "node:url";
+import type { Briefing, FailedRun, Late } from "./briefing.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
-import type { NewsEvent } from "../jobs/about.ts";
+import type { NewsEvent, Undelivered } from "../jobs/about.ts";
 import { checkpointText } from "./checkpoints.ts";
 import { failedWith, succeeded } from "./executor.ts";
 import { succeededWith } from "./kept.ts";
 import { unprocessable } from "./payload.ts";
 import { Template, wordsOf } from "./templates.ts";
+import type { Words } from "./templates.ts";
 import { followedRun } from "./upstream.ts";
 import type { FollowedRun } from "./upstream.ts";
 
@@ -61,6 +63,14 @@ export type HandlerNews = {
   readonly events: readonly NewsEvent[];
   /** How many there were besides. */
   readonly more: number;
+  /** The text that a mail gets, with the node and the last output of failed runs. */
+  readonly details: string;
+  /** The failed runs that `details` describes. */
+  readonly runs: readonly FailedRun[];
+  /** Present if an earlier message failed to deliver some of these events. */
+  readonly undelivered?: Undelivered | undefined;
+  /** Present if this message goes out late. */
+  readonly late?: Late | undefined;
 };
 
 export type Handler = (context: HandlerContext) => unknown;
@@ -119,8 +129,12 @@ function handlerContext(context: RunContext): HandlerContext {
     heartbeat: () => context.heartbeat?.(),
     ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
     ...(upstream !== undefined && { upstream: upstream.map(followedRun) }),
-    ...(news && template && { news: { title: template.words.title, text: template.words.text, ...news } }),
+    ...(news && template && { news: handlerNews(news, template.words) }),
   };
+}
+
+function handlerNews({ events, more, runs = [], undelivered, late }: Briefing, { title, text, details }: Words): HandlerNews {
+  return { title, text, details, events, more, runs, ...(undelivered && { undelivered }), ...(late && { late }) };
 }
 
 /** One plugin of the configuration: its job_type, and a path or package. */

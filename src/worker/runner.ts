@@ -13,6 +13,8 @@
 // (R6) A start without details of an instant type costs no promise, no timer and no object.
 
 import type { System, Timer } from "../system.ts";
+import { latenessOf, withoutFindings } from "./briefing.ts";
+import type { Investigate } from "./briefing.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { SendCheckpoint } from "./checkpoints.ts";
 import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
@@ -40,6 +42,8 @@ export type RunnerOptions = {
   readonly saveCheckpoint: SendCheckpoint;
   readonly outputs: Pick<OutputStore, "open">;
   readonly vault: Pick<Vault, "isOpen" | "open">;
+  /** Without it, alerts go out with their news alone. */
+  readonly investigate?: Investigate | undefined;
   readonly logger: Logger;
 };
 
@@ -248,7 +252,7 @@ export class Runner {
     const { heartbeatMs } = details;
     const pulse = heartbeatMs === undefined ? undefined : { heardAtMs: system.monotonicMs(), silentMaxMs: heartbeatMs };
     const saving = { ...context, save: (text: string) => checkpoints.save(text) };
-    const answer = this.call(executor, pulse === undefined ? saving : this.listening(saving, pulse), details);
+    const answer = this.begin(executor, pulse === undefined ? saving : this.listening(saving, pulse), details);
     if (!(answer instanceof Promise)) {
       this.add(sequence, token, answer, startAtMs);
       return;
@@ -304,11 +308,25 @@ export class Runner {
       ...(details.cpu === undefined ? {} : { cpu: details.cpu }),
       ...(details.keepsResult === undefined ? {} : { keepsResult: details.keepsResult }),
       ...(details.upstream === undefined ? {} : { upstream: details.upstream }),
-      ...(details.news === undefined ? {} : { news: details.news }),
       ...(details.checkpoint === undefined ? {} : { checkpoint: details.checkpoint }),
       output: this.options.outputs.open(details.executionId, attempt),
       logger: this.options.logger,
     };
+  }
+
+  /** An alert first finds out about its failed runs. That leaves most of the attempt's time for delivering the message. */
+  private begin(executor: Executor, context: RunContext, details: StartDetails): Promise<RunOutcome> | RunOutcome {
+    const { system, investigate } = this.options;
+    const { news, everyMs = 0, heartbeatMs = context.timeoutMs } = details;
+    if (news === undefined) return this.call(executor, context, details);
+    const { executionId, scheduledAtMs: dueAtMs, attempt, timeoutMs, signal } = context;
+    const briefing = { ...news, late: latenessOf(news, { nowMs: system.wallMs(), dueAtMs, everyMs, attempt }) };
+    if (investigate === undefined) return this.call(executor, { ...context, news: briefing }, details);
+    return investigate(executionId, Math.min(limits.alertFetchMs, timeoutMs / 4, heartbeatMs / 4)).then((found) => {
+      if (signal.aborted) return failedWith(messageOf(signal.reason));
+      const findings = found?.runs === undefined ? { ...found, ...withoutFindings(news) } : found;
+      return this.call(executor, { ...context, news: { ...findings, ...briefing } }, details);
+    });
   }
 
   private call(executor: Executor, context: RunContext, { secrets, namespace = "" }: StartDetails): Promise<RunOutcome> | RunOutcome {

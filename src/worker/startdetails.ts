@@ -27,6 +27,8 @@ export type StartDetails = {
   readonly upstream?: readonly UpstreamRun[];
   /** Of an alert: what it tells. */
   readonly news?: News;
+  /** Of an alert: the least time between two messages. */
+  readonly everyMs?: number;
   /** What the attempts before it have saved last, as JSON. */
   readonly checkpoint?: string;
   /** What its payload refers to by name, sealed, and the namespace that they are of. */
@@ -106,6 +108,7 @@ export function detailsOf(columns: DetailColumns, i: number, sequence: number): 
   const space = about.secrets === undefined ? {} : { namespace: spec.namespace };
   const alive = spec.class.heartbeatMs === undefined ? {} : { heartbeatMs: spec.class.heartbeatMs };
   const kept = spec.keepsResult ? { keepsResult: true } : {};
+  const every = spec.schedule.kind === "alert" ? { everyMs: spec.schedule.everyMs } : {};
   const own = { jobId, executionId: executionId(columns.idSpace, sequence), payload: spec.payload, deliverOnce };
-  return { ...own, ...most, ...alive, ...kept, ...space, ...about };
+  return { ...own, ...most, ...alive, ...kept, ...every, ...space, ...about };
 }

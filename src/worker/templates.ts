@@ -1,19 +1,20 @@
-// Owns: the places in a payload that an alert fills: {{text}}, {{title}}, {{severity}} and {{execution_id}}. What stands there is news.ts's
-// business, which fields may have such places that of each executor.
+// Owns: the places in a payload that an alert fills: {{text}}, {{details}}, {{title}}, {{severity}} and {{execution_id}}. Their texts
+// come from news.ts and details.ts. Each executor decides which fields can have such places.
 // (T1) All are filled at once: what comes from an event is never read as a place itself.
 // (T2) Each field says how a word must be written there, so that none ends what it stands in.
 
-import type { News } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
+import type { Briefing } from "./briefing.ts";
+import { detailedText } from "./details.ts";
 import { severityOf, textOf, titleOf } from "./news.ts";
 import { unprocessable } from "./payload.ts";
 
-const PLACES = /\{\{\s*(text|title|severity|execution_id)\s*\}\}/g;
+const PLACES = /\{\{\s*(text|details|title|severity|execution_id)\s*\}\}/g;
 
-export type Words = { readonly text: string; readonly title: string; readonly severity: string; readonly execution_id: string };
+export type Words = Readonly<Record<"text" | "details" | "title" | "severity" | "execution_id", string>>;
 
-export function wordsOf(news: News, executionId: string): Words {
-  return { text: textOf(news), title: titleOf(news), severity: severityOf(news), execution_id: executionId };
+export function wordsOf(news: Briefing, executionId: string): Words {
+  return { text: textOf(news), details: detailedText(news), title: titleOf(news), severity: severityOf(news), execution_id: executionId };
 }
 
 /** The name of the first place in a text; undefined where there is none. */

@@ -15,7 +15,7 @@ test("a worker is told that members are to be upgraded, while there is no key of
   const vault = new Vault();
   const door: WorkerDoor = {
     needReady: () => void vault.needKey(), tell: () => undefined, listen: () => undefined, openSecret: () => undefined,
-    save: async () => undefined, output: () => ({ write: () => undefined }),
+    save: async () => undefined, output: () => ({ write: () => undefined }), investigate: async () => undefined,
   };
   const access = { ofHeaders: () => admin, holdOpen: () => undefined };
   const backend = { query: () => Promise.reject(new Error("nothing is asked")) };

@@ -6,6 +6,7 @@ import { availableParallelism, homedir, totalmem } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { generate } from "selfsigned";
+import { dashboardUrlIn, memberUrl } from "../../src/config/alerts.ts";
 import { readAuthorities } from "../../src/config/authorities.ts";
 import { usualLogMemoryMib } from "../../src/config/config.ts";
 import { keyLines } from "../../src/config/toml.ts";
@@ -41,6 +42,7 @@ test("defaults of a node alone", (t) => {
     worker: { slots: 100, tags: [], ...ofMachine },
     http: { allowAddresses: [], refuseAddresses: [], caFile: undefined },
     shell: { enabled: false },
+    alerts: { includesOutput: true, dashboardUrl: undefined, timeZone: undefined },
     history: { retentionDays: 30 },
     storage: { logKeepMib: 64, logMemoryMib: 128 },
     log: { level: "info" },
@@ -202,4 +204,12 @@ test("the part of the log that is in memory follows what the machine has", () =>
   for (const [memoryMib, expected] of [[64, 16], [256, 16], [1_024, 64], [2_048, 128], [65_536, 128]] as const) {
     assert.equal(usualLogMemoryMib(memoryMib), expected, `${memoryMib} MiB`);
   }
+});
+
+test("alerts link to the address that is set, or else to the member's own if others can reach it", () => {
+  assert.equal(dashboardUrlIn("https://example.com/pawl/"), "https://example.com/pawl");
+  const refused = ["example.com", "ftp://example.com", "https://u:p@example.com", "https://example.com/?a", "https://example.com/#a"];
+  for (const url of refused) assert.equal(dashboardUrlIn(url), undefined, url);
+  const urls = ["10.0.0.1:7500", "127.0.0.1:7500", "0.0.0.0:7500"].map((api) => memberUrl(api, true));
+  assert.deepEqual(urls, ["https://10.0.0.1:7500", undefined, undefined]);
 });

@@ -95,7 +95,7 @@ export class Connection {
     const connection = this.id;
     if (frame.kind === "hello") this.isAttached = true;
     if (frame.kind === "bye") this.gone(true);
-    else if (frame.kind !== "output" && frame.kind !== "save") this.tell({ ...frame, connection });
+    else if (frame.kind !== "output" && frame.kind !== "save" && frame.kind !== "investigate") this.tell({ ...frame, connection });
   }
 
   private tell(message: FromWorker): void {

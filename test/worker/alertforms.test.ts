@@ -61,7 +61,9 @@ const pagerduty = Type.Object({
   }, strict),
 }, strict);
 
-const webhook = Type.Object({ text: text(4_000), events: Type.Array(Type.Object({})), more: Type.Integer() }, strict);
+const webhook = Type.Object({
+  text: text(4_000), details: text(8_000), events: Type.Array(Type.Object({})), more: Type.Integer(),
+}, strict);
 
 /** Path, what it takes, and what it answers to that. */
 const services = {

@@ -86,9 +86,10 @@ test("without subject and text it tells the news, the ends before it, or the due
   await send(executor, { to, subject: "Pawl: {{text}}" }, { news });
   await send(executor, { to }, { upstream });
   await send(executor, { to });
+  const details = "load failed at 00:00:00 UTC on Thu 1 Jan 1970: bad Bcc: all@example.com x";
   assert.deepEqual(arrived.map((each) => [headerOf(each, "Subject"), ...each.lines.slice(each.lines.indexOf("") + 1)]), [
-    ["load failed", "load failed at 1970-01-01T00:00:00.000Z: bad Bcc: all@example.com x"],
-    ["Pawl: load failed at 1970-01-01T00:00:00.000Z: bad Bcc:", "load failed at 1970-01-01T00:00:00.000Z: bad Bcc: all@example.com x"],
+    ["load failed", details],
+    ["Pawl: load failed at 1970-01-01T00:00:00.000Z: bad Bcc:", details],
     ["extract completed, and 1 more", "extract completed", "clean failed"],
     ["job-a, due at 2026-11-21T09:30:00.000Z", "job-a, due at 2026-11-21T09:30:00.000Z"],
   ]);

@@ -2,6 +2,7 @@
 
 import fs from "node:fs";
 import type { System, Timer } from "../../src/system.ts";
+import type { Investigate } from "../../src/worker/briefing.ts";
 import type { Executor, Logger, OutputStream, RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import type { DetailColumns, StartDetails } from "../../src/worker/startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../../src/worker/types.ts";
@@ -102,9 +103,10 @@ export type Start = {
 function detailsFor(starts: readonly Start[]): DetailColumns {
   const writer = new DetailsWriter(starts.length);
   for (const { details } of starts) {
-    const { jobId = "job", payload = null, deliverOnce = false, secrets, checkpoint, heartbeatMs } = details ?? {};
+    const { jobId = "job", payload = null, deliverOnce = false, secrets, checkpoint, heartbeatMs, news } = details ?? {};
     const of = spec(at(0), { delivery: deliverOnce ? "at_most_once" : "at_least_once", heartbeatMs }, { payload });
-    writer.add(details && { jobId, specJson: specBytes(of) }, (secrets ?? checkpoint) && JSON.stringify({ secrets, checkpoint }));
+    const about = (secrets ?? checkpoint ?? news) && JSON.stringify({ secrets, checkpoint, news });
+    writer.add(details && { jobId, specJson: specBytes(of) }, about);
   }
   return writer.take("x");
 }
@@ -174,7 +176,7 @@ export class HandMade implements Executor {
   }
 }
 
-export function runnerWith(executors: readonly Executor[], slots = 100, vault = new Vault()) {
+export function runnerWith(executors: readonly Executor[], slots = 100, vault = new Vault(), investigate?: Investigate) {
   const system = new TestSystem();
   const batches: ResultBatch[] = [];
   const outputs = new OutputStore();
@@ -182,7 +184,7 @@ export function runnerWith(executors: readonly Executor[], slots = 100, vault = 
   /** What is saved is in the log when this has resolved. */
   const log = { written: Promise.resolve() };
   const runner = new Runner({
-    vault,
+    vault, investigate,
     executors: new Map(executors.map((executor) => [executor.type, executor])),
     slots, shard: 3, system, outputs, logger: silent, report: (batch) => batches.push(batch),
     saveCheckpoint: (...sent) => {

@@ -77,7 +77,8 @@ test("a handler gets them as values, and what it returns is kept", async () => {
     { jobId: "extract", executionId: "x-1", status: "completed", result: { rows: 7 } }, { jobId: "cleanup", status: "failed" },
   ]);
   const title = "load failed, and 2 more";
-  assert.deepEqual([seen[0]?.payload, seen[0]?.news], [{ say: title }, { title, text: told, ...news }]);
+  const details = told.replace("1970-01-01T00:00:00.000Z", "00:00:00 UTC on Thu 1 Jan 1970");
+  assert.deepEqual([seen[0]?.payload, seen[0]?.news], [{ say: title }, { title, text: told, details, runs: [], ...news }]);
   assert.deepEqual((await outcomeOf(returning(5), null, {})).outcome, { ok: true });
   const circular: unknown[] = [];
   circular.push(circular);

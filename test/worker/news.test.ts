@@ -2,10 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { alertForms } from "../../src/client/alertforms.ts";
 import type { News, NewsEvent } from "../../src/jobs/about.ts";
 import { limits } from "../../src/limits.ts";
 import { toldPayload } from "../../src/worker/http/telling.ts";
-import { severityOf, textOf, titleOf } from "../../src/worker/news.ts";
+import { newsForm, severityOf, textOf, titleOf } from "../../src/worker/news.ts";
 import { Template, wordsOf } from "../../src/worker/templates.ts";
 
 const atMs = Date.UTC(2026, 11, 20, 2, 10);
@@ -64,12 +65,52 @@ test("a request keeps its form whatever the news says", () => {
   const line = 'load failed at 2026-12-20T02:10:00.000Z after 3 attempts: a "b" & <c>';
   const told = (payload: object): Record<string, unknown> => toldPayload(payload, news, "x-9") as Record<string, unknown>;
   const times = { at: "2026-12-20T02:10:00.000Z", scheduled_at: "2026-12-20T02:09:00.000Z" };
-  const events = [{ event: "failed", ...times, job_id: "load", execution_id: "x-1", attempts: 3, text: 'a "b" & <c>\n☃' }];
-  assert.deepEqual(told({ url: "http://a/" }), { url: "http://a/", body: { text: `${line} ☃`, events, more: 0 } });
+  const run = { job_id: "load", execution_id: "x-1", logs_command: "pawl execution logs x-1" };
+  const events = [{ event: "failed", ...times, ...run, attempts: 3, text: 'a "b" & <c>\n☃' }];
+  const { details } = wordsOf(news, "x-9");
+  assert.deepEqual(told({ url: "http://a/" }), { url: "http://a/", body: { text: `${line} ☃`, details, events, more: 0 } });
   const method = "get";
   assert.deepEqual(told({ url: "http://a/?q={{title}}&b=1", method }), { url: "http://a/?q=load%20failed&b=1", method, body: undefined });
   assert.deepEqual(told({ url: "u", body: '{"t":"{{text}}"}' })["body"], JSON.stringify({ t: `${line} ☃` }));
   const form = { "Content-Type": "application/x-www-form-urlencoded" };
   assert.equal(told({ url: "u", headers: form, body: "m={{title}}&p=1" })["body"], "m=load%20failed&p=1");
   assert.deepEqual(told({ url: "u", headers: { title: "{{text}}" }, body: "x" })["headers"], { title: `${line} ?` });
+});
+
+test("the text and the JSON say which events an earlier message failed to deliver", () => {
+  const news = { ...newsOf({}, 4), undelivered: { count: 3, error: "HTTP 500,\nexpected 200-299" } };
+  const note = "An earlier message failed to deliver 3 of these events: HTTP 500, expected 200-299";
+  assert.equal(textOf(news), `${textOf(newsOf({}, 4))}\n${note}`);
+  assert.deepEqual(newsForm(news), { ...newsForm(newsOf({}, 4)), undelivered: news.undelivered });
+  const events = Array.from({ length: limits.alertEventsMax }, () => ({ ...failed, text: "e".repeat(512) }));
+  const long = textOf({ events, more: 99_980, undelivered: { count: 99_000, error: "x".repeat(512) }, late: { ageMs: 9e7, attempt: 300 } });
+  assert.ok(long.length <= limits.alertTextMaxChars);
+  assert.match(long, /more\nThis message is late.*\nAn earlier message failed to deliver 99,000 /);
+});
+
+test("a late message says how old its first event is", () => {
+  const noteOf = (ageMs: number, attempt: number): unknown => textOf({ ...newsOf({}), late: { ageMs, attempt } }).split("\n")[1];
+  assert.equal(noteOf(61_000, 1), "This message is late: its first event was 1 min ago.");
+  assert.equal(noteOf(11_520_000, 7), "This message is late: its first event was 3 h 12 min ago, and this is attempt 7 to deliver it.");
+});
+
+test("Discord is called with the API version whose Retry-After is in seconds", () => {
+  const urlOf = (url: string): unknown => (toldPayload({ url }, newsOf({}), "x-9") as { url: string }).url;
+  const current = "https://discord.com/api/v10/webhooks/1/t?thread_id=2";
+  for (const version of ["", "v6/", "v10/"]) assert.equal(urlOf(`https://discord.com/api/${version}webhooks/1/t?thread_id=2`), current);
+  assert.equal(urlOf("https://canary.discordapp.com/api/webhooks/1/t"), "https://canary.discordapp.com/api/v10/webhooks/1/t");
+  const others = ["https://discord.com/api/v9/webhooks/1/t", "https://discord.com.example/api/webhooks/1/t", "https://a/api/webhooks/1/t"];
+  for (const url of others) assert.equal(urlOf(url), url);
+  assert.equal(alertForms.discord("https://discord.com/api/webhooks/1/t?thread_id=2").payload["url"], current);
+});
+
+test("a link in an error stays text in Discord", () => {
+  const url = "https://discord.com/api/webhooks/1/t";
+  const contentOf = (payload: unknown, text: string): string => {
+    return (toldPayload(payload, newsOf({ text }), "x-9") as { body: { content: string } }).body.content;
+  };
+  const link = "\\[click](https://evil.example) **now**";
+  const escaped = String.raw`: \\\[click\](https\://evil.example) \*\*now\*\*`;
+  assert.ok(contentOf(alertForms.discord(url).payload, link).includes(escaped));
+  assert.ok(contentOf({ url, body: { content: "**Ops:** {{text}}" } }, link).endsWith("[click] (https://evil.example) **now**"));
 });

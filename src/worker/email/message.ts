@@ -1,6 +1,6 @@
 // Owns: what the payload of an "email" job says, checked, and the message that it becomes. Sending it is email.ts's business.
 // (E1) Nothing of a payload can end one header and begin another: a subject is one line, addresses are base/mailaddress.ts's.
-// (E2) All attempts of an execution send the same message under the same id, so that a second delivery can be recognised.
+// (E2) All attempts of an execution send their message under the same id, so that a second delivery can be recognised.
 
 import { parseMailAddress, splitMailAddresses } from "../../base/mailaddress.ts";
 import type { MailAddress } from "../../base/mailaddress.ts";
@@ -56,7 +56,7 @@ function toldOf({ subject, text }: Email, context: RunContext): { subject: strin
   if (news !== undefined) {
     const template = new Template(wordsOf(news, executionId));
     const line = template.fill(subject ?? "{{title}}", (word) => word.replaceAll("\n", "; "));
-    return { subject: String(line), text: String(template.fill(text ?? "{{text}}")) };
+    return { subject: String(line), text: String(template.fill(text ?? "{{details}}")) };
   }
   const ends = upstream?.map((run) => `${run.jobId} ${run.status}`) ?? [];
   const [first = `${jobId}, due at ${formatInstant(scheduledAtMs)}`] = ends;

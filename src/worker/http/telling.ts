@@ -1,21 +1,45 @@
 // Owns: the request by which an alert tells its news. Its texts stay texts in whatever they stand in: a URL, a header, JSON, a form.
 
+import { isDeepStrictEqual } from "node:util";
+import { isDiscordUrl, serviceBodies, withDiscordVersion } from "../../base/alertservices.ts";
+import type { Service } from "../../base/alertservices.ts";
+import { limits } from "../../limits.ts";
+import type { Briefing } from "../briefing.ts";
+import { detailedText, discordStyle, plainStyle, slackStyle } from "../details.ts";
+import type { Style } from "../details.ts";
 import { isJson } from "../request.ts";
-import type { News } from "../../jobs/about.ts";
-import { newsForm } from "../news.ts";
+import { cutTo, messageForm } from "../news.ts";
 import { Template, wordsOf } from "../templates.ts";
+import type { Words } from "../templates.ts";
+
+const styles: Readonly<Record<Service, Style>> = { slack: slackStyle, teams: plainStyle, discord: discordStyle, pagerduty: plainStyle };
 
 /** The payload of the job with its places filled; without a body of its own it sends all that there is to tell. */
-export function toldPayload(payload: unknown, news: News, executionId: string): unknown {
-  const template = new Template(wordsOf(news, executionId));
+export function toldPayload(payload: unknown, news: Briefing, executionId: string): unknown {
   const { url, headers, body, ...others } = payload as Readonly<Record<string, unknown>>;
+  const words = wordsOf(news, executionId);
+  const template = new Template(wordsFor(String(url), body, news, words));
   const hasOwn = (body ?? undefined) !== undefined || /^(?:GET|HEAD)$/i.test(String(others["method"]));
+  const whole = { text: words.text, details: words.details, ...messageForm(news) };
   return {
     ...others,
-    url: template.fill(url, encodeURIComponent),
+    url: template.fill(typeof url === "string" ? withDiscordVersion(url) : url, encodeURIComponent),
     ...(headers !== undefined && { headers: template.fill(headers, headerWord) }),
-    body: hasOwn ? filledBody(body, isForm(headers), template) : { text: template.words.text, ...newsForm(news) },
+    body: hasOwn ? filledBody(body, isForm(headers), template) : whole,
   };
+}
+
+/**
+ * A body that Pawl wrote for a service gets the details in place of the short text. A user's own body for Discord may put the text in a
+ * code block, where escapes would show, so only its links are broken up.
+ */
+function wordsFor(url: string, body: unknown, news: Briefing, words: Words): Words {
+  const key = (body as { readonly routing_key?: unknown } | null | undefined)?.routing_key;
+  const service = (Object.keys(styles) as Service[]).find((name) => isDeepStrictEqual(body, serviceBodies[name](key)));
+  if (service !== undefined) return { ...words, text: detailedText(news, styles[service]) };
+  if (!isDiscordUrl(url)) return words;
+  const text = cutTo(words.text.replaceAll("](", "] ("), limits.alertTextMaxChars);
+  return { ...words, text, details: detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }) };
 }
 
 /** A text that is JSON is filled as such: a quotation mark in an error does not end it. */

@@ -1,5 +1,6 @@
 // Owns: what the connections of workers need of the node behind them, as api/workersockets.ts is handed it.
 
+import type { Investigate } from "../briefing.ts";
 import type { OutputSink } from "../executor.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 
@@ -13,4 +14,5 @@ export interface WorkerDoor {
   /** Resolves when a majority has it. */
   save(executionId: string, token: number, text: string): Promise<void>;
   output(executionId: string, attempt: number): OutputSink;
+  readonly investigate: Investigate;
 }

@@ -3,6 +3,7 @@
 
 import type { ErrorCode } from "../../base/errors.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
+import type { Findings } from "../briefing.ts";
 import type { OutputStream } from "../executor.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 
@@ -57,6 +58,8 @@ export type WorkerFrame =
   | OutputFrame
   /** How far an attempt has got; answered by "saved" with the same id. */
   | { readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number; readonly text: string }
+  /** For an alert that runs here; answered by "findings" with the same id. A member that doesn't offer it would refuse the worker. */
+  | { readonly kind: "investigate"; readonly id: number; readonly executionId: string; readonly withinMs: number }
   /** The process ends now. */
   | { readonly kind: "bye" };
 
@@ -69,8 +72,8 @@ export type OutputFrame = {
 };
 
 export type GateFrame =
-  /** `servers`: the API addresses of all members. */
-  | { readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[] }
+  /** `servers`: the API addresses of all members. `investigates`: it takes "investigate". */
+  | { readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[]; readonly investigates?: true }
   | { readonly kind: "refused"; readonly refusal: Refusal }
   | Lease
   /** Its notAfterMs is how many milliseconds are left. */
@@ -78,5 +81,6 @@ export type GateFrame =
   | { readonly kind: "stop"; readonly batch: StopBatch }
   | Forget
   | { readonly kind: "saved"; readonly id: number; readonly error?: { readonly code: ErrorCode; readonly message: string } | undefined }
+  | { readonly kind: "findings"; readonly id: number; readonly findings?: Findings | undefined }
   /** Somebody says that what runs here is alive. */
   | { readonly kind: "heard"; readonly executionId: string; readonly token: number };

@@ -16,7 +16,7 @@ export type ToThread =
   | { readonly kind: "results"; readonly batch: ResultBatch }
   /** Where they are to be answered, "outputs_left" says that a member has taken them. */
   | { readonly kind: "outputs"; readonly outputs: readonly OutputFrame[]; readonly isAnswered: boolean }
-  | Extract<WorkerFrame, { kind: "save" }>
+  | Extract<WorkerFrame, { kind: "save" | "investigate" }>
   /** It takes nothing new. */
   | { readonly kind: "leaving" }
   /** Nothing runs any more: what has ended is to reach the log within this time. Answered by "left". */
@@ -26,7 +26,7 @@ export type FromThread =
   | { readonly kind: "attached"; readonly clusterId: string }
   | { readonly kind: "start"; readonly batch: StartBatch }
   | { readonly kind: "stop"; readonly batch: StopBatch }
-  | Extract<GateFrame, { kind: "saved" | "heard" }>
+  | Extract<GateFrame, { kind: "saved" | "heard" | "findings" }>
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }
   | { readonly kind: "failed"; readonly code: ErrorCode; readonly message: string }

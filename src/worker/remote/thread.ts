@@ -17,15 +17,22 @@ const { servers, token, tokenFile, ca, about } = workerData as ThreadOptions;
 const post = (message: FromThread): void => parentPort?.postMessage(message);
 const BIRTHS = 2 ** 48 - 1;
 
+/** Whether the present member has offered to find out about failed runs. */
+let investigates = false;
+
 const line = new GateLine({
   servers, ca, system: realSystem, token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)),
 }, {
   connected: () => attachment.connected(),
-  disconnected: () => attachment.disconnected(),
+  disconnected: () => {
+    investigates = false;
+    attachment.disconnected();
+  },
   received: (data) => {
     const frame = readable(data);
     if (frame === undefined) return;
-    if (frame.kind === "saved" || frame.kind === "heard") return post(frame);
+    if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings") return post(frame);
+    if (frame.kind === "welcome") investigates = frame.investigates === true;
     attachment.received(frame);
   },
   answered: () => outputs.answered(),
@@ -83,10 +90,16 @@ async function leave(patienceMs: number): Promise<void> {
   post({ kind: "left", unsettled });
 }
 
+function investigate(question: Extract<ToThread, { kind: "investigate" }>): void {
+  if (investigates) line.send(question);
+  else post({ kind: "findings", id: question.id });
+}
+
 parentPort?.on("message", (message: ToThread) => {
   if (message.kind === "results") attachment.results(message.batch);
   else if (message.kind === "outputs") outputs.add(message);
   else if (message.kind === "save") line.send(message);
+  else if (message.kind === "investigate") investigate(message);
   else if (message.kind === "leaving") attachment.leave();
   else void leave(message.patienceMs);
 });

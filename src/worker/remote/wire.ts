@@ -11,8 +11,8 @@ import type { ResultBatch, StartBatch } from "../types.ts";
 import type { GateFrame, WorkerFrame } from "./messages.ts";
 
 const kinds = {
-  hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6,
-  welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, saved: 23, heard: 24,
+  hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6, investigate: 7,
+  welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, saved: 23, heard: 24, findings: 25,
 } as const;
 const names = new Map<number, string>(Object.entries(kinds).map(([name, kind]) => [kind, name]));
 
@@ -56,7 +56,8 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
         return { kind };
       case "hello":
       case "save":
-        return { ...(JSON.parse(input.string()) as Extract<WorkerFrame, { kind: "hello" | "save" }>), kind } as WorkerFrame;
+      case "investigate":
+        return { ...(JSON.parse(input.string()) as WorkerFrame), kind } as WorkerFrame;
       default:
         throw unreadable();
     }
@@ -90,6 +91,7 @@ export function decodeGateFrame(data: Uint8Array): GateFrame {
       case "stop":
       case "saved":
       case "heard":
+      case "findings":
         return { ...(JSON.parse(input.string()) as GateFrame), kind } as GateFrame;
       default:
         throw unreadable();

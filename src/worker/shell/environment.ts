@@ -5,7 +5,7 @@ import fs from "node:fs";
 import os from "node:os";
 import { formatInstant } from "../../base/time.ts";
 import type { RunContext } from "../executor.ts";
-import { newsForm } from "../news.ts";
+import { messageForm } from "../news.ts";
 import { wordsOf } from "../templates.ts";
 import { upstreamText } from "../upstream.ts";
 
@@ -50,8 +50,9 @@ export function environmentOf(base: Environment, declared: Environment, context:
 
 function newsVariables({ news, executionId }: RunContext): Environment {
   if (news === undefined) return {};
-  const { text, title, severity } = wordsOf(news, executionId);
-  return { PAWL_TEXT: text, PAWL_TITLE: title, PAWL_SEVERITY: severity, PAWL_EVENTS: JSON.stringify(newsForm(news)) };
+  const { text, details, title, severity } = wordsOf(news, executionId);
+  const events = JSON.stringify(messageForm(news));
+  return { PAWL_TEXT: text, PAWL_DETAILS: details, PAWL_TITLE: title, PAWL_SEVERITY: severity, PAWL_EVENTS: events };
 }
 
 /** A container may run as a number that no user has. */

@@ -1,0 +1,28 @@
+// Checks the values of the [alerts] settings, and derives the dashboard's address if none is set.
+
+import { isLoopback, isUnspecified } from "../base/address.ts";
+import { limits } from "../limits.ts";
+import { parseAddress } from "./address.ts";
+
+/** The URL without a slash at the end. Undefined if a path can't be appended to it, or if it would put a password into messages. */
+export function dashboardUrlIn(text: string): string | undefined {
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) return undefined;
+  return url.href.length > limits.dashboardUrlMaxChars ? undefined : url.href.replace(/\/+$/, "");
+}
+
+/** Undefined for an address that leads nowhere from the reader's machine. */
+export function memberUrl(api: string, isSecure: boolean): string | undefined {
+  const address = parseAddress(api);
+  if (address === undefined || isLoopback(address.host) || isUnspecified(address.host)) return undefined;
+  return dashboardUrlIn(`${isSecure ? "https" : "http"}://${api}`);
+}
+
+export function isTimeZone(name: string): boolean {
+  try {
+    return new Intl.DateTimeFormat("en", { timeZone: name }).resolvedOptions().timeZone !== "";
+  } catch (error) {
+    if (error instanceof RangeError) return false;
+    throw error;
+  }
+}

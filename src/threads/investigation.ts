@@ -1,0 +1,101 @@
+// Finds out, on a member, what an alert's message says about failed runs: their node and the end of their output.
+// A message never waits longer than it allows for this, and goes out with whatever has arrived by then.
+// An alert gets the output of its own namespace only. Its target's answer or its command's output can repeat the message, and
+// everybody who reads logs in the alert's namespace can read those.
+
+import { PawlError } from "../base/errors.ts";
+import type { ExecutionView, JobView } from "../jobs/views.ts";
+import type { System } from "../system.ts";
+import { NOT_FETCHED, detailedEvents } from "../worker/briefing.ts";
+import type { FailedEvent, FailedRun, Findings, Investigate } from "../worker/briefing.ts";
+import { tailOf } from "../worker/tail.ts";
+import { memberIds } from "./outputsearch.ts";
+import type { FoundOutput, OutputSources } from "./outputsearch.ts";
+
+export type AlertSettings = Pick<Findings, "dashboardUrl" | "timeZone"> & { readonly includesOutput: boolean };
+
+const FOREIGN = "isn't included: the job and the alert are in different namespaces";
+
+export function investigator(sources: OutputSources, settings: AlertSettings, system: Pick<System, "after">): Investigate {
+  const { includesOutput, dashboardUrl } = settings;
+  let { timeZone } = settings;
+  return async (executionId, withinMs) => {
+    timeZone ??= new Intl.DateTimeFormat().resolvedOptions().timeZone;
+    let expire = (): void => undefined;
+    const expired = new Promise<undefined>((resolve) => (expire = () => resolve(undefined)));
+    const timer = system.after(withinMs, expire);
+    try {
+      const runs = await new Investigation(sources, includesOutput, expired).runsOf(executionId);
+      return { runs, dashboardUrl, timeZone };
+    } finally {
+      timer.cancel();
+    }
+  };
+}
+
+class Investigation {
+  private readonly sources: OutputSources;
+  private readonly includesOutput: boolean;
+  private readonly expired: Promise<undefined>;
+
+  constructor(sources: OutputSources, includesOutput: boolean, expired: Promise<undefined>) {
+    this.sources = sources;
+    this.includesOutput = includesOutput;
+    this.expired = expired;
+  }
+
+  /** Undefined if the alert's own execution can't be read. */
+  async runsOf(alertExecutionId: string): Promise<readonly FailedRun[] | undefined> {
+    const execution = await this.execution(alertExecutionId);
+    if (execution?.news === undefined) return undefined;
+    const alert = await this.job(execution.jobId);
+    return Promise.all(detailedEvents(execution.news).map((event) => this.runOf(event, alert?.spec.namespace)));
+  }
+
+  private async runOf(event: FailedEvent, namespace: string | undefined): Promise<FailedRun> {
+    const { executionId, jobId, atMs, attempts } = event;
+    const [execution, job] = await Promise.all([this.execution(executionId), this.job(jobId)]);
+    const run = { executionId, nodeId: execution?.nodeId };
+    if (!this.includesOutput) return run;
+    // A job that was created after the failure only has the same id, and can be in another namespace.
+    if (namespace === undefined || job === undefined || job.createdAtMs > atMs) return { ...run, outputError: NOT_FETCHED };
+    if (job.spec.namespace !== namespace) return { ...run, outputError: FOREIGN };
+    return { ...run, ...(await this.outputOf(executionId, attempts ?? execution?.attempt ?? 1, run.nodeId)) };
+  }
+
+  /** A worker's output is on the members that it was attached to, which can be any. */
+  private async outputOf(executionId: string, attempt: number, nodeId = ""): Promise<Pick<FailedRun, "output" | "outputError">> {
+    const members = await this.inTime(memberIds(this.sources));
+    if (members === undefined) return { outputError: NOT_FETCHED };
+    const nodes = members.includes(nodeId) ? [nodeId] : members;
+    const found = await Promise.all(nodes.map((node) => this.inTime(this.keptBy(node, executionId, attempt))));
+    const parts = found.flatMap((each) => each?.parts ?? []).filter((part) => part.attempt === attempt);
+    const silent = nodes.filter((_, at) => found[at] === undefined || found[at].isAway === true);
+    if (parts.length > 0 || silent.length === 0) return { output: tailOf(parts) };
+    return { outputError: `${NOT_FETCHED}: no answer from ${silent.join(", ")}` };
+  }
+
+  private async keptBy(node: string, executionId: string, attempt: number): Promise<FoundOutput> {
+    const { sources } = this;
+    return node === sources.self ? { parts: await sources.own(executionId, attempt) } : sources.ask(node, executionId, attempt);
+  }
+
+  private async execution(executionId: string): Promise<ExecutionView | undefined> {
+    const answer = await this.inTime(this.sources.query({ kind: "execution", executionId }));
+    return answer?.kind === "execution" ? answer.execution : undefined;
+  }
+
+  private async job(jobId: string): Promise<JobView | undefined> {
+    const answer = await this.inTime(this.sources.query({ kind: "job", jobId }));
+    return answer?.kind === "job" ? answer.job : undefined;
+  }
+
+  /** Undefined if the answer is refused or comes too late. */
+  private inTime<T>(answer: Promise<T>): Promise<T | undefined> {
+    const unlessRefused = answer.catch((error: unknown) => {
+      if (error instanceof PawlError) return undefined;
+      throw error;
+    });
+    return Promise.race([unlessRefused, this.expired]);
+  }
+}

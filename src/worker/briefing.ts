@@ -1,0 +1,59 @@
+// An alert's news together with what is found out when its message is sent: where the failed runs ran, their last output, and whether
+// the message is late. None of this goes through the log, so two attempts to deliver a message can differ.
+
+import type { News, NewsEvent } from "../jobs/about.ts";
+import { limits } from "../limits.ts";
+
+export type FailedRun = {
+  readonly executionId: string;
+  readonly nodeId?: string | undefined;
+  /** The last lines, safe to show (tail.ts). Empty if the run wrote nothing; absent if there is an error or the setting is off. */
+  readonly output?: string | undefined;
+  /** Why there is no output. It completes "The output ...". */
+  readonly outputError?: string | undefined;
+};
+
+/** What a member knows beyond the news. */
+export type Findings = {
+  readonly runs?: readonly FailedRun[] | undefined;
+  /** Without a slash at the end. */
+  readonly dashboardUrl?: string | undefined;
+  /** For readable times; UTC if absent. */
+  readonly timeZone?: string | undefined;
+};
+
+/** `ageMs` counts from the first event. */
+export type Late = { readonly ageMs: number; readonly attempt: number };
+
+export type Briefing = News & Findings & { readonly late?: Late | undefined };
+
+/** Looks up the findings for an execution of an alert. Resolves after about `withinMs` at most, with undefined if it has none. */
+export type Investigate = (executionId: string, withinMs: number) => Promise<Findings | undefined>;
+
+export type FailedEvent = NewsEvent & { readonly jobId: string; readonly executionId: string };
+
+/** The failures that get details: the first one of each job, for the first few jobs. */
+export function detailedEvents({ events }: News): readonly FailedEvent[] {
+  const failed = events.filter((each): each is FailedEvent => {
+    return each.event === "failed" && each.jobId !== undefined && each.executionId !== undefined;
+  });
+  return failed.filter(({ jobId }, at) => failed.findIndex((each) => each.jobId === jobId) === at).slice(0, limits.alertRunsMax);
+}
+
+export const NOT_FETCHED = "couldn't be fetched";
+
+export function withoutFindings(news: News): Findings {
+  return { runs: detailedEvents(news).map(({ executionId }) => ({ executionId, outputError: NOT_FETCHED })) };
+}
+
+type Sending = { readonly nowMs: number; readonly dueAtMs: number; readonly everyMs: number; readonly attempt: number };
+
+/**
+ * Waiting for the alert's interval doesn't make a message late. A redriven message, or one that takes over undelivered events, can be
+ * on time itself while its events are old.
+ */
+export function latenessOf({ events }: News, { nowMs, dueAtMs, everyMs, attempt }: Sending): Late | undefined {
+  const firstAtMs = Math.min(dueAtMs, ...events.map(({ atMs }) => atMs));
+  const expectedAtMs = Math.min(dueAtMs, firstAtMs + Math.max(everyMs, limits.alertQuietMaxMs));
+  return nowMs - expectedAtMs < limits.alertLateMs ? undefined : { ageMs: nowMs - firstAtMs, attempt };
+}

@@ -1,0 +1,118 @@
+// The detailed text of an alert's message, for people: readable times, and for failed runs the node, the last output and the next step.
+// The text never exceeds its style's length. Output lines are set apart, so they can't pass for the message's own words.
+
+import { limits } from "../limits.ts";
+import type { NewsEvent } from "../jobs/about.ts";
+import type { Briefing, FailedRun } from "./briefing.ts";
+import { counted, cutTo, lineOf, linkTo, logsCommand, notesOf } from "./news.ts";
+
+/** How a destination takes text. */
+export type Style = {
+  readonly maxChars: number;
+  escape(text: string): string;
+  quote(lines: readonly string[]): string;
+  link(url: string): string;
+};
+
+export const plainStyle: Style = {
+  maxChars: limits.alertDetailsMaxChars,
+  escape: (text) => text,
+  quote: (lines) => lines.map((line) => `| ${line}`).join("\n"),
+  link: (url) => url,
+};
+
+export const slackStyle: Style = { ...plainStyle, maxChars: limits.slackTextMaxChars };
+
+/** Discord renders Markdown, except in a code block. Angle brackets keep it from fetching a preview of a link. */
+export const discordStyle: Style = {
+  maxChars: limits.discordTextMaxChars,
+  escape: (text) => text.replace(/[\\`*_~|[\]<>]|:(?=\/\/)/g, "\\$&"),
+  quote: (lines) => ["```", ...lines.map((line) => line.replaceAll("```", "'''")), "```"].join("\n"),
+  link: (url) => `<${url}>`,
+};
+
+/** A run gets details only if there is this much room for each. */
+const RUN_MIN_CHARS = 1_400;
+/** What runs with details leave for the other events. */
+const OTHERS_SHARE = 0.25;
+const LINE_MIN_CHARS = 160;
+const COUNT_CHARS = 40;
+const GAP = "\n\n";
+
+export function detailedText(briefing: Briefing, style: Style = plainStyle): string {
+  const { events, more } = briefing;
+  const notes = notesOf(briefing).map((note) => cutTo(style.escape(note), limits.alertNoteMaxChars)).join("\n");
+  let roomChars = style.maxChars - notes.length - COUNT_CHARS;
+  const blocks = blocksOf(briefing, style, roomChars);
+  for (const block of blocks.values()) roomChars -= block.length + 2 * GAP.length;
+  const lineMaxChars = Math.max(LINE_MIN_CHARS, Math.floor(roomChars / Math.max(1, events.length - blocks.size)) - 1);
+  const parts = events.flatMap((event) => {
+    const block = blocks.get(event);
+    if (block !== undefined) return [`\n${block}\n`];
+    const id = event.event === "failed" && event.executionId !== undefined ? ` (execution ${event.executionId})` : "";
+    const line = cutTo(headline(event, briefing, style), lineMaxChars - id.length) + id;
+    roomChars -= line.length + 1;
+    return roomChars < 0 ? [] : [line];
+  });
+  const others = events.length - parts.length + more;
+  const body = [...parts, ...(others === 0 ? [] : [`and ${counted(others)} more`])].join("\n").replaceAll("\n\n\n", GAP).trim();
+  return notes === "" ? body : `${notes}${GAP}${body}`;
+}
+
+function blocksOf(briefing: Briefing, style: Style, roomChars: number): ReadonlyMap<NewsEvent, string> {
+  const { events, runs = [] } = briefing;
+  const shown = runs.slice(0, Math.floor(style.maxChars / RUN_MIN_CHARS));
+  const maxChars = Math.floor((roomChars * (events.length > shown.length ? 1 - OTHERS_SHARE : 1)) / shown.length) - 2 * GAP.length;
+  return new Map(shown.flatMap((run) => {
+    const event = events.find((each) => each.event === "failed" && each.executionId === run.executionId);
+    return event === undefined ? [] : [[event, blockOf(event, run, briefing, style, maxChars)] as const];
+  }));
+}
+
+function blockOf(event: NewsEvent, run: FailedRun, briefing: Briefing, style: Style, maxChars: number): string {
+  const { executionId, nodeId, output, outputError } = run;
+  const url = linkTo(briefing, executionId);
+  const head = [
+    cutTo(headline(event, briefing, style), Math.floor(maxChars / 3)),
+    style.escape(`Execution ${executionId}${nodeId === undefined ? "" : ` on node ${nodeId}`}`),
+  ];
+  const foot = [`Full output: ${logsCommand(executionId)}`, ...(url === undefined ? [] : [`Dashboard: ${style.link(url)}`])];
+  const around = (middle: readonly string[]): string => [...head, ...middle, ...foot].join("\n");
+  if (outputError !== undefined) return around([cutTo(style.escape(`The output ${outputError}.`), LINE_MIN_CHARS)]);
+  if (output === "") return around(["No output was found."]);
+  for (const lines = output?.split("\n") ?? []; lines.length > 0; lines.shift()) {
+    const block = around(["Last lines of output:", style.quote(lines)]);
+    if (block.length <= maxChars) return block;
+  }
+  return around([]);
+}
+
+function headline(event: NewsEvent, { timeZone = "UTC" }: Briefing, style: Style): string {
+  return style.escape(lineOf(event, (atMs) => readableTime(atMs, timeZone)));
+}
+
+/** "03:10:00 CET on Sun 20 Dec 2026". A worker may not know a time zone that its member knows, and then uses UTC. */
+function readableTime(atMs: number, timeZone: string): string {
+  const parts = (formatIn(timeZone) ?? formatIn("UTC"))?.formatToParts(atMs) ?? [];
+  const named = Object.fromEntries(parts.map(({ type, value }) => [type, value]));
+  const { hour, minute, second, timeZoneName, weekday, day, month, year } = named;
+  return `${hour}:${minute}:${second} ${timeZoneName} on ${weekday} ${day} ${month} ${year}`;
+}
+
+/** Making a format is slow, and a node uses one time zone. */
+let last: { readonly timeZone: string; readonly format: Intl.DateTimeFormat } | undefined;
+
+function formatIn(timeZone: string): Intl.DateTimeFormat | undefined {
+  if (last?.timeZone === timeZone) return last.format;
+  try {
+    const format = new Intl.DateTimeFormat("en-GB", {
+      timeZone, timeZoneName: "short", weekday: "short", day: "numeric", month: "short", year: "numeric",
+      hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23",
+    });
+    last = { timeZone, format };
+    return format;
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,181 @@
+// Checks what an alert's message says about failed runs: how it is found out, how it reads, and that hostile output stays harmless.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { OutputPart } from "../../src/api/backend.ts";
+import { alertForms } from "../../src/client/alertforms.ts";
+import type { News, NewsEvent } from "../../src/jobs/about.ts";
+import type { Answer } from "../../src/jobs/views.ts";
+import { limits } from "../../src/limits.ts";
+import { investigator } from "../../src/threads/investigation.ts";
+import type { OutputSources } from "../../src/threads/outputsearch.ts";
+import { latenessOf } from "../../src/worker/briefing.ts";
+import type { Briefing, FailedRun } from "../../src/worker/briefing.ts";
+import { detailedText, discordStyle, plainStyle, slackStyle } from "../../src/worker/details.ts";
+import { toldPayload } from "../../src/worker/http/telling.ts";
+import { tailOf } from "../../src/worker/tail.ts";
+import { HandMade, TestSystem, runnerWith, settled, startBatch, stopBatch } from "./fixtures.ts";
+
+const atMs = Date.UTC(2026, 11, 20, 2, 10);
+const failed: NewsEvent = { event: "failed", atMs, jobId: "load", executionId: "x-1", attempts: 2, text: "exit code 3" };
+const news: News = { events: [failed], more: 0 };
+const briefing: Briefing = {
+  ...news, timeZone: "Europe/Berlin", dashboardUrl: "https://pawl.example.com",
+  runs: [{ executionId: "x-1", nodeId: "b", output: "reading\ndisk full" }],
+};
+
+function numbered(word: string, from: number, to: number): string[] {
+  return Array.from({ length: to - from + 1 }, (_, at) => `${word} ${from + at}`);
+}
+
+test("a failure is described with its time, node, output and next step", () => {
+  assert.deepEqual(detailedText({ ...briefing, events: [failed, { ...failed, executionId: "x-2" }], more: 5 }).split("\n"), [
+    "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3",
+    "Execution x-1 on node b",
+    "Last lines of output:",
+    "| reading",
+    "| disk full",
+    "Full output: pawl execution logs x-1",
+    "Dashboard: https://pawl.example.com/executions/x-1",
+    "",
+    "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3 (execution x-2)",
+    "and 5 more",
+  ]);
+  assert.match(detailedText({ ...briefing, timeZone: "Mars/Olympus" }), /^load failed at 02:10:00 UTC on Sun /);
+});
+
+test("services get the details, a webhook gets them as new fields, and a user's {{text}} stays short", () => {
+  const sent = (payload: object): string => JSON.stringify(toldPayload(payload, briefing, "x-9"));
+  const url = "https://example.com/hook";
+  const forms = [alertForms.slack(url), alertForms.teams(url), alertForms.discord(url), alertForms.pagerduty("k".repeat(32))];
+  for (const { payload } of [...forms, { payload: { url, body: "{{details}}" } }]) assert.match(sent(payload), /disk full/);
+  assert.doesNotMatch(sent({ url, body: { text: "{{text}}" } }), /disk full/);
+  const { body } = JSON.parse(sent({ url })) as { body: { text: string; details: string; events: object[] } };
+  assert.equal(body.text, "load failed at 2026-12-20T02:10:00.000Z after 2 attempts: exit code 3");
+  assert.equal(body.details, detailedText(briefing));
+  assert.deepEqual(body.events, [{
+    event: "failed", at: "2026-12-20T02:10:00.000Z", job_id: "load", execution_id: "x-1", attempts: 2, text: "exit code 3", node_id: "b",
+    output: "reading\ndisk full", logs_command: "pawl execution logs x-1", dashboard_url: "https://pawl.example.com/executions/x-1",
+  }]);
+});
+
+test("the longest message fits every service, keeps the last line of output, and counts every event", () => {
+  for (const filler of ["e", "*", "`", "😀"]) {
+    for (const count of [1, 2, 3, 4, limits.alertEventsMax]) {
+      const text = filler.repeat(512);
+      const events = numbered("", 1, count).map((_, n) => ({ ...failed, jobId: `${n}`.padEnd(128, "_"), executionId: `x-${n}`, text }));
+      const output = tailOf([{ stream: "stdout", text: `${`${text}\n`.repeat(30)}the end` }]);
+      const runs = events.slice(0, limits.alertRunsMax).map(({ executionId }) => ({ executionId, nodeId: "n".padEnd(63, "_"), output }));
+      const dashboardUrl = "https://".padEnd(limits.dashboardUrlMaxChars, "a");
+      const notes = { late: { ageMs: 9e7, attempt: 300 }, undelivered: { count: 99_000, error: text } };
+      for (const style of [plainStyle, slackStyle, discordStyle]) {
+        const shown = detailedText({ events, more: 1_000, runs, dashboardUrl, ...notes }, style);
+        assert.ok(shown.length <= style.maxChars && shown.isWellFormed(), `${shown.length} of ${style.maxChars}`);
+        assert.match(shown, /the end/);
+        const counted = Number(/and ([\d,]+) more$/.exec(shown)?.[1]?.replace(",", ""));
+        assert.equal(counted + (shown.match(/xecution x-/g)?.length ?? 0), 1_000 + count);
+      }
+    }
+  }
+});
+
+test("output can't end its code block in Discord", () => {
+  const runs = [{ executionId: "x-1", output: "`````\n[click](https://evil.example)\n```" }];
+  const [before, inside, after, ...rest] = detailedText({ ...news, runs }, discordStyle).split("```");
+  assert.deepEqual([before, inside, after].map((part) => part?.includes("click")), [false, true, false]);
+  assert.deepEqual(rest, []);
+});
+
+test("the streams share 20 lines, with errors last", () => {
+  const tail = (out: number, err: number): string[] => tailOf([
+    { stream: "stderr", text: numbered("err", 1, err).join("\n") }, { stream: "stdout", text: `${numbered("out", 1, out).join("\n")}\n\n` },
+  ]).split("\n");
+  assert.deepEqual(tail(50, 0), numbered("out", 31, 50));
+  assert.deepEqual(tail(50, 2), [...numbered("out", 33, 50), ...numbered("err", 1, 2)]);
+  assert.deepEqual(tail(50, 50), [...numbered("out", 41, 50), ...numbered("err", 41, 50)]);
+});
+
+test("escape sequences, control characters and progress bars are removed from output", () => {
+  const text = "\u001b[1;31mred\u001b[0m\0\u202e\ud800\r\n10%\r100%\n\u001b]8;;https://evil.example\u001b\\link\u001b]8;;\u0007\ta\u2028b";
+  assert.equal(tailOf([{ stream: "stdout", text }]), "red\ufffd\n100%\nlink  ab");
+  assert.equal(tailOf([{ stream: "stdout", text: "x".repeat(100_000) }]).length, limits.alertOutputLineMaxChars);
+});
+
+test("a message is late a minute after it was due, but not for waiting out its interval", () => {
+  const everyMs = 300_000;
+  const late = (dueAfterMs: number, nowAfterMs: number): unknown => {
+    return latenessOf(news, { dueAtMs: atMs + dueAfterMs, nowMs: atMs + nowAfterMs, everyMs, attempt: 2 })?.ageMs;
+  };
+  assert.deepEqual([late(1_000, 5_000), late(1_000, 61_000)], [undefined, 61_000]);
+  assert.deepEqual([late(everyMs, everyMs + 5_000), late(3_600_000, 3_600_000)], [undefined, 3_600_000]);
+});
+
+type Cluster = {
+  readonly ranOn?: string;
+  readonly job?: { readonly namespace?: string; readonly createdAtMs?: number };
+  /** By member. One that is missing never answers. */
+  readonly kept?: Readonly<Record<string, readonly OutputPart[] | "away">>;
+  readonly includesOutput?: boolean;
+};
+
+/** What member a finds out about x-1 for the alert's execution x-9, and whom it asks. */
+async function investigated({ ranOn = "b", job = {}, kept = {}, includesOutput = true }: Cluster): Promise<[FailedRun?, ...string[]]> {
+  const { namespace = "ops", createdAtMs = 0 } = job;
+  const asked: string[] = [];
+  const sources: OutputSources = {
+    self: "a",
+    query: async (query) => Object.assign({ kind: query.kind } as Answer, {
+      cluster: { members: [{ id: "a" }, { id: "b" }, { id: "c" }] },
+      execution: "executionId" in query && query.executionId === "x-9" ? { jobId: "page", news } : { nodeId: ranOn },
+      job: "jobId" in query && query.jobId === "page" ? { spec: { namespace: "ops" } } : { spec: { namespace }, createdAtMs },
+    }),
+    own: async () => undefined,
+    ask: (node) => new Promise((resolve) => {
+      asked.push(node);
+      const parts = kept[node];
+      if (parts !== undefined) resolve(parts === "away" ? { parts: undefined, isAway: true } : { parts });
+    }),
+  };
+  const system = new TestSystem();
+  const found = investigator(sources, { includesOutput }, system)("x-9", limits.alertFetchMs);
+  await settled();
+  system.advance(limits.alertFetchMs);
+  return [(await found)?.runs?.[0] as FailedRun, ...asked];
+}
+
+const written = [1, 2].map((attempt): OutputPart => ({ attempt, stream: "stdout", text: `attempt ${attempt}\n`, truncated: false }));
+
+test("the last attempt's output comes from the member that ran it, or from any member for a worker", async () => {
+  const run = { executionId: "x-1", output: "attempt 2" };
+  assert.deepEqual(await investigated({ kept: { b: written } }), [{ ...run, nodeId: "b" }, "b"]);
+  assert.deepEqual(await investigated({ ranOn: "w1", kept: { c: written } }), [{ ...run, nodeId: "w1" }, "b", "c"]);
+  assert.deepEqual(await investigated({ kept: { b: [] } }), [{ ...run, nodeId: "b", output: "" }, "b"]);
+});
+
+test("a member that is dead or silent doesn't hold up the message", async () => {
+  const run = { executionId: "x-1", nodeId: "b", outputError: "couldn't be fetched: no answer from b" };
+  assert.deepEqual(await investigated({ kept: { b: "away" } }), [run, "b"]);
+  assert.deepEqual(await investigated({}), [run, "b"]);
+  assert.match(detailedText({ ...news, runs: [run] }), /\nThe output couldn't be fetched: no answer from b\.\nFull output: pawl /);
+});
+
+test("no output is fetched of another namespace, of an earlier job with the same id, or with the setting off", async () => {
+  const kept = { b: written };
+  for (const cluster of [{ job: { namespace: "billing" } }, { job: { createdAtMs: atMs + 1 } }, { includesOutput: false }]) {
+    const [run, ...asked] = await investigated({ ...cluster, kept });
+    assert.deepEqual([run?.nodeId, run?.output, asked], ["b", undefined, []]);
+  }
+});
+
+test("an alert leaves most of its timeout for delivery, goes out without findings, and isn't sent once it is cancelled", async () => {
+  const executor = new HandMade();
+  const allowed: number[] = [];
+  const { runner, rows } = runnerWith([executor], 100, undefined, async (_, withinMs) => void allowed.push(withinMs));
+  const start = { type: "hand", details: { news } };
+  runner.start(startBatch([{ ...start, sequence: 1, token: 1, timeoutMs: 1_000 }, { ...start, sequence: 2, token: 2 }]));
+  runner.stop(stopBatch(2, 2));
+  await settled();
+  assert.deepEqual(allowed, [250, limits.alertFetchMs]);
+  assert.deepEqual(executor.contexts.map((context) => context.news?.runs), [[{ executionId: "x-1", outputError: "couldn't be fetched" }]]);
+  assert.deepEqual(rows().map(({ sequence, outcome }) => [sequence, outcome]), [[2, "cancelled"]]);
+});
