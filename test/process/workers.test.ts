@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import type { Execution, NewJob } from "../../src/client/index.ts";
+import type { Client, Execution, NewJob } from "../../src/client/index.ts";
 import { createWorker } from "../../src/workernode.ts";
 import { layOut, Pawl, TOKEN, until } from "../support/processes.ts";
 
@@ -20,6 +20,28 @@ async function refused(t: TestContext, folder: string, api: string): Promise<voi
   t.after(() => stranger.kill("SIGKILL"));
   assert.equal((await stranger.ended).code, 1);
   assert.match(stranger.stderr, /this token is not known here/);
+}
+
+/** An alert that runs on a worker gets a failed run's node and output from its member. */
+async function alerted(client: Client, api: string): Promise<void> {
+  let details: string | undefined;
+  const worker = await createWorker({
+    servers: [api], token: TOKEN, name: "pager",
+    handlers: {
+      broken: ({ logger }) => {
+        logger.error("disk full");
+        throw new Error("broken");
+      },
+      page: ({ news }) => void (details = news?.details),
+    },
+  });
+  try {
+    await client.jobs.submit({ job_id: "page", job_type: "page", alert: { on: ["failed"], match: { job_id: "broken" } } });
+    await client.jobs.submit({ job_id: "broken", job_type: "broken", schedule_time: new Date().toISOString(), retry: { max_attempts: 1 } });
+    assert.match(await until("the alert has run", 20_000, () => details), / on node pager\nLast lines of output:\n\| error disk full\n/);
+  } finally {
+    await worker.stop();
+  }
 }
 
 test("workers take work, outlive the member that they speak to, and leave in order", { timeout: 120_000 }, async (t) => {
@@ -38,7 +60,7 @@ test("workers take work, outlive the member that they speak to, and leave in ord
     return run !== undefined && ["completed", "failed", "unknown"].includes(run.status) ? run : undefined;
   });
 
-  await refused(t, folder, first.api);
+  await Promise.all([refused(t, folder, first.api), alerted(client, first.api)]);
 
   await assert.rejects(submit({ job_id: "early", job_type: "greet" }), /no executor for "greet"/);
   const greeted: unknown[] = [];
