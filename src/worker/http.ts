@@ -86,7 +86,7 @@ async function exchange(
     // undici looks at the signal only when it is connected; it then sends nothing.
     const { statusCode, headers, body } = await Promise.race([answer, abortOf(context.signal)]);
     circuits.answered(request.url.origin);
-    const waitMs = askedWaitMs(statusCode, headers, system.wallMs());
+    const waitMs = askedWaitMs(headers, system.wallMs());
     const error = statusError(request, statusCode, headers, waitMs);
     const text = new BodyText(headers, context.output);
     const value = context.keepsResult === true && error === undefined ? new BodyValue(headers) : undefined;

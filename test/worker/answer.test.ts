@@ -20,9 +20,7 @@ test("Retry-After: seconds, or a date of any of the three forms, by the target's
     [{ "retry-after": "Sat, 21 Nov 2026 11:59:00 GMT" }, 0],
     [{ "retry-after": "Sat, 21 Nov 2026 15:00:30 GMT", date: "Sat, 21 Nov 2026 15:00:00 GMT" }, 30_000],
   ];
-  for (const [headers, waitMs] of cases) assert.equal(askedWaitMs(503, headers, NOON), waitMs, JSON.stringify(headers));
-  const asked = { "retry-after": "120" };
-  assert.deepEqual([429, 200, 500, 302].map((status) => askedWaitMs(status, asked, NOON)), [120_000, 0, 0, 0]);
+  for (const [headers, waitMs] of cases) assert.equal(askedWaitMs(headers, NOON), waitMs, JSON.stringify(headers));
 });
 
 test("an unexpected status is named for what it is, and tells nothing of a URL but the host", () => {
@@ -39,6 +37,7 @@ test("an unexpected status is named for what it is, and tells nothing of a URL b
     assert.equal(statusError(request, status, location === undefined ? {} : { location }, 0), `HTTP ${status}, expected 200-299${text}`);
   }
   assert.equal(statusError(request, 429, {}, 1_500), "HTTP 429, expected 200-299: the target asks to wait 2 s");
+  assert.match(statusError(request, 302, {}, 1_500) ?? "", /: redirects are not followed; the target asks to wait 2 s$/);
   assert.equal(statusError(request, 204, {}, 0), undefined);
 });
 

@@ -67,6 +67,14 @@ test("a request carries the execution's id, token, attempt, job, time and trace"
   assert.equal(Buffer.from(body ?? "", "latin1").toString(), '{"k":"ü"}');
 });
 
+test("Retry-After is heeded with any status that fails the attempt", async () => {
+  for (const status of [413, 500, 200]) {
+    const { url } = await rawServer(`HTTP/1.1 ${status} X\r\nretry-after: 120\r\ncontent-length: 0\r\n\r\n`);
+    const failure = { ok: false, error: `HTTP ${status}, expected 200-299: the target asks to wait 120 s`, waitMs: 120_000 };
+    assert.deepEqual(await executor.run(contextOf({ url }).context), status === 200 ? { ok: true } : failure);
+  }
+});
+
 test("a body has a type: the one that is given, else JSON for what is JSON, else text", async () => {
   const { url, seen } = await rawServer(OK);
   const bodies: [body: unknown, type: string | undefined][] = [

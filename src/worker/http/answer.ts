@@ -14,18 +14,22 @@ import type { HttpRequest } from "../request.ts";
 export type AnswerHeaders = Dispatcher.ResponseData["headers"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
-const ASKS_TO_WAIT = [429, 503];
 
 /** The error text when the status is not as expected; undefined when it is. `waitMs`: what the target asks for, 0 for nothing. */
 export function statusError(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number): string | undefined {
   const fits = request.expected?.includes(status) ?? (status >= 200 && status <= 299);
   if (fits) return undefined;
   const text = `HTTP ${status}, expected ${request.expected?.join(", ") ?? "200-299"}`;
-  if (waitMs > 0) return `${text}: the target asks to wait ${Math.ceil(waitMs / 1_000)} s`;
-  if (status === 304) return `${text}: nothing has changed for the conditions in payload.headers`;
-  if (!REDIRECTS.includes(status)) return text;
+  const wait = waitMs > 0 ? `the target asks to wait ${Math.ceil(waitMs / 1_000)} s` : "";
+  const remarks = [remarkOn(request, status, headers), wait].filter((remark) => remark !== "");
+  return remarks.length === 0 ? text : `${text}: ${remarks.join("; ")}`;
+}
+
+function remarkOn(request: HttpRequest, status: number, headers: AnswerHeaders): string {
+  if (status === 304) return "nothing has changed for the conditions in payload.headers";
+  if (!REDIRECTS.includes(status)) return "";
   const place = placeOf(valueOf(headers, "location"), request.url);
-  return `${text}: redirects are not followed${place === undefined ? "" : ` (to ${place})`}`;
+  return `redirects are not followed${place === undefined ? "" : ` (to ${place})`}`;
 }
 
 /** Of a header that is there several times the first; "" where it is missing. */
@@ -44,9 +48,9 @@ function placeOf(location: string, from: URL): string | undefined {
  * How long the target asks to be left alone by Retry-After, 0 when it does not. A date is compared with the target's own clock where it
  * tells it.
  */
-export function askedWaitMs(status: number, headers: AnswerHeaders, wallMs: number): number {
+export function askedWaitMs(headers: AnswerHeaders, wallMs: number): number {
   const asked = valueOf(headers, "retry-after").trim();
-  if (!ASKS_TO_WAIT.includes(status) || asked === "") return 0;
+  if (asked === "") return 0;
   if (/^\d+$/.test(asked)) return Math.min(Number(asked) * 1_000, Number.MAX_SAFE_INTEGER);
   const untilMs = dateMs(asked);
   if (untilMs === undefined) return 0;
