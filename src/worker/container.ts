@@ -12,7 +12,7 @@ import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { EngineError, read } from "./container/engine.ts";
-import { StepError, step } from "./container/failures.ts";
+import { StepError, pullReasonOf, step } from "./container/failures.ts";
 import { ContainerFiles, fileNamesFor } from "./container/files.ts";
 import { Frames } from "./container/frames.ts";
 import { Meter } from "./container/meter.ts";
@@ -122,7 +122,7 @@ class Containers {
     } catch (error) {
       if (!(error instanceof EngineError && error.status === 404)) return step(what, Promise.reject(error as Error));
     }
-    await step(`cannot pull ${image}`, pull(this.options.engine, image, login, context));
+    await step(`cannot pull ${image}`, pull(this.options.engine, image, login, context), pullReasonOf);
     return step(what, this.create(body, context));
   }
 

@@ -11,7 +11,9 @@ import { fileURLToPath } from "node:url";
 import type { RunContext } from "../../src/worker/executor.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
+import { EngineError } from "../../src/worker/container/engine.ts";
 import { openEngine, removeAllOf, usualSocket } from "../../src/worker/container/engines.ts";
+import { pullReasonOf, reasonOf } from "../../src/worker/container/failures.ts";
 import { ownerIn } from "../../src/worker/container/owner.ts";
 import { partsOf } from "../../src/worker/container/pull.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
@@ -282,6 +284,17 @@ test("what watches a worker removes its containers once it is gone", async () =>
   guardian.stdin.end();
   const [code] = (await once(guardian, "exit")) as [number];
   assert.deepEqual([code, engine.containers.size, existsSync(dataDir)], [0, 0, false]);
+});
+
+test("only what a registry can have caused is blamed on it", () => {
+  const denied = new EngineError(400, 'runc create failed: unable to start container process: exec: "/app/run": permission denied');
+  assert.equal(reasonOf(denied), `its program "/app/run" can't be executed: permission denied`);
+  const unrelated = ["crun: open executable: Permission denied", "failed to initialize logging driver: connection refused"];
+  for (const words of unrelated) assert.equal(reasonOf(new EngineError(500, words)), words);
+  const local = "mkdir /var/lib/docker/tmp: permission denied";
+  assert.equal(pullReasonOf(new EngineError(500, local)), local);
+  assert.match(pullReasonOf(new EngineError(500, "denied: Permission denied on resource")), /its registry wants another login/);
+  assert.equal(pullReasonOf(new EngineError(500, "dial tcp: connection refused")), "its registry does not answer");
 });
 
 test("a payload that can never run is refused by field", async () => {

@@ -7,11 +7,11 @@ import { EngineError } from "./engine.ts";
 export class StepError extends Error {}
 
 /** What `act` gives; fails with `what`, and why. */
-export async function step<T>(what: string, act: Promise<T>): Promise<T> {
+export async function step<T>(what: string, act: Promise<T>, explain = reasonOf): Promise<T> {
   try {
     return await act;
   } catch (error) {
-    throw new StepError(`${what}: ${reasonOf(error)}`);
+    throw new StepError(`${what}: ${explain(error)}`);
   }
 }
 
@@ -19,12 +19,21 @@ export async function step<T>(what: string, act: Promise<T>): Promise<T> {
 export function reasonOf(error: unknown): string {
   if (!(error instanceof EngineError)) return "Docker or Podman did not answer to the end";
   const words = error.message.replaceAll(/[\p{Cc}\s]+/gu, " ").trim();
-  if (/denied|unauthorized|authentication required/i.test(words)) {
-    return "there is no such image, or its registry wants another login than payload.registry has";
-  }
   if (/manifest unknown|not found: manifest|No such image/i.test(words)) return "there is no such image";
-  if (/connection refused|no such host|i\/o timeout|Client\.Timeout|server misbehaving/i.test(words)) return "its registry does not answer";
   const [, program] = /exec: "([^"]{1,200})": (?:executable file not found|stat .*no such file)/.exec(words) ?? [];
   if (program !== undefined) return `there is no program ${JSON.stringify(program)} in it`;
+  const [, denied] = /exec: "([^"]{1,200})": (?:stat .*)?permission denied/.exec(words) ?? [];
+  if (denied !== undefined) return `its program ${JSON.stringify(denied)} can't be executed: permission denied`;
   return words.slice(0, limits.engineWordsMaxChars) || `Docker or Podman answered with status ${error.status}`;
+}
+
+/** As reasonOf(), for a pull: the only step that a registry takes part in. */
+export function pullReasonOf(error: unknown): string {
+  const words = error instanceof EngineError ? error.message : "";
+  // "permission denied" on its own comes from this machine's kernel.
+  if (/(?<!permission )denied|unauthorized|authentication required/i.test(words)) {
+    return "there is no such image, or its registry wants another login than payload.registry has";
+  }
+  if (/connection refused|no such host|i\/o timeout|Client\.Timeout|server misbehaving/i.test(words)) return "its registry does not answer";
+  return reasonOf(error);
 }
