@@ -2,7 +2,8 @@
 // words for failures are email/failures.ts's.
 // (L1) The library is loaded for the first message: it takes 20 MB and a quarter of a second, and most nodes send none.
 // (L2) The server is the operator's choice: the ranges that are closed to http jobs are open for it.
-// (L3) An attempt is done when the server has taken the message for all recipients. Who got it of several is told when it has not.
+// (L3) An attempt is done when the server has taken the message for all recipients. A retry goes only to those who don't have it yet.
+// (L4) An alert is also done when some have it and the rest are refused for good: if it failed, its news would go to all of them again.
 
 import type { SMTPSentMessageInfo } from "nodemailer";
 import type { MailAddress } from "../base/mailaddress.ts";
@@ -13,6 +14,7 @@ import { mailFailureText, quotedReply } from "./email/failures.ts";
 import type { MailFailure } from "./email/failures.ts";
 import { messageOf, parseEmail } from "./email/message.ts";
 import type { EmailMessage } from "./email/message.ts";
+import { Recipients } from "./email/recipients.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import { failedWith, succeeded } from "./executor.ts";
 import { allAuthorities, isUnknownAuthority } from "./http/authorities.ts";
@@ -30,7 +32,12 @@ export type EmailOptions = {
   readonly ca?: string | undefined;
 };
 
-type Send = (message: EmailMessage, signal: AbortSignal) => Promise<SMTPSentMessageInfo>;
+/** In an error text; the output has all of them. */
+const REFUSALS_NAMED = 2;
+
+/** `to` is what the header shows, `envelopeTo` who gets this copy. */
+type Outgoing = EmailMessage & { readonly envelopeTo: string[] };
+type Send = (message: Outgoing, signal: AbortSignal) => Promise<SMTPSentMessageInfo>;
 
 export function emailExecutor(options: EmailOptions): Executor {
   const place = formatAddress(options.server);
@@ -40,33 +47,44 @@ export function emailExecutor(options: EmailOptions): Executor {
     validate: (payload) => void parseEmail(payload),
     async run(context) {
       const message = messageOf(context, options.from);
+      const recipients = new Recipients(message.to, context);
       try {
-        return outcomeOf(await senders.send(message, context.signal), place, context);
+        const info = await senders.send({ ...message, envelopeTo: recipients.pending }, context.signal);
+        context.output.write("response", `${info.response}\n`);
+        if (info.rejected.length === 0) return succeeded;
+        recipients.noteDelivered(info.accepted);
+        return partialOutcome(noteRefusals(info, context), recipients, place, context);
       } catch (error) {
         if (context.signal.aborted) return failedWith(reasonOf(context.signal.reason));
-        noteRefusals(error, context);
-        return failedWith(mailFailureText(error, place));
+        const refusals = noteRefusals(error, context);
+        const isPartial = recipients.deliveredCount > 0 && (error as MailFailure).command === "RCPT TO";
+        return isPartial ? partialOutcome(refusals, recipients, place, context) : failedWith(mailFailureText(error, place));
       }
     },
   };
 }
 
-/** (L3) */
-function outcomeOf(info: SMTPSentMessageInfo, place: string, context: RunContext): RunOutcome {
-  context.output.write("response", `${info.response}\n`);
-  const [refused] = info.rejected;
-  if (refused === undefined) return succeeded;
-  noteRefusals(info, context);
-  const [{ response = "" } = {}] = (info.rejectedErrors ?? []) as readonly MailFailure[];
-  const others = info.rejected.length > 1 ? ` and ${info.rejected.length - 1} more` : "";
-  const taken = `the message was taken for ${info.accepted.length} of ${info.accepted.length + info.rejected.length}`;
-  return failedWith(`${place}: ${taken}; the server refuses ${refused}${others} (${quotedReply(response)})`);
+/** Some recipients have the message, and the server refuses the others (L3, L4). */
+function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients, place: string, context: RunContext): RunOutcome {
+  const named = refusals.slice(0, REFUSALS_NAMED).map(({ recipient, response = "" }) => `${recipient} (${quotedReply(response)})`);
+  const others = refusals.length > named.length ? ` and ${refusals.length - named.length} more` : "";
+  const taken = `the message was taken for ${recipients.deliveredCount} of ${recipients.count}`;
+  const text = `${place}: ${taken}; the server refuses ${named.join(", ")}${others}`;
+  const { news, jobId, executionId, logger, output } = context;
+  // A test is there to find a wrong address.
+  const isRealAlert = news?.events.some(({ event }) => event !== "test") === true;
+  if (!isRealAlert || refusals.some(({ responseCode = 0 }) => responseCode < 500)) return failedWith(text);
+  output.write("log", `warn ${text}\n`);
+  const refused = refusals.map(({ recipient }) => recipient);
+  logger.warn({ jobId, executionId, refused }, "the mail server refuses some recipients of an alert");
+  return succeeded;
 }
 
-/** All refused recipients, each with what the server said. */
-function noteRefusals(from: unknown, { output }: RunContext): void {
-  const { rejectedErrors = [] } = from as { readonly rejectedErrors?: readonly (MailFailure & { readonly recipient?: string })[] };
+/** Writes all refused recipients to the output, each with what the server said, and returns them. */
+function noteRefusals(from: unknown, { output }: RunContext): readonly MailFailure[] {
+  const { rejectedErrors = [] } = from as { readonly rejectedErrors?: readonly MailFailure[] };
   for (const { recipient = "", response = "" } of rejectedErrors) output.write("response", `${recipient}: ${response}\n`);
+  return rejectedErrors;
 }
 
 class Senders {
@@ -78,7 +96,7 @@ class Senders {
     this.options = options;
   }
 
-  async send(message: EmailMessage, signal: AbortSignal): Promise<SMTPSentMessageInfo> {
+  async send(message: Outgoing, signal: AbortSignal): Promise<SMTPSentMessageInfo> {
     this.sender ??= senderFor(this.options, undefined);
     try {
       return await (await this.sender)(message, signal);
@@ -111,8 +129,9 @@ async function senderFor({ server, from }: EmailOptions, ca: string[] | undefine
     disableFileAccess: true,
     disableUrlAccess: true,
   });
-  return ({ to, subject, text, messageId }, signal) => transport.sendMail({
+  return ({ to, envelopeTo, subject, text, messageId }, signal) => transport.sendMail({
     from: { ...from }, to: to.map((each) => ({ ...each })), subject, text, messageId, signal,
+    envelope: { from: { ...from }, to: envelopeTo.map((address) => ({ name: "", address })) },
     // So that no machine answers with "I am on holiday" (RFC 3834).
     headers: { "auto-submitted": "auto-generated" },
   });

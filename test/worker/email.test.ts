@@ -133,6 +133,57 @@ test("what was not taken says why, in words that name the setting or the field",
   assert.equal((await send(mailer(gone), { to })).error, `${host}:${gone}: nothing listens there (ECONNREFUSED)`);
 });
 
+test("a refusal is blamed on its true cause, whichever command it answers", async () => {
+  let refusal = nobody;
+  const refuse = (_address: unknown, _session: unknown, done: (error: Error) => void): void => done(refusal);
+  const [atSender, atRecipient] = await Promise.all([mailServer({ onMailFrom: refuse }), mailServer({ onRcptTo: refuse })]);
+  const cases: readonly (readonly [code: number, reply: string, words: RegExp])[] = [
+    [530, "5.7.0 Authentication required", /wants a login: put user and password into email\.url/],
+    [530, "5.7.0 Must issue a STARTTLS command first", /wants TLS/],
+    [554, "5.7.1 Relay access denied", /doesn't relay mail for this node/],
+    [451, "4.3.0 Try again later", /can't take the message right now/],
+  ];
+  for (const [responseCode, reply, words] of cases) {
+    refusal = Object.assign(new Error(reply), { responseCode });
+    const sent = await Promise.all([atSender, atRecipient].map(({ port }) => send(mailer(port), { to: "ops@example.com" })));
+    for (const { error = "" } of sent) assert.match(error, words);
+  }
+});
+
+/** Attempts of one execution, each on a node of its own: they share nothing but the checkpoint. */
+function attemptsOf(port: number, to: string, overrides: Partial<RunContext> = {}): () => ReturnType<typeof send> {
+  let checkpoint: string | undefined;
+  return () => send(mailer(port), { to }, { ...overrides, checkpoint, save: (text) => void (checkpoint = text) });
+}
+
+test("each recipient gets a message once, however often others are refused", async () => {
+  let isBusy = true;
+  const busy = Object.assign(new Error("greylisted"), { responseCode: 450 });
+  const { arrived, port } = await mailServer({
+    onRcptTo: ({ address }, _, done) => done(address.startsWith("gone") ? nobody : isBusy && address.startsWith("slow") ? busy : null),
+  });
+  const attempt = attemptsOf(port, "Ops@Bücher.example, dba@example.com, gone@example.com, slow@example.com");
+  assert.match((await attempt()).error ?? "", /taken for 2 of 4; the server refuses gone@example\.com \(.*\), slow@example\.com \("450 /);
+  isBusy = false;
+  for (const { error } of [await attempt(), await attempt()]) {
+    assert.equal(error, `${host}:${port}: the message was taken for 3 of 4; the server refuses gone@example.com ("550 nobody here")`);
+  }
+  assert.deepEqual(arrived.map(({ to }) => to.length), [2, 1]);
+  assert.deepEqual(arrived[1]?.to, ["slow@example.com"]);
+  assert.equal(headerOf(arrived[1] as Arrived, "To"), headerOf(arrived[0] as Arrived, "To"));
+});
+
+test("an alert is delivered once everybody has it who can ever get it, but its test fails", async () => {
+  const { arrived, port } = await mailServer();
+  const newsOf = (event: "failed" | "test"): News => ({ events: [{ event, atMs: 0, jobId: "load", text: "" }], more: 0 });
+  const to = "ops@example.com, gone@example.com";
+  const { error, response } = await attemptsOf(port, to, { news: newsOf("failed") })();
+  assert.deepEqual([error, arrived.length], [undefined, 1]);
+  assert.match(response, /^gone@example\.com: 550 nobody here$/m);
+  assert.match((await attemptsOf(port, to, { news: newsOf("test") })()).error ?? "", /refuses gone@example\.com/);
+  assert.match((await attemptsOf(port, "gone@example.com", { news: newsOf("failed") })()).error ?? "", /refuses the recipients/);
+});
+
 test("a server that says nothing holds an attempt no longer than its timeout", async () => {
   const silent = net.createServer((socket) => void socket.on("error", () => undefined)).listen(0, host);
   await new Promise((resolve) => silent.once("listening", resolve));

@@ -9,6 +9,9 @@ export type MailFailure = Error & {
   readonly originalCode?: string;
   readonly command?: string;
   readonly response?: string;
+  readonly responseCode?: number;
+  /** Where the server refuses one recipient. */
+  readonly recipient?: string;
 };
 
 const REPLY_SHOWN_CHARS = 200;
@@ -28,7 +31,23 @@ export function mailFailureText(error: unknown, place: string): string {
   if (!(error instanceof Error)) return `${place}: the message could not be sent`;
   const { code = "", originalCode = code, command = "", response } = error as MailFailure;
   const said = response === undefined ? "" : ` (${quotedReply(response)})`;
-  return `${place}: ${wordsFor(code, originalCode, command, error)}${said}`;
+  return `${place}: ${causeIn(error) ?? wordsFor(code, originalCode, command, error)}${said}`;
+}
+
+/** What a reply says regardless of the command that it answers: a server may bring these up at the sender or at a recipient. */
+function causeIn({ responseCode = 0, response = "", command = "" }: MailFailure): string | undefined {
+  if (responseCode === 538 || (responseCode === 530 && /TLS|encrypt/i.test(response))) {
+    return "the server wants TLS: remove ?tls=never from email.url, or use smtps://";
+  }
+  if (responseCode === 530) return WORDS["ENOAUTH"];
+  if (command === "STARTTLS") return undefined;
+  if (responseCode >= 400 && responseCode < 500) return "the server can't take the message right now";
+  if (command !== "MAIL FROM" && command !== "RCPT TO") return undefined;
+  if (/authentication (?:is )?required|not authenticated/i.test(response)) return WORDS["ENOAUTH"];
+  if (/\brelay(?:ing)? (?:access )?(?:denied|not permitted)|unable to relay/i.test(response)) {
+    return "the server doesn't relay mail for this node; it may want a user and password in email.url";
+  }
+  return responseCode === 552 && command === "MAIL FROM" ? "the message is too large for the server" : undefined;
 }
 
 function wordsFor(code: string, originalCode: string, command: string, error: Error): string {

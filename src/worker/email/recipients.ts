@@ -1,0 +1,46 @@
+// Owns: which recipients of a message already have it. The execution's checkpoint carries that from one attempt to the next, on any node.
+// It holds positions in payload.to and not addresses, which could be too long for a checkpoint, or come from a secret.
+
+import { domainToASCII } from "node:url";
+import type { MailAddress } from "../../base/mailaddress.ts";
+import { checkpointText } from "../checkpoints.ts";
+import type { RunContext } from "../executor.ts";
+
+export class Recipients {
+  private readonly all: readonly MailAddress[];
+  private readonly save: RunContext["save"];
+  private readonly delivered: Set<number>;
+
+  constructor(all: readonly MailAddress[], { checkpoint, save }: RunContext) {
+    this.all = all;
+    this.save = save;
+    const saved = (JSON.parse(checkpoint ?? "null") as { readonly delivered?: unknown } | null)?.delivered;
+    this.delivered = new Set([...all.keys()].filter((position) => Array.isArray(saved) && saved.includes(position)));
+  }
+
+  get count(): number {
+    return this.all.length;
+  }
+
+  get deliveredCount(): number {
+    return this.delivered.size;
+  }
+
+  /** The addresses that the message must still go to. */
+  get pending(): string[] {
+    return this.all.filter((_, position) => !this.delivered.has(position)).map(({ address }) => address);
+  }
+
+  /** The server has taken the message for these addresses, and not for all. */
+  noteDelivered(accepted: readonly string[]): void {
+    const mailboxes = new Set(accepted.map(mailboxOf));
+    for (const [position, { address }] of this.all.entries()) if (mailboxes.has(mailboxOf(address))) this.delivered.add(position);
+    this.save?.(checkpointText({ delivered: [...this.delivered] }));
+  }
+}
+
+/** The same text for an address as it was written and as it was sent, with its local part quoted or its domain in Punycode. */
+function mailboxOf(address: string): string {
+  const [local = "", domain = ""] = address.split("@");
+  return `${local.replaceAll('"', "")}@${domainToASCII(domain) || domain.toLowerCase()}`;
+}
