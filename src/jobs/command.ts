@@ -53,8 +53,8 @@ export const commandKind = {
   save: 70,
 } as const;
 
-/** Scope of an Idempotency-Key and hash of the body it came with; both hex texts. */
-export type KeyUse = { readonly scope: string; readonly bodyHash: string };
+/** Scope of an Idempotency-Key and hash of the body it came with; hex texts. `nameScope` reaches the log through keyForLog() only. */
+export type KeyUse = { readonly scope: string; readonly bodyHash: string; readonly nameScope?: string };
 
 /** Who asked for a change. `number`: 0 for the admin's token; `index`: the entry at which his rights last changed when it was judged. */
 export type Actor = {

@@ -11,7 +11,9 @@ export function actorOf({ number = 0, principal, via, from }: ChangeOrigin, node
 /** The scope of a key is the principal, the route and the key itself (H11); stored as a hash of fixed length. */
 export function keyOf(origin: ChangeOrigin): KeyUse | undefined {
   if (origin.key === undefined) return undefined;
-  // A name may be somebody else's by and by, a number is not.
   const scope = hash("sha256", JSON.stringify([origin.number || origin.principal, origin.route, origin.key]));
-  return { scope, bodyHash: origin.bodyHash ?? "" };
+  const key = { scope, bodyHash: origin.bodyHash ?? "" };
+  if (!origin.number) return key;
+  // A renewed token has a new number, but the same name. `via` tells a user's own tokens apart.
+  return { ...key, nameScope: hash("sha256", JSON.stringify([origin.principal, origin.via, origin.route, origin.key])) };
 }

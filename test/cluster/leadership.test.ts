@@ -67,6 +67,19 @@ class Leading {
   }
 }
 
+test("H11: a leader has a key stored under its caller's name", () => {
+  const leading = new Leading();
+  const { machine, proposals } = leading;
+  machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  for (const scope of ["1", "2"]) {
+    const change = { kind: "create", jobId: `job-${scope}`, spec: spec(at(NOON + HOUR)) } as const;
+    proposals.submit(change, { scope, nameScope: "ci", bodyHash: "" }, 300, leading.nowMs, () => undefined);
+  }
+  assert.ok(leading.propose());
+  applyEntry(machine.state, machine.state.appliedIndex + 1, leading.entries[0] as Uint8Array);
+  assert.deepEqual([machine.job("job-1") !== 0, machine.job("job-2") !== 0], [true, false]);
+});
+
 test("H16.6: a flood of changes leaves room in every entry for results, joins and what is due", () => {
   const leading = new Leading();
   leading.machine.create("due", spec(at(NOON)), NOON);

@@ -22,6 +22,21 @@ export const access: readonly Mutant[] = [
     find: "number === 0 || isRepeated ? everything",
     put: "number === 0 ? everything",
   }),
+  mutant("H11a", "a renewed token doesn't find the keys of its name", "test/cluster/keyscopes.test.ts", {
+    file: "src/jobs/tables/keys.ts",
+    find: "key?.nameScope === undefined || version <= 2",
+    put: "key?.nameScope === undefined || version <= 3",
+  }),
+  mutant("H11a", "keys that an older version stored aren't looked up", "test/cluster/keyscopes.test.ts", {
+    file: "src/jobs/tables/keys.ts",
+    find: "for (const scope of scopesOf(state, key))",
+    put: "for (const scope of scopesOf(state, key).slice(0, 1))",
+  }),
+  mutant("H14", "keys are stored where older members don't look", "test/cluster/keyscopes.test.ts", {
+    file: "src/jobs/tables/keys.ts",
+    find: "key?.nameScope === undefined || version <= 2",
+    put: "key?.nameScope === undefined || version <= 1",
+  }),
   mutant("H19b", "a key that expires on the way lends all rights", judging, {
     file: "src/planner/judge.ts",
     find: "isRepeated ? UNJUDGED : ",

@@ -18,7 +18,7 @@ import type { State } from "../../jobs/state.ts";
 import { checkProposable, upgradePending } from "../../jobs/versions.ts";
 import type { Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
-import { seenKey } from "../../jobs/tables/keys.ts";
+import { keyForLog, seenKey } from "../../jobs/tables/keys.ts";
 import { judge } from "../../planner/judge.ts";
 import { planChange } from "../../planner/changes.ts";
 import type { Plannable } from "../../planner/changes.ts";
@@ -416,10 +416,11 @@ export class Leadership {
     try {
       const refusal = upgradePending(this.state.version, waiting.change);
       if (refusal) throw refusal;
-      const { change, key } = waiting;
+      const { change } = waiting;
+      const key = keyForLog(this.state, waiting.key);
       const isKnown = (): boolean => key !== undefined && seenKey(this.state, key) !== undefined;
       const judged = this.state.version === 1 ? undefined : judge(this.state, change, isKnown);
-      const { settle, command } = planChange(this.state, this.book, change, key, clockMs, this.clock.servedSinceMs);
+      const { settle, command } = planChange(this.state, this.book, change, key, clockMs, this.servedSinceMs);
       if (settle) out.command({ kind: "plan", items: settle });
       out.command(judged === undefined ? command : { kind: "as", ...judged, command }, waiting);
     } catch (error) {

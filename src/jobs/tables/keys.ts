@@ -12,6 +12,7 @@ import type { State } from "../state.ts";
 
 const scratch = new ByteWriter(256);
 const GENERATION_MS = 3_600_000;
+const SCOPE_SEPARATOR = "|";
 
 /** Moves to the generation that the elapsed time says. */
 export function turnKeys(state: State): void {
@@ -21,9 +22,30 @@ export function turnKeys(state: State): void {
   state.keysInGeneration = 0;
 }
 
+/**
+ * The key as the leader writes it into the log. From state version 3 on it has two scopes: it is stored under the caller's name, and also
+ * looked up under their number, which is the only scope that older members know.
+ */
+export function keyForLog({ version }: State, key: KeyUse | undefined): KeyUse | undefined {
+  if (key?.nameScope === undefined || version <= 2) return key;
+  return { scope: `${key.nameScope}${SCOPE_SEPARATOR}${key.scope}`, bodyHash: key.bodyHash };
+}
+
+function scopesOf({ version }: State, { scope }: KeyUse): readonly string[] {
+  return version > 2 ? scope.split(SCOPE_SEPARATOR) : [scope];
+}
+
 /** The reply that this key was given before, a refusal if its body was another one, or undefined when it is new. */
 export function seenKey(state: State, key: KeyUse): Reply | undefined {
-  const stored = state.cold.get(coldKeys.idempotency(key.scope));
+  for (const scope of scopesOf(state, key)) {
+    const reply = seenIn(state, scope, key);
+    if (reply !== undefined) return reply;
+  }
+  return undefined;
+}
+
+function seenIn(state: State, scope: string, key: KeyUse): Reply | undefined {
+  const stored = state.cold.get(coldKeys.idempotency(scope));
   if (!stored) return undefined;
   const input = new ByteReader(stored);
   input.u8();
@@ -53,8 +75,9 @@ export function rememberKey(state: State, key: KeyUse, reply: Extract<Reply, { k
   out.u48(reply.sequence ?? 0);
   out.u48(reply.index);
   putRefused(out, reply.refused);
-  state.cold.put(coldKeys.idempotency(key.scope), out.copy());
-  state.cold.put(coldKeys.generation(state.keyGeneration, key.scope), new Uint8Array(0));
+  const [scope = key.scope] = scopesOf(state, key);
+  state.cold.put(coldKeys.idempotency(scope), out.copy());
+  state.cold.put(coldKeys.generation(state.keyGeneration, scope), new Uint8Array(0));
   state.keysInGeneration++;
 }
 
