@@ -24,8 +24,9 @@ export type HistoryRow = {
   token: number;
   /** Number of the node in the replicated registry; 0 when it never started. */
   node: number;
-  /** Last due time and count of a range; 0 and 0 for an execution. */
+  /** Last due time of a range; 0 for an execution. */
   rangeToMs: number;
+  /** Of a range, its due times. Of an execution, the attempts that were lost or never started; 0 before state version 3. */
   rangeCount: number;
   /** Of what it ran; of a range, of its job when it was recorded. */
   jobType: string;

@@ -202,7 +202,7 @@ export function endExecution(
   record.token = live.token[slot] as number;
   record.node = node ? node.number : 0;
   record.rangeToMs = 0;
-  record.rangeCount = 0;
+  record.rangeCount = state.version > 2 ? (live.losses[slot] as number) : 0;
   record.jobType = state.classOfLive(slot).jobType;
   record.note = note;
   if (record.startAtMs > 0) timeRun(state.classOf(job), record.endAtMs - record.startAtMs);
