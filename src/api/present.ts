@@ -191,7 +191,7 @@ function statusOf(status: JobStatus | ExecutionStatus): { status: string; detail
 }
 
 function retriesOf(execution: ExecutionView | undefined): number {
-  return Math.max(0, (execution?.attempt ?? 0) - 1);
+  return Math.max(0, (execution?.attempt ?? 0) - (execution?.losses ?? 0) - 1);
 }
 
 export function presentGraph({ nodes, edges, more }: GraphView): Json {

@@ -285,6 +285,8 @@ export type ExecutionView = {
   readonly scheduledAtMs: number;
   readonly status: ExecutionStatus;
   readonly attempt: number;
+  /** Attempts that were lost with their node or never started, which use up no retry. Absent if there were none. */
+  readonly losses?: number | undefined;
   /** Decimal text (src/base/token.ts); absent before the first start. */
   readonly fencingToken?: string | undefined;
   readonly nodeId?: string | undefined;

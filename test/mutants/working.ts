@@ -93,6 +93,11 @@ export const working: readonly Mutant[] = [
     find: " && socket.bytesRead === this.readBytes",
     put: "",
   }),
+  mutant("H14", "history counts lost attempts while older members don't", "test/cluster/retries.test.ts", {
+    file: "src/jobs/apply/executions.ts",
+    find: "record.rangeCount = state.version > 2 ?",
+    put: "record.rangeCount = state.version > 1 ?",
+  }),
   mutant("H6k", "what was not started counts as a node that was lost", jobsExecutions, {
     file: "src/jobs/apply/executions.ts",
     find: "state.version === 1 ? (live.losses[slot] as number) : live.lostNodes(slot)",
