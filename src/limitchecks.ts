@@ -24,6 +24,7 @@ export function checkLimits(): void {
   assert(limits.entryItemsMin < limits.entryItemsMax, "entries have room to shrink");
   const leaderlessMs = limits.servedBeatMs + 4 * limits.electionTimeoutMs;
   assert(leaderlessMs < limits.servedGapMs, "an election is no break in the service");
+  assert(limits.servedBeatMs < limits.servedGapMinMs, "the time between two beats is no break in the service");
   assert(limits.entryChangesMinBytes < limits.entryChangesMaxBytes, "entries have room to shrink");
   assert(limits.entriesInFlightUsual <= limits.entriesInFlightMax, "what is usual is allowed");
   const chunks = [limits.bulkChunkLinesMax, limits.bulkKeylessLinesMax];

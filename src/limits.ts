@@ -127,6 +127,10 @@ export const limits = {
   /** While due times wait, the next entry comes after so long at most; after so long without any nobody has looked after them. */
   servedBeatMs: 2_000,
   servedGapMs: 10_000,
+  /** For a job with a shorter `misfire.within` a shorter gap is a break too, but never one of up to this length. */
+  servedGapMinMs: 3_000,
+  /** What has been due for longer is not "about to start". */
+  aboutToStartMs: 3_000,
   /** About how many are queued so early; the others wait in the wheel. */
   queuedEarlyMax: 16_384,
   rereadMs: 100,

@@ -24,6 +24,7 @@ import { limits } from "../limits.ts";
 import { IntervalSchedule } from "../schedule/interval.ts";
 import { withDays } from "./calendared.ts";
 import { isMisfire, misfireItems, servedSince, unsureItem } from "./misfire.ts";
+import type { Served } from "./misfire.ts";
 import { operationCommand } from "./operations.ts";
 import { Owing } from "./owing.ts";
 import { firstDue } from "./schedulebook.ts";
@@ -39,7 +40,7 @@ export type Plannable = Exclude<Change, { kind: "lower_clock" }>;
 
 /** `servedSinceMs`: as in planner.ts (P6). */
 export function planChange(
-  state: State, book: ScheduleBook, change: Plannable, key: KeyUse | undefined, nowMs: number, servedSinceMs = nowMs,
+  state: State, book: ScheduleBook, change: Plannable, key: KeyUse | undefined, nowMs: number, servedSinceMs: Served = nowMs,
 ): PlannedChange {
   if (change.kind === "create") return { settle: undefined, command: createCommand(state, change.jobId, change.spec, key, nowMs) };
   if (change.kind === "create_many") return { settle: undefined, command: createManyCommand(state, change.batch, key, nowMs) };
@@ -239,12 +240,13 @@ export function dueAfter(state: State, ref: JobRef, spec: JobSpec | undefined, n
  * Items that turn the passed due times of one job into records, as the planner would have, without places: what they create is queued.
  * Bounded: a job further behind is stale at apply and settled again.
  */
-export function settleItems(state: State, book: ScheduleBook, job: number, nowMs: number, servedSinceMs: number): Uint8Array | undefined {
+export function settleItems(state: State, book: ScheduleBook, job: number, nowMs: number, servedSinceMs: Served): Uint8Array | undefined {
   const { jobs } = state;
   let dueMs = jobs.dueAtMs[job] as number;
   if (dueMs === 0 || dueMs > nowMs || !jobs.enabled(job) || awaitsRefresh(state, job, dueMs)) return undefined;
   const { spec, queue } = state.classOf(job);
-  const judgedAtMs = Math.min(nowMs, servedSince(state, queue, servedSinceMs));
+  const sinceMs = typeof servedSinceMs === "number" ? servedSinceMs : servedSinceMs(spec.misfire.withinMs);
+  const judgedAtMs = Math.min(nowMs, servedSince(state, queue, sinceMs));
   const unsureUntilMs = isUnsure(state, job) ? state.unsureUntilMs : 0;
   const writer = new PlanWriter();
   const owing = new Owing(state, book, writer, job, nowMs);

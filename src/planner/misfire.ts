@@ -15,6 +15,9 @@ import type { ScheduleBook } from "./schedulebook.ts";
 /** How the due time that runs is written: with a place for it, and as what (items.ts). Returns where its job is due next. */
 export type Fire = (dueMs: number, nextDueMs: number) => void;
 
+/** Since when due times were looked after without a break: one time for all jobs, or by a job's `misfire.within`. */
+export type Served = number | ((withinMs: number) => number);
+
 /** R for the jobs of a queue: nobody looks after them while it is paused, or the cluster; Infinity until that is over. */
 export function servedSince({ settings }: State, { name, halt }: Queue, sinceMs: number): number {
   if (settings.halt !== undefined || halt !== undefined) return Number.POSITIVE_INFINITY;

@@ -54,7 +54,7 @@ class AttendedClock extends TrustedClock {
     return { nowMs: this.wallMs(), trusted: true };
   }
 
-  override get servedSinceMs(): number {
+  override servedSinceMs(): number {
     return this.sinceMs;
   }
 

@@ -203,11 +203,11 @@ test("since when due times were looked after without a break is known from the e
   clock.applied(NOON, 0);
   for (let atMs = NOON; atMs <= NOON + HOUR; atMs += limits.servedGapMs) clock.applied(atMs, 0);
   clock.applied(NOON + HOUR - SECOND, 0);
-  assert.equal(clock.servedSinceMs, NOON);
+  assert.equal(clock.servedSinceMs(), NOON);
   clock.applied(NOON + 2 * HOUR, 0);
-  assert.equal(clock.servedSinceMs, NOON + 2 * HOUR, "nobody was there for an hour");
+  assert.equal(clock.servedSinceMs(), NOON + 2 * HOUR, "nobody was there for an hour");
   clock.applied(NOON + 2 * HOUR + SECOND, 0, NOON + HOUR);
-  assert.equal(clock.servedSinceMs, NOON + HOUR, "the clock was set back");
+  assert.equal(clock.servedSinceMs(), NOON + HOUR, "the clock was set back");
 });
 
 test("what a leader plans or proposes counts as service only once it is an entry (T3, H9)", () => {
@@ -216,11 +216,22 @@ test("what a leader plans or proposes counts as service only once it is an entry
   clock.applied(NOON, 0);
   clock.leads();
   for (let planned = 1; planned <= 3; planned++) clock.plans(NOON + planned * step);
-  assert.equal(clock.servedSinceMs, NOON + 3 * step, "nothing came into the log for three gaps");
+  assert.equal(clock.servedSinceMs(), NOON + 3 * step, "nothing came into the log for three gaps");
   clock.proposed(NOON + step, 0);
   clock.plans(NOON + 2 * step);
-  assert.equal(clock.servedSinceMs, NOON, "what is on its way counts for the one who sent it");
+  assert.equal(clock.servedSinceMs(), NOON, "what is on its way counts for the one who sent it");
   clock.leads();
   clock.plans(NOON + 2 * step);
-  assert.equal(clock.servedSinceMs, NOON + 2 * step, "but not in its next term, if it was not applied");
+  assert.equal(clock.servedSinceMs(), NOON + 2 * step, "but not in its next term, if it was not applied");
+});
+
+test("a short gap is a break only for jobs whose `within` is shorter (T5, H9)", () => {
+  const { clock } = new Clocks(["a", "b", "c"]);
+  const since = (): number[] => [0, 5, 8, 60].map((within) => (clock.servedSinceMs(within * SECOND) - NOON) / SECOND);
+  for (const second of [0, 2, 10, 12, 16, 19]) clock.applied(NOON + second * SECOND, 0);
+  assert.deepEqual(since(), [16, 10, 0, 0]);
+  clock.applied(NOON + 28 * SECOND, 0);
+  assert.deepEqual(since(), [28, 28, 28, 0]);
+  clock.applied(NOON + 29 * SECOND, 0, NOON + 20 * SECOND);
+  assert.deepEqual(since(), [20, 20, 20, 0], "the clock was set back");
 });

@@ -231,7 +231,7 @@ test("H9: while an entry is on its way a leader does not know that nothing was d
   leading.pass(2 * limits.servedGapMs);
   assert.equal(leading.leadership.propose(() => assert.fail("there is nothing to say"), false), false);
   leading.clock.plans(leading.wallMs);
-  assert.equal(leading.clock.servedSinceMs, leading.wallMs);
+  assert.equal(leading.clock.servedSinceMs(), leading.wallMs);
 });
 
 test("what ended while nobody led ends when it did, not when the cluster's clock stopped; it does not wait for ever (L5)", () => {

@@ -103,6 +103,7 @@ export class Leadership {
   private readonly alarm: (message: string) => void;
   /** In which every entry is put together. */
   private readonly entryBytes = new ByteWriter(65_536, limits.entryMaxBytes);
+  private readonly servedSinceMs = (withinMs?: number): number => this.clock.servedSinceMs(withinMs);
 
   constructor(
     state: State,
@@ -139,7 +140,7 @@ export class Leadership {
     this.housekeeping = new Housekeeping(io.housekeeping, { ...io, propose: (command) => this.desk.add(command) }, nowMs);
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
-    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), () => clock.servedSinceMs);
+    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs);
   }
 
   /** What a leader does on its own. Called in every turn. */
@@ -364,7 +365,7 @@ export class Leadership {
     // Which version the cluster begins with is known once its first entry is applied.
     if (reading.trusted && this.state.clusterId !== "") this.takeChanges(out, reading.nowMs);
     const changeBytes = out.bytes.length - changesFrom;
-    const steps = reading.trusted ? this.operations.take(reading.nowMs, this.clock.servedSinceMs) : [];
+    const steps = reading.trusted ? this.operations.take(reading.nowMs, this.servedSinceMs) : [];
     for (const command of steps) out.command(command);
     const planned = reading.trusted ? this.plan(out, reading.nowMs, nowMs, most, results) : undefined;
     const count = planned?.count ?? 0;

@@ -9,6 +9,7 @@
 //      one would know of another break than it, and judge otherwise of what was missed.
 // (T4) Time in which nothing was due is no break, though no entry tells of it: a leader knows that he looked. Who leads next may take
 //      the end of that time for one; nothing had waited then, so that he only catches up what he could as well have skipped.
+// (T5) A gap of a few seconds, such as an election, is a break only for jobs whose `misfire.within` is shorter than it.
 
 import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
@@ -20,15 +21,23 @@ export type Reading = { readonly nowMs: number; readonly trusted: boolean };
 /** A node's wall clock, as heard at a monotonic time of this node: it is projected from there, so that a step of the own clock shows. */
 type Sample = { readonly wallMs: number; readonly atMs: number };
 
-/** Since when due times were looked after without a break, and until when (T3). */
-type Service = { readonly sinceMs: number; readonly untilMs: number };
+type Gap = { readonly seconds: number; readonly endMs: number };
 
-const none: Service = { sinceMs: Number.NEGATIVE_INFINITY, untilMs: Number.NEGATIVE_INFINITY };
+/**
+ * Since when due times were looked after without a break, and until when (T3). `gaps` are the short ones since then (T5), oldest first.
+ * Each is shorter than the one before it, in whole seconds, so there are only a few.
+ */
+type Service = { readonly sinceMs: number; readonly untilMs: number; readonly gaps: readonly Gap[] };
+
+const none: Service = { sinceMs: Number.NEGATIVE_INFINITY, untilMs: Number.NEGATIVE_INFINITY, gaps: [] };
 
 /** With one more entry: behind a gap service begins anew, and so it does where the clock was set back to before it. */
-function withEntry({ sinceMs, untilMs }: Service, clockMs: number): Service {
-  if (clockMs < sinceMs || clockMs - untilMs > limits.servedGapMs) return { sinceMs: clockMs, untilMs: clockMs };
-  return { sinceMs, untilMs: Math.max(untilMs, clockMs) };
+function withEntry({ sinceMs, untilMs, gaps }: Service, clockMs: number): Service {
+  if (clockMs < sinceMs || clockMs - untilMs > limits.servedGapMs) return { sinceMs: clockMs, untilMs: clockMs, gaps: [] };
+  if (clockMs < untilMs) return { sinceMs, untilMs, gaps: gaps.map((gap) => ({ ...gap, endMs: Math.min(gap.endMs, clockMs) })) };
+  if (clockMs - untilMs <= limits.servedGapMinMs) return { sinceMs, untilMs: clockMs, gaps };
+  const seconds = Math.ceil((clockMs - untilMs) / 1_000);
+  return { sinceMs, untilMs: clockMs, gaps: [...gaps.filter((gap) => gap.seconds > seconds), { seconds, endMs: clockMs }] };
 }
 
 export class TrustedClock {
@@ -80,7 +89,7 @@ export class TrustedClock {
   rests(): void {
     const { nowMs, trusted } = this.read();
     if (!trusted || nowMs - this.inLog.untilMs < limits.servedBeatMs) return;
-    this.planned = this.onItsWay = this.inLog = { sinceMs: this.inLog.sinceMs, untilMs: nowMs };
+    this.planned = this.onItsWay = this.inLog = { ...this.inLog, untilMs: nowMs };
   }
 
   /** What is due at this time is being looked after; it counts once that is proposed (T3). */
@@ -101,9 +110,10 @@ export class TrustedClock {
     this.baseMonotonicMs = monotonicMs;
   }
 
-  /** (T3) */
-  get servedSinceMs(): number {
-    return this.planned.sinceMs;
+  /** For a job with this `misfire.within` (T3, T5). */
+  servedSinceMs(withinMs = Number.POSITIVE_INFINITY): number {
+    const { sinceMs, gaps } = this.planned;
+    return gaps.findLast(({ seconds }) => seconds * 1_000 > withinMs)?.endMs ?? sinceMs;
   }
 
   /** What this node's wall clock shows, if a majority of all agrees with it; undefined if not. */

@@ -28,6 +28,7 @@ import { isSelected } from "../../jobs/views/manychanges.ts";
 import { jobStatus } from "../../jobs/views/show.ts";
 import { limits } from "../../limits.ts";
 import { settleItems } from "../../planner/changes.ts";
+import type { Served } from "../../planner/misfire.ts";
 import { ResumedDue, resumedAt } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
@@ -139,7 +140,7 @@ export class OperationRunner {
   }
 
   /** The commands of the next step, for the entry that is put together: first the records of due times that have passed (H1f). */
-  take(clockMs: number, servedSinceMs: number): Command[] {
+  take(clockMs: number, servedSinceMs: Served): Command[] {
     if (!this.isReady) return [];
     const { command, jobs } = this.lot as Lot;
     this.isSent = true;
