@@ -214,6 +214,8 @@ export const waitReasons = ["slot", "self", "key", "queue", "rate", "paused", "p
 export type WaitReason = (typeof waitReasons)[number];
 /** "upstream": it is not due before others have ended. */
 export type WaitingFor = { readonly reason: WaitReason | "upstream"; readonly text: string };
+/** What keeps every run of a job from starting, due or not, until somebody does something about it. */
+export type Blocker = { readonly kind: "cluster_paused" | "queue_paused" | "placement"; readonly text: string };
 
 export type WaitsByReason = Readonly<Partial<Record<WaitReason, number>>>;
 /** `reasons` is absent where a leader of an older version tells it. */
@@ -261,6 +263,8 @@ export type JobView = Remembered & {
   readonly recent?: RunRows | undefined;
   /** Where one job was asked for: while it is due and does not start. */
   readonly waitingFor?: WaitingFor | undefined;
+  /** Where one job was asked for, and there are some. */
+  readonly blockers?: readonly Blocker[] | undefined;
   /** Where one job was asked for that runs after others. */
   readonly upstreams?: readonly UpstreamView[] | undefined;
   readonly awaitedRun?: AwaitedRun | undefined;

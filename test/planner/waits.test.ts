@@ -23,7 +23,10 @@ type Case = {
 
 const cases: readonly Case[] = [
   { reason: "slot", text: "no free slot: 1 of 1 are taken", isBeside: true, slots: 1 },
-  { reason: "key", text: "waits for customer-7: 1 of 1 run", own: { concurrencyKey: "default/customer-7" }, isBeside: true },
+  {
+    reason: "key", text: "waits for its concurrency key customer-7: 1 running with it, and this job starts only while none is",
+    own: { concurrencyKey: "default/customer-7" }, isBeside: true,
+  },
   {
     reason: "queue", text: "its queue etl is full: 1 of 1 run", own: { queue: "etl" }, isBeside: true,
     set: [settingNames.queue("etl"), { weight: 1, maxConcurrent: 1 }],

@@ -10,6 +10,7 @@ import { scheduleOfJob } from "../../schedule/schedule.ts";
 import type { Schedule, ScheduleSpec } from "../../schedule/schedule.ts";
 import { howItWas, presentOf } from "./before.ts";
 import type { Then } from "./before.ts";
+import { runNow, withBlockers } from "./blockers.ts";
 import { dueIn, lastBefore } from "./duetimes.ts";
 import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
@@ -26,7 +27,8 @@ export function soughtIn(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment): 
 }
 
 export function causeAt(facts: Facts, moment: Moment): Cause {
-  const cause = causeIn(facts, moment);
+  const found = causeIn(facts, moment);
+  const cause = withBlockers(facts.job, found, found.code === "waiting" || found.code === "will_run");
   if (moment.skipped === undefined) return cause;
   const then = cause.code === "clock_change" ? "It skips such times." : cause.text;
   const text = `${moment.skipped} did not exist that day: the clocks were set forward to ${facts.clock.at(moment.fromMs)}. ${then}`;
@@ -60,7 +62,7 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   const usedUp = then.schedule === job.spec.schedule ? ofUsedUp(facts, schedule, dueAtMs) : undefined;
   if (usedUp !== undefined) return { ...usedUp, dueAtMs };
   if (dueAtMs > nowMs) return { code: "will_run", text: `It will be due at ${clock.at(dueAtMs)}.`, next: runNow(id), dueAtMs };
-  if (job.nextDueAtMs !== undefined && job.nextDueAtMs <= dueAtMs) return { ...ofWait(facts, job.waitingFor), dueAtMs };
+  if (job.nextDueAtMs !== undefined && job.nextDueAtMs <= dueAtMs) return { ...ofWait(facts, job.waitingFor, job.nextDueAtMs), dueAtMs };
   return ofUnrecorded(facts, then, dueAtMs);
 }
 
@@ -72,10 +74,6 @@ function bestOf(runs: readonly ExecutionView[], dueAtMs: number | undefined): Ex
 
 function thenOf({ job, past }: Pick<Facts, "job" | "past">, atMs: number): Then {
   return howItWas(presentOf(job, past), past, atMs);
-}
-
-export function runNow(jobId: string): string {
-  return `\`pawl job trigger ${jobId}\` runs it now`;
 }
 
 /** Of a job that had ended by then. */
@@ -139,6 +137,11 @@ function notDue(facts: Facts, { schedule: spec, isKnown }: Then, schedule: Sched
 
 /** Why it does not run now. */
 export function causeNow(facts: Facts): Cause {
+  const cause = ownCauseNow(facts);
+  return withBlockers(facts.job, cause, cause.code !== "running");
+}
+
+function ownCauseNow(facts: Facts): Cause {
   const { job, nowMs, clock } = facts;
   const ended = endOf(facts, Number.POSITIVE_INFINITY);
   if (ended !== undefined) return ended;
@@ -149,7 +152,8 @@ export function causeNow(facts: Facts): Cause {
   if (isLive) return ofRun(facts, execution, execution.scheduledAtMs);
   if (then.paused) return ofPause(facts, then, nowMs, undefined);
   const isDue = nextDueAtMs !== undefined && nextDueAtMs <= nowMs;
-  if (waitingFor !== undefined || isDue) return { ...ofWait(facts, waitingFor), ...(isDue && { dueAtMs: nextDueAtMs }) };
+  if (isDue) return { ...ofWait(facts, waitingFor, nextDueAtMs), dueAtMs: nextDueAtMs };
+  if (waitingFor !== undefined) return ofWait(facts, waitingFor, nowMs);
   if (nextDueAtMs === undefined) return ofUntimed(job);
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was due last at ${clock.at(job.lastScheduledAtMs)}.`;
   const text = `It is not due now, but next at ${clock.at(nextDueAtMs)}.${last}`;

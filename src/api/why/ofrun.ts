@@ -1,8 +1,9 @@
 // Owns: what the record of a due time says, or its execution that has not ended, in words.
 
-import { DEFAULT_QUEUE } from "../../jobs/tables/groups.ts";
 import type { ExecutionStatus, ExecutionView, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
+import { limits } from "../../limits.ts";
+import { SEE_NODES, asWait, queueOf, stepFor } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
 import { lengthText } from "./moment.ts";
 
@@ -33,11 +34,12 @@ function told(facts: Facts, run: ExecutionView): Told {
     }
     case "retrying": {
       const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.at(run.nextAttemptAtMs)}`;
-      if (run.waitingFor !== undefined) return ofWait(facts, run.waitingFor);
+      const { waitingFor, nextAttemptAtMs = facts.nowMs } = run;
+      if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return ofWait(facts, waitingFor, nextAttemptAtMs);
       return { code: "waiting", text: `Its attempt ${run.attempt} failed: ${error}. It is tried again${again}.`, next: shows };
     }
     case "queued":
-      return ofWait(facts, run.waitingFor);
+      return ofWait(facts, run.waitingFor, run.scheduledAtMs);
     default:
       return unrun(facts, run);
   }
@@ -60,7 +62,8 @@ function unrun({ job, beside, clock }: Facts, { status, reason = "", executionId
   const again = `\`pawl job trigger ${id}\` runs it now`;
   const others = ["", "", " So was another due time beside it."][rangeCount] ?? ` So were ${rangeCount - 1} other due times around it.`;
   if (status === "missed") {
-    const text = `It was missed: no node could start it in time, and ${instead[job.spec.class.misfire.policy]}.`;
+    const cause = "nothing could start it in time (as in an outage, or a pause of the cluster or its queue)";
+    const text = `It was missed: ${cause}, and ${instead[job.spec.class.misfire.policy]}.`;
     return { code: "missed", text: text + others, next: again };
   }
   if (status === "unknown") {
@@ -113,24 +116,35 @@ function ranUntil({ endAtMs }: ExecutionView, clock: Facts["clock"]): string {
   return endAtMs === undefined ? "still" : `until ${clock.at(endAtMs)}`;
 }
 
-/** Of something that is due and has not started. */
-export function ofWait({ job }: Facts, waitingFor: WaitingFor | undefined): Told {
-  if (waitingFor === undefined) {
-    return { code: "waiting", text: "It is due and about to start.", next: `\`pawl job get ${job.jobId}\` shows how it goes on` };
-  }
-  const { reason, text } = waitingFor;
-  const begin = reason === "upstream" ? "It" : text.startsWith("waits ") ? "It is due, but" : "It is due, but waits:";
-  return { code: "waiting", text: `${begin} ${text}.`, next: steps[reason](job) };
+function isOverdue({ nowMs }: Facts, dueAtMs: number): boolean {
+  return nowMs - dueAtMs > limits.aboutToStartMs;
 }
 
-const queueOf = (job: Facts["job"]): string => job.spec.class.queue ?? DEFAULT_QUEUE;
+/** Of something that has been due since `dueAtMs` and has not started. */
+export function ofWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Told {
+  const { job } = facts;
+  // The rows only know that it waits once the replicated clock has reached its due time.
+  const wait = waitingFor ?? job.blockers?.map(asWait)[0];
+  if (wait === undefined && isOverdue(facts, dueAtMs)) {
+    const text = "It is due and is waiting for its turn. An older run may have reserved its concurrency key, its queue or a node.";
+    return { code: "waiting", text, next: "`pawl execution ls --status queued` and `pawl top` show what else is waiting" };
+  }
+  if (wait === undefined) {
+    return { code: "waiting", text: "It is due and about to start.", next: `\`pawl job get ${job.jobId}\` shows how it goes on` };
+  }
+  const { reason, text } = wait;
+  const begin = reason === "upstream" ? "It" : text.startsWith("waits ") ? "It is due, but" : "It is due, but waits:";
+  const blocker = job.blockers?.find((each) => each.text === text);
+  return { code: "waiting", text: `${begin} ${text}.`, next: blocker === undefined ? steps[reason](job) : stepFor(job, blocker) };
+}
+
 const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"]) => string>> = {
   self: ({ jobId }) => `\`pawl job history ${jobId}\` shows what runs; \`pawl execution cancel\` ends it`,
-  key: ({ jobId }) => `\`pawl job update ${jobId} --max-concurrent\` says how many may run at once`,
+  key: () => "`pawl execution ls --status running` shows what is running; `pawl execution cancel` stops a run that holds the key",
   queue: (job) => `\`pawl queue set ${queueOf(job)} --max-concurrent\` says how many may run at once`,
   rate: (job) => `\`pawl queue set ${queueOf(job)} --rate\` says how many may start`,
   paused: (job) => `\`pawl queue resume ${queueOf(job)}\` or \`pawl cluster resume\` ends the pause`,
   slot: () => "`pawl top` shows what is going on; `worker.slots` says how much a node runs at once",
-  placement: () => "`pawl node ls` shows what nodes there are, with their tags",
+  placement: () => SEE_NODES,
   upstream: ({ jobId }) => `\`pawl job graph ${jobId}\` shows how far they are`,
 };

@@ -20,6 +20,7 @@ import { PREFIX, route } from "../registry.ts";
 import type { Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
 import { wholePast } from "./before.ts";
+import { asWait, stepFor } from "./blockers.ts";
 import { causeAt, causeNow, soughtIn } from "./cause.ts";
 import type { Cause, Facts } from "./facts.ts";
 import { checkZone, Clock, momentOf } from "./moment.ts";
@@ -97,10 +98,11 @@ async function found(backend: Backend, reader: Reader, known: Omit<Facts, "runs"
   return { ...known, runs, beside };
 }
 
-function present({ jobId }: JobView, { code, text, next, dueAtMs, run }: Cause, atMs: number, timezone: string): Json {
+function present(job: JobView, { code, text, next, dueAtMs, run }: Cause, atMs: number, timezone: string): Json {
   return {
-    job_id: jobId, at: formatInstant(atMs), timezone, code, text, next_step: next,
+    job_id: job.jobId, at: formatInstant(atMs), timezone, code, text, next_step: next,
     due_at: dueAtMs === undefined ? null : formatInstant(dueAtMs),
     execution: run === undefined ? null : presentExecution(run),
+    blocked_by: (job.blockers ?? []).map((blocker) => ({ ...asWait(blocker), next_step: stepFor(job, blocker) })),
   };
 }

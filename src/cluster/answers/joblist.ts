@@ -15,7 +15,7 @@ import { JobScan } from "../../jobs/views/jobscan.ts";
 import { turnsByMany } from "../../jobs/views/manychanges.ts";
 import { showEnded, showJob } from "../../jobs/views/show.ts";
 import { awaitedRunOf, upstreamsOf } from "../../jobs/views/upstreams.ts";
-import { jobWaitsFor } from "../../jobs/views/waiting.ts";
+import { blockersOf, jobWaitsFor } from "../../jobs/views/waiting.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobSpec } from "../../jobs/spec.ts";
 import type { JobFilter, JobView, Page } from "../../jobs/views.ts";
@@ -55,7 +55,9 @@ export class JobList {
     const byMany = turnsByMany(this.state, job, view);
     const awaitedRun = awaitedRunOf(this.state, job);
     const chain = { ...(upstreams && { upstreams }), ...(awaitedRun && { awaitedRun }) };
-    return { ...view, ...chain, ...(keptFromMs > 0 && { keptFromMs }), ...(byMany.length > 0 && { byMany }) };
+    const blockers = job === 0 ? [] : blockersOf(this.state, job);
+    const held = blockers.length > 0 && { blockers };
+    return { ...view, ...chain, ...held, ...(keptFromMs > 0 && { keptFromMs }), ...(byMany.length > 0 && { byMany }) };
   }
 
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {

@@ -13,8 +13,11 @@ import type { Halt } from "../tables/groups.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
-import type { WaitingFor, WaitReason } from "../views.ts";
+import type { Blocker, WaitingFor, WaitReason } from "../views.ts";
+import { listedNodes } from "./nodes.ts";
 import { waitsForUpstream } from "./upstreams.ts";
+
+const NODES_NAMED = 3;
 
 export const obstacleReason: Readonly<Record<Obstacle, WaitReason>> = {
   job: "self", key: "key", queue: "queue", rate: "rate", queue_paused: "paused", cluster_paused: "paused",
@@ -46,6 +49,17 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   return sharedWait(state, shared, { ...state.classOfLive(slot), placement: shared.spec.placement });
 }
 
+/** What would keep a run of this job from starting, whenever it is due. */
+export function blockersOf(state: State, job: number): Blocker[] {
+  const shared = state.classOf(job);
+  const pause = (kind: "cluster_paused" | "queue_paused"): Blocker => ({ kind, text: obstacleText(state, shared, kind) });
+  const blockers: Blocker[] = [];
+  if (state.settings.halt !== undefined) blockers.push(pause("cluster_paused"));
+  if (shared.queue.halt !== undefined) blockers.push(pause("queue_paused"));
+  if (rightNodes(state, shared.spec).length === 0) blockers.push({ kind: "placement", text: nowhereText(state, shared.spec) });
+  return blockers;
+}
+
 function waitsForOwn(has: number, most: number): WaitingFor {
   if (most === 1) return { reason: "self", text: "waits for its own execution before it to end" };
   return { reason: "self", text: `waits for its own executions: ${has} of ${most} have not ended` };
@@ -57,7 +71,7 @@ function sharedWait(state: State, shared: ShardClass, pinned: ClassSpec): Waitin
   const up = state.nodes.rows.filter(({ session }) => session !== 0);
   if (up.some((node) => hasRoom(node, shared.spec, pinned))) return undefined;
   const right = rightNodes(state, pinned);
-  if (right.length === 0) return { reason: "placement", text: nowhereText(up, pinned) };
+  if (right.length === 0) return { reason: "placement", text: nowhereText(state, pinned) };
   const [running, slots] = [sumOf(right, ({ running: count }) => count), sumOf(right, (node) => node.slots)];
   if (running >= slots) return { reason: "slot", text: `no free slot: ${running} of ${slots} are taken` };
   return { reason: "slot", text: `no node has ${needText(pinned.resources)} left now` };
@@ -77,7 +91,9 @@ function obstacleText({ settings: { halt } }: State, { queue, key, spec }: Shard
       return `its queue ${queue.name} starts ${rate?.count} in ${(rate?.perMs ?? 0) / 1_000} s: the next at ${opening}`;
     default: {
       const name = key?.name.slice(key.name.indexOf("/") + 1);
-      return `waits for ${name}: ${key?.running} of ${spec.maxConcurrent ?? 1} run`;
+      const { maxConcurrent: most = 1 } = spec;
+      const condition = most === 1 ? "none is" : `fewer than ${most} are`;
+      return `waits for its concurrency key ${name}: ${key?.running} running with it, and this job starts only while ${condition}`;
     }
   }
 }
@@ -98,18 +114,41 @@ function offers({ offer }: NodeRow, resources: ResourcesSpec | undefined): boole
   return offer !== undefined && offer.cpuMilli >= resources.cpuMilli && offer.memoryMib >= resources.memoryMib;
 }
 
-function nowhereText(all: readonly NodeRow[], spec: ClassSpec): string {
+function nowhereText(state: State, spec: ClassSpec): string {
   const { placement, resources, jobType } = spec;
+  const all = state.nodes.rows.filter(({ session }) => session !== 0);
   if (all.length === 0) return "no node is up";
   const up = all.filter((node) => takes(node, spec));
+  const tagged = up.filter((node) => hasTags(node, placement));
+  const unfit = tagged.length === 0 && placement.tags.length > 0 ? unfitText(state, spec) : undefined;
+  if (unfit !== undefined) return `no available node has ${tagText(placement)} (${unfit})`;
   if (up.length === 0) return `no node that is up runs jobs of type ${jobType} here`;
-  const tagged = up.filter((node) => placeable({ ...node, halt: undefined }, placement));
   if (tagged.length === 0) return `no node has ${tagText(placement)}`;
   const able = tagged.filter((node) => offers(node, resources));
   if (able.length > 0) return `${able.map(({ id }) => id).join(", ")} could run it, and takes no new work: \`pawl node resume\` ends that`;
   const most = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...tagged.map(({ offer }) => (offer ? of(offer) : 0)));
   const largest = needText({ cpuMilli: most(({ cpuMilli }) => cpuMilli), memoryMib: most(({ memoryMib }) => memoryMib) });
   return `no node has ${needText(resources)}; ${largest} is the most that there is`;
+}
+
+function hasTags(node: NodeRow, placement: PlacementSpec): boolean {
+  return placeable({ ...node, halt: undefined }, placement);
+}
+
+/** What the nodes lack that have a job's tags, those that are up first. Undefined if no node has the tags. */
+function unfitText(state: State, spec: ClassSpec): string | undefined {
+  const tagged = listedNodes(state, state.clockMs).filter((node) => hasTags(node, spec.placement));
+  if (tagged.length === 0) return undefined;
+  const named = tagged.sort((a, b) => Number(a.session === 0) - Number(b.session === 0)).slice(0, NODES_NAMED);
+  const lacks = named.map((node) => `${node.id} has ${spec.placement.tags.length === 1 ? "it" : "them"}, but ${lackOf(node, spec)}`);
+  return [...lacks, ...(tagged.length > named.length ? [`and ${tagged.length - named.length} more`] : [])].join("; ");
+}
+
+/** It doesn't name the namespaces that a worker serves: they may be another team's. */
+function lackOf(node: NodeRow, spec: ClassSpec): string {
+  if (node.session === 0) return "is down";
+  if (!takes({ ...node, worker: undefined }, spec)) return `doesn't run ${spec.jobType} jobs`;
+  return `doesn't run jobs of the namespace ${spec.namespace ?? "default"}`;
 }
 
 function tagText({ tags, mode }: PlacementSpec): string {

@@ -1,0 +1,39 @@
+// Owns: what an answer to "why?" says about a job's blockers: a paused cluster or queue, or the lack of a node that can run it.
+
+import { DEFAULT_QUEUE } from "../../jobs/tables/groups.ts";
+import type { Blocker, JobView, WaitingFor } from "../../jobs/views.ts";
+import type { Cause } from "./facts.ts";
+
+export const SEE_NODES = "`pawl node ls` shows the nodes, with their tags and job types";
+
+export function runNow(jobId: string): string {
+  return `\`pawl job trigger ${jobId}\` runs it now`;
+}
+
+export function queueOf(job: JobView): string {
+  return job.spec.class.queue ?? DEFAULT_QUEUE;
+}
+
+export function stepFor(job: JobView, { kind }: Blocker): string {
+  if (kind === "placement") return SEE_NODES;
+  return `\`pawl ${kind === "cluster_paused" ? "cluster resume" : `queue resume ${queueOf(job)}`}\` ends the pause`;
+}
+
+export function asWait({ kind, text }: Blocker): WaitingFor {
+  return { reason: kind === "placement" ? kind : "paused", text };
+}
+
+/** Adds the blockers that a cause doesn't mention yet. `isAhead`: the cause is about a run that has yet to start. */
+export function withBlockers(job: JobView, cause: Cause, isAhead: boolean): Cause {
+  const isTrigger = cause.next === runNow(job.jobId);
+  const untold = (job.blockers ?? []).filter(({ text }) => !cause.text.includes(text));
+  if (untold.length === 0 || (!isAhead && !isTrigger)) return cause;
+  const sentences = untold.map(({ kind, text }, index) => {
+    if (kind === "placement") return `No node can run it now: ${text}.`;
+    if (!isAhead) return `Right now, ${text}.`;
+    return `It ${index > 0 || cause.code === "waiting" || cause.code === "paused" ? "also " : ""}can't start while ${text}.`;
+  });
+  // A triggered run would only wait as well.
+  const steps = new Set([...(isTrigger ? [] : [cause.next]), ...untold.map((blocker) => stepFor(job, blocker))]);
+  return { ...cause, text: [cause.text, ...sentences].join(" "), next: [...steps].join("; ") };
+}

@@ -1,0 +1,158 @@
+// What `why` says about a job that something holds back, from the rows of a real state machine.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { causeAt, causeNow } from "../../src/api/why/cause.ts";
+import type { Facts } from "../../src/api/why/facts.ts";
+import { Clock } from "../../src/api/why/moment.ts";
+import type { WorkerOffer } from "../../src/jobs/attach.ts";
+import type { ClassSpec } from "../../src/jobs/spec.ts";
+import { settingNames } from "../../src/jobs/tables/settings.ts";
+import { queriesOf } from "../cluster/answering.ts";
+import { after } from "../jobs/chainplay.ts";
+import { HOUR, Machine, NOON, SECOND, at, hourly, spec } from "../jobs/machine.ts";
+
+class Cluster extends Machine {
+  readonly session: number;
+
+  constructor() {
+    super();
+    this.entry([{ kind: "raiseVersion", to: 3 }]);
+    this.session = this.up("a");
+  }
+
+  pause(name: string): void {
+    this.one({ kind: "put", key: undefined, name, text: JSON.stringify({ by: "alice", reason: "", atMs: NOON }) });
+  }
+
+  worker(node: string, given: Partial<WorkerOffer>): number {
+    const offer = { types: ["shell"], namespaces: [], version: "1", cpuMilli: 0, memoryMib: 0, ...given };
+    const usual = { connection: 1, birth: 7, turn: 1, replaces: 0, newest: 0, slots: 4, lostAfterMs: 15_000, held: [] };
+    this.entry([{ kind: "attach", node, ...usual, tags: ["gpu"], offer }]);
+    return this.state.nodes.find(node)?.session ?? 0;
+  }
+
+  oneShot(jobId: string, part: Partial<ClassSpec> = {}): void {
+    this.create(jobId, spec(at(NOON), part), NOON);
+  }
+
+  /** The cause and the next step: now, or at a due time. */
+  async why(jobId: string, atMs?: number): Promise<[text: string, next: string]> {
+    const answer = await queriesOf(this).answer({ kind: "job", jobId });
+    assert.ok(answer.kind === "job" && answer.job !== undefined);
+    const facts: Facts = { job: answer.job, past: undefined, nowMs: this.clockMs, clock: new Clock("UTC", NOON), runs: [] };
+    const { text, next } = atMs === undefined ? causeNow(facts) : causeAt(facts, { fromMs: atMs, toMs: atMs + 1 });
+    return [text, next];
+  }
+}
+
+const resumeCluster = "`pawl cluster resume` ends the pause";
+const resumeQueue = "`pawl queue resume etl` ends the pause";
+
+test("a due job is told which pause holds it, and only the command that ends that one", async () => {
+  const cluster = new Cluster();
+  cluster.oneShot("job", { queue: "etl" });
+  cluster.pause(settingNames.queueHalt("etl"));
+  assert.deepEqual(await cluster.why("job"), ["It is due, but waits: its queue etl is paused by alice.", resumeQueue]);
+  cluster.pause(settingNames.halt);
+  assert.deepEqual(await cluster.why("job"), [
+    "It is due, but waits: the cluster is paused by alice. It also can't start while its queue etl is paused by alice.",
+    `${resumeCluster}; ${resumeQueue}`,
+  ]);
+});
+
+test("a job that isn't due yet is told of the pause that it will meet, and isn't advised to trigger", async () => {
+  const cluster = new Cluster();
+  cluster.create("job", spec(hourly), NOON + HOUR);
+  cluster.create("follower", after("job"), 0);
+  cluster.pause(settingNames.halt);
+  const held = "It can't start while the cluster is paused by alice.";
+  assert.deepEqual(await cluster.why("job"), [`It is not due now, but next at 13:00. ${held}`, resumeCluster]);
+  assert.deepEqual(await cluster.why("job", NOON + HOUR), [`It will be due at 13:00. ${held}`, resumeCluster]);
+  const [text, next] = await cluster.why("follower");
+  assert.equal(text, "It waits for job. It also can't start while the cluster is paused by alice.");
+  assert.equal(next, `\`pawl job graph follower\` shows how far they are; ${resumeCluster}`);
+});
+
+test("a pause is named even if the cluster's clock hasn't reached the due time yet", async () => {
+  const cluster = new Cluster();
+  cluster.create("job", spec(at(NOON + SECOND)), NOON + SECOND);
+  cluster.pause(settingNames.halt);
+  cluster.clockMs += SECOND;
+  assert.deepEqual(await cluster.why("job"), ["It is due, but waits: the cluster is paused by alice.", resumeCluster]);
+});
+
+test("a pause is no news for a job that is running", async () => {
+  const cluster = new Cluster();
+  cluster.oneShot("job");
+  cluster.fire("job", 0, cluster.session);
+  cluster.pause(settingNames.halt);
+  assert.equal((await cluster.why("job"))[0], "It runs on a since 12:00.");
+});
+
+test("a node that has the tag is named, with what it lacks", async () => {
+  const command = { jobType: "shell", namespace: "etl", placement: { tags: ["gpu"], mode: "all" } } as const;
+  const cases: readonly (readonly [offer: Partial<WorkerOffer>, isLost: boolean, lack: string])[] = [
+    [{ types: ["http"] }, false, "doesn't run shell jobs"],
+    [{ namespaces: ["secret"] }, false, "doesn't run jobs of the namespace etl"],
+    [{}, true, "is down"],
+  ];
+  for (const [offer, isLost, lack] of cases) {
+    const cluster = new Cluster();
+    const session = cluster.worker("w", offer);
+    if (isLost) cluster.entry([{ kind: "nodeLost", session }]);
+    cluster.oneShot("job", command);
+    assert.equal((await cluster.why("job"))[0], `It is due, but waits: no available node has the tag gpu (w has it, but ${lack}).`);
+  }
+});
+
+test("a job that waits for its key is told how many run, and isn't advised to raise a limit", async () => {
+  const cluster = new Cluster();
+  const concurrencyKey = "default/db";
+  for (const jobId of ["one", "two", "three"]) {
+    cluster.oneShot(jobId, { concurrencyKey, maxConcurrent: 3 });
+    cluster.fire(jobId, 0, cluster.session);
+  }
+  cluster.oneShot("alone", { concurrencyKey });
+  cluster.oneShot("pair", { concurrencyKey, maxConcurrent: 2 });
+  const [text, next] = await cluster.why("alone");
+  assert.equal(text, "It is due, but waits for its concurrency key db: 3 running with it, and this job starts only while none is.");
+  assert.match(next, /^`pawl execution ls --status running` .* `pawl execution cancel`/);
+  assert.match((await cluster.why("pair"))[0], /3 running with it, and this job starts only while fewer than 2 are\.$/);
+});
+
+test("what has been due for more than a few seconds is waiting for its turn, not about to start", async () => {
+  const cluster = new Cluster();
+  for (const jobId of ["due", "queued", "retrying"]) cluster.oneShot(jobId);
+  cluster.fire("queued", 0);
+  cluster.fire("retrying", 0, cluster.session);
+  cluster.result(cluster.only("retrying"), "failed", NOON + SECOND, "exit 1");
+  for (const jobId of ["due", "queued"]) assert.equal((await cluster.why(jobId))[0], "It is due and about to start.");
+  cluster.clockMs += 20 * SECOND;
+  cluster.entry([]);
+  for (const jobId of ["due", "queued", "retrying"]) {
+    assert.match((await cluster.why(jobId))[0], /is waiting for its turn\. An older run may have reserved its concurrency key, /, jobId);
+  }
+});
+
+test("a job that was skipped because its upstream can never end as it must is told so", async () => {
+  const cases = [
+    ["failure", "completed", "it runs when first fails, but first succeeded and won't run again"],
+    ["success", "cancelled", "it runs when first succeeds, but first was cancelled and won't run again"],
+  ] as const;
+  for (const [on, outcome, cause] of cases) {
+    const cluster = new Cluster();
+    cluster.oneShot("first");
+    cluster.create("second", after(`first:${on}`), 0);
+    cluster.create("third", after("second"), 0);
+    cluster.fire("first", 0, cluster.session);
+    const slot = cluster.only("first");
+    const sequence = cluster.state.live.sequence[slot] as number;
+    if (outcome === "cancelled") cluster.one({ kind: "cancelExecution", key: undefined, sequence });
+    cluster.result(slot, outcome);
+    assert.deepEqual(await cluster.why("second"), [`It was skipped: ${cause}.`, "`pawl job graph second` shows what it runs after"]);
+    assert.equal((await cluster.why("second", NOON + HOUR))[0], `It was skipped: ${cause}.`);
+    const [text] = await cluster.why("third");
+    assert.equal(text, "It was skipped: it runs when second succeeds, but second was skipped and won't run again.");
+  }
+});
