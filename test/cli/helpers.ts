@@ -91,7 +91,9 @@ export async function fakeServer(
     for await (const part of request) text += String(part);
     const { method = "", url = "", headers } = request;
     const condition = headers["if-match"];
-    asked.push({ method, url, token: headers.authorization ?? "", body: text === "" ? undefined : JSON.parse(text), condition });
+    const received = text === "" ? undefined : JSON.parse(text);
+    // Most commands on a job end by asking what holds it back.
+    if (!url.endsWith("/why")) asked.push({ method, url, token: headers.authorization ?? "", body: received, condition });
     const missing: Canned = { status: 404, body: { code: "not_found" } };
     const answer = answers[`${method} ${url.split("?")[0]}`] ?? missing;
     const { status = 200, body, text: sent = JSON.stringify(body), headers: more } = typeof answer === "function" ? answer(url) : answer;

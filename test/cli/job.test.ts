@@ -312,3 +312,19 @@ test("durations as people read them: exactly, so that they can be typed back, or
   const rough = [4.4, -12, 999.6, 2_345, 59_999, 123_456, 7_205_000, 10_980_000, 219_914_216_158, 0].map(roughDuration);
   assert.deepEqual(rough, ["4 ms", "-12 ms", "1 s", "2.3 s", "59.9 s", "2 min 3 s", "2 h", "3 h 3 min", "2545 d 7 h", "0 ms"]);
 });
+
+test("commands that make a job run say what holds it back, and not that it runs now", async (t) => {
+  const pause = { reason: "paused", text: "the cluster is paused by alice", next_step: "`pawl cluster resume` ends the pause" };
+  const done = { body: { status: "done", job_id: "x" } };
+  const server = await fakeServer(t, {
+    "POST /api/v1/jobs": { ...done, status: 201, headers: { "pawl-next-run": now } },
+    "POST /api/v1/jobs/x/trigger": done,
+    "POST /api/v1/jobs/x/resume": done,
+    "PUT /api/v1/jobs/x": done,
+    "GET /api/v1/jobs/x/why": { body: { blocked_by: [pause] } },
+  });
+  for (const argv of [["add", "--type", "noop"], ["trigger", "x"], ["resume", "x"], ["update", "x", "--queue", "etl"]]) {
+    const { stderr } = await ranWith(["job", ...argv], { env: server.env });
+    assert.equal(stderr, "it can't start while the cluster is paused by alice\n`pawl cluster resume` ends the pause\n", argv[0]);
+  }
+});

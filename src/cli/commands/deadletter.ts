@@ -12,7 +12,7 @@ import { progress } from "../progress.ts";
 import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
-import { showDone } from "./showing.ts";
+import { showDone, showStarted } from "./showing.ts";
 
 type FilterOptions = GlobalOptions & { readonly error?: string; readonly namespace?: string; readonly prefix?: string };
 type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean };
@@ -137,7 +137,7 @@ async function redrive(ids: readonly string[], options: RedriveOptions, context:
   if (ids.length === 0 && !options.all) throw new PawlError("invalid", "name the jobs, or --all for all that fail");
   const { deadLetters } = context.connect(options);
   const [only, second] = ids;
-  if (only !== undefined && second === undefined && !options.dryRun) return showDone(await deadLetters.redrive(only), options, context);
+  if (only !== undefined && second === undefined && !options.dryRun) return showStarted(await deadLetters.redrive(only), options, context);
   const named = ids.map((id) => ({ job_id: id }));
   const found = options.all ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax }) : named;
   if (options.dryRun) return rehearse(found, options, context);

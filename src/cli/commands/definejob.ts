@@ -9,7 +9,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { jobBody, needsJob, newJobBody, typedJob } from "../jobbody.ts";
 import type { BodyInputs, JobFlags, Typed } from "../jobbody.ts";
 import { commandOf } from "../words.ts";
-import { showDone, tellNextRun, tellPlaces } from "./showing.ts";
+import { blockersOf, showDone, tellBlockers, tellNextRun, tellPlaces } from "./showing.ts";
 
 type Flags = GlobalOptions & JobFlags & { readonly key?: string };
 
@@ -55,16 +55,20 @@ async function add(words: readonly string[], flags: Flags, context: Context): Pr
   const done: Submitted = await client.jobs.submit(body, flags.key === undefined ? {} : { idempotencyKey: flags.key });
   showDone(done, flags, context);
   if (flags.json) return;
-  tellNextRun(done, context);
-  await tellPlaces(body.placement, client, context);
+  const blockers = await blockersOf(done.job_id, client);
+  tellNextRun(done, blockers, context);
+  tellBlockers(blockers, context);
+  if (blockers === undefined) await tellPlaces(body.placement, client, context);
 }
 
 async function update(id: string, words: readonly string[], flags: Flags, context: Context): Promise<void> {
   const typed = await typedJob(flags, inputsOf(words, context));
   const client = context.connect(flags);
   showDone(await changed(client, id, typed), flags, context);
-  if (flags.json || flags.tag === undefined) return;
-  await tellPlaces((await client.jobs.get(id)).placement, client, context);
+  if (flags.json) return;
+  const blockers = await blockersOf(id, client);
+  tellBlockers(blockers, context);
+  if (blockers === undefined && flags.tag !== undefined) await tellPlaces((await client.jobs.get(id)).placement, client, context);
 }
 
 /** (D1) */

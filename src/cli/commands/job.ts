@@ -14,7 +14,7 @@ import { addBackfill, changeMany, isOfMany, takesMany } from "./operation.ts";
 import type { ManyOptions } from "./operation.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
-import { showDone, showOne, tellPlaces } from "./showing.ts";
+import { blockersOf, showDone, showOne, showStarted, tellBlockers, tellPlaces } from "./showing.ts";
 import { addWhy } from "./why.ts";
 
 type ListOptions = GlobalOptions & LimitOptions & { readonly status?: string; readonly lastStatus?: string; readonly type?: string } & {
@@ -36,7 +36,10 @@ export function addJob(program: Command, context: Context): void {
     const client = context.connect(options);
     const found = await client.jobs.get(id);
     showOne(found, options, context);
-    if (!options.json) await tellPlaces(found.placement, client, context);
+    if (options.json) return;
+    const blockers = await blockersOf(id, client);
+    tellBlockers(blockers, context);
+    if (blockers === undefined) await tellPlaces(found.placement, client, context);
   });
   addGraph(job, context);
   addWhy(job, context);
@@ -63,7 +66,8 @@ export function addJob(program: Command, context: Context): void {
         const options = command.optsWithGlobals<ManyOptions>();
         if (isOfMany(id, options)) return changeMany(name, options, context);
         const { jobs, deadLetters } = context.connect(options);
-        showDone(await (name === "redrive" ? deadLetters.redrive(id as string) : jobs[name](id as string)), options, context);
+        const done = await (name === "redrive" ? deadLetters.redrive(id as string) : jobs[name](id as string));
+        await (name === "pause" ? showDone : showStarted)(done, options, context);
       });
   }
 }

@@ -1,9 +1,9 @@
-// Owns: how the answer of a command is shown, and what else is to be said of a job: when it runs next, and that no node can run it. That
+// Owns: how the answer of a command is shown, and what else is to be said of a job: when it runs next, and what keeps it from it. That
 // goes to stderr, so that stdout stays what was asked for.
 
 import { DateTime } from "luxon";
 import { PawlError } from "../../base/errors.ts";
-import type { Client, Placement, Submitted } from "../../client/index.ts";
+import type { Client, Placement, Submitted, Why } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { roughDuration } from "../durations.ts";
 import { plain } from "../output.ts";
@@ -27,21 +27,45 @@ export function showDone(value: object, options: GlobalOptions, { out }: Context
 /** Below that it runs by the time that this is read. */
 const NOW_MS = 1_000;
 
-export function tellNextRun({ next_run: at, timezone }: Submitted, { io }: Context): void {
+export function tellNextRun({ next_run: at, timezone }: Submitted, blockers: Blockers, { io }: Context): void {
   if (at === undefined) return;
   const inMs = Date.parse(at) - io.system.wallMs();
-  if (inMs < NOW_MS) return void io.stderr.write("runs now\n");
+  const isBlocked = blockers !== undefined && blockers.length > 0;
+  if (inMs < NOW_MS) return isBlocked ? undefined : void io.stderr.write("runs now\n");
   const local = DateTime.fromISO(at, { zone: timezone ?? "UTC" });
   // A zone that this machine does not know is one of newer data.
   const [time, zone] = local.isValid ? [local.toFormat("ccc yyyy-MM-dd HH:mm:ss"), timezone ?? "UTC"] : [at, "UTC"];
-  io.stderr.write(`runs next at ${time} ${plain(zone)}, in ${roughDuration(inMs)}\n`);
+  io.stderr.write(`${isBlocked ? "due" : "runs"} next at ${time} ${plain(zone)}, in ${roughDuration(inMs)}\n`);
+}
+
+/** Undefined where the server doesn't tell: it is older, or the caller may not ask. */
+type Blockers = Why["blocked_by"];
+
+export async function blockersOf(jobId: string, client: Client): Promise<Blockers> {
+  return (await ifAnswered(client.jobs.why(jobId)))?.blocked_by;
+}
+
+export function tellBlockers(blockers: Blockers, { io }: Context): void {
+  for (const { reason, text, next_step: next } of blockers ?? []) {
+    io.stderr.write(`${reason === "paused" ? "it can't start while" : "nobody can run it now:"} ${plain(text)}\n${plain(next)}\n`);
+  }
+}
+
+/** Shows what a command did that is meant to make a job run, and what keeps the job from running. */
+export async function showStarted(done: { readonly job_id: string }, options: GlobalOptions, context: Context): Promise<void> {
+  showDone(done, options, context);
+  if (!options.json) tellBlockers(await blockersOf(done.job_id, context.connect(options)), context);
+}
+
+/** The command has done its work, whatever becomes of this request. */
+function ifAnswered<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((error: unknown) => (error instanceof PawlError ? undefined : Promise.reject(error)));
 }
 
 /** That no node has the tags is no mistake: one may join. But until then nothing else tells why the job does not run. */
 export async function tellPlaces({ tags = [], mode = "all" }: Placement = {}, client: Client, { io }: Context): Promise<void> {
   if (tags.length === 0) return;
-  // The command has done its work, whatever becomes of this.
-  const nodes = await client.nodes.list().catch((error: unknown) => (error instanceof PawlError ? undefined : Promise.reject(error)));
+  const nodes = await ifAnswered(client.nodes.list());
   const fits = (own: readonly string[]): boolean => tags[mode === "any" ? "some" : "every"]((tag) => own.includes(tag));
   if (nodes === undefined || nodes.some((node) => fits(node.tags))) return;
   const what = tags.length === 1 ? "the tag" : `${mode} of the tags`;
