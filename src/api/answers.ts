@@ -170,6 +170,7 @@ export const why = Type.Object({
   next_step: Type.String({ description: "What to type, and what that does" }),
   due_at: Type.Union([instant, Type.Null()], { description: "The due time that it is about" }),
   execution: Type.Union([execution, Type.Null()], { description: "What is recorded of it" }),
+  waiting_for: waitingFor,
   blocked_by: Type.Optional(Type.Array(Type.Object({ reason: Type.Enum(["paused", "placement"]), text, next_step: text }), {
     description: "What keeps every run of the job from starting now: a pause of the cluster or its queue, or that no node can run it",
   })),

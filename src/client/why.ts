@@ -15,6 +15,8 @@ export type Why = {
   /** The due time that it is about, and what is recorded of it. */
   due_at: string | null;
   execution: Execution | null;
+  /** As the job has it now. */
+  waiting_for?: Execution["waiting_for"];
   /** What keeps every run of the job from starting now. Older servers leave it out. */
   blocked_by?: { reason: "paused" | "placement"; text: string; next_step: string }[];
 };
