@@ -313,11 +313,13 @@ test("durations as people read them: exactly, so that they can be typed back, or
   assert.deepEqual(rough, ["4 ms", "-12 ms", "1 s", "2.3 s", "59.9 s", "2 min 3 s", "2 h", "3 h 3 min", "2545 d 7 h", "0 ms"]);
 });
 
+const dueNow = { "pawl-next-run": now, "pawl-timezone": "UTC" };
+
 test("commands that make a job run say what holds it back, and not that it runs now", async (t) => {
   const pause = { reason: "paused", text: "the cluster is paused by alice", next_step: "`pawl cluster resume` ends the pause" };
   const done = { body: { status: "done", job_id: "x" } };
   const server = await fakeServer(t, {
-    "POST /api/v1/jobs": { ...done, status: 201, headers: { "pawl-next-run": now } },
+    "POST /api/v1/jobs": { ...done, status: 201, headers: dueNow },
     "POST /api/v1/jobs/x/trigger": done,
     "POST /api/v1/jobs/x/resume": done,
     "PUT /api/v1/jobs/x": done,
@@ -327,4 +329,13 @@ test("commands that make a job run say what holds it back, and not that it runs 
     const { stderr } = await ranWith(["job", ...argv], { env: server.env });
     assert.equal(stderr, "it can't start while the cluster is paused by alice\n`pawl cluster resume` ends the pause\n", argv[0]);
   }
+});
+
+test("job add doesn't say that a job runs now when it has to wait", async (t) => {
+  const server = await fakeServer(t, {
+    "POST /api/v1/jobs": { status: 201, headers: dueNow, body: { status: "submitted", job_id: "x" } },
+    "GET /api/v1/jobs/x/why": { body: { blocked_by: [], waiting_for: { reason: "slot", text: "no free slot: 1 of 1 are taken" } } },
+  });
+  const { stderr } = await ranWith(["job", "add", "--type", "noop"], { env: server.env });
+  assert.equal(stderr, "due now, but waits: no free slot: 1 of 1 are taken\n");
 });

@@ -103,6 +103,7 @@ function present(job: JobView, { code, text, next, dueAtMs, run }: Cause, atMs: 
     job_id: job.jobId, at: formatInstant(atMs), timezone, code, text, next_step: next,
     due_at: dueAtMs === undefined ? null : formatInstant(dueAtMs),
     execution: run === undefined ? null : presentExecution(run),
+    ...(job.waitingFor && { waiting_for: job.waitingFor }),
     blocked_by: (job.blockers ?? []).map((blocker) => ({ ...asWait(blocker), next_step: stepFor(job, blocker) })),
   };
 }

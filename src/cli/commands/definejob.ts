@@ -9,7 +9,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { jobBody, needsJob, newJobBody, typedJob } from "../jobbody.ts";
 import type { BodyInputs, JobFlags, Typed } from "../jobbody.ts";
 import { commandOf } from "../words.ts";
-import { blockersOf, showDone, tellBlockers, tellNextRun, tellPlaces } from "./showing.ts";
+import { blockersOf, showDone, tellBlockers, tellNextRun, tellPlaces, whyNow } from "./showing.ts";
 
 type Flags = GlobalOptions & JobFlags & { readonly key?: string };
 
@@ -55,10 +55,10 @@ async function add(words: readonly string[], flags: Flags, context: Context): Pr
   const done: Submitted = await client.jobs.submit(body, flags.key === undefined ? {} : { idempotencyKey: flags.key });
   showDone(done, flags, context);
   if (flags.json) return;
-  const blockers = await blockersOf(done.job_id, client);
-  tellNextRun(done, blockers, context);
-  tellBlockers(blockers, context);
-  if (blockers === undefined) await tellPlaces(body.placement, client, context);
+  const why = await whyNow(done.job_id, client);
+  tellNextRun(done, why, context);
+  tellBlockers(why?.blocked_by, context);
+  if (why?.blocked_by === undefined) await tellPlaces(body.placement, client, context);
 }
 
 async function update(id: string, words: readonly string[], flags: Flags, context: Context): Promise<void> {

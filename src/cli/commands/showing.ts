@@ -27,22 +27,31 @@ export function showDone(value: object, options: GlobalOptions, { out }: Context
 /** Below that it runs by the time that this is read. */
 const NOW_MS = 1_000;
 
-export function tellNextRun({ next_run: at, timezone }: Submitted, blockers: Blockers, { io }: Context): void {
+export function tellNextRun({ next_run: at, timezone }: Submitted, why: Why | undefined, { io }: Context): void {
   if (at === undefined) return;
   const inMs = Date.parse(at) - io.system.wallMs();
-  const isBlocked = blockers !== undefined && blockers.length > 0;
-  if (inMs < NOW_MS) return isBlocked ? undefined : void io.stderr.write("runs now\n");
+  const isBlocked = (why?.blocked_by ?? []).length > 0;
+  if (inMs < NOW_MS) return isBlocked ? undefined : void io.stderr.write(`${dueNowText(why?.waiting_for?.text)}\n`);
   const local = DateTime.fromISO(at, { zone: timezone ?? "UTC" });
   // A zone that this machine does not know is one of newer data.
   const [time, zone] = local.isValid ? [local.toFormat("ccc yyyy-MM-dd HH:mm:ss"), timezone ?? "UTC"] : [at, "UTC"];
   io.stderr.write(`${isBlocked ? "due" : "runs"} next at ${time} ${plain(zone)}, in ${roughDuration(inMs)}\n`);
 }
 
+function dueNowText(wait: string | undefined): string {
+  if (wait === undefined) return "runs now";
+  return `due now, but ${wait.startsWith("waits ") ? "" : "waits: "}${plain(wait)}`;
+}
+
+export function whyNow(jobId: string, client: Client): Promise<Why | undefined> {
+  return ifAnswered(client.jobs.why(jobId));
+}
+
 /** Undefined where the server doesn't tell: it is older, or the caller may not ask. */
 type Blockers = Why["blocked_by"];
 
 export async function blockersOf(jobId: string, client: Client): Promise<Blockers> {
-  return (await ifAnswered(client.jobs.why(jobId)))?.blocked_by;
+  return (await whyNow(jobId, client))?.blocked_by;
 }
 
 export function tellBlockers(blockers: Blockers, { io }: Context): void {
