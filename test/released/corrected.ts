@@ -11,4 +11,8 @@ export const corrected: readonly Corrected[] = [
     call: "pawl job get c-plain", at: ["stdout", "schedule", "anchor"], now: "2026-01-01T00:00:00.000Z",
     why: "`pawl job update --every` named the interval alone, and took away what it was counted from",
   },
+  ...[["jobs", "carried"], ["jobs", "newest"], ["executions", "4cqjrvrz-4"], ["executions", "4cqjrvrz-s"]].map((place) => ({
+    call: "data of a node", at: [...place, "retries"], now: 0,
+    why: "attempts that were lost with their node were counted as retries, though they use up none",
+  })),
 ];
