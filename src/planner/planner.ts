@@ -17,7 +17,7 @@
 import { isFull, runsMost, sharedObstacle } from "../jobs/apply/admission.ts";
 import type { Obstacle } from "../jobs/apply/admission.ts";
 import { PlanWriter, ResultCursor } from "../jobs/items.ts";
-import type { ConcurrencyKey, Queue } from "../jobs/tables/groups.ts";
+import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
@@ -75,7 +75,7 @@ export class Planner {
   private readonly book: ScheduleBook;
   private readonly usable: (session: number) => boolean;
   /** (P6) On the clock of the entries; Infinity: all is judged by now. */
-  private readonly lookedAfterSinceMs: () => number;
+  private readonly lookedAfterSinceMs: (withinMs: number) => number;
   private readonly lines: Lines;
   /** 1: proposed; 2: proposed, and read again since then: it was armed anew, perhaps for another time (P1). */
   private readonly inFlight: Uint8Array;
@@ -109,7 +109,7 @@ export class Planner {
     electedAtMs: number,
     usable: (session: number) => boolean,
     random: () => number,
-    servedSinceMs: () => number = () => Number.POSITIVE_INFINITY,
+    servedSinceMs: (withinMs: number) => number = () => Number.POSITIVE_INFINITY,
   ) {
     this.state = state;
     this.due = due;
@@ -344,9 +344,9 @@ export class Planner {
     const item = this.lines.head(line);
     const slot = state.liveOfItem(item);
     if (slot !== 0) return runsMost(state, slot, line.shared);
-    const { spec, queue } = line.shared;
+    const { spec } = line.shared;
     if (state.version === 1 || !isFull(state, item, spec)) return false;
-    return spec.overlap !== "skip" || (state.jobs.dueAtMs[item] as number) <= this.servedSinceMs(queue);
+    return spec.overlap !== "skip" || (state.jobs.dueAtMs[item] as number) <= this.servedSinceMs(line.shared);
   }
 
   private headSinceMs(line: Line): number | undefined {
@@ -396,7 +396,7 @@ export class Planner {
       this.note(job, dueMs);
       return 1;
     }
-    const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared.queue));
+    const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared));
     const isCaughtUp = state.version > 1 && dueMs <= judgedAtMs;
     if (this.waitsForOwn(line)) return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
     let written = 0;
@@ -476,8 +476,8 @@ export class Planner {
   }
 
   /** Who paused a queue, or all of them, looked after none of its due times. */
-  private servedSinceMs(queue: Queue): number {
-    return servedSince(this.state, queue, this.lookedAfterSinceMs());
+  private servedSinceMs({ queue, spec }: ShardClass): number {
+    return servedSince(this.state, queue, this.lookedAfterSinceMs(spec.misfire.withinMs));
   }
 
   private isProposed(item: number): boolean {

@@ -207,6 +207,19 @@ test("H9: what became due while nobody was there is missed already in the first 
   assert.deepEqual(machine.history.map(({ how }) => how), ["missed"]);
 });
 
+test("H9: a `within` of a few seconds has its effect on an outage of a few seconds more", () => {
+  const cases = [[5_000, 8_000, true], [5_000, 4_000, false], [60_000, 8_000, false], [0, 2_500, false], [0, 3_500, true]] as const;
+  for (const [withinMs, awayMs, isMissed] of cases) {
+    const leading = new Leading();
+    const { machine } = leading;
+    machine.create("late", spec(at(NOON + 100), { misfire: { policy: "skip", withinMs, max: 1 } }), NOON + 100);
+    leading.pass(awayMs);
+    assert.ok(leading.propose());
+    applyEntry(machine.state, machine.state.appliedIndex + 1, leading.entries[0] as Uint8Array);
+    assert.deepEqual(machine.history.map(({ how }) => how), isMissed ? ["missed"] : [], `within ${withinMs}, away ${awayMs}`);
+  }
+});
+
 test("H9: time in which nothing was due is no break: what is due after it is not caught up, but skipped beside a run that goes on", () => {
   const leading = new Leading();
   const { machine, leadership } = leading;

@@ -75,6 +75,8 @@ export class Oracle {
   /** Clock of the newest entry, and of the first one since which no due time waited for one for more than a few seconds. */
   private nowMs = Number.NEGATIVE_INFINITY;
   private servedSinceMs = Number.NEGATIVE_INFINITY;
+  /** The shorter waits since then: they are breaks for jobs with a short `within`. */
+  private gaps: { readonly waitedMs: number; readonly endMs: number }[] = [];
 
   constructor(state: State, causes: Causes) {
     this.state = state;
@@ -84,14 +86,20 @@ export class Oracle {
   /** An entry was applied, and the replicated clock shows this now; its events follow. */
   entry(clockMs: number): void {
     if (clockMs < this.nowMs) this.wasSetBack = true;
-    if (clockMs < this.nowMs) this.servedSinceMs = Number.NEGATIVE_INFINITY;
-    else if (this.waitedMs(clockMs) > limits.servedGapMs) this.servedSinceMs = clockMs;
+    const waitedMs = this.waitedMs(clockMs);
+    if (clockMs < this.nowMs) [this.servedSinceMs, this.gaps] = [Number.NEGATIVE_INFINITY, []];
+    else if (waitedMs > limits.servedGapMs) [this.servedSinceMs, this.gaps] = [clockMs, []];
+    else if (waitedMs > limits.servedGapMinMs) this.gaps.push({ waitedMs, endMs: clockMs });
     this.nowMs = clockMs;
+  }
+
+  private servedSinceFor({ misfire }: Account): number {
+    return this.gaps.findLast(({ waitedMs }) => waitedMs > misfire.withinMs)?.endMs ?? this.servedSinceMs;
   }
 
   /** How long due times had nobody who looked after them before this entry: time in which there were none does not count. */
   private waitedMs(clockMs: number): number {
-    if (clockMs - this.nowMs <= limits.servedGapMs) return 0;
+    if (clockMs - this.nowMs <= limits.servedGapMinMs) return 0;
     const dueMs = [...this.accounts.values()].flatMap(({ nextMs, gone }) => (gone || nextMs === 0 ? [] : [nextMs]));
     return clockMs - Math.max(this.nowMs, Math.min(...dueMs));
   }
@@ -200,12 +208,13 @@ export class Oracle {
    */
   private fired(key: string, atMs: number, sequence: number): void {
     const { id, misfire, schedule } = this.of(key);
-    const isMissed = (dueAtMs: number): boolean => dueAtMs !== 0 && this.servedSinceMs - dueAtMs > misfire.withinMs;
+    const servedSinceMs = this.servedSinceFor(this.of(key));
+    const isMissed = (dueAtMs: number): boolean => dueAtMs !== 0 && servedSinceMs - dueAtMs > misfire.withinMs;
     if (isMissed(atMs)) {
       this.missed++;
       demand(misfire.policy !== "skip", "H9", `job ${id} skips what it missed, but fired for ${atMs}`);
       const nextMs = dueAfter(schedule, atMs);
-      const isLast = this.state.version === 1 ? !isMissed(nextMs) : nextMs === 0 || nextMs > this.servedSinceMs;
+      const isLast = this.state.version === 1 ? !isMissed(nextMs) : nextMs === 0 || nextMs > servedSinceMs;
       demand(misfire.policy !== "fire_once" || isLast, "H9", `job ${id} fires once for what it missed, but ${atMs} was not the last`);
     }
     this.occurred(key, atMs);
@@ -245,7 +254,8 @@ export class Oracle {
   private unrun(key: string, { type }: StoredEvent, record: HistoryRow): void {
     if (type === "execution.missed") this.isOld(key, record);
     const isOverlap = type === "execution.skipped" && record.note === "overlap" && this.state.version > 1;
-    demand(!isOverlap || record.scheduledAtMs > this.servedSinceMs, "H9", `job ${this.of(key).id} skipped what it was to catch up`);
+    const servedSinceMs = this.servedSinceFor(this.of(key));
+    demand(!isOverlap || record.scheduledAtMs > servedSinceMs, "H9", `job ${this.of(key).id} skipped what it was to catch up`);
     for (let atMs = record.scheduledAtMs, count = 1; ; count++) {
       this.occurred(key, atMs);
       this.causes.expect(key, { atMs, code: unrunCodes[type as keyof typeof unrunCodes] }, record);

@@ -3,10 +3,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { findJob } from "../../src/jobs/apply/applychanges.ts";
+import type { WhenSpec } from "../../src/jobs/spec.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { ownVersions } from "../../src/jobs/versions.ts";
 import type { Versions } from "../../src/jobs/versions.ts";
-import { spec } from "../jobs/machine.ts";
+import { everySecond, spec } from "../jobs/machine.ts";
 import { isolate } from "./faults/cuts.ts";
 import type { SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
@@ -104,6 +106,21 @@ test("H14: a node that goes back before the last one was upgraded goes on with w
   const before = simulation.judge.reference.state.lastOrdinal;
   for (const node of [two, one]) await restart(simulation, node, first);
   assert.deepEqual([versionsOf(simulation), simulation.judge.reference.state.lastOrdinal > before], [[1, 1, 1], true]);
+});
+
+test("H14: a cluster of version 2 with jobs after others is upgraded one by one, and its chains go on", async () => {
+  const simulation = await begun(53, { ...ownVersions, max: 2 });
+  const { state } = simulation.judge.reference;
+  const after = (...ids: string[]): WhenSpec => ({ kind: "after", upstreams: ids.map((jobId) => ({ jobId, on: "completion" })) });
+  const diamond = { extract: everySecond, slow: after("extract"), quick: after("extract"), report: after("slow", "quick") };
+  for (const [jobId, when] of Object.entries(diamond)) {
+    const change = { kind: "create", jobId, spec: spec(when, { overlap: "queue" }) } as const;
+    assert.equal(await simulation.askedAt(simulation.leader() as SimNode, 200, change), "submitted");
+  }
+  for (const node of simulation.nodes) await restart(simulation, node, ownVersions);
+  await simulation.until(simulation.world.nowMs + 10_000);
+  assert.deepEqual(versionsOf(simulation), [3, 3, 3]);
+  assert.ok((state.links.followerOf(findJob(state, "report"))?.chain?.done ?? 0) > 0, "the report has run for a numbered run");
 });
 
 test("H14: a member that is away holds the version back", async () => {

@@ -127,7 +127,7 @@ export const outages: FaultClass = {
   name: "outage",
   chance: 0.12,
   draw: (world) => {
-    const [atMs, lastsMs] = [world.between(3000, 9000), limits.servedGapMs + world.between(500, 5000)];
+    const [atMs, lastsMs] = [world.between(3000, 9000), world.between(limits.servedGapMinMs, limits.servedGapMs + 7000)];
     return {
       begin: (field) => {
         world.at(atMs, () => {
