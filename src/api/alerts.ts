@@ -20,7 +20,7 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
   return [
     route({
       method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
-      summary: "All alerts: of what each tells, when it last did, and why its last message could not be delivered",
+      summary: "All alerts: what each reports, when it last did, and whether its messages are undelivered or were late",
       query: readQuery, answers: { 200: answers.alerts },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "alerts" }, query.consistency);
@@ -64,7 +64,7 @@ function mutedFor(text: string | null): number {
   throw new PawlError("unprocessable", `for: at most ${most}; an alert that is not needed for longer can be paused`, { field: "for" });
 }
 
-function presentAlert({ jobId, spec, pending, nextAtMs, toldAtMs, mutedUntilMs, error }: AlertView): Json {
+function presentAlert({ jobId, spec, pending, nextAtMs, toldAtMs, mutedUntilMs, error, undelivered, late, dropped }: AlertView): Json {
   return {
     job_id: jobId,
     job_type: spec.class.jobType,
@@ -77,7 +77,14 @@ function presentAlert({ jobId, spec, pending, nextAtMs, toldAtMs, mutedUntilMs, 
     told_at: instantOrNull(toldAtMs),
     muted_until: instantOrNull(mutedUntilMs),
     error: error ?? null,
+    ...(undelivered && { undelivered: presentUndelivered(undelivered) }),
+    ...(late && { late: { delivered_at: formatInstant(late.atMs), waited_ms: late.waitedMs, error: late.error ?? null } }),
+    ...(dropped !== undefined && { dropped }),
   };
+}
+
+function presentUndelivered({ count, sinceMs, nextAttemptAtMs }: NonNullable<AlertView["undelivered"]>): Json {
+  return { count, since: formatInstant(sinceMs), next_attempt_at: formatInstant(nextAttemptAtMs) };
 }
 
 function instantOrNull(atMs: number | undefined): string | null {

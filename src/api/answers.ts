@@ -118,6 +118,12 @@ const newsEvent = Type.Object({
   event: Type.Enum([...newsKinds]), at: instant, job_id: Type.Optional(text), execution_id: Type.Optional(text),
   scheduled_at: Type.Optional(instant), attempts: Type.Optional(count), text,
 });
+const undeliveredBefore = Type.Object(
+  { count, error: text }, { description: "How many of these events an earlier message failed to deliver, and why" },
+);
+const news = Type.Object(
+  { events: Type.Array(newsEvent), more: count, undelivered: Type.Optional(undeliveredBefore) }, { description: "What an alert tells" },
+);
 const upstreamRun = Type.Object({ job_id: text, execution_id: orNull(text), status: text, result: Type.Optional(Type.Unknown()) });
 const countingEnd = Type.Enum([...countingEnds]);
 
@@ -146,7 +152,7 @@ export const execution = Type.Object({
   redrive_of: Type.Optional(Type.String({ description: "The execution that failed and is run once more. From here on: not in lists" })),
   upstream: Type.Optional(Type.Array(upstreamRun, { description: "The executions of other jobs that it follows, with their results" })),
   for_run: Type.Optional(Type.String({ description: "The execution of its chain's first job that it is for" })),
-  news: Type.Optional(Type.Object({ events: Type.Array(newsEvent), more: count }, { description: "What an alert tells" })),
+  news: Type.Optional(news),
   result: Type.Optional(Type.Unknown({ description: "What it gave back, where the job keeps that" })),
   checkpoint: Type.Optional(Type.Unknown({ description: "How far it has got: what a next attempt begins with" })),
   checkpoint_at: Type.Optional(instant),
@@ -258,7 +264,16 @@ export const putAside = done("put_aside");
 const alertRow = Type.Object({
   job_id: text, job_type: text, on: Type.Array(Type.Enum([...alertEvents])), match: alert.properties.match, after: orNull(text),
   at_most_every: text, paused: Type.Boolean(), pending: count, next_at: orNull(instant), told_at: orNull(instant),
-  muted_until: orNull(instant), error: orNull(Type.String({ description: "Why the last message could not be delivered" })),
+  muted_until: orNull(instant), error: orNull(Type.String({ description: "Why its messages don't get through" })),
+  undelivered: Type.Optional(Type.Object(
+    { count, since: instant, next_attempt_at: instant },
+    { description: "The events that the error holds up, pending ones included; since is the time of the oldest" },
+  )),
+  late: Type.Optional(Type.Object(
+    { delivered_at: instant, waited_ms: Type.Number(), error: orNull(text) },
+    { description: "A message that got through late in the last 24 hours, and how long its oldest event had waited" },
+  )),
+  dropped: Type.Optional(Type.Integer({ minimum: 1, description: "Events dropped so far because the alert was muted or paused" })),
 });
 export const alerts = Type.Array(alertRow);
 export const muted = Type.Object({ status: Type.Literal("muted"), job_id: text, muted_until: orNull(instant) });

@@ -125,12 +125,15 @@ export function errorTable(errors: DeadLetterErrors["errors"]): TableView {
 }
 
 export function alertTable(alerts: readonly AlertState[], nowMs: number, paint: Paint): TableView {
-  const rows = alerts.map(({ job_id: id, job_type: type, on, after, match, told_at: told, muted_until: muted, paused, error }) => {
+  const rows = alerts.map((alert) => {
+    const { job_id: id, job_type: type, on, after, match, told_at: told, muted_until: muted, paused, error, late, dropped } = alert;
     const isMuted = muted !== null && Date.parse(muted) > nowMs;
     const states = [
       ...(paused ? [paint("yellow", "paused")] : []),
       ...(isMuted ? [paint("yellow", `muted until ${shortInstant(muted)}`)] : []),
-      ...(error === null ? [] : [paint("red", plain(`not delivered: ${error}`))]),
+      ...(error === null ? [] : [paint("red", plain(`not delivered: ${error}${backlogText(alert.undelivered)}`))]),
+      ...(late === undefined || error !== null ? [] : [paint("yellow", lateText(late))]),
+      ...(dropped === undefined ? [] : [`${eventCount(dropped)} dropped while muted or paused`]),
     ];
     const events = on.map((event) => (event === "overdue" && after !== null ? `overdue ${fieldText("every", after)}` : event));
     const fits = fieldText("match", match);
@@ -140,6 +143,21 @@ export function alertTable(alerts: readonly AlertState[], nowMs: number, paint: 
     ];
   });
   return { head: ["ALERT", "BY", "ON", "OF", "LAST TOLD", "STATE"], rows };
+}
+
+function eventCount(count: number): string {
+  return `${plain(count)} ${count === 1 ? "event" : "events"}`;
+}
+
+/** What an alert's error holds up, to be put after that error. */
+export function backlogText(undelivered: AlertState["undelivered"]): string {
+  if (undelivered === undefined) return "";
+  const { count, since, next_attempt_at: next } = undelivered;
+  return ` (${eventCount(count)} waiting since ${shortInstant(since)}, next attempt at ${shortInstant(next)})`;
+}
+
+export function lateText({ delivered_at: at, waited_ms: waitedMs, error }: NonNullable<AlertState["late"]>): string {
+  return `delivered ${roughDuration(waitedMs)} late at ${shortInstant(at)}${error === null ? "" : ` (${plain(error)})`}`;
 }
 
 /** One thing as rows of name and value. Absent ones are left out. */

@@ -1,8 +1,10 @@
 // Owns: what the client sends and gets, as TypeScript: the JSON of the HTTP API with its own names. Instants are RFC 3339 texts,
 // durations ISO 8601 texts, fencing tokens decimal texts (they may exceed what a number can hold).
 
+import type { AlertNews } from "./alerts.ts";
 import type { ClockChange, Schedule } from "./times.ts";
 
+export type { AlertNews, AlertState, NewsEvent } from "./alerts.ts";
 export type { ClockChange, Dst, Schedule, ScheduleRule } from "./times.ts";
 
 export type Consistency = "linearizable" | "stale";
@@ -197,21 +199,12 @@ export type Execution = {
   /** The execution of its chain's first job that it is for. */
   for_run?: string;
   /** What an alert tells: events, and how many there were besides. */
-  news?: { events: readonly NewsEvent[]; more: number };
+  news?: AlertNews;
   /** What it gave back, where the job keeps that. */
   result?: unknown;
   /** Until it ends: how far it has got, and when that was saved. */
   checkpoint?: unknown; checkpoint_at?: string;
   put_aside?: { by: string; at: string; reason: string };
-};
-export type NewsEvent = {
-  event: AlertEvent | "test";
-  at: string;
-  job_id?: string;
-  execution_id?: string;
-  scheduled_at?: string;
-  attempts?: number;
-  text: string;
 };
 /** `more`: jobs that belong to it and are left out, the farthest first. */
 export type JobGraph = {
@@ -259,19 +252,6 @@ export type AllRedriven = {
   refused: readonly { job_id: string; code: string; message: string }[];
 };
 
-export type AlertState = Required<Pick<Alert, "on" | "match" | "at_most_every">> & {
-  job_id: string;
-  job_type: string;
-  after: string | null;
-  paused: boolean;
-  /** Events that it will tell next. */
-  pending: number;
-  next_at: string | null;
-  told_at: string | null;
-  muted_until: string | null;
-  /** Why its last message could not be delivered. */
-  error: string | null;
-};
 /** "retried": it failed, was not started or was lost with its node, and was to be tried again. */
 export type Attempt = {
   attempt: number;

@@ -47,13 +47,14 @@ export function eventWords({ on, after }: Pick<Alert, "on" | "after">): string {
   return on.map((event) => (event === "overdue" && after !== null ? `is ${isoWords(after)} overdue` : (EVENTS[event] ?? event))).join(", ");
 }
 
-export function standingOf({ error, paused, muted_until: muted, pending, told_at: told }: Alert): {
+export function standingOf({ error, paused, muted_until: muted, pending, told_at: told, late }: Alert): {
   readonly state: string;
   readonly word: string;
 } {
   if (error !== null) return { state: "failed", word: "Not delivered" };
   if (paused) return { state: "paused", word: "Paused" };
   if (muted !== null) return { state: "paused", word: "Muted" };
+  if (late !== undefined) return { state: "missed", word: "Delivered late" };
   if (pending > 0) return { state: "queued", word: `${pending} to tell` };
   return told === null ? { state: "scheduled", word: "Nothing told yet" } : { state: "completed", word: "Ready" };
 }

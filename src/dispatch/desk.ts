@@ -14,6 +14,7 @@
 
 import type { Command, HeldAttempt } from "../jobs/command.ts";
 import { ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
+import { retryBeyondLast } from "../jobs/patience.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { limits } from "../limits.ts";
@@ -247,7 +248,9 @@ export class LeaderDesk {
       const laterMs = isGivenBack ? this.io.later(waitMs) : 0;
       const retryAtMs = runs && failed ? this.io.retryAt(slot, nowMs, waitMs) : laterMs;
       const { startAtMs, endAtMs } = runs ? runTimes(item, live.startedAtMs[slot] as number) : item;
-      this.addResult(item.sequence, item.token, item.outcome, startAtMs, endAtMs, retryAtMs, item.error);
+      const isKeptAlive = runs && failed && retryAtMs > 0 && retryBeyondLast(this.state, slot) !== undefined;
+      const outcome = isKeptAlive ? resultOutcome.notStarted : item.outcome;
+      this.addResult(item.sequence, item.token, outcome, startAtMs, endAtMs, retryAtMs, item.error);
     }
     if (early.count > 0) this.keepEarly(from, early);
   }

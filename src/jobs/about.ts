@@ -35,6 +35,10 @@ export type News = { readonly events: readonly NewsEvent[]; readonly more: numbe
 /** How many of a message's events an earlier message failed to deliver, and that message's last error. */
 export type Undelivered = { readonly count: number; readonly error: string };
 
+export function countOf({ events, more }: Pick<News, "events" | "more">): number {
+  return events.length + more;
+}
+
 export const newsKinds = ["failed", "recovered", "missed", "overdue", "cluster", "test"] as const;
 
 export type NewsEvent = {

@@ -1,5 +1,6 @@
 // Owns: the shapes in which is told what follows executions, and what is kept beside jobs: dead letters, alerts, secrets. Part of views.ts.
 
+import type { LateMessage } from "./tables/alerts.ts";
 import type { Calendar, CalendarFields } from "./tables/calendars.ts";
 import type { JobSpec } from "./spec.ts";
 
@@ -43,8 +44,12 @@ export type AlertView = {
   readonly nextAtMs?: number | undefined;
   readonly toldAtMs?: number | undefined;
   readonly mutedUntilMs?: number | undefined;
-  /** Why the last message could not be delivered. */
+  /** Why its messages don't get through. */
   readonly error?: string | undefined;
+  /** The events that the error holds up, pending ones included. */
+  readonly undelivered?: { readonly count: number; readonly sinceMs: number; readonly nextAttemptAtMs: number } | undefined;
+  readonly late?: LateMessage | undefined;
+  readonly dropped?: number | undefined;
 };
 
 export type SecretView = {

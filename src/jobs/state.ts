@@ -38,6 +38,7 @@ import { LiveTable, liveState } from "./tables/livetable.ts";
 import { NodeRegistry } from "./tables/nodes.ts";
 import { Operations } from "./tables/operations.ts";
 import { Settings } from "./tables/settings.ts";
+import { withPatience } from "./patience.ts";
 import { calendarIn, isStopped } from "./refresh.ts";
 import type { ClassSpec } from "./spec.ts";
 import { SummedRows } from "./tables/summedrows.ts";
@@ -261,9 +262,10 @@ export class State {
     const { live, jobs } = this;
     const job = live.job[slot] as number;
     const version = live.version[slot] as number;
-    if (version === jobs.revision[job]) return this.classOf(job).spec;
+    const { spec } = this.classOf(job);
+    if (version === jobs.revision[job]) return jobs.has(job, jobFlags.follows) ? withPatience(this, slot, spec) : spec;
     const definition = findDefinition(this, job, version);
-    return definition ? specOf(definition).class : this.classOf(job).spec;
+    return definition ? specOf(definition).class : spec;
   }
 
   /** Rows, the history of cold rows, and scalars: which of them differ, when two replicas do, shows in the text. */

@@ -30,6 +30,17 @@ export const followingLimits = {
   /** An alert waits until nothing new has come for so long, and no longer than that: a storm is one message. */
   alertQuietMs: 1_000,
   alertQuietMaxMs: 15_000,
+  /** With the default retry policy: how long a message is retried, how long a request may take, and how many messages may be live. */
+  alertPatienceMs: 86_400_000,
+  alertRequestTimeoutMs: 60_000,
+  alertMessagesMax: 8,
+  /** The longest that the events of a failed message wait for the next one, unless the alert sends less often than that. */
+  alertResendMaxMs: 300_000,
+  /** A message without a failed attempt is late after this long. Replicas must agree on this and the four above for good. */
+  alertLateMs: 60_000,
+  /** How long a late message is shown, and how many live messages of one alert are read to show what is stuck. */
+  alertLateShownMs: 86_400_000,
+  alertMessagesShownMax: 64,
 
   /** Discord takes 2,000 characters, PagerDuty 1,024 for a title. */
   alertTextMaxChars: 1_800,

@@ -180,6 +180,8 @@ test("a test of an alert waits for its outcome, and says why when the message di
   const good = await tried({ status: "queued" }, retrying, { status: "running", attempt: 2 }, { status: "completed" });
   assert.deepEqual([good.code, good.stdout], [0, "a works: the message was delivered\n"]);
   assert.equal(good.stderr, "attempt 1 failed: refused; it is tried again\n");
+  const accepted = await tried({ status: "completed", job_type: "http" });
+  assert.deepEqual([accepted.code, accepted.stdout], [0, "a works: the receiver accepted the message; check that it shows up there\n"]);
   const bad = await tried(retrying, { status: "failed", error: "HTTP 403" });
   assert.deepEqual([bad.code, bad.stdout], [1, "a does not work: HTTP 403\n"]);
   const late = await tried(retrying);
@@ -208,4 +210,22 @@ test("alerts are listed with what is wrong with them, muted, and seen in the sta
   assert.deepEqual(fake.asked.at(-1)?.body, { for: "PT3600S" });
   assert.equal((await ranWith(["alert", "unmute", "page"], { env: fake.env })).stdout, "page tells again\n");
   assert.deepEqual(fake.asked.at(-1)?.body, { for: null });
+});
+
+test("a message that is still retried fails the status of the cluster; one that was late is only shown", async (t) => {
+  const quiet = { ...state, muted_until: null };
+  let alert: object = { ...quiet, undelivered: { count: 3, since: AT, next_attempt_at: "2026-11-21T09:05:00.000Z" } };
+  const fake = await fakeServer(t, {
+    "GET /api/v1/alerts": () => ({ body: [alert] }),
+    "GET /api/v1/cluster": { body: { cluster_id: "c", name: "n", term: 1, leader_id: "a", commit_index: 1, members: [] } },
+  });
+  const shown = async (): Promise<unknown[]> => {
+    const { code, stdout } = await ranWith(["cluster", "status"], { env: fake.env });
+    return [code, stdout.trimEnd().split("\n").at(-1), rowsOf(await ranWith(["alert", "ls"], { env: fake.env }))[0]?.at(-1)];
+  };
+  const stuck = "HTTP 403 (3 events waiting since 2026-11-21 09:00:00Z, next attempt at 2026-11-21 09:05:00Z)";
+  assert.deepEqual(await shown(), [1, `the alert page cannot be delivered: ${stuck}`, `not delivered: ${stuck}`]);
+  alert = { ...quiet, error: null, late: { delivered_at: AT, waited_ms: 7_500_000, error: "HTTP 503" }, dropped: 1 };
+  const late = "delivered 2 h 5 min late at 2026-11-21 09:00:00Z (HTTP 503)";
+  assert.deepEqual(await shown(), [0, `the alert page was ${late}`, `${late}; 1 event dropped while muted or paused`]);
 });

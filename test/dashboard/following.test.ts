@@ -81,6 +81,7 @@ test("an alert that could not be delivered says so before all else", () => {
   const rows = [
     [{ error: "gone", paused: true }, "Not delivered"], [{ paused: true }, "Paused"],
     [{ muted_until: "2026-02-12T10:42:18Z", pending: 2 }, "Muted"],
+    [{ late: { delivered_at: "2026-02-12T10:42:18Z", waited_ms: 7_000, error: null }, pending: 2 }, "Delivered late"],
     [{ pending: 2 }, "2 to tell"], [{}, "Nothing told yet"], [{ told_at: "2026-02-12T10:42:18Z" }, "Ready"],
   ] as const;
   for (const [more, word] of rows) assert.equal(standingOf({ ...alert, ...more }).word, word);

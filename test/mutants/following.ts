@@ -5,6 +5,8 @@ import type { Mutant } from "./mutant.ts";
 
 const following = "test/jobs/following.test.ts";
 const outcomes = "test/jobs/outcomes.test.ts";
+const messages = "test/jobs/messages.test.ts";
+const outage = "test/cluster/outage.test.ts";
 const notices = "test/planner/overdue.test.ts";
 
 export const followers: readonly Mutant[] = [
@@ -60,12 +62,62 @@ export const followers: readonly Mutant[] = [
   }),
   mutant("H18e", "what an alert has told is told again", SEEDS, {
     file: "src/jobs/tables/alerts.ts",
-    find: "    this.set(job, { ...alert, events: [], more: 0, sinceMs: 0, toldAtMs: nowMs });\n",
+    find: "    this.set(job, { ...alert, ...nothingWaits, toldAtMs: nowMs });\n",
     put: "    this.set(job, { ...alert, toldAtMs: nowMs });\n",
   }),
   mutant("H18e", "two leaders tell of one overdue execution", notices, {
     file: "src/jobs/apply/alerting.ts",
     find: "alert === undefined || alert.overdueSeenMs !== fromMs",
     put: "alert === undefined",
+  }),
+  mutant("H18e", "the events of a message that failed are lost", SEEDS, {
+    file: "src/jobs/apply/messages.ts",
+    find: "  if (news === undefined) return;\n",
+    put: "  if (news === undefined || ending !== COMPLETED) return;\n",
+  }),
+  mutant("H18e", "the events of a skipped message are lost", messages, {
+    file: "src/jobs/apply/messages.ts",
+    find: "if (state.version > 2 && news !== undefined) putBack",
+    put: "if (state.version > 3 && news !== undefined) putBack",
+  }),
+  mutant("H18e", "a message that failed before the upgrade is never sent", messages, {
+    file: "src/jobs/apply/apply.ts",
+    find: "if (from < 3 && to >= 3) recoverMessages",
+    put: "if (from < 2 && to >= 3) recoverMessages",
+  }),
+  mutant("H18e", "version 2 takes events back, which older members don't", messages, {
+    file: "src/jobs/apply/messages.ts",
+    find: "if (state.version < 3 || !state.alerts.rows.has(job)) return;",
+    put: "if (!state.alerts.rows.has(job)) return;",
+  }),
+  mutant("H18e", "a redrive sends events that the next message sends too", outage, {
+    file: "src/jobs/apply/applyfailures.ts",
+    find: "isPutBack ? takeNow(state, job) : carried",
+    put: "carried",
+  }),
+  mutant("H18e", "a message is given up after three attempts", outage, {
+    file: "src/jobs/patience.ts",
+    find: "maxAttempts: limits.attemptsMax",
+    put: "maxAttempts: 3",
+  }),
+  mutant("H18e", "a message is given up after three attempts during an upgrade", outage, {
+    file: "src/dispatch/desk.ts",
+    find: "isKeptAlive ? resultOutcome.notStarted : item.outcome",
+    put: "item.outcome",
+  }),
+  mutant("H18e", "a corrected alert keeps retrying the old address", outage, {
+    file: "src/jobs/apply/messages.ts",
+    find: "isMessage(state, slot)) cancelLive(state, slot);",
+    put: "isMessage(state, slot)) break;",
+  }),
+  mutant("H18e", "a muted alert doesn't count what it drops", messages, {
+    file: "src/jobs/apply/alerting.ts",
+    find: "return countDropped(state, job, events.length + more);",
+    put: "return;",
+  }),
+  mutant("H18e", "a restarted replica stores an alert in another order", messages, {
+    file: "src/jobs/tables/alerts.ts",
+    find: "encodeAlert(this.rows.get(job) as Alert)",
+    put: "utf8Bytes(JSON.stringify(this.rows.get(job)))",
   }),
 ];

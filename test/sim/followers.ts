@@ -1,9 +1,10 @@
 // Owns: what must hold of what follows executions (I13): each run of a job names for every one before it an end that counts and that no
 // earlier run has named, and at rest nobody has all that it waits for and is idle (of joins: chainjudge.ts); a job is a dead letter just
-// while its newest execution failed and nobody has decided about that; and an alert tells or counts each failure once. Worked out anew
-// from the records of the log.
+// while its newest execution failed and nobody has decided about that; and each failure is in exactly one place: a completed message of the
+// alert, a live one, or waiting for one that is due. Worked out anew from the records of the log.
 
-import { KEPT } from "../../src/jobs/about.ts";
+import { countOf, KEPT } from "../../src/jobs/about.ts";
+import type { News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
 import type { JobSpec, UpstreamSpec } from "../../src/jobs/spec.ts";
@@ -54,7 +55,11 @@ export class Followers {
   private readonly deletedRows = new Set<string>();
   private newestOrdinal = 0;
   private failed = 0;
-  private told = 0;
+  private delivered = 0;
+  /** The failed executions that delivered messages have named. */
+  private readonly named = new Set<string>();
+  /** Live messages of the alert, by sequence. */
+  private readonly messages = new Map<number, News>();
   private isWatched = false;
 
   constructor(state: State) {
@@ -102,7 +107,7 @@ export class Followers {
   private queued(jobId: string, sequence: number): void {
     this.jobOf.set(sequence, jobId);
     const { after, spans, news, redriveOf } = aboutOf(this.state, sequence) ?? {};
-    if (jobId === ALERT && news !== undefined && redriveOf === undefined) this.told += news.events.length + news.more;
+    if (jobId === ALERT && news !== undefined) this.messages.set(sequence, news);
     const follower = this.followers.get(jobId);
     if (after === undefined || follower === undefined || redriveOf !== undefined) return;
     demand(after.length === follower.upstreams.length, "I13", `${jobId} names ${after.length} ends`);
@@ -124,6 +129,7 @@ export class Followers {
     const how = endings[ending] as string;
     this.ends.set(ordinal, { jobId, how });
     this.newestOrdinal = ordinal;
+    this.messageEnded(sequence, how);
     const isFailure = failures.has(how);
     const follower = this.followers.get(jobId);
     // Of an earlier job with the id of one that is there.
@@ -134,15 +140,35 @@ export class Followers {
     if (isFailure && this.isWatched && jobId !== ALERT && !isDeleted) this.failed++;
   }
 
+  private messageEnded(sequence: number, how: string): void {
+    const news = this.messages.get(sequence);
+    this.messages.delete(sequence);
+    if (news === undefined || how !== "completed") return;
+    this.delivered += countOf(news);
+    for (const id of news.events.flatMap(({ executionId }) => executionId ?? [])) {
+      demand(!this.named.has(id), "I13", `the failure of ${id} was delivered by two messages`);
+      this.named.add(id);
+    }
+  }
+
   finished(): void {
     const { state } = this;
     demand(state.links.tellings.size === 0, "I13", `${state.links.tellings.size} jobs have followers who wait to be told`);
     for (const [jobId, follower] of this.followers) this.isNotIdle(jobId, follower);
     for (const [jobId, { how, sequence }] of this.newest) this.isDecided(jobId, how, sequence);
-    const alert = state.alerts.rows.get(findJob(state, ALERT));
+    this.nothingIsLost();
+  }
+
+  private nothingIsLost(): void {
+    const { state, failed, delivered } = this;
+    const job = findJob(state, ALERT);
+    const alert = state.alerts.rows.get(job);
     if (alert === undefined) return;
-    const told = this.told + alert.events.length + alert.more;
-    demand(told === this.failed, "I13", `${this.failed} executions failed, ${told} were told`);
+    const live = [...this.messages.values()].reduce((sum, news) => sum + countOf(news), 0);
+    const waiting = countOf(alert);
+    const places = `${delivered} were delivered, ${live} are in live messages, ${waiting} wait`;
+    demand(delivered + live + waiting === failed, "I13", `${failed} executions failed: ${places}`);
+    demand(waiting === 0 || state.jobs.dueAtMs[job] !== 0, "I13", `${waiting} events wait, and no message is due`);
   }
 
   private isNotIdle(jobId: string, { upstreams, usedUpTo }: Follower): void {

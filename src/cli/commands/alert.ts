@@ -44,7 +44,7 @@ const ways: readonly (readonly [FormName, string, string])[] = [
 export function addAlert(program: Command, context: Context): void {
   const alert = program.command("alert").description("be told when jobs fail, are missed or late");
   addAdd(alert, context);
-  alert.command("ls").description("list alerts, and those that cannot be delivered").action(async (_: unknown, command: Command) => {
+  alert.command("ls").description("list alerts, with those that are undelivered or were late").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const alerts = await context.connect(options).alerts.list();
     if (options.json) return context.out.json(alerts);
@@ -55,7 +55,7 @@ export function addAlert(program: Command, context: Context): void {
   alert
     .command("test")
     .argument("<job>")
-    .description("send a message that says that it is a test, and wait until it has arrived")
+    .description("send a message that says that it is a test, and wait until the receiver has accepted it")
     .option("--wait <duration>", "how long at most", "1m")
     .action((id: string, _: unknown, command: Command) => {
       return tryOut(id, command.optsWithGlobals<GlobalOptions & { readonly wait: string }>(), context);
@@ -155,6 +155,12 @@ async function silence(id: string, time: string | null, options: GlobalOptions, 
 
 const live: ReadonlySet<string> = new Set(["queued", "running"]);
 
+/** By job type. A receiver may accept a message and drop it later: PagerDuty and Teams answer 202 before they look at it. */
+const verdicts: ReadonlyMap<string, string> = new Map([
+  ["http", "the receiver accepted the message; check that it shows up there"],
+  ["email", "the mail server accepted the message; check that it arrives"],
+]);
+
 async function tryOut(id: string, options: GlobalOptions & { readonly wait: string }, context: Context): Promise<void> {
   const client = context.connect(options);
   const mostMs = typedDuration(options.wait, "--wait");
@@ -163,7 +169,7 @@ async function tryOut(id: string, options: GlobalOptions & { readonly wait: stri
   const isDone = run.status === "completed";
   if (!isDone) context.exit(live.has(run.status) ? exitCodes.unknown : exitCodes.refused);
   if (options.json) return context.out.json(run);
-  if (isDone) return context.out.line(`${plain(id)} works: the message was delivered`);
+  if (isDone) return context.out.line(`${plain(id)} works: ${verdicts.get(run.job_type) ?? "the message was delivered"}`);
   const why = plain(run.error ?? run.reason ?? run.waiting_for?.text ?? "it has not ended");
   if (!live.has(run.status)) return context.out.line(`${plain(id)} does not work: ${why}`);
   context.out.line(`not delivered after ${options.wait}: ${why}; \`pawl execution get ${executionId}\` tells what becomes of it`);

@@ -2,11 +2,11 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { Client } from "../../client/index.ts";
+import type { AlertState, Client } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
-import { haltText, memberTable, shortInstant } from "../views.ts";
+import { backlogText, haltText, lateText, memberTable, shortInstant } from "../views.ts";
 import { addCerts } from "./certs.ts";
 import { addMembers } from "./members.ts";
 import { showDone } from "./showing.ts";
@@ -17,17 +17,21 @@ export function addCluster(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const client = context.connect(options);
     const status = await client.cluster.status();
-    const undelivered = await undeliveredAlerts(client);
+    const alerts = await alertsOf(client);
+    const undelivered = alerts.flatMap(({ job_id, error, undelivered }) => (error === null ? [] : [{ job_id, error, undelivered }]));
+    const late = alerts.flatMap(({ job_id, error, late }) => (late === undefined || error !== null ? [] : [{ job_id, ...late }]));
     const ending = status.members.flatMap(({ id, certificate }) => (certificate?.expires_soon === true ? [{ id, ...certificate }] : []));
     if (undelivered.length > 0 || ending.length > 0) context.exit(exitCodes.refused);
-    if (options.json) return context.out.json({ ...status, undelivered_alerts: undelivered });
+    if (options.json) return context.out.json({ ...status, undelivered_alerts: undelivered, late_alerts: late });
     context.out.line(`cluster ${status.name} (${status.cluster_id}): leader ${status.leader_id ?? "none"}, term ${status.term}`);
     if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${plain(status.paused.at)}: nothing starts`);
     const { head, rows } = memberTable(status, context.out.paint);
     context.out.table(head, rows);
-    for (const { job_id: id, error } of undelivered) {
-      context.out.line(context.out.paint("red", `the alert ${plain(id)} cannot be delivered: ${plain(error)}`));
+    for (const each of undelivered) {
+      const what = `the alert ${plain(each.job_id)} cannot be delivered: ${plain(each.error)}${backlogText(each.undelivered)}`;
+      context.out.line(context.out.paint("red", what));
     }
+    for (const each of late) context.out.line(context.out.paint("yellow", `the alert ${plain(each.job_id)} was ${lateText(each)}`));
     for (const { id, file, expires_at: at, renew_with: command } of ending) {
       const what = `${plain(file)} of ${plain(id)} ends at ${shortInstant(at)}; for new certificates: ${plain(command)}`;
       context.out.line(context.out.paint("red", what));
@@ -59,13 +63,10 @@ export function addCluster(program: Command, context: Context): void {
   addCerts(cluster, context);
 }
 
-type Undelivered = { readonly job_id: string; readonly error: string };
-
-/** Whom nobody hears. The members are told whatever becomes of the question: an older server has no alerts. */
-async function undeliveredAlerts({ alerts }: Client): Promise<Undelivered[]> {
+/** The members are told whatever becomes of the question: an older server has no alerts. */
+async function alertsOf({ alerts }: Client): Promise<readonly AlertState[]> {
   try {
-    const all = await alerts.list({ consistency: "stale" });
-    return all.flatMap(({ job_id: id, error }) => (error === null ? [] : [{ job_id: id, error }]));
+    return await alerts.list({ consistency: "stale" });
   } catch (error) {
     if (error instanceof PawlError) return [];
     throw error;

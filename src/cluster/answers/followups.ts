@@ -7,10 +7,11 @@ import { decodeDefinition, specOf } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
 import type { JobSpec } from "../../jobs/spec.ts";
 import type { State } from "../../jobs/state.ts";
+import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { presentSpec } from "../../jobs/views/show.ts";
 import type { Alert } from "../../jobs/tables/alerts.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { decodeDeadLetter, findDeadLetter } from "../../jobs/tables/deadletters.ts";
+import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import type { AlertView, DeadLetterFilter, DeadLetterView, FailureView, Page } from "../../jobs/views.ts";
@@ -129,11 +130,11 @@ export class FollowUps {
     return rows.map(([job, alert]) => this.showAlert(job, alert)).sort((a, b) => (a.jobId < b.jobId ? -1 : 1));
   }
 
-  private showAlert(job: number, { events, more, toldAtMs, mutedUntilMs }: Alert): AlertView {
+  private showAlert(job: number, alert: Alert): AlertView {
+    const { events, more, toldAtMs, mutedUntilMs, dropped } = alert;
     const { state } = this;
     const definition = definitionOf(state, job);
     const dueAtMs = state.jobs.dueAtMs[job] as number;
-    const failure = findDeadLetter(state, definition.jobId);
     return {
       jobId: definition.jobId,
       spec: presentSpec(state, job, definition),
@@ -141,7 +142,8 @@ export class FollowUps {
       ...(dueAtMs !== 0 && { nextAtMs: dueAtMs }),
       ...(toldAtMs !== 0 && { toldAtMs }),
       ...(mutedUntilMs > state.clockMs && { mutedUntilMs }),
-      ...(failure && { error: failure.error }),
+      ...(dropped !== undefined && { dropped }),
+      ...deliveryOf(state, job, alert),
     };
   }
 }

@@ -7,6 +7,7 @@ import { endings } from "../../jobs/history.ts";
 import { DEFAULT_QUEUE } from "../../jobs/tables/groups.ts";
 import type { ResourcesSpec } from "../../jobs/spec.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";
+import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { listedNodes, nodeState, nodeStates } from "../../jobs/views/nodes.ts";
 import { limits } from "../../limits.ts";
 import type { Assembled } from "../assemble.ts";
@@ -55,12 +56,17 @@ function executions(out: Exposition, { replica, wheel }: Assembled): void {
   out.gauge("pawl_due_waiting", "Due jobs and ready executions that no applied entry has started.", dueWaiting(wheel));
 }
 
-function following(out: Exposition, { state: { deadLetters, redriven, links, alerts, secrets } }: Assembled["replica"]): void {
+function following(out: Exposition, { state }: Assembled["replica"]): void {
+  const { deadLetters, redriven, links, alerts, secrets } = state;
+  const failing = [...alerts.rows].filter(([job, alert]) => deliveryOf(state, job, alert).error !== undefined);
   out
     .gauge("pawl_dead_letters", "Jobs whose newest execution failed for good, and that nobody has decided about.", deadLetters)
     .counter("pawl_redriven_total", "Failures that were run again, in entries that this process applied.", redriven)
     .gauge("pawl_jobs_waiting_for_upstreams", "Jobs that run after others, and may again.", links.size)
     .gauge("pawl_alerts", "Alerts.", alerts.rows.size)
+    .gauge("pawl_alerts_failing", "Alerts whose messages don't get through, from the first failed attempt on.", failing.length)
+    .counter("pawl_alerts_late_total", "Messages of alerts that were delivered late, in entries that this process applied.", alerts.late)
+    .counter("pawl_alert_events_dropped_total", "Events dropped by a mute or pause, in entries that this process applied.", alerts.dropped)
     .gauge("pawl_secrets", "Secrets that jobs may refer to.", secrets)
     .counter("pawl_alerts_failed_total", "Messages of alerts that were not delivered, in entries that this process applied.", alerts.lost);
 }

@@ -15,6 +15,7 @@ import type { DeskIo } from "../../dispatch/desk.ts";
 import { beginEntry, writeCommand } from "../../jobs/command.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
+import { retryBeyondLast } from "../../jobs/patience.ts";
 import { checkProposable, upgradePending } from "../../jobs/versions.ts";
 import type { Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -214,9 +215,9 @@ export class Leadership {
 
   private retryAt(slot: number, waitMs: number): number {
     const { live } = this.state;
-    const spec = this.state.classOfLive(slot);
-    const tries = (live.attempt[slot] as number) - (live.losses[slot] as number);
-    return retryAt(spec.retry, tries, this.clock.read().nowMs, this.system.random(), waitMs);
+    const beyond = retryBeyondLast(this.state, slot);
+    const tries = (live.attempt[slot] as number) - (beyond === undefined ? (live.losses[slot] as number) : 0);
+    return retryAt(beyond ?? this.state.classOfLive(slot).retry, tries, this.clock.read().nowMs, this.system.random(), waitMs);
   }
 
   /** When the next entry may be proposed; Infinity when only something new can make one (L2). */

@@ -151,7 +151,7 @@ type RowProps = {
 };
 
 function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: RowProps) {
-  const { job_id: id, job_type: type, muted_until: muted, told_at: told, next_at: next, pending, match } = alert;
+  const { job_id: id, job_type: type, muted_until: muted, told_at: told, next_at: next, pending, match, dropped } = alert;
   const whomTo = payload === undefined ? type : whom(type, payload);
   const what = `${matchWords(match ?? {})}: ${eventWords(alert)}`;
   const shared = { ids: [id], spaces: namespace, after: again, look: "small" } as const;
@@ -159,6 +159,12 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
     <tr class={isGone ? "gone" : ""}>
       <td class="fit">
         <State {...standingOf(alert)} />
+        {dropped === undefined ? null : (
+          <span class="soft" title="Events dropped while it was muted or paused">
+            {" "}
+            {count(dropped, "event")} dropped
+          </span>
+        )}
       </td>
       <td class="name">
         <a class="job" href={to(["jobs", id])} title={id}>
@@ -178,6 +184,10 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
         {muted !== null ? (
           <>
             muted until <Time at={muted} />
+          </>
+        ) : alert.undelivered !== undefined ? (
+          <>
+            {count(alert.undelivered.count, "event")} <Time at={alert.undelivered.next_attempt_at} relative />
           </>
         ) : pending === 0 ? (
           ""

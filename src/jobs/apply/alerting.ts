@@ -20,10 +20,19 @@ export function applyNotice(state: State, body: ByteReader): void {
   const alert = state.alerts.rows.get(job);
   if (alert === undefined || alert.overdueSeenMs !== fromMs) return;
   state.alerts.set(job, { ...alert, overdueSeenMs: untilMs });
-  if (!isHeard(state, job)) return;
+  tellAlert(state, job, events, more);
+}
+
+/** Gives events to an alert that asks for them. One that is muted or paused drops them. */
+export function tellAlert(state: State, job: number, events: readonly NewsEvent[], more = 0): void {
+  if (!isHeard(state, job)) return countDropped(state, job, events.length + more);
   for (const event of events) state.alerts.add(job, event, state.clockMs);
   const now = state.alerts.rows.get(job) as Alert;
   if (more > 0) state.alerts.set(job, { ...now, more: now.more + more });
+}
+
+export function countDropped(state: State, job: number, count: number): void {
+  if (state.version > 2) state.alerts.drop(job, count);
 }
 
 /** Something is wrong with members, or no longer: texts of before and now, as in tables/settings.ts. */
@@ -34,11 +43,11 @@ export function tellTroubles(state: State, before: string, now: string): void {
   const begun = present.filter((each) => !isIn(old, each)).map(({ text }) => ({ event: "cluster", atMs: clockMs, text }) as const);
   const over = old.filter((each) => !isIn(present, each)).map(({ text }) => ({ event: "recovered", atMs: clockMs, text }) as const);
   for (const [job, { spec }] of alerts.rows) {
-    if (spec.on.includes("cluster") && isHeard(state, job)) for (const event of [...begun, ...over]) alerts.add(job, event, clockMs);
+    if (spec.on.includes("cluster")) tellAlert(state, job, [...begun, ...over]);
   }
 }
 
-export function isHeard({ alerts, jobs, clockMs }: State, job: number): boolean {
+function isHeard({ alerts, jobs, clockMs }: State, job: number): boolean {
   return clockMs >= (alerts.rows.get(job)?.mutedUntilMs ?? 0) && !jobs.has(job, jobFlags.paused);
 }
 
@@ -57,7 +66,7 @@ export function scheduleAlerts(state: State): void {
   }
 }
 
-function dueAt({ spec, sinceMs, toldAtMs }: Alert, nowMs: number): number {
+function dueAt({ spec, sinceMs, toldAtMs, resendAtMs }: Alert, nowMs: number): number {
   const quietMs = Math.min(nowMs + limits.alertQuietMs, sinceMs + limits.alertQuietMaxMs);
-  return Math.max(quietMs, toldAtMs + spec.everyMs);
+  return Math.max(quietMs, resendAtMs ?? toldAtMs + spec.everyMs);
 }

@@ -18,6 +18,7 @@ import { applyAs, applyPrincipal, applySecret } from "./applyaccess.ts";
 import { applyAside, applyMute, applyRedrive } from "./applyfailures.ts";
 import { applySave } from "./checkpoints.ts";
 import { goOnTelling } from "./executions.ts";
+import { recoverMessages } from "./messages.ts";
 import { applyBegin, applyFinish, applyStep } from "./applyoperations.ts";
 import { applyRestored } from "./applyrestored.ts";
 import { applyLowerClock, applyRedue } from "./applyclock.ts";
@@ -96,10 +97,7 @@ function applyCommand(state: State, index: number, kind: number, body: ByteReade
 
 function applyUpkeep(state: State, kind: number, body: ByteReader): void {
   if (kind === commandKind.restored) return applyRestored(state, body);
-  if (kind === commandKind.raiseVersion) {
-    if (state.version === 1) state.hasFirstJobs = state.jobs.pool.count > 0;
-    return state.raiseVersion(body.u32());
-  }
+  if (kind === commandKind.raiseVersion) return applyRaiseVersion(state, body.u32());
   if (kind === commandKind.dropHistory) return applyDropHistory(state, body.u32());
   if (kind === commandKind.redue) return applyRedue(state, body);
   if (kind === commandKind.refresh) return applyRefresh(state, body);
@@ -108,6 +106,13 @@ function applyUpkeep(state: State, kind: number, body: ByteReader): void {
   if (kind === commandKind.notice) return applyNotice(state, body);
   if (kind === commandKind.mark) return state.watcher.marked?.(body.u48(), state.hash());
   unreachable(kind as never);
+}
+
+function applyRaiseVersion(state: State, to: number): void {
+  const from = state.version;
+  if (from === 1) state.hasFirstJobs = state.jobs.pool.count > 0;
+  state.raiseVersion(to);
+  if (from < 3 && to >= 3) recoverMessages(state);
 }
 
 /** The key comes first: a repeated command gets its first reply and changes nothing (H11). */

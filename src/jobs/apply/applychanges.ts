@@ -17,6 +17,7 @@ import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf, addDefinition } from "../tables/definitionrows.ts";
 import { changeEnded, findEnded, forgetEnded } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
+import { countDropped } from "./alerting.ts";
 import { calendarProblem } from "./applycalendars.ts";
 import { addAbout } from "./chains.ts";
 import {
@@ -24,6 +25,7 @@ import {
 } from "./executions.ts";
 import { release, spansByHand } from "./following.ts";
 import { tie, tieProblem } from "./linking.ts";
+import { recallMessages } from "./messages.ts";
 import { moveRunning } from "../tables/occupancy.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { isUsedUp, limitRuns, runCountOf } from "../tables/runcounts.ts";
@@ -144,6 +146,7 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   state.armJob(job);
   for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) state.armLive(slot);
   jobEvent(state, eventCode["job.updated"], job);
+  recallMessages(state, job);
   leaveIfDone(state, job);
   return { kind: "done", status: "updated", jobId, sequence: undefined, index };
 }
@@ -312,9 +315,10 @@ export function pauseRow(state: State, job: number): void {
   const { jobs } = state;
   jobs.flags[job] = (jobs.flags[job] as number) | jobFlags.paused;
   jobs.dueAtMs[job] = 0;
-  state.alerts.clear(job);
+  countDropped(state, job, state.alerts.clear(job));
   state.armJob(job);
   jobEvent(state, eventCode["job.paused"], job);
+  recallMessages(state, job);
 }
 
 export function applyResume(state: State, body: ByteReader, index: number): Reply {

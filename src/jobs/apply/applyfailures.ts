@@ -19,6 +19,7 @@ import { findJob } from "./applychanges.ts";
 import { addAbout } from "./chains.ts";
 import { leaveIfDone, makeExecution, origin, tellFollowers } from "./executions.ts";
 import { spansByHand } from "./following.ts";
+import { takeNow, wasPutBack } from "./messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 
 /** The dead letter that somebody decides about, or why there is none. */
@@ -46,6 +47,10 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
     return refused("capacity", `all ${state.capacity.liveMax} live executions are in use; retry when some have ended`);
   }
   const found = findJob(state, jobId);
+  const isPutBack = wasPutBack(state, found, letter.sequence);
+  if (isPutBack && state.alerts.rows.get(found)?.events.length === 0) {
+    return refused("conflict", `${jobId} has nothing to redrive: the events are already in a newer message, or were dropped by a pause`);
+  }
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
   const problem = ended && reviveProblem(state, ended);
   if (problem !== undefined) return problem;
@@ -53,7 +58,8 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
   settle(state, job, jobId);
   const slot = makeExecution(state, job, letter.scheduledAtMs, origin.redrive);
   const sequence = state.live.sequence[slot] as number;
-  const { after, news }: Partial<About> = aboutOf(state, letter) ?? {};
+  const { after, news: carried }: Partial<About> = aboutOf(state, letter) ?? {};
+  const news = isPutBack ? takeNow(state, job) : carried;
   const again = letter.sequence === 0 ? {} : { redriveOf: letter.sequence };
   const spans = spansByHand(state, job, letter.sequence, true);
   addAbout(state, slot, { atMs: state.clockMs, ...again, ...(after && { after }), ...(spans && { spans }), ...(news && { news }) });

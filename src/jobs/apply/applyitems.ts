@@ -15,6 +15,8 @@ import {
   startExecution,
   unlink,
 } from "./executions.ts";
+import type { Ending } from "./executions.ts";
+import { noteUnsent } from "./messages.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";
 import type { About, EndRef } from "../about.ts";
 import { PlanCursor, planType, ResultCursor, resultOutcome } from "../items.ts";
@@ -31,10 +33,10 @@ export function applyPlan(state: State, items: Uint8Array): void {
   while (item.next()) {
     if (item.type === planType.start) applyStart(state, item);
     else if (item.type === planType.due || item.type === planType.turn || item.type === planType.owed) applyDue(state, item);
-    else if (item.type === planType.range) applyRange(state, item);
-    else if (item.type === planType.passed) applyPassed(state, item);
+    else if (item.type === planType.range) applyUnrun(state, item, "missed", "misfire");
+    else if (item.type === planType.passed) applyUnrun(state, item, "skipped", "overlap");
     else if (item.type === planType.yield) applyYield(state, item);
-    else applyUnsure(state, item);
+    else applyUnrun(state, item, "unknown", "restore");
   }
 }
 
@@ -72,6 +74,7 @@ function applyDue(state: State, item: PlanCursor): void {
   // What others brought about is not theirs to bring about again.
   if (isMadeDue && state.live.pool.count >= state.capacity.liveMax) return;
   const about = advance(state, job, atMs, item.nextDueMs, !isSkipped);
+  if (isSkipped) noteUnsent(state, job, about?.news, "skipped (overlap)");
   if (isSkipped) return recordUnrun(state, job, ending.skipped, atMs, atMs, 1, "overlap");
   const node = item.session === 0 ? undefined : state.nodes.withSession(item.session);
   const slot = makeExecution(state, job, atMs, origin.scheduled, node);
@@ -128,22 +131,12 @@ function becomeOneShot(state: State, job: number): void {
   else unlink(state, job);
 }
 
-function applyRange(state: State, item: PlanCursor): void {
+/** A range of due times gets one record instead of executions. */
+function applyUnrun(state: State, item: PlanCursor, how: Ending, reason: string): void {
   if (!isDue(state, item)) return;
-  advance(state, item.job, item.toMs, item.nextDueMs);
-  recordUnrun(state, item.job, ending.missed, item.atMs, item.toMs, item.count, "misfire");
-}
-
-function applyPassed(state: State, item: PlanCursor): void {
-  if (!isDue(state, item)) return;
-  advance(state, item.job, item.toMs, item.nextDueMs);
-  recordUnrun(state, item.job, ending.skipped, item.atMs, item.toMs, item.count, "overlap");
-}
-
-function applyUnsure(state: State, item: PlanCursor): void {
-  if (!isDue(state, item)) return;
-  advance(state, item.job, item.toMs, item.nextDueMs);
-  recordUnrun(state, item.job, ending.unknown, item.atMs, item.toMs, item.count, "restore");
+  const about = advance(state, item.job, item.toMs, item.nextDueMs);
+  noteUnsent(state, item.job, about?.news, `${how} (${reason})`);
+  recordUnrun(state, item.job, ending[how], item.atMs, item.toMs, item.count, reason);
 }
 
 function applyStart(state: State, item: PlanCursor): void {

@@ -14,7 +14,8 @@ import { matches } from "../tables/alerts.ts";
 import { dropDeadLetter, findDeadLetter, putDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
-import { isHeard } from "./alerting.ts";
+import { tellAlert } from "./alerting.ts";
+import { noteMessage } from "./messages.ts";
 
 const COMPLETED = endings.indexOf("completed");
 const MISSED = endings.indexOf("missed");
@@ -24,6 +25,7 @@ const REDRIVE = 2;
 /** An execution has ended. */
 export function noteExecution(state: State, job: number, leaving: Definition | undefined): void {
   const { jobs, record } = state;
+  if (jobs.has(job, jobFlags.follows)) noteMessage(state, job);
   const failed = isFailure(record.ending);
   const wasDead = jobs.has(job, jobFlags.dead);
   if (!failed && !wasDead && record.origin !== REDRIVE) return;
@@ -69,7 +71,7 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const { sequence, scheduledAtMs, attempts, note: text } = record;
   const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence), attempts };
   for (const [alert, { spec }] of alerts.rows) {
-    if (!spec.on.includes(event) || !isHeard(state, alert) || !matches(spec.match, subject)) continue;
-    alerts.add(alert, { event, atMs: clockMs, jobId, ...id, scheduledAtMs, text }, clockMs);
+    if (!spec.on.includes(event) || !matches(spec.match, subject)) continue;
+    tellAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, scheduledAtMs, text }]);
   }
 }

@@ -5,7 +5,8 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import type { News, NewsEvent } from "../about.ts";
+import { countOf } from "../about.ts";
+import type { News, NewsEvent, Undelivered } from "../about.ts";
 import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../spec.ts";
 import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
@@ -20,7 +21,19 @@ export type Alert = {
   readonly mutedUntilMs: number;
   /** Executions that should have completed up to then were looked at. */
   readonly overdueSeenMs: number;
+  // The rest is absent before state version 3.
+  /** Those of the waiting events that came back from a message, and when they are sent again. */
+  readonly undelivered?: Undelivered | undefined;
+  readonly resendAtMs?: number | undefined;
+  readonly late?: LateMessage | undefined;
+  /** Events dropped so far because the alert was muted or paused. */
+  readonly dropped?: number | undefined;
 };
+
+/** When it got through, how long its oldest event had waited by then, and the last error before that. */
+export type LateMessage = { readonly atMs: number; readonly waitedMs: number; readonly error?: string | undefined };
+
+const nothingWaits = { events: [], more: 0, sinceMs: 0, undelivered: undefined, resendAtMs: undefined } as const;
 
 /** Whose events are matched. */
 export type Subject = { readonly jobId: string; readonly spec: Pick<JobSpec, "namespace" | "labels"> };
@@ -28,6 +41,9 @@ export type Subject = { readonly jobId: string; readonly spec: Pick<JobSpec, "na
 export class Alerts {
   /** Messages that could not be delivered, in entries that this process applied. Not state. */
   lost = 0;
+  /** Likewise: messages that were delivered late, and events that were dropped on purpose. */
+  late = 0;
+  dropped = 0;
   /** By the number of the alert's job. */
   readonly rows = new Map<number, Alert>();
   private readonly cold: ColdRows;
@@ -73,22 +89,43 @@ export class Alerts {
   take(job: number, nowMs: number): News | undefined {
     const alert = this.rows.get(job);
     if (alert === undefined || alert.events.length === 0) return undefined;
-    this.set(job, { ...alert, events: [], more: 0, sinceMs: 0, toldAtMs: nowMs });
-    return { events: alert.events, more: alert.more };
+    this.set(job, { ...alert, ...nothingWaits, toldAtMs: nowMs });
+    const { events, more, undelivered } = alert;
+    return { events, more, ...(undelivered && { undelivered }) };
   }
 
-  /** What came is not told. */
-  clear(job: number): void {
+  /** The events of a message that wasn't delivered wait again, oldest first (N1). */
+  putBack(job: number, news: News, error: string, nowMs: number, resendAtMs: number): void {
+    const alert = this.rows.get(job) as Alert;
+    const events = [...news.events, ...alert.events].sort((a, b) => a.atMs - b.atMs).slice(0, limits.alertEventsMax);
+    const more = countOf(news) + countOf(alert) - events.length;
+    const undelivered = { count: countOf(news) + (alert.undelivered?.count ?? 0), error };
+    this.set(job, { ...alert, events, more, sinceMs: alert.sinceMs || nowMs, undelivered, resendAtMs });
+  }
+
+  /** Counts events that nobody will be told. */
+  drop(job: number, count: number): void {
     const alert = this.rows.get(job);
-    if (alert !== undefined) this.set(job, { ...alert, events: [], more: 0, sinceMs: 0 });
+    if (alert === undefined || count === 0) return;
+    this.dropped += count;
+    this.set(job, { ...alert, dropped: (alert.dropped ?? 0) + count });
+  }
+
+  /** What came is not told. Returns the number of those events. */
+  clear(job: number): number {
+    const alert = this.rows.get(job);
+    if (alert === undefined) return 0;
+    this.set(job, { ...alert, ...nothingWaits });
+    return countOf(alert);
   }
 
   /** The clock was ahead of this time, and goes on from it. */
   setBack(toMs: number): void {
     const least = (atMs: number): number => Math.min(atMs, toMs);
     for (const [job, alert] of this.rows) {
-      const { sinceMs, toldAtMs, overdueSeenMs } = alert;
-      this.set(job, { ...alert, sinceMs: least(sinceMs), toldAtMs: least(toldAtMs), overdueSeenMs: least(overdueSeenMs) });
+      const { sinceMs, toldAtMs, overdueSeenMs, resendAtMs, late } = alert;
+      const later = { resendAtMs: resendAtMs && least(resendAtMs), late: late && { ...late, atMs: least(late.atMs) } };
+      this.set(job, { ...alert, sinceMs: least(sinceMs), toldAtMs: least(toldAtMs), overdueSeenMs: least(overdueSeenMs), ...later });
     }
   }
 
@@ -97,7 +134,7 @@ export class Alerts {
     if (this.changed.size === 0) return [];
     const changed = [...this.changed].sort((a, b) => a - b);
     this.changed.clear();
-    for (const job of changed) this.cold.put(coldKeys.alert(job), utf8Bytes(JSON.stringify(this.rows.get(job))));
+    for (const job of changed) this.cold.put(coldKeys.alert(job), encodeAlert(this.rows.get(job) as Alert));
     return changed;
   }
 
@@ -105,6 +142,11 @@ export class Alerts {
   restore(job: number, value: Uint8Array): void {
     this.rows.set(job, JSON.parse(utf8Text(value)) as Alert);
   }
+}
+
+/** Optional fields go last and in a fixed order: their order in memory depends on when the row was loaded, and replicas compare bytes. */
+function encodeAlert({ undelivered, resendAtMs, late, dropped, ...always }: Alert): Uint8Array {
+  return utf8Bytes(JSON.stringify({ ...always, undelivered, resendAtMs, late, dropped }));
 }
 
 /** Whether all that is named fits. */

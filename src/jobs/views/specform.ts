@@ -145,7 +145,7 @@ function isUsualMisfire({ policy, withinMs, max }: MisfireSpec): boolean {
   return policy === misfire.policy && withinMs === misfire.withinMs && max === misfire.max;
 }
 
-function isUsualRetry({ maxAttempts, backoff, initialMs, maxMs, multiplier, jitter }: RetrySpec): boolean {
+export function isUsualRetry({ maxAttempts, backoff, initialMs, maxMs, multiplier, jitter }: RetrySpec): boolean {
   const { retry } = usual;
   const isUsualDelay = initialMs === retry.initialMs && maxMs === retry.maxMs && multiplier === retry.multiplier && jitter === retry.jitter;
   return isUsualDelay && maxAttempts === retry.maxAttempts && backoff === retry.backoff;

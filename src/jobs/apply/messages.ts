@@ -1,0 +1,95 @@
+// Owns: what the end of an alert's message means for its events, from state version 3 on. When the next one is due is alerting.ts's.
+// (M1) An event is in exactly one place: waiting in its alert, in one live message, delivered, or counted as dropped.
+//      So the dead letter of a message holds no events: they are back in the alert.
+
+import { utf8Text } from "../../base/bytes.ts";
+import { limits } from "../../limits.ts";
+import { countOf } from "../about.ts";
+import type { News } from "../about.ts";
+import { endings } from "../history.ts";
+import { isMessage, messageOf } from "../patience.ts";
+import type { State } from "../state.ts";
+import type { Alert } from "../tables/alerts.ts";
+import { coldKeys } from "../tables/cold.ts";
+import { findDeadLetter } from "../tables/deadletters.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { isFailure, jobFlags } from "../tables/jobtable.ts";
+import { cancelLive } from "./executions.ts";
+
+const COMPLETED = endings.indexOf("completed");
+
+/** Why the previous attempt of a live execution failed. */
+export function lastErrorOf({ cold }: State, sequence: number): string | undefined {
+  const note = cold.get(coldKeys.note(sequence));
+  return note && utf8Text(note);
+}
+
+/** An execution of this job has just ended: `state.record` is its record. */
+export function noteMessage(state: State, job: number): void {
+  if (state.version < 3 || !state.alerts.rows.has(job)) return;
+  const { sequence, ending, note } = state.record;
+  const news = messageOf(state, sequence);
+  if (news === undefined) return;
+  const earlier = lastErrorOf(state, sequence) ?? news.undelivered?.error;
+  if (ending === COMPLETED) return noteDelivered(state, job, news, earlier);
+  putBack(state, job, news, isFailure(ending) ? note : (earlier ?? state.alerts.rows.get(job)?.undelivered?.error ?? note));
+}
+
+function noteDelivered({ alerts, record, clockMs }: State, job: number, news: News, error: string | undefined): void {
+  if (error === undefined && clockMs - record.scheduledAtMs < limits.alertLateMs) return;
+  const alert = alerts.rows.get(job) as Alert;
+  const sinceMs = news.events[0]?.atMs ?? clockMs;
+  const waitedMs = Math.max(0, clockMs - sinceMs);
+  alerts.late++;
+  // A message that only queued behind a late one doesn't hide how long that one took.
+  if (alert.late !== undefined && alert.late.atMs >= sinceMs && alert.late.waitedMs >= waitedMs) return;
+  alerts.set(job, { ...alert, late: { atMs: clockMs, waitedMs, error } });
+}
+
+/** The alert's due time got a record instead of an execution. `how` is the record's ending and reason. */
+export function noteUnsent(state: State, job: number, news: News | undefined, how: string): void {
+  if (state.version > 2 && news !== undefined) putBack(state, job, news, news.undelivered?.error ?? `the message ended as ${how}`);
+}
+
+/** The older the events, the longer the next message waits, so that one that always fails backs off. */
+function putBack({ alerts, jobs, clockMs }: State, job: number, news: News, error: string): void {
+  if (jobs.has(job, jobFlags.paused)) return alerts.drop(job, countOf(news));
+  const { toldAtMs, spec } = alerts.rows.get(job) as Alert;
+  const waitMs = Math.min(clockMs - (news.events[0]?.atMs ?? clockMs), limits.alertResendMaxMs);
+  alerts.putBack(job, news, error, clockMs, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));
+}
+
+/** A job was changed or paused. If it is an alert, messages that wait for an attempt would still use its old definition, so they end. */
+export function recallMessages(state: State, job: number): void {
+  const { alerts, jobs, live } = state;
+  if (state.version < 3 || !alerts.rows.has(job)) return;
+  for (let slot = jobs.liveHead[job] as number; slot !== 0; ) {
+    const next = live.nextOfJob[slot] as number;
+    if (!state.occupies(slot) && isMessage(state, slot)) cancelLive(state, slot);
+    slot = next;
+  }
+  const alert = alerts.rows.get(job) as Alert;
+  if (alert.resendAtMs !== undefined) alerts.set(job, { ...alert, resendAtMs: state.clockMs });
+}
+
+/** Whether the events of this failed execution went back to its alert (M1). A sequence of 0 stands for a due time lost in a restore. */
+export function wasPutBack(state: State, job: number, sequence: number): boolean {
+  return state.version > 2 && state.alerts.rows.has(job) && (sequence === 0 || messageOf(state, sequence) !== undefined);
+}
+
+/** Takes all that an alert has waiting, ahead of its due time. */
+export function takeNow(state: State, job: number): News | undefined {
+  state.jobs.dueAtMs[job] = 0;
+  state.armJob(job);
+  state.jobs.rows.touch(job);
+  return state.alerts.take(job, state.clockMs);
+}
+
+/** The state has just reached version 3. Until now, the events of a failed message stayed in its dead letter. */
+export function recoverMessages(state: State): void {
+  for (const job of state.alerts.rows.keys()) {
+    const letter = state.jobs.has(job, jobFlags.dead) ? findDeadLetter(state, definitionOf(state, job).jobId) : undefined;
+    const news = letter && messageOf(state, letter.sequence);
+    if (letter !== undefined && news !== undefined) putBack(state, job, news, letter.error);
+  }
+}

@@ -1,0 +1,225 @@
+// Alerts whose receiver is in trouble, in simulated time: the real leader, planner, state machine and runners.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { jobSpecOf } from "../../src/api/parse.ts";
+import type { NewJobBody } from "../../src/api/schemas.ts";
+import type { News } from "../../src/jobs/about.ts";
+import { findJob } from "../../src/jobs/apply/applychanges.ts";
+import { ownVersions } from "../../src/jobs/versions.ts";
+import type { AlertView, Change } from "../../src/jobs/views.ts";
+import { SimulatedClock } from "../../src/testing/clock.ts";
+import { SimulatedCluster } from "../../src/testing/cluster.ts";
+import { failedWith, succeeded } from "../../src/worker/executor.ts";
+import type { Executor, RunContext, RunOutcome } from "../../src/worker/executor.ts";
+import { Vault } from "../../src/worker/vault.ts";
+import { FollowUps } from "../../src/cluster/answers/followups.ts";
+import { HOUR, NOON, SECOND } from "../jobs/machine.ts";
+
+const MINUTE = 60 * SECOND;
+const TYPES = ["http", "shell"];
+
+type Receiver = (context: RunContext) => RunOutcome | Promise<RunOutcome>;
+type Attempt = { readonly atMs: number; readonly executionId: string };
+
+const up: Receiver = () => succeeded;
+const down: Receiver = () => failedWith("HTTP 503");
+
+/** A cluster with one alert, "page". Each shell job fails. */
+class Play {
+  readonly clock = new SimulatedClock(NOON, 1);
+  readonly cluster: SimulatedCluster;
+  readonly attempts: Attempt[] = [];
+  readonly arrived: News[] = [];
+  readonly failed: string[] = [];
+  receiver = down;
+
+  constructor(version: number) {
+    const vault = new Vault();
+    vault.take(["k".repeat(43)]);
+    const executors = new Map<string, Executor>([
+      ["http", { type: "http", validate: () => undefined, run: (context) => this.send(context) }],
+      ["shell", { type: "shell", validate: () => undefined, run: () => failedWith("exit code 3") }],
+    ]);
+    const machines = ["a", "b", "c"].map((id) => ({ id, slots: 4, tags: [] }));
+    this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax: 100, vault, types: TYPES, executorsOf: () => executors });
+    this.understand(version);
+  }
+
+  static async begun(version: number, fields: Partial<NewJobBody> = {}): Promise<Play> {
+    const play = new Play(version);
+    await play.cluster.open();
+    play.cluster.up();
+    await play.add({ job_id: "page", job_type: "http", payload: { url: "old" }, alert: { on: ["failed"] }, ...fields });
+    return play;
+  }
+
+  /** Sets the highest state version that all members understand. */
+  understand(max: number): void {
+    Object.assign(this.cluster.state, { versions: { ...ownVersions, max } });
+  }
+
+  private async send(context: RunContext): Promise<RunOutcome> {
+    this.attempts.push({ atMs: this.clock.nowMs, executionId: context.executionId });
+    const outcome = await this.receiver(context);
+    if (outcome.ok) this.arrived.push(context.news as News);
+    return outcome;
+  }
+
+  private add(body: NewJobBody): Promise<string> {
+    const spec = jobSpecOf(body, { jobTypes: () => TYPES, validatePayload: () => undefined }, this.clock.nowMs);
+    return this.change({ kind: "create", jobId: body.job_id as string, spec });
+  }
+
+  async change(change: Change): Promise<string> {
+    const { status } = (await this.cluster.change(change, undefined)) as { status: string };
+    return status;
+  }
+
+  /** One more job fails, and then this much time passes. */
+  async fail(thenMs: number): Promise<void> {
+    const jobId = `job-${this.failed.length}`;
+    this.failed.push(jobId);
+    await this.add({ job_id: jobId, job_type: "shell", schedule_time: new Date(this.clock.nowMs).toISOString(), delivery: "at_most_once" });
+    await this.pass(thenMs);
+  }
+
+  async pass(ms: number): Promise<void> {
+    const { clock, cluster } = this;
+    for (const endMs = clock.nowMs + ms; clock.nowMs < endMs; ) {
+      cluster.turn();
+      const hasRun = clock.runDue();
+      await new Promise(setImmediate);
+      if (hasRun || clock.nextMs <= clock.nowMs) continue;
+      clock.moveTo(Math.max(Math.min(clock.nextMs, cluster.nextLookMs(), endMs), clock.nowMs + 1));
+    }
+  }
+
+  /** Another leader, which remembers nothing. */
+  killLeader(): void {
+    this.cluster.crashAll();
+    this.cluster.up();
+  }
+
+  get alert(): AlertView {
+    const unused = undefined as never;
+    return new FollowUps(this.cluster.state, unused, unused, this.clock).alerts()[0] as AlertView;
+  }
+
+  /** Each failure has arrived once, in full or as a number, and nothing is left to send. */
+  assertAllArrived(): void {
+    const named = this.arrived.flatMap(({ events }) => events.flatMap(({ jobId }) => jobId ?? []));
+    const counted = this.arrived.reduce((sum, { more }) => sum + more, 0);
+    assert.deepEqual([new Set(named).size, named.length + counted], [named.length, this.failed.length]);
+    const { jobs } = this.cluster.state;
+    const job = findJob(this.cluster.state, "page");
+    assert.deepEqual([this.alert.pending, this.alert.error, jobs.liveCount[job], jobs.dueAtMs[job]], [0, undefined, 0, 0]);
+  }
+}
+
+for (const version of [2, 3]) {
+  test(`a message outlasts a receiver that is away for four seconds (state version ${version})`, async () => {
+    const play = await Play.begun(version);
+    await play.fail(5 * SECOND);
+    assert.deepEqual([play.attempts.length, play.alert.error, play.alert.undelivered?.count], [3, "HTTP 503", 1]);
+    play.receiver = up;
+    await play.pass(5 * SECOND);
+    play.assertAllArrived();
+    assert.equal(new Set(play.attempts.map(({ executionId }) => executionId)).size, 1);
+    assert.equal(play.alert.late?.error, version === 3 ? "HTTP 503" : undefined);
+  });
+}
+
+test("every event arrives after more than a day of trouble, with new leaders and an upgrade meanwhile", async () => {
+  const play = await Play.begun(2);
+  for (let hour = 0; hour < 26; hour++) {
+    if (hour === 3 || hour === 15) play.killLeader();
+    if (hour === 8) play.understand(3);
+    await play.fail(HOUR);
+    const { error, undelivered } = play.alert;
+    assert.deepEqual([error, undelivered?.count, play.cluster.state.version], ["HTTP 503", hour + 1, hour < 8 ? 2 : 3]);
+  }
+  const first = play.attempts.filter(({ executionId }) => executionId === play.attempts[0]?.executionId).map(({ atMs }) => atMs);
+  const [beforeLastMs, lastMs] = first.slice(-2) as [number, number];
+  assert.ok(lastMs >= NOON + 24 * HOUR && lastMs < NOON + 24 * HOUR + 6 * MINUTE, "the first message is retried for a day");
+  assert.ok(lastMs - beforeLastMs > 4 * MINUTE && play.attempts.length < 400, "minutes apart");
+  await play.fail(SECOND);
+  play.receiver = up;
+  await play.pass(6 * MINUTE);
+  play.assertAllArrived();
+  assert.deepEqual([play.arrived[0]?.events[0]?.jobId, play.arrived[0]?.undelivered], ["job-0", { count: 1, error: "HTTP 503" }]);
+  assert.equal(Math.floor((play.alert.late?.waitedMs ?? 0) / HOUR), 26);
+  await play.pass(25 * HOUR);
+  await play.fail(MINUTE);
+  assert.equal(play.alert.late, undefined);
+});
+
+test("a receiver that never answers holds a message up for a minute, not for an hour", async () => {
+  const play = await Play.begun(3);
+  play.receiver = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(failedWith("timeout"))));
+  await play.fail(10 * SECOND);
+  play.receiver = up;
+  await play.pass(MINUTE);
+  play.assertAllArrived();
+});
+
+test("a message that is given back by the circuit breaker, or asked to wait, is visible and waits", async () => {
+  const play = await Play.begun(3);
+  play.receiver = () => ({ ok: false, error: "resting", waitMs: MINUTE, isGivenBack: true });
+  await play.fail(10 * MINUTE);
+  assert.equal(play.alert.error, "resting");
+  play.receiver = () => failedWith("HTTP 429", 20 * MINUTE);
+  await play.pass(2 * MINUTE);
+  play.receiver = up;
+  await play.pass(15 * MINUTE);
+  assert.equal(play.arrived.length, 0);
+  await play.pass(5 * MINUTE);
+  play.assertAllArrived();
+});
+
+test("an alert's own retry policy holds for each message, and so does at_most_every", async () => {
+  const play = await Play.begun(3, { retry: { max_attempts: 2 } });
+  await play.fail(4 * MINUTE);
+  assert.deepEqual([play.attempts.length, play.alert.pending, play.alert.error], [2, 1, "HTTP 503"]);
+  play.receiver = up;
+  await play.pass(2 * MINUTE);
+  play.assertAllArrived();
+});
+
+test("a test gives up after three attempts, and so does its redrive", async () => {
+  const play = await Play.begun(3);
+  for (const kind of ["trigger", "redrive"] as const) {
+    await play.change({ kind, jobId: "page" });
+    await play.pass(HOUR);
+  }
+  assert.deepEqual([play.attempts.length, play.alert.pending, play.alert.undelivered, play.alert.error], [6, 0, undefined, "HTTP 503"]);
+});
+
+test("a corrected alert sends at once what was waiting for the wrong address", async () => {
+  const play = await Play.begun(3);
+  play.receiver = (context) => (JSON.stringify(context.payload).includes("new") ? succeeded : failedWith("HTTP 404"));
+  await play.fail(HOUR);
+  await play.fail(HOUR);
+  await play.change({ kind: "update", jobId: "page", patch: { payload: { url: "new" } } });
+  await play.pass(3 * SECOND);
+  play.assertAllArrived();
+  assert.deepEqual(play.arrived.map(({ undelivered }) => undelivered), [{ count: 2, error: "HTTP 404" }]);
+});
+
+test("a redrive sends the events of a failed message now, and they aren't sent again", async () => {
+  const play = await Play.begun(3, { retry: { max_attempts: 1 } });
+  await play.fail(MINUTE);
+  play.receiver = up;
+  assert.equal(await play.change({ kind: "redrive", jobId: "page" }), "redriven");
+  await play.pass(SECOND);
+  play.assertAllArrived();
+  await play.pass(HOUR);
+  play.assertAllArrived();
+});
+
+test("an alert that no node can send says so", async () => {
+  const play = await Play.begun(3, { placement: { tags: ["mail"] } });
+  await play.fail(10 * SECOND);
+  assert.match(play.alert.error ?? "", /no node/);
+  assert.equal(play.alert.undelivered?.count, 1);
+});
