@@ -1,6 +1,15 @@
 // Owns: the types of alerts as the API takes and returns them. Part of types.ts.
 
-import type { Alert, AlertEvent } from "./types.ts";
+export type AlertEvent = "failed" | "recovered" | "missed" | "overdue" | "cluster";
+/** Of what a job tells. All that is named in `match` has to fit; in its `job_id` * stands for any text. */
+export type Alert = {
+  on: readonly AlertEvent[];
+  /** How long after its due time a job is overdue. */
+  after?: string;
+  match?: { namespace?: string; job_id?: string; labels?: Readonly<Record<string, string>> };
+  /** What happens within this time is told together; PT5M when absent. */
+  at_most_every?: string;
+};
 
 export type NewsEvent = {
   event: AlertEvent | "test";

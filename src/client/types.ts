@@ -1,10 +1,10 @@
 // Owns: what the client sends and gets, as TypeScript: the JSON of the HTTP API with its own names. Instants are RFC 3339 texts,
 // durations ISO 8601 texts, fencing tokens decimal texts (they may exceed what a number can hold).
 
-import type { AlertNews } from "./alerts.ts";
+import type { Alert, AlertNews } from "./alerts.ts";
 import type { ClockChange, Schedule } from "./times.ts";
 
-export type { AlertNews, AlertState, NewsEvent } from "./alerts.ts";
+export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./alerts.ts";
 export type { ClockChange, Dst, Schedule, ScheduleRule } from "./times.ts";
 
 export type Consistency = "linearizable" | "stale";
@@ -32,17 +32,6 @@ export type Overlap = "skip" | "queue" | "cancel_running" | "allow";
 /** Which ends of a job release those that run after it; "success" when absent. */
 export type CountingEnd = "success" | "failure" | "completion";
 export type Upstream = { job_id: string; on?: CountingEnd };
-
-export type AlertEvent = "failed" | "recovered" | "missed" | "overdue" | "cluster";
-/** Of what a job tells. All that is named in `match` has to fit; in its `job_id` * stands for any text. */
-export type Alert = {
-  on: readonly AlertEvent[];
-  /** How long after its due time a job is overdue. */
-  after?: string;
-  match?: { namespace?: string; job_id?: string; labels?: Readonly<Record<string, string>> };
-  /** What happens within this time is told together; PT5M when absent. */
-  at_most_every?: string;
-};
 
 export type JobChange = {
   job_type?: string;

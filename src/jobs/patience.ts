@@ -6,10 +6,24 @@ import { decodeAbout } from "./about.ts";
 import type { News } from "./about.ts";
 import { origins } from "./history.ts";
 import type { ClassSpec, RetrySpec } from "./spec.ts";
-import type { State } from "./state.ts";
+import type { Alerts } from "./tables/alerts.ts";
 import { coldKeys } from "./tables/cold.ts";
+import type { ColdRows } from "./tables/cold.ts";
 import { jobFlags } from "./tables/jobtable.ts";
+import type { JobTable } from "./tables/jobtable.ts";
+import type { LiveTable } from "./tables/livetable.ts";
 import { isUsualRetry } from "./views/specform.ts";
+
+/** The part of the state that is read here. state.ts imports this file. */
+type State = {
+  readonly version: number;
+  readonly clockMs: number;
+  readonly jobs: JobTable;
+  readonly live: LiveTable;
+  readonly alerts: Alerts;
+  readonly cold: ColdRows;
+  classOf(job: number): { readonly spec: ClassSpec };
+};
 
 const SCHEDULED = origins.indexOf("scheduled");
 const TRIGGER = origins.indexOf("trigger");
@@ -52,7 +66,7 @@ export function withPatience(state: State, slot: number, spec: ClassSpec): Class
  */
 export function retryBeyondLast(state: State, slot: number): RetrySpec | undefined {
   if (state.version !== 2 || !isPatient(state, slot)) return undefined;
-  const { retry } = state.classOfLive(slot);
+  const { retry } = state.classOf(state.live.job[slot] as number).spec;
   const tries = (state.live.attempt[slot] as number) - (state.live.losses[slot] as number);
   return tries < retry.maxAttempts ? undefined : { ...retry, maxAttempts: limits.requeuesMax };
 }

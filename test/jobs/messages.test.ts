@@ -168,6 +168,26 @@ test("version 2 leaves a failed message as a dead letter, and the upgrade sends 
   assert.deepEqual([events.map(({ jobId }) => jobId), undelivered], [["job-0"], { count: 1, error: "HTTP 500" }]);
 });
 
+test("the upgrade says how many earlier messages it can't resend", () => {
+  const play = new Alerting(2);
+  for (let count = 0; count < 3; count++) {
+    play.fail();
+    play.machine.result(play.send(), "failed", 0, "HTTP 500");
+  }
+  play.machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  assert.equal(play.newsOf(play.send()).undelivered?.error, "HTTP 500; the alert's history has 2 more that failed and aren't resent");
+});
+
+test("a message that was due before a restore keeps its events, and can be redriven", () => {
+  const play = new Alerting(3);
+  play.fail();
+  play.machine.state.unsureUntilMs = play.due();
+  play.record((writer, ...item) => writer.unsure(...item, item[3], 1, 0));
+  assert.equal(play.machine.history.at(-1)?.how, "unknown");
+  play.machine.one({ kind: "redrive", key: undefined, jobId: "page", sequence: 0 });
+  assert.deepEqual(play.newsOf(play.machine.only("page")).events.map(({ jobId }) => jobId), ["job-0"]);
+});
+
 test("a failed message can't be redriven once a newer one has its events", () => {
   const play = new Alerting(3);
   play.fail();

@@ -106,7 +106,7 @@ export const followers: readonly Mutant[] = [
     put: "item.outcome",
   }),
   mutant("H18e", "a corrected alert keeps retrying the old address", outage, {
-    file: "src/jobs/apply/messages.ts",
+    file: "src/jobs/apply/applychanges.ts",
     find: "isMessage(state, slot)) cancelLive(state, slot);",
     put: "isMessage(state, slot)) break;",
   }),

@@ -44,7 +44,7 @@ const ways: readonly (readonly [FormName, string, string])[] = [
 export function addAlert(program: Command, context: Context): void {
   const alert = program.command("alert").description("be told when jobs fail, are missed or late");
   addAdd(alert, context);
-  alert.command("ls").description("list alerts, with those that are undelivered or were late").action(async (_: unknown, command: Command) => {
+  alert.command("ls").description("list alerts, and whether they get through").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const alerts = await context.connect(options).alerts.list();
     if (options.json) return context.out.json(alerts);

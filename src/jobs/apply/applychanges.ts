@@ -11,6 +11,7 @@ import { splitText, untimedIn } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore } from "../past.ts";
 import type { Turn } from "../past.ts";
+import { isMessage } from "../patience.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
@@ -25,7 +26,6 @@ import {
 } from "./executions.ts";
 import { release, spansByHand } from "./following.ts";
 import { tie, tieProblem } from "./linking.ts";
-import { recallMessages } from "./messages.ts";
 import { moveRunning } from "../tables/occupancy.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { isUsedUp, limitRuns, runCountOf } from "../tables/runcounts.ts";
@@ -149,6 +149,19 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   recallMessages(state, job);
   leaveIfDone(state, job);
   return { kind: "done", status: "updated", jobId, sequence: undefined, index };
+}
+
+/** A job was changed or paused. If it is an alert, messages that wait for an attempt would still use its old definition, so they end. */
+function recallMessages(state: State, job: number): void {
+  const { alerts, jobs, live } = state;
+  if (state.version < 3 || !alerts.rows.has(job)) return;
+  for (let slot = jobs.liveHead[job] as number; slot !== 0; ) {
+    const next = live.nextOfJob[slot] as number;
+    if (!state.occupies(slot) && isMessage(state, slot)) cancelLive(state, slot);
+    slot = next;
+  }
+  const alert = alerts.rows.get(job);
+  if (alert?.resendAtMs !== undefined) alerts.set(job, { ...alert, resendAtMs: state.clockMs });
 }
 
 function tooFewRuns(state: State, job: number, runsMax: number | undefined): Reply | undefined {

@@ -7,14 +7,13 @@ import { limits } from "../../limits.ts";
 import { countOf } from "../about.ts";
 import type { News } from "../about.ts";
 import { endings } from "../history.ts";
-import { isMessage, messageOf } from "../patience.ts";
+import { messageOf } from "../patience.ts";
 import type { State } from "../state.ts";
 import type { Alert } from "../tables/alerts.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
-import { cancelLive } from "./executions.ts";
 
 const COMPLETED = endings.indexOf("completed");
 
@@ -59,19 +58,6 @@ function putBack({ alerts, jobs, clockMs }: State, job: number, news: News, erro
   alerts.putBack(job, news, error, clockMs, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));
 }
 
-/** A job was changed or paused. If it is an alert, messages that wait for an attempt would still use its old definition, so they end. */
-export function recallMessages(state: State, job: number): void {
-  const { alerts, jobs, live } = state;
-  if (state.version < 3 || !alerts.rows.has(job)) return;
-  for (let slot = jobs.liveHead[job] as number; slot !== 0; ) {
-    const next = live.nextOfJob[slot] as number;
-    if (!state.occupies(slot) && isMessage(state, slot)) cancelLive(state, slot);
-    slot = next;
-  }
-  const alert = alerts.rows.get(job) as Alert;
-  if (alert.resendAtMs !== undefined) alerts.set(job, { ...alert, resendAtMs: state.clockMs });
-}
-
 /** Whether the events of this failed execution went back to its alert (M1). A sequence of 0 stands for a due time lost in a restore. */
 export function wasPutBack(state: State, job: number, sequence: number): boolean {
   return state.version > 2 && state.alerts.rows.has(job) && (sequence === 0 || messageOf(state, sequence) !== undefined);
@@ -90,6 +76,9 @@ export function recoverMessages(state: State): void {
   for (const job of state.alerts.rows.keys()) {
     const letter = state.jobs.has(job, jobFlags.dead) ? findDeadLetter(state, definitionOf(state, job).jobId) : undefined;
     const news = letter && messageOf(state, letter.sequence);
-    if (letter !== undefined && news !== undefined) putBack(state, job, news, letter.error);
+    if (letter === undefined || news === undefined) continue;
+    // The state doesn't know the messages before that one, only their number.
+    const earlier = letter.failures > 1 ? `; the alert's history has ${letter.failures - 1} more that failed and aren't resent` : "";
+    putBack(state, job, news, letter.error + earlier);
   }
 }
