@@ -227,13 +227,14 @@ export class FakeBackend implements Backend {
   readonly deadLetters: DeadLetterView[] = [];
   failures: FailureView[] = [];
   graph: GraphView | undefined;
+  delivery: Partial<AlertView> = {};
   /** How often a deletion says that it is not done yet. */
   steps = 0;
   private readonly mutedUntilMs = new Map<string, number>();
   private get alerts(): AlertView[] {
     const alerts = [...this.jobs.values()].filter(({ spec }) => spec.schedule.kind === "alert");
     const muted = (jobId: string): number | undefined => this.mutedUntilMs.get(jobId) || undefined;
-    return alerts.map(({ jobId, spec }) => ({ jobId, spec, pending: 0, mutedUntilMs: muted(jobId) }));
+    return alerts.map(({ jobId, spec }) => ({ jobId, spec, pending: 0, mutedUntilMs: muted(jobId), ...this.delivery }));
   }
 
   private answer(query: Query): Answer {

@@ -217,6 +217,19 @@ test("an alert is muted for a while, tried, and listed with how it fares", async
   assert.equal((await asked(own, "POST", "/alerts/nobody/test")).status, 404);
 });
 
+test("an alert is listed with what is stuck, what was late and what was dropped", async () => {
+  const own = await face();
+  await asked(own, "POST", "/jobs", page);
+  own.backend.delivery = {
+    error: "HTTP 503", undelivered: { count: 2, sinceMs: NOW_MS, nextAttemptAtMs: NOW_MS }, late: { atMs: NOW_MS, waitedMs: 7 }, dropped: 3,
+  };
+  const { error, undelivered, late, dropped } = (await asked(own, "GET", "/alerts")).body[0] as Record<string, unknown>;
+  assert.deepEqual({ error, undelivered, late, dropped }, {
+    error: "HTTP 503", undelivered: { count: 2, since: AT, next_attempt_at: AT },
+    late: { delivered_at: AT, waited_ms: 7, error: null }, dropped: 3,
+  });
+});
+
 test("what few executions have is told with them", async () => {
   const own = await face();
   own.backend.executions.set("fake-1", {

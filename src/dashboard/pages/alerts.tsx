@@ -162,7 +162,7 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
         {dropped === undefined ? null : (
           <span class="soft" title="Events dropped while it was muted or paused">
             {" "}
-            {count(dropped, "event")} dropped
+            ({count(dropped, "event")} dropped)
           </span>
         )}
       </td>
