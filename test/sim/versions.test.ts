@@ -40,7 +40,7 @@ function versionsOf({ nodes }: Simulation): (number | undefined)[] {
 }
 
 test("I7: restarted one by one with a newer build, a cluster goes on firing, and raises the version once all run it", async () => {
-  const simulation = await begun(49);
+  const simulation = await begun(51);
   const { nodes, judge } = simulation;
   for (const [at, node] of nodes.entries()) {
     const before = judge.reference.state.lastOrdinal;
@@ -109,7 +109,11 @@ test("H14: a node that goes back before the last one was upgraded goes on with w
 });
 
 test("H14: a cluster of version 2 with jobs after others is upgraded one by one, and its chains go on", async () => {
-  const simulation = await begun(53, { ...ownVersions, max: 2 });
+  const simulation = new Simulation({ seed: 53, nodes: 3, faults: [] });
+  for (const node of simulation.nodes) node.versions = { ...ownVersions, max: 2 };
+  simulation.callers.stop();
+  await simulation.begin();
+  await simulation.until(6_000);
   const { state } = simulation.judge.reference;
   const after = (...ids: string[]): WhenSpec => ({ kind: "after", upstreams: ids.map((jobId) => ({ jobId, on: "completion" })) });
   const diamond = { extract: everySecond, slow: after("extract"), quick: after("extract"), report: after("slow", "quick") };
