@@ -106,6 +106,8 @@ function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
   const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);
   if (edge.ends.length > 0 || !isRedrivable) return edge;
+  // The new job, its batch or another upstream job may have taken the room that tieProblem() saw. Then nobody waits for a redrive.
+  if (reviveProblem(state, ended) !== undefined) return edge;
   edge.upstream = revive(state, ended);
   state.jobs.mark(edge.upstream, jobFlags.held, true);
   return edge;
