@@ -19,6 +19,7 @@ import type { Obstacle } from "../jobs/apply/admission.ts";
 import { PlanWriter, ResultCursor } from "../jobs/items.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
+import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
@@ -391,6 +392,8 @@ export class Planner {
     const { spec } = line.shared;
     const dueMs = state.jobs.dueAtMs[job] as number;
     if (awaitsRefresh(state, job, dueMs)) return this.setAside(line);
+    // Apply would leave it due, and each plan would reserve a key or a slot for it that the executions in the table need to end.
+    if (state.live.pool.count >= state.capacity.liveMax && state.jobs.has(job, jobFlags.follows)) return this.setAside(line);
     if (isUnsure(state, job)) {
       unsureItem(state, book, writer, job, dueMs);
       this.note(job, dueMs);
