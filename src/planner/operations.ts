@@ -31,7 +31,8 @@ function backfillCommand(
   const { jobId, times, fromMs, toMs, most, isDry, uid } = change;
   const found = findJob(state, jobId);
   const job = found !== 0 && definitionOf(state, found).uid === uid ? found : 0;
-  const generation = state.jobs.generation[job] as number;
+  // Row 0 counts as used and has generation 0. With this one, apply refuses the backfill on members of every version.
+  const generation = job === 0 ? -1 : (state.jobs.generation[job] as number);
   const backfill = { jobId, job, generation, fromMs, toMs, count: times.length, most };
   return begin({ action: "backfill", select: {}, isDry, backfill, ...of, at: "0" }, times, key);
 }

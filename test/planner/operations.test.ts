@@ -354,3 +354,21 @@ test("a backfill ends with its job, and of a million due times only how many the
   cluster.machine.create("once", spec({ kind: "at", atMs: NOON + HOUR }), NOON + HOUR);
   await assert.rejects(cluster.missing("once", NOON, NOON), /no schedule/);
 });
+
+test("a backfill is refused when its job was deleted after its due times were read", async () => {
+  const cluster = new Cluster();
+  many(cluster, 1);
+  const { times, uid } = await cluster.missing("job-1", NOON - 3 * HOUR, NOON);
+  cluster.change({ kind: "cancel", jobId: "job-1", running: "leave" });
+  assert.throws(() => cluster.change({ kind: "backfill", jobId: "job-1", times, fromMs: 0, toMs: NOON, most: 1, uid }), /no such job/);
+});
+
+test("a backfill of no job that an older leader began ends at its first step", async () => {
+  const cluster = new Cluster();
+  cluster.machine.entry([{ kind: "raiseVersion", to: 2 }]);
+  const backfill = { jobId: "gone", job: 0, generation: 0, fromMs: 0, toMs: NOON, count: 1, most: 1 };
+  const fields: OperationFields = { action: "backfill", select: {}, backfill, by: { number: 0, principal: "admin" }, end: 1, at: "0" };
+  const times = new Uint8Array(Float64Array.of(NOON).buffer);
+  const begun = cluster.machine.one({ kind: "begin", key: undefined, text: JSON.stringify(fields), times });
+  assert.equal((await cluster.finish(Number(begun.kind === "done" && begun.jobId))).reason, "its job was deleted");
+});

@@ -204,7 +204,8 @@ class Step {
   fill({ job, generation, most, count }: BackfillOf, asked: number): void {
     const { state, operation } = this;
     let at = Number(operation.at);
-    if (!isThere(state, job, generation)) this.reason = "its job was deleted";
+    // Older leaders began backfills of job 0, which stands for none.
+    if (job === 0 || !isThere(state, job, generation)) this.reason = "its job was deleted";
     const stored = state.cold.get(coldKeys.backfill(operation.number));
     if (this.reason === undefined && stored !== undefined && !state.jobs.has(job, jobFlags.paused)) {
       const times = new DataView(stored.buffer, stored.byteOffset, stored.byteLength);
