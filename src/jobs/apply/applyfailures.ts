@@ -52,6 +52,8 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
     return refused("conflict", `${jobId} has nothing to redrive: the events are already in a newer message, or were dropped by a pause`);
   }
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
+  // Version 2 kept the dead letter of a schedule that had run out when it forgot the job.
+  if (found === 0 && ended === undefined) return refused("not_found", "no such job");
   const problem = ended && reviveProblem(state, ended);
   if (problem !== undefined) return problem;
   const job = ended === undefined ? found : revive(state, ended);

@@ -32,7 +32,8 @@ export function applyForget(state: State, body: ByteReader): void {
 
 function forget(state: State, jobId: string): void {
   const earlier = forgetEnded(state, jobId);
-  if (earlier?.status === "failed" || earlier?.status === "unknown") dropDeadLetter(state, jobId);
+  // A schedule that has run out is "completed" even if its last run failed.
+  if (state.version > 2 || earlier?.status === "failed" || earlier?.status === "unknown") dropDeadLetter(state, jobId);
 }
 
 /** Whether a cold row tells of a job that ended, or left the table, before the first day kept (D1): all its history has aged out. */

@@ -1,0 +1,29 @@
+// A schedule whose last run failed ends as "completed" and has a dead letter. Retention then forgets the job.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
+
+function forgotten(version: number): Machine {
+  const machine = new Machine();
+  machine.entry([{ kind: "raiseVersion", to: version }]);
+  machine.create("campaign", spec(hourly), NOON);
+  machine.fire("campaign", 0, machine.up("a"));
+  machine.result(machine.only("campaign"), "failed");
+  const beforeDay = Math.ceil(NOON / (24 * HOUR));
+  machine.entry([{ kind: "dropHistory", beforeDay }, { kind: "forget", keys: machine.cold.under("ended/") }]);
+  return machine;
+}
+
+test("a dead letter that version 2 left behind can't be redriven, and asking for it doesn't end the node", () => {
+  const machine = forgotten(2);
+  assert.notEqual(findDeadLetter(machine.state, "campaign"), undefined);
+  const reply = machine.one({ kind: "redrive", key: undefined, jobId: "campaign", sequence: 0 });
+  assert.equal(reply.kind === "refused" && reply.code, "not_found");
+});
+
+test("from version 3 on, the dead letter is forgotten with its job", () => {
+  const { state } = forgotten(3);
+  assert.deepEqual([findDeadLetter(state, "campaign"), state.deadLetters], [undefined, 0]);
+});
