@@ -9,6 +9,8 @@ import type { Execution, ListedJob } from "../../src/client/index.ts";
 import { TOKEN, until } from "../support/processes.ts";
 import { seenOf } from "./caller.ts";
 import type { Fault } from "./faults/fault.ts";
+import { featureSummary, judgeFeatures } from "./featurejudge.ts";
+import { featureIds, Features } from "./features.ts";
 import { judge } from "./judge.ts";
 import type { Finding } from "./judge.ts";
 import { Load } from "./load.ts";
@@ -22,13 +24,16 @@ import type { Trial } from "./trial.ts";
 export const CHANGES_FLOOR = 5;
 export const EXECUTIONS_FLOOR = 4;
 
-const SETTLE_WITHIN_MS = 120_000;
+/** The next attempt of an alert may be minutes away. */
+const SETTLE_WITHIN_MS = 600_000;
 const DUE_AT_MOST_MS = 3_000;
 const PAGE = 1_000;
 
 export type RunOptions = {
   readonly stage: StageOptions;
   readonly load: LoadOptions;
+  /** For how long the targets of the chain and the alert misbehave; absent: until the load stops. */
+  readonly troubleMs?: number;
   /** The next fault; undefined when the run is to end. */
   readonly next: (trials: readonly Trial[]) => Fault | undefined;
   readonly tell: (line: string) => void;
@@ -50,16 +55,20 @@ export type Report = {
   readonly again: number;
   readonly refusedByTarget: number;
   readonly refusals: readonly Refusals[];
+  /** Lines about the chain, the concurrency key and the alert. */
+  readonly features: readonly string[];
   readonly isEnough: boolean;
 };
 
 export async function run(options: RunOptions): Promise<Report> {
   const stage = await Stage.open(options.stage);
   const load = new Load(stage, options.load);
+  const features = new Features(stage, options.load.seed);
   let isSound = false;
   try {
     for (const node of stage.nodes) node.start();
     await whole(stage);
+    await features.start(options.troubleMs);
     await load.start();
     const trials: Trial[] = [];
     for (let fault = options.next(trials); fault !== undefined; fault = options.next(trials)) {
@@ -67,14 +76,16 @@ export async function run(options: RunOptions): Promise<Report> {
       trials.push(trial);
       options.tell(lineOf(trial));
     }
-    await load.stop();
-    const report = await reportOf(stage, load, trials);
+    await features.outlastUpgrade();
+    await Promise.all([load.stop(), features.stop()]);
+    const report = await reportOf(stage, load, features, trials);
     isSound = report.findings.length === 0;
     return report;
   } catch (error) {
     throw new Error(`${messageOf(error)}\njournals and logs are in ${stage.folder}`, { cause: error });
   } finally {
     load.kill();
+    features.close();
     await stage.close(options.keep || !isSound);
   }
 }
@@ -84,25 +95,27 @@ function lineOf({ fault, whom, writeMs, dueMs, wholeMs, ends }: Trial): string {
   return `${fault} on ${whom}: first change after ${writeMs} ms, first due after ${dueMs} ms, whole ${wholeMs} ms after its end${ended}`;
 }
 
-async function reportOf(stage: Stage, load: Load, trials: readonly Trial[]): Promise<Report> {
+async function reportOf(stage: Stage, load: Load, features: Features, trials: readonly Trial[]): Promise<Report> {
   await pause(DUE_AT_MOST_MS);
   await whole(stage);
   await until("nothing runs any more", SETTLE_WITHIN_MS, async () => {
     const pages = (["queued", "running"] as const).map((status) => stage.client.executions.page({ status }));
-    return (await Promise.all(pages)).every(({ items }) => items.length === 0);
+    return (await Promise.all(pages)).every(({ items }) => items.length === 0) && features.isAtRest();
   });
   const { jobs, executions } = await everything(stage);
   const lines = load.journals.map((journal) => journal.lines);
-  const seen = new Map(jobs.map((job) => [job.job_id, seenOf(job)]));
+  const seen = new Map(jobs.filter((job) => !featureIds.includes(job.job_id)).map((job) => [job.job_id, seenOf(job)]));
   const evidence = { journals: lines, recurring: load.recurring, asked: stage.ledger.asked, executions, jobs: seen };
   const unlike = await compareNodes(stage);
+  const ofFeatures = features.isOn ? await features.evidence(executions) : undefined;
   const ends = trials.flatMap((trial) => trial.wrong.map((text): Finding => ({ kind: "wrong", atMs: trial.struckMs, text })));
   const seconds = (load.stoppedMs - load.startedMs) / 1_000;
   const accepted = stage.ledger.accepted;
   const changes = load.acks.length;
   return {
     network: stage.network.kind, nodes: stage.nodes.length, folder: stage.folder, trials, seconds, changes,
-    findings: [...judge(evidence), ...unlike, ...ends], executions: accepted.length,
+    findings: [...judge(evidence), ...(ofFeatures ? judgeFeatures(ofFeatures) : []), ...unlike, ...ends], executions: accepted.length,
+    features: ofFeatures ? featureSummary(ofFeatures) : ["chain, key and alert: NOT TRIED, the older build has none"],
     again: accepted.filter((each) => each.attempt > 1).length, refusedByTarget: stage.ledger.asked.length - accepted.length,
     refusals: refusalsOf(load), isEnough: changes / seconds >= CHANGES_FLOOR && accepted.length / seconds >= EXECUTIONS_FLOOR,
   };

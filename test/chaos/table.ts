@@ -74,6 +74,7 @@ function summaryOf(report: Report): string[] {
     `${report.nodes} nodes, network: ${report.network}, ${seconds.toFixed(0)} s under load`,
     `${changes} acknowledged changes (${rate(changes)}/s), ${executions} executions accepted by the target (${rate(executions)}/s), ` +
       `${again} of them later attempts, ${refusedByTarget} refused by their token`,
+    ...report.features,
     `not acknowledged: ${codes.length === 0 ? "none" : codes.join("; ")}`,
     ...(report.isEnough ? [] : [`TOO LITTLE LOAD: ${floor}`]),
     ...shown, ...(findings.length > FINDINGS_SHOWN ? [`and ${findings.length - FINDINGS_SHOWN} more`] : []),

@@ -11,6 +11,8 @@ import { seeded } from "../schedule/random.ts";
 
 const SEED = 1;
 const AT_LEAST = 50;
+/** An alert sends at most one message in ten seconds. If jobs failed until the end, the test would wait for one more. */
+const TROUBLE_MS = 6_000;
 const always = ["kill-leader", "pause-leader-2s", "cut-leader-out", "kill-all"];
 
 test("under faults of processes, links and disks nothing acknowledged is lost and nothing is done twice", async (t) => {
@@ -23,6 +25,7 @@ test("under faults of processes, links and disks nothing acknowledged is lost an
       withDiskFaults: withoutDisk === undefined, withFakeClocks: false, withSmallDisk: false,
     },
     load: { processes: 1, loops: 3, paceMs: 40, seed: SEED },
+    troubleMs: TROUBLE_MS,
     next: ({ length }) => (length < names.length ? faultOf(names[length] ?? "") : undefined),
     tell: (line) => t.diagnostic(line),
     keep: false,

@@ -1,0 +1,201 @@
+// Owns: what the final reads and the mock's records prove about the chain, the concurrency key and the alert of a chaos run. Pure.
+// Nothing here compares clocks or counts attempts: an attempt may be repeated, arrive late, or outlive its node. Order comes from
+// execution numbers, fencing tokens and the mock's own steps.
+
+import type { Execution } from "../../src/client/index.ts";
+import { limits } from "../../src/limits.ts";
+import { grouped } from "./judge.ts";
+import type { Finding } from "./judge.ts";
+import type { Message, Visit } from "./targets.ts";
+
+export const diamond = { first: "extract", branches: ["left", "right"], join: "report" } as const;
+/** These jobs share one key. */
+export const keyLimits: Readonly<Record<string, number>> = { "wide-0": 3, "wide-1": 3, "wide-2": 3, "wide-3": 3, pair: 2, alone: 1 };
+export const ALERT = "alert";
+
+export type FeatureEvidence = {
+  /** Of all jobs, after everything has come to rest. Those of the branches and the join have `upstream`. */
+  readonly executions: readonly Execution[];
+  readonly visits: readonly Visit[];
+  readonly messages: readonly Message[];
+  readonly turnedAway: number;
+  /** The nodes began with an older build, whose runs have no `for_run`. */
+  readonly isUpgrade: boolean;
+};
+
+/** An execution in the diamond. It counts for the runs of the first job in (`after`, `to`], which are known by their numbers. */
+type Run = {
+  readonly execution: Execution;
+  readonly id: string;
+  readonly number: number;
+  readonly named: readonly string[];
+  readonly isNumbered: boolean;
+  readonly after: number;
+  readonly to: number;
+};
+
+export function judgeFeatures(evidence: FeatureEvidence): Finding[] {
+  return [...judgeChain(evidence), ...judgeKey(evidence), ...judgeAlert(evidence)];
+}
+
+/** How much the run has exercised, for its report. */
+export function featureSummary({ executions, visits, messages, turnedAway }: FeatureEvidence): string[] {
+  const joins = runsOf(executions, diamond.join);
+  const starts = Object.keys(keyLimits).map((id) => `${id} ${visits.filter(({ jobId }) => jobId === id).length}`);
+  const counted = countedIn(messages);
+  return [
+    `chain: ${runsOf(executions, diamond.first).length} runs of the first job, ${joins.length} of the join, ` +
+      `${joins.filter(({ isNumbered }) => isNumbered).length} of those with for_run`,
+    `starts with one key: ${starts.join(", ")}`,
+    `alert: ${failuresIn(executions).length} failures in ${messages.length} messages, ${counted} only counted, ${turnedAway} turned away`,
+  ];
+}
+
+function numberOf(id: string | undefined): number {
+  return id === undefined ? 0 : Number.parseInt(id.slice(id.indexOf("-") + 1), 36);
+}
+
+function found(kind: Finding["kind"], { scheduled_at: at, job_id: jobId, execution_id: id }: Execution, what: string): Finding {
+  return { kind, atMs: Date.parse(at), text: `${jobId} (${id}) ${what}` };
+}
+
+function isCompleted({ execution }: Run): boolean {
+  return execution.status === "completed";
+}
+
+/** Oldest first. A branch is for the run that it followed, whether or not it has `for_run`. */
+function runsOf(executions: readonly Execution[], jobId: string): Run[] {
+  const own = executions.flatMap((execution) => {
+    const { job_id: of, execution_id: id } = execution;
+    return of === jobId && id !== null ? [{ execution, id, number: numberOf(id) }] : [];
+  });
+  const runs: Run[] = [];
+  for (const run of own.toSorted((one, other) => one.number - other.number)) {
+    const { upstream = [], for_run: forRun } = run.execution;
+    const named = upstream.map((each) => each.execution_id ?? "");
+    const to = numberOf(jobId === diamond.join ? forRun : named[0]);
+    runs.push({ ...run, named, isNumbered: forRun !== undefined, after: runs.at(-1)?.to ?? 0, to });
+  }
+  return runs;
+}
+
+export function judgeChain({ executions, visits, isUpgrade }: FeatureEvidence): Finding[] {
+  const firsts = runsOf(executions, diamond.first).filter(isCompleted);
+  const branches = diamond.branches.map((id) => runsOf(executions, id));
+  const joins = runsOf(executions, diamond.join);
+  const visitsOf = grouped(visits, ({ executionId }) => executionId);
+  return [
+    ...branches.flatMap((runs, at) => judgeBranch(diamond.branches[at] as string, runs, firsts)),
+    ...joins.flatMap((join, at) => judgeJoin(join, joins[at - 1], branches)),
+    ...judgeLastJoin(joins, branches),
+    ...[...branches, joins].flatMap((runs) => judgeNumbering(runs, isUpgrade)),
+    ...[...branches, joins].flat().flatMap((run) => judgeVisits(run, visitsOf.get(run.id) ?? [])),
+  ];
+}
+
+function judgeBranch(jobId: string, runs: readonly Run[], firsts: readonly Run[]): Finding[] {
+  const completed = new Set(firsts.map(({ id }) => id));
+  const findings = runs.flatMap(({ execution, named: [followed = ""], isNumbered, after, to }): Finding[] => {
+    if (!completed.has(followed)) return [found("wrong", execution, `followed "${followed}", which is no completed run of the first job`)];
+    if (isNumbered && execution.for_run !== followed) return [found("wrong", execution, `followed ${followed}, not ${execution.for_run}`)];
+    return to > after ? [] : [found(to === after ? "doubled" : "wrong", execution, `ran for ${followed}, which is not its next run`)];
+  });
+  const newest = firsts.at(-1);
+  const isBehind = newest !== undefined && (runs.at(-1)?.to ?? 0) < newest.number;
+  return isBehind ? [...findings, found("lost", newest.execution, `completed, but ${jobId} never followed it`)] : findings;
+}
+
+function judgeJoin(join: Run, before: Run | undefined, branches: readonly (readonly Run[])[]): Finding[] {
+  const { execution, named, isNumbered, to } = join;
+  const ends = branches.flatMap((runs, at) => runs.find((run) => run.id === named[at] && isCompleted(run)) ?? []);
+  if (ends.length < branches.length) return [found("wrong", execution, `names ${named.join(", ")}, not a completed run of each branch`)];
+  if (!isNumbered) {
+    // Only an end with a number can count for several runs.
+    const isReused = ends.some((end, at) => end.number <= numberOf(before?.named[at]));
+    return isReused ? [found("doubled", execution, `names ${named.join(", ")} after ${before?.id} named ${before?.named.join(", ")}`)] : [];
+  }
+  if (to <= join.after) return [found("doubled", execution, `is for ${execution.for_run}, but ${before?.id} was for that or a newer run`)];
+  const isInStep = to === Math.min(...ends.map((end) => end.to)) && ends.every((end, at) => countsFor(end, join, branches[at] ?? []));
+  if (isInStep) return [];
+  const followed = ends.map((end) => end.named[0]).join(", ");
+  return [found("wrong", execution, `is for ${execution.for_run}, but its branches followed ${followed}`)];
+}
+
+/** Of a branch that is far ahead, the oldest end that the join remembers also counts for the runs before it (docs/chains.md). */
+function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
+  if (end.after < join.to) return true;
+  const ahead = branch.filter((run) => run.number >= end.number && run.number < join.number && isCompleted(run));
+  return ahead.length >= limits.endsPerDependencyMax;
+}
+
+/** Runs without a number match no numbered run, so around an upgrade only the run that a branch followed is sure to be covered. */
+function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
+  const spans = branches.map((runs) => runs.flatMap((run, at) => {
+    const after = at === 0 || runs[at - 1]?.isNumbered === true ? run.after : run.to - 1;
+    return run.isNumbered && isCompleted(run) ? [{ ...run, after }] : [];
+  }));
+  const isCommon = ({ to }: Run): boolean => spans.every((runs) => runs.some((run) => run.after < to && to <= run.to));
+  const newest = spans.flat().toSorted((one, other) => other.to - one.to).find(isCommon);
+  const last = joins.at(-1);
+  if (newest === undefined || (last !== undefined && last.to >= newest.to && isCompleted(last))) return [];
+  const what = last === undefined ? "never ran" : `last ran for ${last.execution.for_run} (${last.execution.status})`;
+  return [found("lost", newest.execution, `and the other branch completed ${newest.named[0]}, but the join ${what}`)];
+}
+
+/** Only runs from before an upgrade lack `for_run`. */
+function judgeNumbering(runs: readonly Run[], isUpgrade: boolean): Finding[] {
+  const odd = runs.find(({ isNumbered }, at) => !isNumbered && (!isUpgrade || runs[at - 1]?.isNumbered === true));
+  return odd === undefined ? [] : [found("wrong", odd.execution, "has no for_run")];
+}
+
+/** A node whose history lags leaves an id out of the header, but never sends another one. */
+function judgeVisits(run: Run, visits: readonly Visit[]): Finding[] {
+  if (isCompleted(run) && visits.length === 0) return [found("lost", run.execution, "is completed, but its target saw nothing")];
+  const odd = visits.find(({ upstream }) => upstream.join() !== run.named.filter((id) => upstream.includes(id)).join());
+  return odd === undefined ? [] : [found("wrong", run.execution, `sent ${odd.upstream.join(", ")}, but names ${run.named.join(", ")}`)];
+}
+
+/**
+ * An attempt that completed its execution held the key from its start until after the mock answered it. So it certainly held the key
+ * when another attempt started, if that one has a newer token and arrived before the answer. Any other attempt may have been given up.
+ */
+export function judgeKey({ executions, visits }: FeatureEvidence): Finding[] {
+  const completed = executions.filter(({ job_id: id, status }) => Object.hasOwn(keyLimits, id) && status === "completed");
+  const tokens = new Set(completed.map(({ fencing_token: token }) => token));
+  const keyed = visits.filter(({ jobId }) => Object.hasOwn(keyLimits, jobId));
+  const holders = keyed.filter(({ token }) => tokens.has(token));
+  const crowded = keyed.flatMap(({ jobId, executionId, token, arrived, atMs }): Finding[] => {
+    const beside = holders.filter((other) => other.answered > arrived && BigInt(other.token) < BigInt(token));
+    const ids = beside.map((other) => other.executionId).join(", ");
+    const limit = keyLimits[jobId] as number;
+    const text = `${jobId} (${executionId}) has a limit of ${limit}, but started beside ${ids}`;
+    return beside.length < limit ? [] : [{ kind: "wrong", atMs, text }];
+  });
+  const starved = Object.keys(keyLimits).filter((id) => !holders.some(({ jobId }) => jobId === id));
+  return [...crowded, ...starved.map((id): Finding => ({ kind: "lost", atMs: 0, text: `${id} never ran` }))];
+}
+
+/** No alert reports an alert's own failures. */
+function failuresIn(executions: readonly Execution[]): Execution[] {
+  return executions.filter(({ job_id: id, status }) => id !== ALERT && (status === "failed" || status === "unknown"));
+}
+
+/** A message that was delivered twice counts once. */
+function countedIn(messages: readonly Message[]): number {
+  const counts = new Map(messages.map(({ id, named, more }) => [id, more + named.filter((each) => each === null).length]));
+  return [...counts.values()].reduce((sum, count) => sum + count, 0);
+}
+
+/** Reporting a failure twice is no fault: a message may have arrived even though its node never saw the answer. */
+export function judgeAlert({ executions, messages }: FeatureEvidence): Finding[] {
+  const failures = failuresIn(executions);
+  const failed = new Set(failures.map(({ execution_id: id }) => id));
+  const named = new Set(messages.flatMap((message) => message.named).filter((id) => id !== null));
+  const invented = [...named].filter((id) => !failed.has(id));
+  const findings = invented.map((id): Finding => ({ kind: "wrong", atMs: 0, text: `the alert named ${id}, which did not fail` }));
+  const unnamed = failures.filter(({ execution_id: id }) => id === null || !named.has(id));
+  const counted = countedIn(messages);
+  if (unnamed.length <= counted) return findings;
+  const text = `is one of ${unnamed.length} failures that no message named, and the messages counted only ${counted} more`;
+  return [...findings, found("lost", unnamed[0] as Execution, text)];
+}

@@ -1,0 +1,145 @@
+// Owns: the chain, the concurrency key and the alert in the load of a chaos run: their jobs, when they have come to rest, and the
+// evidence for featurejudge.ts. They call the mock in targets.ts.
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { PawlError } from "../../src/base/errors.ts";
+import type { Execution, NewJob } from "../../src/client/index.ts";
+import { seeded } from "../schedule/random.ts";
+import { root, until } from "../support/processes.ts";
+import { ALERT, diamond, keyLimits } from "./featurejudge.ts";
+import type { FeatureEvidence } from "./featurejudge.ts";
+import { acknowledged } from "./load.ts";
+import type { Stage } from "./stage.ts";
+import { Targets } from "./targets.ts";
+import type { Behavior } from "./targets.ts";
+
+const BROKEN = "always-fails";
+/** A node that was sent a snapshot fetches the history that it lacks, and can name an upstream execution only after that. */
+const HISTORY_WITHIN_MS = 60_000;
+const RAISED_WITHIN_MS = 180_000;
+const READS_AT_ONCE = 16;
+
+const recurringIds = [diamond.first, BROKEN, ...Object.keys(keyLimits)];
+/** Each comes after the jobs that can make it due. */
+export const featureIds: readonly string[] = [...recurringIds, ...diamond.branches, diamond.join, ALERT];
+
+export class Features {
+  /** False when the nodes began with a build that has no alerts, chains or keys. */
+  isOn = false;
+  private readonly stage: Stage;
+  private readonly targets: Targets;
+  private calmTimer: NodeJS.Timeout | undefined;
+
+  constructor(stage: Stage, seed: number) {
+    this.stage = stage;
+    this.targets = new Targets(stage.network.host, seeded(seed));
+  }
+
+  /** Call this before any other job exists, so that the alert hears of every failure. After `troubleMs` the mock behaves. */
+  async start(troubleMs: number | undefined): Promise<void> {
+    await this.targets.listen();
+    this.isOn = await this.submitAlert();
+    if (!this.isOn) return;
+    await Promise.all([this.submitDiamond(), ...this.recurringJobs().map((job) => this.submit(job))]);
+    if (troubleMs !== undefined) this.calmTimer = setTimeout(() => this.targets.calmDown(), troubleMs);
+  }
+
+  /** The state's version is raised some seconds after the last node was upgraded, and that should happen under load too. */
+  async outlastUpgrade(): Promise<void> {
+    const { options, nodes, client } = this.stage;
+    if (!this.isOn || options.from === undefined || nodes.some(({ program }) => program !== root)) return;
+    await until("the join has a run with for_run", RAISED_WITHIN_MS, () => acknowledged(async () => {
+      const { items: [newest] } = await client.executions.page({ job_id: diamond.join, limit: 1 });
+      const id = newest?.execution_id ?? null;
+      return id !== null && (await client.executions.get(id)).for_run !== undefined;
+    }));
+  }
+
+  async stop(): Promise<void> {
+    const { jobs } = this.stage.client;
+    const ids = this.isOn ? recurringIds : [];
+    await Promise.all(ids.map((id) => acknowledged(() => jobs.pause(id, { idempotencyKey: `pause-${id}` }))));
+    this.targets.calmDown();
+  }
+
+  close(): void {
+    clearTimeout(this.calmTimer);
+    this.targets.close();
+  }
+
+  /** The jobs are read one after the other: once those before a job are at rest, nothing can make it due again. */
+  async isAtRest(): Promise<boolean> {
+    for (const id of this.isOn ? featureIds : []) {
+      const { next_run: next, running } = await acknowledged(() => this.stage.client.jobs.get(id));
+      if (next !== null || running > 0) return false;
+    }
+    return true;
+  }
+
+  /** Lists leave out what an execution followed, so those of the diamond are read again one by one. */
+  async evidence(listed: readonly Execution[]): Promise<FeatureEvidence> {
+    const followers: readonly string[] = [...diamond.branches, diamond.join];
+    const executions = [...listed];
+    const places = listed.flatMap(({ job_id: of, execution_id: id }, at) => (id !== null && followers.includes(of) ? [{ id, at }] : []));
+    await Promise.all(Array.from({ length: READS_AT_ONCE }, async () => {
+      for (let place = places.pop(); place !== undefined; place = places.pop()) executions[place.at] = await this.read(place.id);
+    }));
+    const { visits, messages, turnedAway } = this.targets;
+    const evidence = { executions, visits, messages, turnedAway, isUpgrade: this.stage.options.from !== undefined };
+    writeFileSync(join(this.stage.folder, "features.json"), JSON.stringify(evidence));
+    return evidence;
+  }
+
+  private read(id: string): Promise<Execution> {
+    return until(`${id} names the executions that it followed`, HISTORY_WITHIN_MS, async () => {
+      const execution = await acknowledged(() => this.stage.client.executions.get(id));
+      return execution.upstream?.some((each) => each.execution_id === null) === true ? undefined : execution;
+    });
+  }
+
+  private async submit(job: NewJob): Promise<void> {
+    await acknowledged(() => this.stage.client.jobs.submit(job, { idempotencyKey: `create-${job.job_id}` }));
+  }
+
+  private calling(id: string, behavior: Behavior): NewJob {
+    return { job_id: id, job_type: "http", payload: { url: this.targets.url(behavior), method: "POST" } };
+  }
+
+  /** Returns whether the nodes know alerts. */
+  private async submitAlert(): Promise<boolean> {
+    try {
+      await this.submit({
+        ...this.calling(ALERT, "webhook"),
+        alert: { on: ["failed"], at_most_every: "PT10S" },
+        retry: { max_attempts: 1_000, backoff: "fixed", initial_delay: "PT1S" },
+      });
+      return true;
+    } catch (error) {
+      const isUnknown = error instanceof PawlError && (error.code === "invalid" || error.code === "upgrade_pending");
+      if (isUnknown && this.stage.options.from !== undefined) return false;
+      throw error;
+    }
+  }
+
+  /** The first job is paused until the others are there, so that they follow all of its runs. */
+  private async submitDiamond(): Promise<void> {
+    const { first, branches } = diamond;
+    const after = (...ids: readonly string[]): Pick<NewJob, "depends_on"> => ({ depends_on: ids.map((id) => ({ job_id: id })) });
+    await this.submit({ job_id: first, job_type: "noop", schedule: { every: "PT1S" }, paused: true });
+    for (const [at, id] of branches.entries()) {
+      await this.submit({ ...this.calling(id, "flaky"), ...after(first), retry: { max_attempts: 1 + at, initial_delay: "PT0.2S" } });
+    }
+    await this.submit({ ...this.calling(diamond.join, "fine"), ...after(...branches) });
+    await acknowledged(() => this.stage.client.jobs.resume(first, { idempotencyKey: `resume-${first}` }));
+  }
+
+  /** More is due than the key admits, and with `queue` no backlog grows. The broken job fills messages beyond what they can name. */
+  private recurringJobs(): NewJob[] {
+    const schedule = { every: "PT1S" };
+    const keyed = Object.entries(keyLimits).map(([id, limit]): NewJob => (
+      { ...this.calling(id, "busy"), schedule, overlap: "queue", concurrency_key: "database", max_concurrent: limit }
+    ));
+    return [...keyed, { ...this.calling(BROKEN, "broken"), schedule, retry: { max_attempts: 1 } }];
+  }
+}
