@@ -41,4 +41,29 @@ export const operating: readonly Mutant[] = [
     find: "const isResuming = command.kind",
     put: "const isResuming = command.number < 0 && command.kind",
   }),
+  mutant("H16.4", "a backfill begins for a job that is gone", steps, {
+    file: "src/planner/operations.ts",
+    find: "job === 0 ? -1 : ",
+    put: "job === 0 ? 0 : ",
+  }),
+  mutant("H16.4", "a backfill of no job makes executions", steps, {
+    file: "src/jobs/apply/applyoperations.ts",
+    find: "job === 0 || !isThere(",
+    put: "!isThere(",
+  }),
+  mutant("H16.4", "the dead letter of a forgotten job is redriven", "test/jobs/agedletters.test.ts", {
+    file: "src/jobs/apply/applyfailures.ts",
+    find: "found === 0 && ended === undefined",
+    put: "found < 0",
+  }),
+  mutant("H16.4", "a dead letter outlives its job", "test/jobs/agedletters.test.ts", {
+    file: "src/jobs/apply/applyretention.ts",
+    find: "state.version > 2 || earlier",
+    put: "earlier",
+  }),
+  mutant("H16.4", "a failed upstream job comes back into a full table", "test/jobs/fulltable.test.ts", {
+    file: "src/jobs/apply/linking.ts",
+    find: "  if (reviveProblem(state, ended) !== undefined) return edge;\n",
+    put: "",
+  }),
 ];
