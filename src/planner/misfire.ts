@@ -8,6 +8,7 @@
 import type { ClassSpec } from "../jobs/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
 import type { Queue } from "../jobs/tables/groups.ts";
+import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
@@ -72,6 +73,15 @@ export function unsureItem(state: State, book: ScheduleBook, writer: PlanWriter,
   const { generation, revision } = state.jobs;
   const { count, lastMs } = book.missed(job, dueMs, state.unsureUntilMs);
   writer.unsure(job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
+}
+
+/**
+ * Whether apply would leave a job due, whatever is proposed: its calendar has changed, or it follows others and no live row is free.
+ * Each plan would reserve a key or a slot for it that others need.
+ */
+export function staysDue(state: State, job: number): boolean {
+  const { jobs, live, capacity } = state;
+  return awaitsRefresh(state, job, jobs.dueAtMs[job] as number) || (live.pool.count >= capacity.liveMax && jobs.has(job, jobFlags.follows));
 }
 
 /** The first `count` due times from `dueMs` on. */

@@ -19,10 +19,8 @@ import type { Obstacle } from "../jobs/apply/admission.ts";
 import { PlanWriter, ResultCursor } from "../jobs/items.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
-import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
-import { awaitsRefresh } from "../jobs/refresh.ts";
 import { lane } from "../jobs/state.ts";
 import type { State } from "../jobs/state.ts";
 import { isUnsure } from "../jobs/unsure.ts";
@@ -32,7 +30,7 @@ import { Claims } from "./claims.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Lines } from "./lines.ts";
 import type { Lane, Line } from "./line.ts";
-import { isMisfire, misfireItems, servedSince, unsureItem } from "./misfire.ts";
+import { isMisfire, misfireItems, servedSince, staysDue, unsureItem } from "./misfire.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
 import { releasedBy } from "./released.ts";
@@ -352,7 +350,8 @@ export class Planner {
 
   private headSinceMs(line: Line): number | undefined {
     const item = this.lines.head(line);
-    return item !== 0 && this.due.isDue(item) && !this.waitsForOwn(line) ? this.lines.waitingSinceMs(item) : undefined;
+    if (item === 0 || !this.due.isDue(item) || this.waitsForOwn(line)) return undefined;
+    return this.state.liveOfItem(item) === 0 && staysDue(this.state, item) ? undefined : this.lines.waitingSinceMs(item);
   }
 
   private readonly isClaimed = (node: NodeRow): boolean => this.claims.keepsNode(node, this.asking as Line, this.sinceMs);
@@ -391,9 +390,7 @@ export class Planner {
     const { state, book, writer } = this;
     const { spec } = line.shared;
     const dueMs = state.jobs.dueAtMs[job] as number;
-    if (awaitsRefresh(state, job, dueMs)) return this.setAside(line);
-    // Apply would leave it due, and each plan would reserve a key or a slot for it that the executions in the table need to end.
-    if (state.live.pool.count >= state.capacity.liveMax && state.jobs.has(job, jobFlags.follows)) return this.setAside(line);
+    if (staysDue(state, job)) return this.setAside(line);
     if (isUnsure(state, job)) {
       unsureItem(state, book, writer, job, dueMs);
       this.note(job, dueMs);

@@ -39,7 +39,7 @@ export class Features {
   /** Call this before any other job exists, so that the alert hears of every failure. After `troubleMs` the mock behaves. */
   async start(troubleMs: number | undefined): Promise<void> {
     await this.targets.listen();
-    this.isOn = await this.submitAlert();
+    this.isOn = await this.submitAlert(troubleMs !== undefined || this.stage.options.from !== undefined);
     if (!this.isOn) return;
     await Promise.all([this.submitDiamond(), ...this.recurringJobs().map((job) => this.submit(job))]);
     if (troubleMs !== undefined) this.calmTimer = setTimeout(() => this.targets.calmDown(), troubleMs);
@@ -107,12 +107,13 @@ export class Features {
   }
 
   /** Returns whether the nodes know alerts. */
-  private async submitAlert(): Promise<boolean> {
+  private async submitAlert(hasOwnRetry: boolean): Promise<boolean> {
     try {
       await this.submit({
         ...this.calling(ALERT, "webhook"),
         alert: { on: ["failed"], at_most_every: "PT10S" },
-        retry: { max_attempts: 1_000, backoff: "fixed", initial_delay: "PT1S" },
+        // An older leader gives up after three attempts, and a short run has no time for the default's long delays.
+        ...(hasOwnRetry ? { retry: { max_attempts: 1_000, backoff: "fixed", initial_delay: "PT1S" } } : {}),
       });
       return true;
     } catch (error) {
