@@ -130,6 +130,21 @@ export class Claims {
     return want === "key" ? obstacle !== "key" : obstacle === undefined;
   }
 
+  /** Whether there is enough of it for this claim's run that no older run keeps from it. */
+  private canTake(claim: Claim, want: Want): boolean {
+    const { line } = claim;
+    const isOpen = (seat: object | undefined): boolean => {
+      const other = seat && this.seats.get(seat);
+      return other === undefined || other.sinceMs >= claim.sinceMs || !this.keeps(other, line, want, seat as object);
+    };
+    if (want !== "node") return this.has(line, want) && isOpen(want === "key" ? line.shared.key : line.lane.share);
+    return this.pools.suited(line.needs).some((node) => this.reserved.shortage(node, line.needs) === 0 && isOpen(node));
+  }
+
+  private keeps(claim: Claim, from: Line, want: Want, seat: object): boolean {
+    return holds(claim, want, seat) && this.stands(claim) && this.competes(claim.line, from, want, seat);
+  }
+
   /** Whether a run of `later` would take something that the older one needs. */
   private competes(older: Line, later: Line, want: Want, seat: object): boolean {
     if (want !== "node") return !this.has(older, want, 1);
@@ -140,9 +155,9 @@ export class Claims {
   /** (C3) `wanted`: what somebody else is about to take. */
   private advance(claim: Claim, wanted: Want): void {
     const { line, awaited } = claim;
-    if (awaited !== undefined && !this.has(line, awaited)) this.waitOn(claim, awaited);
+    if (awaited !== undefined && !this.canTake(claim, awaited)) this.waitOn(claim, awaited);
     else {
-      claim.awaited = WANTS.find((want) => !this.has(line, want));
+      claim.awaited = WANTS.find((want) => !this.canTake(claim, want));
       claim.awaitedAtMs = this.nowMs;
       claim.held.add(claim.awaited ?? wanted);
     }

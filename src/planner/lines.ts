@@ -35,10 +35,9 @@ export class Lines {
   constructor(state: State, isDue: (item: number) => boolean) {
     this.state = state;
     this.isDue = isDue;
-    const { dueAtMs, items } = state.memory;
-    const places = new Places(items);
+    const places = new Places(state.memory.items);
     this.places = places;
-    this.shares = new Shares((place) => dueAtMs[places.item[place] as number] as number);
+    this.shares = new Shares((place) => this.waitingSinceMs(places.item[place] as number));
     this.lines = [this.full, this.full];
   }
 

@@ -31,6 +31,7 @@ import { Deadlines } from "./deadlines.ts";
 import { Lines } from "./lines.ts";
 import type { Lane, Line } from "./line.ts";
 import { isMisfire, misfireItems, servedSince, staysDue, unsureItem } from "./misfire.ts";
+import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
 import { releasedBy } from "./released.ts";
@@ -45,24 +46,7 @@ export interface DueLists {
   isDue(item: number): boolean;
 }
 
-/** What was proposed in one entry: the items, and the due time or attempt that each was computed from. */
-export type Planned = {
-  readonly plan: Uint8Array | undefined;
-  readonly timeouts: Uint8Array | undefined;
-  readonly count: number;
-  readonly items: Uint32Array;
-  readonly seen: Float64Array;
-  /** Of the slots that were given out, and of those that results in the entry free. */
-  readonly sessions: Uint32Array;
-  readonly freed: Uint32Array;
-  /** Of which lines these slots were given to somebody. */
-  readonly lines: readonly Line[];
-  /** Lanes of due times that become queued executions since no slot was free, one for each (P4). */
-  readonly queueing: readonly Lane[];
-  /** Jobs and keys of which results in the entry tell, while somebody waits for the end of an execution. */
-  readonly ended: readonly number[];
-  readonly endedKeys: ReadonlySet<ConcurrencyKey>;
-};
+export type { Planned };
 
 const SCANS_PER_PLAN = 16_384;
 /** So many due items join their lines in one plan, and twice what it may propose. */
@@ -304,13 +288,17 @@ export class Planner {
       return 0;
     }
     this.sinceMs = lines.waitingSinceMs(item);
+    // Its job was changed while it stood here. Held back by a claim, it would hide that claim's older run behind it.
+    if (this.sinceMs > line.headDueAtMs) return this.placeAnew(line);
     if (this.isBarred(line, from, nowMs)) return 0;
+    const taken = this.taken.length;
     const slot = this.state.liveOfItem(item);
     const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);
     if (used > 0) {
       lines.shift(line);
       // What no node can run is queued to be seen, which must not cost the others of its queue their turns.
-      if (!this.isToQueue(limits.queueAfterMs) || this.pools.suited(line.needs).length > 0) lines.shares.started(from, this.sinceMs);
+      const isHopeless = this.taken.length === taken && this.isToQueue(limits.queueAfterMs) && this.pools.suited(line.needs).length === 0;
+      if (!isHopeless) lines.shares.started(from, this.sinceMs);
     } else if (line.count > 0 && lines.head(line) === item) {
       lines.shares.closeLane(from);
       if (this.pools.free > 0 || line.needs.resources !== undefined) this.claims.lacks(line, "node");
@@ -378,6 +366,11 @@ export class Planner {
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);
     this.note(item, live.timerAtMs[slot] as number);
     return 1;
+  }
+
+  private placeAnew(line: Line): 0 {
+    this.lines.shares.placed(line);
+    return 0;
   }
 
   private setAside(line: Line): 0 {

@@ -27,6 +27,8 @@ type Fitting = {
   readonly leaving: readonly NodeRow[];
   last: NodeRow[];
   lastPlan: number;
+  /** Those that are large enough, by what a run needs: each concurrency key makes a class, and many classes need the same. */
+  readonly bySize: Map<string, readonly NodeRow[]>;
 };
 
 export class Pools {
@@ -86,8 +88,11 @@ export class Pools {
   suited(needs: ClassSpec): readonly NodeRow[] {
     const known = this.suitedFor.get(needs);
     if (known !== undefined) return known;
-    const { sessions, leaving } = this.fitting(needs);
-    const suited = [...sessions, ...leaving].filter(({ offer, slots }) => slots > 0 && spares({ offer, cpuMilli: 0, memoryMib: 0 }, needs));
+    const { sessions, leaving, bySize } = this.fitting(needs);
+    const size = `${needs.resources?.cpuMilli} ${needs.resources?.memoryMib}`;
+    const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && spares({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
+    const suited = bySize.get(size) ?? [...sessions, ...leaving].filter(isLarge);
+    bySize.set(size, suited);
     this.suitedFor.set(needs, suited);
     return suited;
   }
@@ -160,7 +165,8 @@ export class Pools {
       const leaving = all.filter(leavesIdle);
       const sessions = leaving.length === 0 ? all : all.filter((node) => !leavesIdle(node));
       // Sessions come and go: who begins with the first one each time gives it the most.
-      fitting = { sessions, open: [], next: 0, turn: this.plan % Math.max(1, sessions.length), plan: 0, leaving, last: [], lastPlan: 0 };
+      const turn = this.plan % Math.max(1, sessions.length);
+      fitting = { sessions, open: [], next: 0, turn, plan: 0, leaving, last: [], lastPlan: 0, bySize: new Map() };
       this.byPools.set(name, fitting);
     }
     this.byNeeds.set(needs, fitting);

@@ -258,6 +258,38 @@ test("a job that has run for the last time no longer keeps its upstream jobs fro
   assert.equal(play.machine.one({ kind: "cancel", key: undefined, ref, jobId: "extract", cancelRunning: false }).kind, "done");
 });
 
+test("a job's last run begins while a wide fan is still being told of its upstream job's last end", () => {
+  const fan = Array.from({ length: limits.dependantsPerEntryMax + 8 }, (_, i) => [`leaf-${i}`, after("extract")] as const);
+  const last = { setup: once, report: after("setup", "extract"), cleanup: after("extract:failure", "report") };
+  const play = new ChainPlay({ ...Object.fromEntries(fan), ...last }, 3, fan.length + 10);
+  const tellAll = (): void => {
+    while (play.machine.state.links.tellings.size > 0) play.machine.entry([{ kind: "tell" }]);
+  };
+  play.run("extract", "setup");
+  tellAll();
+  play.end(play.start("extract", true));
+  play.run("report");
+  tellAll();
+  assert.deepEqual(["report", "cleanup"].map((jobId) => findEnded(play.machine.state, jobId)?.status), ["completed", "skipped"]);
+});
+
+test("a job that needs both a failure and a success of the first job can't have them from one run, and takes the newest of each", () => {
+  const play = new ChainPlay({ load: after("extract"), report: after("extract:failure", "load:completion") });
+  play.restart();
+  play.run("extract", "load", "extract!");
+  assert.equal(play.isDue("report"), true);
+});
+
+test("a run by hand catches up on a run that was skipped, or that a restore left unknown", () => {
+  const play = afterFirstNight();
+  play.run("extract", "slow");
+  const { job, generation, revision } = play.machine.ref("quick");
+  const dueMs = play.machine.state.jobs.dueAtMs[job] as number;
+  play.machine.plan((writer) => writer.passed(job, generation, revision, dueMs, dueMs, 1, 0));
+  play.end(play.ask("trigger", "quick"));
+  assert.equal(play.report(), "2: 2 2");
+});
+
 test("a run that outlives the history keeps what it is for", () => {
   const play = new ChainPlay(diamond);
   play.run("extract");

@@ -32,8 +32,8 @@ export const chains: readonly Mutant[] = [
   }),
   mutant("H18f", "a redrive in the middle is for the newest run", graphs, {
     file: following,
-    find: "isRedrive ? spanOf(state, job, repeated) : chain.last",
-    put: "chain.last",
+    find: "isRedrive && repeated !== 0",
+    put: "false",
   }),
   mutant("H18f", "a trigger in the middle is for no run", plays, {
     file: links,
@@ -54,6 +54,16 @@ export const chains: readonly Mutant[] = [
     file: links,
     find: "return edges.length > 1 && edges.every(({ upstream }) => upstream === 0)",
     put: "return false && edges.every(({ upstream }) => upstream === 0)",
+  }),
+  mutant("H18f", "a join waits for a run that both succeeds and fails", plays, {
+    file: "src/jobs/apply/chains.ts",
+    find: " && (asks & CONTRADICTION) !== CONTRADICTION",
+    put: "",
+  }),
+  mutant("H18b", "a fan is told on while a job's last run is being made", plays, {
+    file: "src/jobs/apply/applyitems.ts",
+    find: "  links.budget = 0;\n",
+    put: "",
   }),
   mutant("H18g", "a busy job doesn't catch up on the runs that it missed", graphs, {
     file: spans,

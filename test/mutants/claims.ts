@@ -65,8 +65,18 @@ export const claims: readonly Mutant[] = [
   }),
   mutant("H17g", "what no node can run uses up turns", plays, {
     file: planner,
-    find: "this.pools.suited(line.needs).length > 0",
-    put: "true",
+    find: "if (!isHopeless) ",
+    put: "",
+  }),
+  mutant("H17g", "a run keeps its key while an older claim keeps it from the node", plays, {
+    file,
+    find: "return other === undefined || ",
+    put: "return true || ",
+  }),
+  mutant("H17f", "lanes and claims disagree about who is older", plays, {
+    file: "src/planner/lines.ts",
+    find: "this.waitingSinceMs(places.item[place] as number)",
+    put: "state.memory.dueAtMs[places.item[place] as number] as number",
   }),
   mutant("H17g", "a claim keeps every node", plays, { file, find: ' && (want !== "node" || node === seat)', put: "" }),
 ];

@@ -167,6 +167,31 @@ test("a claim ends with the pause of its queue, and with its job", () => {
   }
 });
 
+test("a younger run of the same size doesn't hide the run that has claimed the node", () => {
+  const crowd = new Crowd([{ slots: 20 }]);
+  crowd.addOne("long", cpu(1), MINUTE);
+  crowd.addOne("holder", key(1), 30 * SECOND);
+  crowd.pass(SECOND);
+  crowd.addOne("older", cpu(4));
+  crowd.pass(3 * SECOND);
+  crowd.add("younger", { ...busy({ ...cpu(4), ...key(1) }, 1), total: 1, isTriggered: true });
+  crowd.add("small", busy(cpu(1)));
+  crowd.pass(2 * MINUTE);
+  assert.deepEqual(["older", "younger"].map((name) => crowd.startsOf(name).length), [1, 1]);
+});
+
+test("a run lets its key go while an older run keeps the node from it", () => {
+  const crowd = new Crowd([{ slots: 20 }]);
+  crowd.addOne("long", cpu(1), 60 * MINUTE);
+  crowd.add("many", busy(key(1), 1));
+  crowd.pass(SECOND);
+  crowd.addOne("large", cpu(4));
+  crowd.pass(20 * SECOND);
+  crowd.addOne("both", { ...cpu(1), ...key(1) });
+  crowd.pass(2 * MINUTE);
+  assertWaited(crowd.until("many", MINUTE).waitedMs, 0, 4);
+});
+
 test("a stream of triggers doesn't keep a due time out of a limited queue", () => {
   const crowd = crowdOf([{ slots: 20 }], { triggers: { ...busy({}, 3), isTriggered: true } });
   crowd.set(settingNames.queue("default"), { weight: 1, maxConcurrent: 1 });

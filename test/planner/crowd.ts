@@ -49,9 +49,10 @@ export class Crowd {
   }
 
   add(name: string, stream: Stream): void {
-    this.streams.set(name, { ...stream, made: 0, started: 0 });
+    const policy = { timeoutMs: 86_400_000, ...stream.policy };
+    this.streams.set(name, { ...stream, policy, made: 0, started: 0 });
     const inAYear = this.machine.clockMs + 365 * 86_400_000;
-    if (stream.isTriggered) this.machine.create(`${name}.0`, spec(at(inAYear), stream.policy), inAYear);
+    if (stream.isTriggered) this.machine.create(`${name}.0`, spec(at(inAYear), policy), inAYear);
   }
 
   /** One run. */

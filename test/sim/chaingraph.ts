@@ -27,7 +27,9 @@ export function drawGraph(random: () => number, sizeMax: number, everyMs: number
     const ids = [...graph.keys()];
     const drawn = Array.from({ length: at < 3 ? 1 : pick(random, [1, 2, 2, 3]) }, () => pick(random, ids.slice(-4)));
     const upstreams = [...new Set(at === size - 1 ? [...drawn, ...ids.slice(-2)] : drawn)].map((jobId): UpstreamSpec => {
-      return { jobId, on: random() < 0.8 ? "success" : pick(random, ["completion", "completion", "failure"] as const) };
+      // A join that needs the first job both to succeed and to fail follows another rule.
+      const rare = jobId === FIRST_JOB ? (["completion"] as const) : (["completion", "failure"] as const);
+      return { jobId, on: random() < 0.8 ? "success" : pick(random, rare) };
     });
     graph.set(`${CHAIN_PREFIX}${at}`, specOf(random, { kind: "after", upstreams }));
   }

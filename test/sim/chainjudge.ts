@@ -70,7 +70,7 @@ export class ChainJudge {
         : redriveOf !== undefined
           ? this.spans.get(redriveOf)
           : after.length === 0
-            ? job.last
+            ? byHand(job)
             : this.caused(job, after);
     const [is, should] = [span, expected].map((each) => `${each?.from}-${each?.to}`);
     demand(is === should, "I17", `run ${sequence} of ${job.id} is for ${is}, and should be for ${should}`);
@@ -149,6 +149,10 @@ export class ChainJudge {
     const isDue = jobs.dueAtMs[number] !== 0;
     demand(isDue === (run !== undefined), "I17", isDue ? `${job.id} is due too early` : `${job.id} could run for ${run}, and is idle`);
   }
+}
+
+function byHand({ last, skippedFrom, done }: Job): Span {
+  return skippedFrom === 0 ? last : { from: skippedFrom, to: done };
 }
 
 function covers({ from, to }: Span, run: number): boolean {

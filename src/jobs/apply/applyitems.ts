@@ -127,8 +127,12 @@ function becomeOneShot(state: State, job: number): void {
   const { jobs, links } = state;
   jobs.flags[job] = ((jobs.flags[job] as number) & ~jobFlags.follows) | jobFlags.oneShot;
   // Version 2 left the other upstream jobs marked as followed, so that they could not be deleted until their next run.
-  if (state.version < 3) links.remove(job);
-  else unlink(state, job);
+  if (state.version < 3) return void links.remove(job);
+  // Nobody is told meanwhile: until its execution is made, this job looks as if it were over.
+  const { budget } = links;
+  links.budget = 0;
+  unlink(state, job);
+  links.budget = budget;
 }
 
 /** A range of due times gets one record instead of executions. */

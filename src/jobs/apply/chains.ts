@@ -5,6 +5,7 @@ import { decodeAbout, encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
 import { unnumbered } from "../spans.ts";
 import type { Span } from "../spans.ts";
+import { countingEnds } from "../spec.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -26,11 +27,15 @@ export function chainOf(state: State, job: number): Chain | undefined {
   return follower.chain;
 }
 
+/** No run of a first job can both succeed and fail. */
+const CONTRADICTION = (1 << countingEnds.indexOf("success")) | (1 << countingEnds.indexOf("failure"));
+
 /** A job that has ended leads to no first job: its end fits any run. */
 export function newChain(state: State, edges: readonly Edge[]): Chain {
   const firsts = new Set(edges.map(({ upstream }) => (upstream === 0 ? "" : firstOf(state, upstream))));
-  const [first = ""] = firsts.size === 1 ? firsts : [];
-  return { first, done: 0, last: unnumbered, skippedFrom: 0 };
+  const asks = edges.reduce((bits, { upstream, on }) => bits | (chainOf(state, upstream)?.asks || 1 << on), 0);
+  const [first = ""] = firsts.size === 1 && (asks & CONTRADICTION) !== CONTRADICTION ? firsts : [];
+  return { first, asks: first === "" ? 0 : asks, done: 0, last: unnumbered, skippedFrom: 0 };
 }
 
 function firstOf(state: State, job: number): string {

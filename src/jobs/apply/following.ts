@@ -84,7 +84,8 @@ function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): 
  */
 export function spansByHand(state: State, job: number, repeated: number, isRedrive: boolean): readonly [Span] | undefined {
   const chain = chainOf(state, job);
-  if (chain?.first) return [isRedrive ? spanOf(state, job, repeated) : chain.last];
+  if (chain?.first && isRedrive && repeated !== 0) return [spanOf(state, job, repeated)];
+  if (chain?.first) return [chain.skippedFrom === 0 ? chain.last : { from: chain.skippedFrom, to: chain.done }];
   return state.version > 2 && repeated !== 0 && isOver(state, job) ? [spanOf(state, job, repeated)] : undefined;
 }
 

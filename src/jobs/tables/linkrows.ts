@@ -18,6 +18,8 @@ export type Edge = {
 export type Chain = {
   /** The job at which all its paths begin, as "uid id"; "" if they begin at several, which makes the job a first job itself. */
   readonly first: string;
+  /** One bit for each of `countingEnds` that some path asks of the first job. */
+  readonly asks: number;
   /** The newest run of the first job that it has used ends for. */
   done: number;
   /** What its newest run was for. */
@@ -42,6 +44,7 @@ export function encodeFollower({ edges, chain }: Follower): Uint8Array {
   scratch.u8(chain === undefined ? PLAIN : NUMBERED);
   if (chain !== undefined) {
     scratch.string(chain.first);
+    scratch.u8(chain.asks);
     for (const run of [chain.done, chain.last.from, chain.last.to, chain.skippedFrom]) scratch.u48(run);
   }
   for (const { upstream, on, ends } of edges) {
@@ -60,7 +63,7 @@ export function encodeFollower({ edges, chain }: Follower): Uint8Array {
 export function decodeFollower(value: Uint8Array): Follower {
   const input = new ByteReader(value);
   const form = input.u8();
-  const chain = form === PLAIN ? undefined : { first: input.string(), done: input.u48(), last: readSpan(input), skippedFrom: input.u48() };
+  const chain = form === PLAIN ? undefined : readChain(input);
   const edges: Edge[] = [];
   while (input.left > 0) {
     const upstream = input.u32();
@@ -101,6 +104,10 @@ function writeEnd({ ordinal, ending, from, to }: End, form: number): void {
 
 function readEnd(input: ByteReader, form: number): End {
   return { ordinal: input.u48(), ending: input.u8(), ...(form === PLAIN ? unnumbered : readSpan(input)) };
+}
+
+function readChain(input: ByteReader): Chain {
+  return { first: input.string(), asks: input.u8(), done: input.u48(), last: readSpan(input), skippedFrom: input.u48() };
 }
 
 function readSpan(input: ByteReader): Span {
