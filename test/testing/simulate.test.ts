@@ -47,7 +47,7 @@ test("while nodes are down due times are missed as the job says, and it is told 
   ]);
   const [once] = run.missed("fire_once");
   assert.equal(once?.why, (await run.why("fire_once", "2026-03-02T02:00:00Z")).text);
-  assert.match(once?.why ?? "", /^It was missed: no node could start it in time, and one run stands for all/);
+  assert.match(once?.why ?? "", /^It was missed: nothing could start it in time \(.*\), and one run stands for all/);
   assert.equal(run.ran("fire_once").find((each) => each.lateness_ms !== 0)?.start_time, "2026-03-02T03:50:00.000Z");
 });
 
