@@ -1,7 +1,7 @@
 // Owns: what few executions have beside their rows, as it is stored: the ends that one follows, the events that an alert tells, what it
 // gave back, what it redrives, and why it was put aside. One cold row, written when there is something to say, kept as long as history.
 
-import { utf8Bytes, utf8Text } from "../base/bytes.ts";
+import { ByteWriter, utf8Text } from "../base/bytes.ts";
 import type { Span } from "./spans.ts";
 
 /** The end of an execution: ordinal of its history record, and an index into `endings`; KEPT more where what it gave back is kept. */
@@ -63,8 +63,13 @@ export type UpstreamRun = {
   readonly result?: string | undefined;
 };
 
+const scratch = new ByteWriter(1_024);
+const LENGTH_BYTES = 4;
+
+/** Plain JSON. Each run in a chain writes one, and a writer spares it a buffer of its own. */
 export function encodeAbout(about: About): Uint8Array {
-  return utf8Bytes(JSON.stringify(about));
+  scratch.string(JSON.stringify(about));
+  return scratch.copy().subarray(LENGTH_BYTES);
 }
 
 export function decodeAbout(value: Uint8Array): About {

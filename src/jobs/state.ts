@@ -328,7 +328,7 @@ export class State {
     this.elapsedMs = input.f64();
     this.tokenCounter = input.f64();
     this.lastSequence = input.f64();
-    this.links.loadedSequence = this.lastSequence;
+    this.links.unnotedSequence = this.lastSequence;
     this.lastOrdinal = input.f64();
     this.keyGeneration = input.u32();
     this.keysInGeneration = input.u32();

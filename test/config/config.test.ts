@@ -157,7 +157,8 @@ test("the example has every key, none besides, and is accepted on each of its ma
   const dir = folder(t);
   const text = readFileSync(example, "utf8");
   // What must exist before a node starts is shown, and not set: the file works as soon as its addresses are right.
-  const shown = text.replaceAll(/^# (?=\[\[plugins\]\]$|(?:type|module|ca_file|user|url|socket|dashboard_url|timezone) = "|mounts = \[)/gm, "");
+  const unset = /^# (?=\[\[plugins\]\]$|(?:type|module|ca_file|user|url|socket|dashboard_url|timezone) = "|mounts = \[)/gm;
+  const shown = text.replaceAll(unset, "");
   assert.notEqual(shown, text);
   const written = new Set([...keyLines(shown).keys()].map((path) => path.replaceAll(/\.\d+(?=\.|$)/g, "")));
   const fields: Partial<Record<KeyKind, readonly string[]>> = { members: memberFields, plugins: pluginFields };

@@ -290,6 +290,15 @@ test("a run by hand catches up on a run that was skipped, or that a restore left
   assert.equal(play.report(), "2: 2 2");
 });
 
+test("a join that is added while its upstream jobs are running knows what those runs are for", () => {
+  const play = new ChainPlay({ slow: diamond.slow, quick: diamond.quick });
+  play.run("extract");
+  const slots = [play.start("slow"), play.start("quick")];
+  play.add("report", diamond.report);
+  for (const slot of slots) play.end(slot);
+  assert.equal(play.report(), "1: 1 1");
+});
+
 test("a run that outlives the history keeps what it is for", () => {
   const play = new ChainPlay(diamond);
   play.run("extract");

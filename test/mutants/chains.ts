@@ -22,8 +22,8 @@ export const chains: readonly Mutant[] = [
   }),
   mutant("H18f", "a join takes any end of each upstream job", SEEDS, {
     file: links,
-    find: "follower.edges.length > 1 && Boolean",
-    put: "follower.edges.length > 1_000 && Boolean",
+    find: "edges.length > 1 && Boolean",
+    put: "edges.length > 1_000 && Boolean",
   }),
   mutant("H18f", "a join goes back to an older run", graphs, {
     file: links,
@@ -87,7 +87,7 @@ export const chains: readonly Mutant[] = [
   }),
   mutant("H18h", "after a restart a live run is for nothing", graphs, {
     file: "src/jobs/state.ts",
-    find: "    this.links.loadedSequence = this.lastSequence;\n",
+    find: "    this.links.unnotedSequence = this.lastSequence;\n",
     put: "",
   }),
   mutant("H18h", "a run from before the upgrade is taken for a run of the first job", plays, {

@@ -9,6 +9,7 @@ import { countingEnds } from "../spec.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
+import { jobFlags } from "../tables/jobtable.ts";
 import type { Chain, Edge } from "../tables/linkrows.ts";
 
 /** The chain of a job that runs after others. One that an older version stored gets it now, and so do those before it. */
@@ -47,9 +48,9 @@ function firstOf(state: State, job: number): string {
 
 /** What a run of this job is for, or was. */
 export function spanOf(state: State, job: number, sequence: number): Span {
-  const { links, live, cold } = state;
+  const { links, jobs, live, cold } = state;
   if (state.version < 3) return unnumbered;
-  const isInMemory = sequence > links.loadedSequence && live.find(sequence) !== 0;
+  const isInMemory = sequence > links.unnotedSequence && live.find(sequence) !== 0 && jobs.has(job, jobFlags.followed);
   const stored = isInMemory ? undefined : cold.get(coldKeys.about(sequence));
   const known = links.spans.get(sequence) ?? (stored && decodeAbout(stored).spans?.[0]);
   return known ?? (chainOf(state, job)?.first ? unnumbered : { from: sequence, to: sequence });
@@ -59,5 +60,6 @@ export function spanOf(state: State, job: number, sequence: number): Span {
 export function addAbout(state: State, slot: number, about: About): void {
   const sequence = state.live.sequence[slot] as number;
   state.cold.add(coldKeys.about(sequence), encodeAbout(about));
-  if (about.spans !== undefined) state.links.spans.set(sequence, about.spans[0]);
+  const isFollowed = state.jobs.has(state.live.job[slot] as number, jobFlags.followed);
+  if (about.spans !== undefined && isFollowed) state.links.spans.set(sequence, about.spans[0]);
 }

@@ -22,6 +22,7 @@ import type { State } from "../state.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
 import { noEnds } from "../tables/linkrows.ts";
 import type { Edge } from "../tables/linkrows.ts";
+import { isJoin, isReady } from "../tables/links.ts";
 import { setAnew } from "../unsure.ts";
 import { chainOf, spanOf } from "./chains.ts";
 
@@ -46,17 +47,18 @@ export function isOver(state: State, job: number): boolean {
 /** What an end says to one that runs after the job, the newest or one before it; ordinal 0: nothing but that there will be no other. */
 export function hear(state: State, follower: number, job: number, end: End, isNewest: boolean): void {
   const { jobs, links } = state;
-  const edge = links.edgesOf(follower).find(({ upstream }) => upstream === job);
-  if (edge === undefined) return;
-  const done = chainOf(state, follower)?.done ?? 0;
-  const wasReleased = links.isReleased(follower);
+  const row = links.followerOf(follower);
+  const edge = row?.edges.find(({ upstream }) => upstream === job);
+  if (row === undefined || edge === undefined) return;
+  const done = (row.chain ?? chainOf(state, follower))?.done ?? 0;
+  const wasReleased = isReady(row);
   const isGood = end.ordinal === 0 ? undefined : counts(edge.on, end.ending);
-  if (!links.isJoin(follower)) links.setEnds(edge, newestOf(edge.ends, end, isGood, wasReleased));
+  if (!isJoin(row)) links.setEnds(edge, newestOf(edge.ends, end, isGood, wasReleased));
   else if (isGood && (end.to > done || done === 0)) links.setEnds(edge, endsOfJoin(state, edge.ends, end, wasReleased));
   const isLast = isNewest && jobs.liveCount[job] === 0 && isOver(state, job);
   if (isLast && !awaitsRedrive(state, edge)) links.detach(follower, edge);
   links.keep(follower);
-  if (!wasReleased && links.isReleased(follower)) release(state, follower);
+  if (!wasReleased && isReady(row)) release(state, follower);
 }
 
 /** (F1) */

@@ -75,7 +75,11 @@ export function tie(state: State, job: number, when: AfterSpec | AlertSpec | und
   if (when.kind === "alert") return alerts.define(job, when, clockMs);
   const edges = when.upstreams.map((each) => edgeTo(state, each, find));
   links.add(job, { edges, chain: state.version < 3 ? undefined : newChain(state, edges) });
-  for (const { upstream } of edges) if (upstream !== 0) jobs.mark(upstream, jobFlags.followed, true);
+  for (const { upstream } of edges) {
+    if (upstream === 0 || jobs.has(upstream, jobFlags.followed)) continue;
+    if (jobs.liveCount[upstream] !== 0) links.unnotedSequence = state.lastSequence;
+    jobs.mark(upstream, jobFlags.followed, true);
+  }
   if (links.isReleased(job)) release(state, job);
   closeIfOver(state, job);
 }

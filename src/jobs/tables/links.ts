@@ -25,9 +25,9 @@ export class Links {
   private readonly rows = new Map<number, Follower>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, Telling>();
-  /** What live executions are for, as their `about` rows say. Complete for those after `loadedSequence`. Not state. */
+  /** What live executions of followed jobs are for, as their `about` rows say. Complete after `unnotedSequence`. Not state. */
   readonly spans = new Map<number, Span>();
-  loadedSequence = 0;
+  unnotedSequence = 0;
   count = 0;
   /** Unused ends beyond the first of each edge. */
   extraEnds = 0;
@@ -52,8 +52,7 @@ export class Links {
 
   /** Whether the job runs after several others whose paths all begin at one job. */
   isJoin(job: number): boolean {
-    const follower = this.rows.get(job);
-    return follower !== undefined && follower.edges.length > 1 && Boolean(follower.chain?.first);
+    return isJoin(this.rows.get(job) ?? unlinked);
   }
 
   followersOf(job: number): Pick<SortedNumbers, "length" | "from" | "first" | "last"> {
@@ -72,14 +71,7 @@ export class Links {
 
   /** Whether every job before it has had an end that counts; for a join, an end for the same run. */
   isReleased(job: number): boolean {
-    const edges = this.edgesOf(job);
-    return edges.length > 0 && edges.every(({ ends }) => ends.length > 0) && (!this.isJoin(job) || this.readySpan(job) !== undefined);
-  }
-
-  private readySpan(job: number): Span | undefined {
-    const { edges, chain } = this.rows.get(job) as Follower;
-    const done = chain?.done ?? 0;
-    return commonSpan(edges.map(({ ends }) => ends), done === 0 ? 0 : done + 1);
+    return isReady(this.rows.get(job) ?? unlinked);
   }
 
   /** Whether one before it can have no further end, and a run has used the last; or the last ends of a join have no run in common. */
@@ -111,8 +103,9 @@ export class Links {
 
   /** A released job uses its ends, and waits for others from then on. If that makes no run, its next run catches up on this one. */
   use(job: number, isRun: boolean): Used {
-    const { edges, chain } = this.rows.get(job) ?? unlinked;
-    const common = this.isJoin(job) ? this.readySpan(job) : undefined;
+    const follower = this.rows.get(job) ?? unlinked;
+    const { edges, chain } = follower;
+    const common = isJoin(follower) ? readySpan(follower) : undefined;
     const used = edges.map(({ ends }) => (common === undefined ? ends[0] : endFor(ends, common.to)) ?? noEnd);
     for (const edge of edges) this.setEnds(edge, common === undefined ? noEnds : edge.ends.filter(({ to }) => to > common.to));
     const span = chain?.first ? advance(chain, common ?? used[0] ?? noEnd, isRun) : undefined;
@@ -203,6 +196,20 @@ export class Links {
     if (followers?.remove(job) !== true) throw new BugError(`job ${job} does not follow ${upstream}`);
     if (followers.length === 0) this.followers.delete(upstream);
   }
+}
+
+export function isJoin({ edges, chain }: Follower): boolean {
+  return edges.length > 1 && Boolean(chain?.first);
+}
+
+export function isReady(follower: Follower): boolean {
+  const { edges } = follower;
+  return edges.length > 0 && edges.every(({ ends }) => ends.length > 0) && (!isJoin(follower) || readySpan(follower) !== undefined);
+}
+
+function readySpan({ edges, chain }: Follower): Span | undefined {
+  const done = chain?.done ?? 0;
+  return commonSpan(edges.map(({ ends }) => ends), done === 0 ? 0 : done + 1);
 }
 
 /** Returns the span with what was skipped before it. */
