@@ -61,6 +61,13 @@ test("a graph of a few jobs is a picture of what comes before and after", async 
   assert.equal(stderr, "");
 });
 
+test("a graph says for which run of the first job a job waits", () => {
+  const report = { ...node("report"), awaited_run: { execution_id: "c-7", job_id: "extract" } };
+  const edges = [edge("slow", "report", false), edge("quick", "report", true)];
+  const { rows } = graphTable({ nodes: [report, node("slow"), node("quick")], edges, more: 0 }, "report", 3, bare);
+  assert.deepEqual(rows.slice(2).map((row) => row.at(-1)), ["success of slow for run c-7 of extract", "success of quick, done"]);
+});
+
 test("of hundreds of jobs the near ones are shown, first those that failed, and the others counted", () => {
   const many = Array.from({ length: 300 }, (_, at) => `up-${at}`);
   const graph: JobGraph = {

@@ -7,6 +7,7 @@ import { startWorker } from "../../src/workernode.ts";
 import { layOut, TOKEN } from "../support/processes.ts";
 import { BrowserPage, pageWithoutBrowser } from "./browsing.ts";
 import type { Page } from "./browsing.ts";
+import { awaitRun } from "./chain.ts";
 import { findChromium, launch } from "./chromium.ts";
 import { submitHostile } from "./hostile.ts";
 import { findingsOn } from "./looks.ts";
@@ -40,6 +41,7 @@ async function withoutBrowser(t: TestContext): Promise<void> {
   await edit(page, client);
   await act(page);
   await decide(page, found.failed);
+  await awaitRun(page, client);
   await tell(page);
 }
 
@@ -109,6 +111,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   await t.test("does what is pressed", () => act(page));
   await t.test("does one thing to all jobs that match", () => many(page, client));
   await t.test("decides about what failed, and runs one job after another", () => decide(page, found.failed));
+  await t.test("says for which run a job waits", () => awaitRun(page, client));
   await t.test("tells somebody, and says when it could not", () => tell(page));
   await t.test("is used by keyboard alone", () => byKeyboard(page, client));
   await t.test("limits and pauses, and says what waits for what", () => share(page, client));
