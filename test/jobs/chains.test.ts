@@ -299,6 +299,15 @@ test("a join that is added while its upstream jobs are running knows what those 
   assert.equal(play.report(), "1: 1 1");
 });
 
+test("a failed job that comes back for a follower and leaves again does so alike on a replica that has restarted", () => {
+  const play = new ChainPlay({ extract: once });
+  play.run("extract!");
+  play.add("load", after("extract"));
+  const replicas = [play.machine, play.machine.restarted()];
+  for (const each of replicas) each.one({ kind: "cancel", key: undefined, ref: each.ref("load"), jobId: "load", cancelRunning: false });
+  assert.deepEqual(replicas[1]?.state.hash(), replicas[0]?.state.hash());
+});
+
 test("a run that outlives the history keeps what it is for", () => {
   const play = new ChainPlay(diamond);
   play.run("extract");

@@ -65,6 +65,16 @@ export const chains: readonly Mutant[] = [
     find: "  links.budget = 0;\n",
     put: "",
   }),
+  mutant("H18h", "what a job that came back leaves behind depends on what the process remembers", plays, {
+    file: "src/jobs/apply/executions.ts",
+    find: "!isBack && ",
+    put: "",
+  }),
+  mutant("H22d", "a job is resumed by a clock that has gone back since", "test/planner/operations.test.ts", {
+    file: "src/cluster/upkeep/operations.ts",
+    find: "isResuming && clockMs < this.computedAtMs",
+    put: "false",
+  }),
   mutant("H18g", "a busy job doesn't catch up on the runs that it missed", graphs, {
     file: spans,
     find: "{ ...stays, from: goes.from }",

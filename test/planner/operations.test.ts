@@ -372,3 +372,17 @@ test("a backfill of no job that an older leader began ends at its first step", a
   const begun = cluster.machine.one({ kind: "begin", key: undefined, text: JSON.stringify(fields), times });
   assert.equal((await cluster.finish(Number(begun.kind === "done" && begun.jobId))).reason, "its job was deleted");
 });
+
+test("H22d: if the leader's clock goes back before the step that resumes a job, no due time in between is passed over", async () => {
+  const cluster = new Cluster();
+  const { machine } = cluster;
+  machine.create("a", spec({ kind: "every", everyMs: 1_000, anchorMs: 0 }, {}, { paused: true }), 0);
+  cluster.begin({ action: "resume", select: {} });
+  const fromMs = machine.clockMs;
+  machine.clockMs = fromMs + 1_100;
+  assert.ok(await cluster.found());
+  machine.clockMs = fromMs + 900;
+  const first = cluster.take();
+  cluster.apply(first.length > 0 ? first : ((await cluster.step()) ?? []));
+  assert.equal(machine.state.jobs.dueAtMs[machine.job("a")], fromMs + 1_000);
+});

@@ -146,6 +146,8 @@ export class Readers {
   private async stale(node: SimNode, jobId: string): Promise<void> {
     const beganMs = this.world.nowMs;
     const led = leads(node);
+    // It may die between its answer and the look at that.
+    const process = node.process as Process;
     const answered = await this.asked(node, () => node.ask({ kind: "job", jobId }, "stale"));
     if (answered?.answer.kind !== "job") return;
     this.counts.stale++;
@@ -153,7 +155,7 @@ export class Readers {
     const { appliedIndex, ageMs } = answered;
     this.guard(() => {
       this.judge.shown(jobId, seen, appliedIndex, node.id);
-      const process = node.process as Process;
+      if (node.process !== process) return;
       demand(appliedIndex >= (this.answeredAt.get(process) ?? 0), "stale read", `${node.id} went back to ${appliedIndex}`);
       this.answeredAt.set(process, appliedIndex);
       // Who has led until the answer came had no need to hear anybody.

@@ -68,6 +68,8 @@ export class OperationRunner {
   private readonly found: FoundNames;
   private gathered: Gathered | undefined;
   private lot: Lot | undefined;
+  /** The latest time from which due times of the next step were computed. */
+  private computedAtMs = 0;
   private isSent = false;
   private isReading = false;
   /** The one that had its turn last. */
@@ -119,6 +121,7 @@ export class OperationRunner {
     const operation = this.nextOne(nowMs);
     if (operation === undefined) return;
     this.last = operation.number;
+    this.computedAtMs = this.gathered === undefined ? clockMs : Math.max(this.computedAtMs, clockMs);
     this.lot = this.lotOf(operation, nowMs, clockMs);
     this.lookedMs = this.system.monotonicMs() - nowMs;
     this.restsUntilMs = nowMs + this.lookedMs + restOf(this.lookedMs);
@@ -143,6 +146,12 @@ export class OperationRunner {
   take(clockMs: number, servedSinceMs: Served): Command[] {
     if (!this.isReady) return [];
     const { command, jobs } = this.lot as Lot;
+    const isResuming = command.kind === "step" && this.state.operations.rows.get(command.number)?.action === "resume";
+    // The leader's clock has gone back: a due time in between would be passed over without a record.
+    if (isResuming && clockMs < this.computedAtMs) {
+      this.lot = undefined;
+      return [];
+    }
     this.isSent = true;
     const { dueAtMs } = this.state.jobs;
     const settled: Command[] = [];
@@ -155,7 +164,6 @@ export class OperationRunner {
       bytes += items.length;
       settled.push({ kind: "plan", items });
     }
-    const isResuming = command.kind === "step" && this.state.operations.rows.get(command.number)?.action === "resume";
     return [...settled, isResuming ? { ...command, items: resumedAt(this.state, command.items, clockMs) } : command];
   }
 

@@ -393,8 +393,12 @@ function freeJob(state: State, job: number, definition: Definition): void {
   assert(jobs.liveCount[job] === 0, `job ${job} still has live executions`);
   const { jobId } = definition;
   const newest = jobs.history(job);
-  const isNamed = state.record.ordinal === newest && state.record.jobId !== "";
-  if (newest !== 0 && !isNamed) state.cold.add(coldKeys.left(job, newest), encodeLeft({ leftAtMs: state.clockMs, jobId }));
+  // The record of a job that came back was written long ago: only a replica that hasn't restarted since still has it in `state.record`.
+  const isBack = state.version > 2 && jobs.has(job, jobFlags.revived);
+  const isNamed = !isBack && state.record.ordinal === newest && state.record.jobId !== "";
+  if (newest !== 0 && !isNamed) {
+    state.cold[isBack ? "put" : "add"](coldKeys.left(job, newest), encodeLeft({ leftAtMs: state.clockMs, jobId }));
+  }
   if (jobs.has(job, jobFlags.deleted)) completeEnded(state, definition, newest);
   state.departed.add(job, jobs.generation[job] as number, jobId);
   state.timers.disarm(job);
