@@ -15,6 +15,7 @@ import { withholdDescriptors } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
 import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
+import type { Progress } from "./jobs/about.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
 import type { Findings } from "./worker/briefing.ts";
@@ -186,7 +187,7 @@ class RemoteWorker implements RunningWorker {
         this.outputs.ended(batch.sequences);
         this.post({ kind: "results", batch });
       },
-      saveCheckpoint: (executionId, token, text) => this.save(executionId, token, text),
+      saveCheckpoint: (...sent) => this.save(...sent),
       investigate: (executionId, withinMs) => this.investigate(executionId, withinMs),
     });
     if (options.exitWhenIdleMs !== undefined) this.watchIdle(options.exitWhenIdleMs);
@@ -256,7 +257,7 @@ class RemoteWorker implements RunningWorker {
     for (const executor of this.executors.values()) executor.close?.();
   }
 
-  private save(executionId: string, token: number, text: string): Promise<void> {
+  private save(executionId: string, token: number, progress: Progress): Promise<void> {
     const id = ++this.lastSave;
     return new Promise((resolve, reject) => {
       const timer = realSystem.after(limits.proposalTimeoutMs, () => {
@@ -273,7 +274,7 @@ class RemoteWorker implements RunningWorker {
           reject(error);
         },
       });
-      this.post({ kind: "save", id, executionId, token, text });
+      this.post({ kind: "save", id, executionId, token, ...progress });
     });
   }
 

@@ -177,10 +177,10 @@ export class WorkerSockets {
     sink.write(stream, data);
   }
 
-  private async save(line: Line, { id, executionId, token, text }: Extract<WorkerFrame, { kind: "save" }>): Promise<void> {
+  private async save(line: Line, { id, executionId, token, text, serial }: Extract<WorkerFrame, { kind: "save" }>): Promise<void> {
     try {
       if (this.attemptOf(line, executionId)?.token !== token) throw new PawlError("stale_token", "this attempt is not the newest");
-      await this.door.save(executionId, token, text);
+      await this.door.save(executionId, token, { text, serial: typeof serial === "number" ? serial >>> 0 : undefined });
       this.send(line, { kind: "saved", id });
     } catch (error) {
       const known = error instanceof PawlError ? error.code : "io";

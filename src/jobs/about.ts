@@ -24,7 +24,10 @@ export type About = {
 };
 
 /** How far a live execution has got. `text`: any value, as JSON; `token`: counter of the fencing token of the attempt that saved it. */
-export type Checkpoint = { readonly token: number; readonly atMs: number; readonly text: string };
+export type Checkpoint = { readonly token: number; readonly atMs: number } & Progress;
+
+/** `serial` counts the saves of one attempt, so that one that was delayed can't replace a later one. From state version 3 on. */
+export type Progress = { readonly text: string; readonly serial?: number | undefined };
 
 /** Somebody looked at a failure, and nothing more is to be done. */
 export type Aside = { readonly atMs: number; readonly by: string; readonly reason: string };

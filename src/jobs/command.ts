@@ -5,7 +5,7 @@
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
-import type { NewsEvent } from "./about.ts";
+import type { NewsEvent, Progress } from "./about.ts";
 import { encodeAttach, encodeNodeUp } from "./attach.ts";
 import type { AttachFields, NodeUpFields } from "./attach.ts";
 import { encodeStep } from "./operationitems.ts";
@@ -134,7 +134,7 @@ export type Command =
       readonly from?: string | undefined;
     }
   /** How far an attempt has got, as JSON. `token`: counter of the attempt's fencing token. */
-  | { readonly kind: "save"; readonly key: KeyUse | undefined; readonly sequence: number; readonly token: number; readonly text: string }
+  | ({ readonly kind: "save"; readonly key: KeyUse | undefined; readonly sequence: number; readonly token: number } & Progress)
   /** The newest execution of a job failed and is run once more, or somebody wants no more of it. `sequence`: only that one; 0 for any. */
   | { readonly kind: "redrive"; readonly key: KeyUse | undefined; readonly jobId: string; readonly sequence: number }
   | {
@@ -361,7 +361,8 @@ function encodeDecision(out: ByteWriter, command: Extract<Command, { kind: "redr
   if (command.kind === "save") {
     out.u48(command.sequence);
     out.f64(command.token);
-    return out.string(command.text);
+    out.string(command.text);
+    return command.serial === undefined ? undefined : out.u32(command.serial);
   }
   if (command.kind === "mute") {
     putRef(out, command.ref);

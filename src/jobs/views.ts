@@ -1,7 +1,7 @@
 // Owns: the shapes in which the replicated state is asked and answered: changes, queries and views. Plain data that crosses
 // threads and nodes; src/api turns it into JSON, src/cluster answers it. Instants in milliseconds, absent ones undefined.
 
-import type { Aside, Checkpoint, News, UpstreamRun } from "./about.ts";
+import type { Aside, Checkpoint, News, Progress, UpstreamRun } from "./about.ts";
 import type { Permission } from "./access.ts";
 import type { Actor } from "./command.ts";
 import type { AlertView, CalendarFields, CalendarView, DeadLetterFilter, DeadLetterView, FailureView, SecretView } from "./followups.ts";
@@ -48,7 +48,7 @@ type Asked =
   | { readonly kind: "pause"; readonly jobId: string } | { readonly kind: "resume"; readonly jobId: string }
   | { readonly kind: "trigger"; readonly jobId: string } | { readonly kind: "cancel_execution"; readonly executionId: string }
   /** How far an attempt has got: `text` is JSON, `token` the counter of its fencing token. */
-  | { readonly kind: "save"; readonly executionId: string; readonly token: number; readonly text: string }
+  | ({ readonly kind: "save"; readonly executionId: string; readonly token: number } & Progress)
   /** The newest execution of a job failed and is run once more; `executionId` names it where it must be that one. */
   | { readonly kind: "redrive"; readonly jobId: string; readonly executionId?: string | undefined }
   /** Somebody looked at that failure, and nothing more is to be done. */

@@ -68,7 +68,8 @@ export function planChange(
   if (change.kind === "save") {
     const { executionId, token, text } = change;
     const sequence = parseExecutionId(state.idSpace, executionId) ?? 0;
-    return { settle: undefined, command: { kind: "save", key, sequence, token, text } };
+    const serial = state.version > 2 ? change.serial : undefined;
+    return { settle: undefined, command: { kind: "save", key, sequence, token, text, serial } };
   }
   if (change.kind === "operate" || change.kind === "backfill" || change.kind === "end_operation") {
     return { settle: undefined, command: operationCommand(state, change, key) };

@@ -151,7 +151,9 @@ export class SimulatedCluster {
     this.incarnations.set(machine.id, incarnation);
     const io: MemberIo = {
       clock, executorsOf, vault, state: this.state, outputs: this.outputs,
-      saveCheckpoint: async (executionId, token, text) => void (await this.change({ kind: "save", executionId, token, text }, undefined)),
+      saveCheckpoint: async (executionId, token, progress) => {
+        await this.change({ kind: "save", executionId, token, ...progress }, undefined);
+      },
       toLeader: (from, message) => {
         this.leadership?.desk.receive(from, message, clock.monotonicMs());
         return this.leadership !== undefined;

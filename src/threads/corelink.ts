@@ -15,6 +15,7 @@ import { PawlError } from "../base/errors.ts";
 import { CoreWatch } from "../cluster/figures/corewatch.ts";
 import { received } from "../cluster/port.ts";
 import type { ChangeRequest, CoreToFace, FaceToCore } from "../cluster/port.ts";
+import type { Progress } from "../jobs/about.ts";
 import type { KeyUse } from "../jobs/command.ts";
 import { epochOf } from "../jobs/loginstate.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
@@ -297,7 +298,7 @@ export class CoreLink {
         this.heardOfWorker = heard;
       },
       openSecret: (namespace, name, sealed) => this.vault.open(namespace, name, sealed),
-      save: (executionId, token, text) => this.saveCheckpoint(executionId, token, text),
+      save: (...sent) => this.saveCheckpoint(...sent),
       output: (executionId, attempt) => this.outputs?.open(executionId, attempt) ?? { write: () => undefined },
     };
   }
@@ -308,9 +309,9 @@ export class CoreLink {
   }
 
   /** How far an attempt of this node has got. Nobody asked for it, so that nobody's rights count; a node that stops says it too. */
-  async saveCheckpoint(executionId: string, token: number, text: string): Promise<void> {
+  async saveCheckpoint(executionId: string, token: number, progress: Progress): Promise<void> {
     if (this.ended) throw gone();
-    await this.send({ kind: "save", executionId, token, text }, undefined);
+    await this.send({ kind: "save", executionId, token, ...progress }, undefined);
   }
 
   private send(change: Change, key: KeyUse | undefined): Promise<ChangeReply> {

@@ -4,11 +4,12 @@
 // (C3) Work is not ended because it cannot be saved; its output says so, once.
 
 import { PawlError, messageOf } from "../base/errors.ts";
+import type { Progress } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 
 /** Resolves when a majority has it. */
-export type SendCheckpoint = (executionId: string, tokenCounter: number, text: string) => Promise<void>;
+export type SendCheckpoint = (executionId: string, tokenCounter: number, progress: Progress) => Promise<void>;
 
 /** A value as it is kept: JSON in ASCII, which headers carry too. */
 export function checkpointText(value: unknown): string {
@@ -34,16 +35,17 @@ const final: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_foun
 /** Of one attempt. */
 export class Checkpoints {
   private readonly system: System;
-  private readonly send: (text: string) => Promise<void>;
+  private readonly send: (progress: Progress) => Promise<void>;
   private readonly warn: (text: string) => void;
   private newest: string | undefined;
   private sending: Promise<void> | undefined;
   private timer: Timer | undefined;
   private sentAtMs = Number.NEGATIVE_INFINITY;
+  private sent = 0;
   private isOver = false;
   private hasWarned = false;
 
-  constructor(system: System, send: (text: string) => Promise<void>, warn: (text: string) => void) {
+  constructor(system: System, send: (progress: Progress) => Promise<void>, warn: (text: string) => void) {
     this.system = system;
     this.send = send;
     this.warn = warn;
@@ -84,7 +86,7 @@ export class Checkpoints {
     const text = this.newest as string;
     this.newest = undefined;
     this.sentAtMs = this.system.monotonicMs();
-    this.sending = this.send(text).catch((error: unknown) => this.refused(text, error)).then(() => {
+    this.sending = this.send({ text, serial: ++this.sent }).catch((error: unknown) => this.refused(text, error)).then(() => {
       this.sending = undefined;
       if (this.newest !== undefined && !this.isOver) this.sendSoon();
     });

@@ -286,7 +286,7 @@ export class Runner {
   private checkpointsOf({ executionId, tokenCounter, output }: RunContext): Checkpoints {
     const { system, saveCheckpoint } = this.options;
     const warn = (text: string): void => output.write("log", `warn not saved: ${text}\n`);
-    return new Checkpoints(system, (text) => saveCheckpoint(executionId, tokenCounter, text), warn);
+    return new Checkpoints(system, (progress) => saveCheckpoint(executionId, tokenCounter, progress), warn);
   }
 
   private contextOf(batch: StartBatch, i: number, details: StartDetails, signal: AbortSignal): RunContext {

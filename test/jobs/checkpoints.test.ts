@@ -7,9 +7,9 @@ import { at, Machine, SECOND, spec } from "./machine.ts";
 
 const sessionOf = (machine: Machine): number => machine.state.nodes.rows[0]?.session ?? 0;
 
-function running(): { machine: Machine; slot: number; sequence: number } {
+function running(version = 2): { machine: Machine; slot: number; sequence: number } {
   const machine = new Machine();
-  machine.entry([{ kind: "raiseVersion", to: 2 }]);
+  machine.entry([{ kind: "raiseVersion", to: version }]);
   machine.up("node-a", { slots: 5 });
   machine.create("a", spec(at(machine.clockMs)), machine.clockMs);
   machine.fire("a", 0, sessionOf(machine));
@@ -17,8 +17,8 @@ function running(): { machine: Machine; slot: number; sequence: number } {
   return { machine, slot, sequence: machine.state.live.sequence[slot] as number };
 }
 
-function save({ machine, sequence }: { machine: Machine; sequence: number }, token: number, text: string): string {
-  const reply = machine.one({ kind: "save", key: undefined, sequence, token, text });
+function save({ machine, sequence }: { machine: Machine; sequence: number }, token: number, text: string, serial?: number): string {
+  const reply = machine.one({ kind: "save", key: undefined, sequence, token, text, serial });
   return reply.kind === "refused" ? reply.code : reply.kind === "done" ? reply.status : reply.kind;
 }
 
@@ -43,6 +43,19 @@ test("the next attempt has what the newest one saved, also after a restart, and 
   assert.deepEqual(other.image(), machine.image());
   assert.deepEqual(checkpointOf(other.state, slot), told);
   assert.equal(live.lostNodes(slot), 0);
+});
+
+test("a delayed save doesn't replace a later one, and the next attempt counts from one again", () => {
+  const run = running(3);
+  const { machine, slot } = run;
+  const token = (): number => machine.state.live.token[slot] as number;
+  const afterSave = (text: string, serial?: number): unknown => [save(run, token(), text, serial), checkpointOf(machine.state, slot)?.text];
+  assert.deepEqual([afterSave("3", 3), afterSave("2", 2)], [["saved", "3"], ["saved", "3"]]);
+  assert.deepEqual([afterSave("by hand"), afterSave("2", 2)], [["saved", "by hand"], ["saved", "by hand"]]);
+  machine.result(slot, "failed", machine.clockMs + SECOND, "exit 1");
+  machine.clockMs += SECOND;
+  machine.plan((writer) => writer.start(slot, run.sequence, 1, sessionOf(machine)));
+  assert.deepEqual(afterSave("4", 1), ["saved", "4"]);
 });
 
 test("a checkpoint goes with its execution, and a redrive begins without one", () => {

@@ -11,6 +11,11 @@ export const progress: readonly Mutant[] = [
     find: "token === 0 || token !== live.token[slot]",
     put: "token === 0",
   }),
+  mutant("H20a", "a delayed checkpoint replaces a newer one", checkpoints, {
+    file: "src/jobs/apply/checkpoints.ts",
+    find: "serial < (newest ?? 0)",
+    put: "false",
+  }),
   mutant("H20a", "a checkpoint is forgotten when its node is lost", SEEDS, {
     file: "src/jobs/apply/executions.ts",
     find: "  if (state.version > 1) live.loseNode(slot);\n",

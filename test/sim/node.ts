@@ -331,7 +331,7 @@ export class SimNode {
     if (replica === undefined || process === undefined) return;
     const id = executionId(replica.state.idSpace, sequence);
     const text = JSON.stringify(saved);
-    replica.submit({ kind: "save", executionId: id, token: saved.token, text }, undefined, text.length, (outcome) => {
+    replica.submit({ kind: "save", executionId: id, token: saved.token, text, serial: saved.n }, undefined, text.length, (outcome) => {
       const isSaved = !(outcome instanceof PawlError);
       if (!isSaved && ["stale_token", "conflict", "not_found", "upgrade_pending"].includes(outcome.code)) return;
       if (isSaved) this.hooks.saved?.(sequence, saved);

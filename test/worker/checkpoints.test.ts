@@ -6,6 +6,7 @@ import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
+import type { Progress } from "../../src/jobs/about.ts";
 import { Checkpoints, checkpointText } from "../../src/worker/checkpoints.ts";
 import { handlerExecutor } from "../../src/worker/plugin.ts";
 import type { HandlerContext } from "../../src/worker/plugin.ts";
@@ -19,7 +20,7 @@ after(() => fs.rmSync(folder, { recursive: true, force: true }));
 test("at most one a second is sent, the newest counts, and a failure waits for it", async () => {
   const system = new TestSystem();
   const sent: string[] = [];
-  const checkpoints = new Checkpoints(system, async (text) => void sent.push(text), () => undefined);
+  const checkpoints = new Checkpoints(system, async ({ text }) => void sent.push(text), () => undefined);
   for (const text of ["1", "2", "3"]) checkpoints.save(text);
   await settled();
   assert.deepEqual(sent, ["1"]);
@@ -40,8 +41,9 @@ test("what cannot be saved now is sent again, what never can is told once", asyn
   const system = new TestSystem();
   const answers = [new PawlError("no_quorum", "no majority"), undefined, new PawlError("stale_token", "not the newest")];
   const [sent, told]: string[][] = [[], []];
-  const send = async (text: string): Promise<void> => {
+  const send = async ({ text, serial }: Progress): Promise<void> => {
     sent.push(text);
+    assert.equal(serial, sent.length);
     const answer = answers.shift();
     if (answer !== undefined) throw answer;
   };

@@ -187,8 +187,8 @@ export function runnerWith(executors: readonly Executor[], slots = 100, vault = 
     vault, investigate,
     executors: new Map(executors.map((executor) => [executor.type, executor])),
     slots, shard: 3, system, outputs, logger: silent, report: (batch) => batches.push(batch),
-    saveCheckpoint: (...sent) => {
-      saved.push(sent.join(" "));
+    saveCheckpoint: (executionId, token, { text }) => {
+      saved.push(`${executionId} ${token} ${text}`);
       return log.written;
     },
   });

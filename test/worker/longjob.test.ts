@@ -28,7 +28,7 @@ function join(machine: Machine, system: TestSystem, node: string, run: Handler):
     executors: new Map([["copy", handlerExecutor("copy", run)]]),
     slots: 1, shard: 0, system, outputs: new OutputStore(), vault: new Vault(), logger: silent,
     report: (batch) => session.results(batch, system.monotonicMs()),
-    saveCheckpoint: async (executionId, token, text) => {
+    saveCheckpoint: async (executionId, token, { text }) => {
       const sequence = parseExecutionId(state.idSpace, executionId) ?? 0;
       const reply = machine.one({ kind: "save", key: undefined, sequence, token, text });
       if (reply.kind === "refused") throw new PawlError(reply.code, reply.message);

@@ -1,6 +1,7 @@
 // Owns: how far the attempts of an execution have got, in their own words: what the next attempt begins with, wherever it runs.
 // (C1) Only the newest attempt saves: who was replaced cannot take back what came after it.
 // (C2) It lives as long as its execution, through all attempts. A redrive is another execution, and begins without.
+// (C3) A save whose outcome was unknown may arrive after later ones, and then changes nothing.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { ByteReader } from "../../base/bytes.ts";
@@ -13,15 +14,22 @@ import { coldKeys } from "../tables/cold.ts";
 export function applySave(state: State, body: ByteReader, index: number): Reply {
   const { live, cold, clockMs } = state;
   const [sequence, token, text] = [body.u48(), body.f64(), body.string()];
+  const serial = body.left > 0 ? body.u32() : undefined;
   const slot = live.find(sequence);
   if (slot === 0) {
     const known = sequence > 0 && sequence <= state.lastSequence;
     return known ? refused("conflict", "the execution has ended already") : refused("not_found", "no such execution");
   }
   if (token === 0 || token !== live.token[slot]) return refused("stale_token", "this fencing token is not the execution's newest; stop");
-  cold.put(coldKeys.checkpoint(sequence), utf8Bytes(JSON.stringify({ token, atMs: clockMs, text } satisfies Checkpoint)));
-  live.markCheckpoint(slot);
-  live.rows.touch(slot);
+  const stored = checkpointOf(state, slot);
+  const newest = stored?.token === token ? stored.serial : undefined;
+  const isOvertaken = serial !== undefined && serial < (newest ?? 0);
+  if (!isOvertaken) {
+    const checkpoint: Checkpoint = { token, atMs: clockMs, text, serial: serial ?? newest };
+    cold.put(coldKeys.checkpoint(sequence), utf8Bytes(JSON.stringify(checkpoint)));
+    live.markCheckpoint(slot);
+    live.rows.touch(slot);
+  }
   return { kind: "done", status: "saved", jobId: undefined, sequence, index };
 }
 

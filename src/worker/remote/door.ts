@@ -1,5 +1,6 @@
 // Owns: what the connections of workers need of the node behind them, as api/workersockets.ts is handed it.
 
+import type { Progress } from "../../jobs/about.ts";
 import type { Investigate } from "../briefing.ts";
 import type { OutputSink } from "../executor.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
@@ -12,7 +13,7 @@ export interface WorkerDoor {
   listen(take: (messages: readonly ToWorker[]) => void, heard: (executionId: string, token: number) => void): void;
   openSecret(namespace: string, name: string, sealed: string): string | undefined;
   /** Resolves when a majority has it. */
-  save(executionId: string, token: number, text: string): Promise<void>;
+  save(executionId: string, token: number, progress: Progress): Promise<void>;
   output(executionId: string, attempt: number): OutputSink;
   readonly investigate: Investigate;
 }

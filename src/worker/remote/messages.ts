@@ -2,6 +2,7 @@
 // wire.ts's, when it is said cluster/gate.ts's and attachment.ts's.
 
 import type { ErrorCode } from "../../base/errors.ts";
+import type { Progress } from "../../jobs/about.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
 import type { Findings } from "../briefing.ts";
 import type { OutputStream } from "../executor.ts";
@@ -57,7 +58,7 @@ export type WorkerFrame =
   | { readonly kind: "results"; readonly batch: ResultBatch }
   | OutputFrame
   /** How far an attempt has got; answered by "saved" with the same id. */
-  | { readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number; readonly text: string }
+  | ({ readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number } & Progress)
   /** For an alert that runs here; answered by "findings" with the same id. A member that doesn't offer it would refuse the worker. */
   | { readonly kind: "investigate"; readonly id: number; readonly executionId: string; readonly withinMs: number }
   /** The process ends now. */
