@@ -11,7 +11,15 @@ export interface ColdRows {
   del(key: string): void;
 }
 
-const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, "0");
+const HEX_CODES = Uint8Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0));
+
+/** Each run in a chain makes several keys, and `toString(16)` takes about twice as long as this. */
+function hex(value: number, digits: 4 | 8 | 12): string {
+  if (digits === 4 || value >>> 0 !== value) return value.toString(16).padStart(digits, "0");
+  const at = (shift: number): number => HEX_CODES[(value >>> shift) & 15] as number;
+  const low = String.fromCharCode(at(28), at(24), at(20), at(16), at(12), at(8), at(4), at(0));
+  return digits === 8 ? low : `0000${low}`;
+}
 
 export const coldKeys = {
   definition: (job: number, revision: number): string => `def/${hex(job, 8)}/${hex(revision, 8)}`,
