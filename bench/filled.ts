@@ -13,7 +13,7 @@ import { ByteWriter } from "../src/base/bytes.ts";
 import { applyEntry } from "../src/jobs/apply/apply.ts";
 import { BulkWriter } from "../src/jobs/bulk.ts";
 import { beginEntry, encodeCommand } from "../src/jobs/command.ts";
-import type { JobSpec } from "../src/jobs/spec.ts";
+import type { JobSpec } from "../src/definition/spec.ts";
 import { limits } from "../src/limits.ts";
 import { planChange } from "../src/planner/changes.ts";
 import { ScheduleBook } from "../src/planner/schedulebook.ts";

@@ -6,10 +6,10 @@
 import { hashText } from "../src/base/checksum.ts";
 import { utf8Bytes } from "../src/base/bytes.ts";
 import { Queries } from "../src/cluster/answers/queries.ts";
-import { classText, encodeDefinition } from "../src/jobs/definition.ts";
+import { classText, specText } from "../src/definition/stored.ts";
+import { encodeDefinition } from "../src/jobs/definition.ts";
 import { jobFlags } from "../src/jobs/tables/jobtable.ts";
-import type { ClassSpec } from "../src/jobs/spec.ts";
-import { specText } from "../src/jobs/views/specform.ts";
+import type { ClassSpec } from "../src/definition/spec.ts";
 import { lane, State, timerMemory } from "../src/jobs/state.ts";
 import type { JobFilter } from "../src/jobs/views.ts";
 import { realSystem } from "../src/system.ts";

@@ -3,7 +3,7 @@
 // that it measures.
 // (L1) A job is a function of its number and the run's time alone.
 
-import type { ScheduleSpec } from "../src/jobs/spec.ts";
+import type { ScheduleSpec } from "../src/definition/spec.ts";
 import { WORK } from "./cluster.ts";
 
 const DAY_MS = 86_400_000;

@@ -3,7 +3,7 @@
 import Type from "typebox";
 import type { TSchema } from "typebox";
 import { newsKinds } from "../jobs/about.ts";
-import { alertEvents, countingEnds } from "../jobs/spec.ts";
+import { alertEvents, countingEnds } from "../definition/spec.ts";
 import { bulkActions } from "../jobs/tables/operations.ts";
 import { waitReasons } from "../jobs/views.ts";
 import { nodeStates } from "../jobs/views/nodes.ts";

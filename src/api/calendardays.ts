@@ -1,6 +1,6 @@
 // Owns: the days of calendars for who tells due times that are to come: schedules as they are stored only name one.
 
-import type { CalendarUse, WhenSpec } from "../jobs/spec.ts";
+import type { CalendarUse, WhenSpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { namedCalendarDays } from "../schedule/holidays.ts";
 import type { CalendarDays } from "../schedule/holidays.ts";

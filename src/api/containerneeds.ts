@@ -2,7 +2,7 @@
 // which nodes are chosen and the container is bound.
 
 import { PawlError } from "../base/errors.ts";
-import type { JobSpec } from "../jobs/spec.ts";
+import type { JobSpec } from "../definition/spec.ts";
 import type { WholeChange } from "./mergechange.ts";
 import type { ResourcesBody } from "./schemas.ts";
 

@@ -3,7 +3,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { formatDuration, parseDuration } from "../base/time.ts";
-import type { AfterSpec, AlertSpec, WhenSpec } from "../jobs/spec.ts";
+import type { AfterSpec, AlertSpec, WhenSpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import type { AlertBody, DependsOnBody } from "./schemas.ts";
 

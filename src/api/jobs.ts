@@ -3,8 +3,8 @@
 import { hashText } from "../base/checksum.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
-import { isTimed } from "../jobs/spec.ts";
-import type { JobSpec } from "../jobs/spec.ts";
+import { isTimed } from "../definition/spec.ts";
+import type { JobSpec } from "../definition/spec.ts";
 import type { Change, ChangeOrigin, JobFilter, JobView } from "../jobs/views.ts";
 import { scheduleOfJob, timezoneOf } from "../schedule/schedule.ts";
 import type { System } from "../system.ts";

@@ -4,7 +4,7 @@
 import { hashText } from "../base/checksum.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
-import { isTimed } from "../jobs/spec.ts";
+import { isTimed } from "../definition/spec.ts";
 import type { ExecutionView, JobView } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import { scheduleOfJob } from "../schedule/schedule.ts";

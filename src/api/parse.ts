@@ -5,12 +5,11 @@
 import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/nearest.ts";
 import { parseDuration, parseInstant } from "../base/time.ts";
-import { carriesPayload, isTimed, keyIn, usualQueue } from "../jobs/spec.ts";
+import { carriesPayload, DEFAULT_QUEUE, isTimed, keyIn, usualQueue } from "../definition/spec.ts";
 import type {
   ClassSpec, JobPatch, JobSpec, MisfireSpec, PlacementSpec, ResourcesSpec, RetrySpec, ScheduleSpec, WhenSpec,
-} from "../jobs/spec.ts";
-import { DEFAULT_QUEUE } from "../jobs/tables/groups.ts";
-import { usualOverlap } from "../jobs/views/specform.ts";
+} from "../definition/spec.ts";
+import { usualOverlap } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
 import { changedNeeds, containerNeeds } from "./containerneeds.ts";
 import { afterOf, alertOf, checkUnchanged } from "./following.ts";
@@ -164,7 +163,7 @@ export function jobPatchOf(
     ...(timeout === undefined ? {} : { timeoutMs: timeoutOf(timeout ?? undefined) ?? usual.timeoutMs }),
     ...(delivery === undefined ? {} : { delivery: delivery ?? usual.delivery }),
     ...(placement === undefined ? {} : { placement: { ...placementDefault, ...placement } }),
-    // 0 and "" take a limit away (patched() in src/jobs/spec.ts).
+    // 0 and "" take a limit away (patched() in src/definition/spec.ts).
     ...(maxConcurrent === undefined ? {} : { maxConcurrent: maxConcurrent ?? 0 }),
     ...(concurrencyKey === undefined ? {} : { concurrencyKey: concurrencyKey ?? "" }),
     ...(queue === undefined ? {} : { queue: queue ?? "" }),

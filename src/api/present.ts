@@ -2,9 +2,8 @@
 // cancelling one as running, with the exact state in `detail`. Instants are RFC 3339 in UTC with milliseconds, absent ones null.
 
 import { formatDuration, formatInstant } from "../base/time.ts";
-import { isTimed, keyIn } from "../jobs/spec.ts";
-import type { JobSpec, ResourcesSpec, WhenSpec } from "../jobs/spec.ts";
-import { DEFAULT_QUEUE } from "../jobs/tables/groups.ts";
+import { DEFAULT_QUEUE, isTimed, keyIn } from "../definition/spec.ts";
+import type { JobSpec, ResourcesSpec, WhenSpec } from "../definition/spec.ts";
 import type { Halt } from "../jobs/tables/groups.ts";
 import type {
   AttemptView,

@@ -4,7 +4,7 @@
 
 import Type from "typebox";
 import type { Static, TOptional, TProperties, TSchema, TUnsafe } from "typebox";
-import { alertEvents, countingEnds } from "../jobs/spec.ts";
+import { alertEvents, countingEnds } from "../definition/spec.ts";
 import { bulkActions } from "../jobs/tables/operations.ts";
 import { limits } from "../limits.ts";
 import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";

@@ -9,7 +9,7 @@ import type { Rights } from "../jobs/access.ts";
 import { BulkWriter, Bulk } from "../jobs/bulk.ts";
 import type { ChangeOrigin, SecretView } from "../jobs/views.ts";
 import { secretNamesIn } from "../jobs/views/abouts.ts";
-import type { JobSpec } from "../jobs/spec.ts";
+import type { JobSpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { mayRefer } from "../worker/secrets/references.ts";
 import * as answers from "./answers.ts";

@@ -5,7 +5,7 @@
 import { hashText } from "../base/checksum.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration, parseInstant, parseLocalTime } from "../base/time.ts";
-import type { AnySpec, RuleSpec, ScheduleSpec } from "../jobs/spec.ts";
+import type { AnySpec, RuleSpec, ScheduleSpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { compileSchedule, parseCron, scheduleOfJob, timezoneOf } from "../schedule/schedule.ts";
 import { instantOfLocal, localOf, localText } from "../schedule/zone.ts";

@@ -1,7 +1,7 @@
 // Owns: the definition in a job as the server shows it: what makes the same job again, here or in another cluster.
 // (D1) What has ended, or was to run once and has begun, has none: made again it would run a second time.
 
-import { usualQueue } from "../jobs/spec.ts";
+import { usualQueue } from "../definition/spec.ts";
 import type { NewJob } from "./types.ts";
 
 /** Fields that tell how a job fares. The others define it. */

@@ -8,9 +8,8 @@
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { hashBytes } from "../base/checksum.ts";
 import { assert, PawlError } from "../base/errors.ts";
-import { classText, scheduleText } from "./definition.ts";
-import type { JobSpec, WhenSpec } from "./spec.ts";
-import { specFrom, specText } from "./views/specform.ts";
+import { classText, scheduleText, specFrom, specText } from "../definition/stored.ts";
+import type { JobSpec, WhenSpec } from "../definition/spec.ts";
 
 const FORMAT = 1;
 const FIXED_BYTES = 21;

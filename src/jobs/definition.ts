@@ -1,11 +1,10 @@
 // Owns: the stored form of a job's definition and of what is left of a job that ended. Written on create and update only. Where a
-// definition is stored is definitionrows.ts's, the form of the spec in it specform.ts's.
+// definition is stored is definitionrows.ts's, the form of the spec in it definition/stored.ts's.
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { endings } from "./history.ts";
-import { isTimed } from "./spec.ts";
-import type { AfterSpec, AlertSpec, AnySpec, ClassSpec, CronSpec, DaysSpec, JobSpec, RuleSpec, WhenSpec } from "./spec.ts";
-import { specFrom } from "./views/specform.ts";
+import type { JobSpec } from "../definition/spec.ts";
+import { specFrom } from "../definition/stored.ts";
 
 export type Definition = {
   /** Log index of the create: the job's identity when its id or number is used again. */
@@ -45,60 +44,6 @@ export function decodeDefinition(value: Uint8Array): Definition {
 export function specOf(definition: Definition): JobSpec {
   return specFrom(definition.specJson);
 }
-
-/**
- * The text under which equal schedules are interned; "" for a one-shot. An interval's phase is in each row's due time, not here. What runs
- * after others, or tells of events, has a text too, by which it is linked with them (apply/following.ts); that is not interned.
- */
-export function scheduleText(schedule: WhenSpec): string {
-  if (schedule.kind === "at") return "";
-  if (schedule.kind === "every") return JSON.stringify({ kind: "every", everyMs: schedule.everyMs });
-  if (!isTimed(schedule)) return JSON.stringify(schedule);
-  if (schedule.kind !== "any") return JSON.stringify(inOrder(schedule));
-  const { kind, of, startMs, endMs, jitterMs, runsMax, calendar } = schedule;
-  const named = calendar && { name: calendar.name, onHoliday: calendar.onHoliday };
-  const shared = JSON.stringify({ kind, of: of.map(inOrder), startMs, endMs, jitterMs, calendar: named });
-  return runsMax === undefined ? shared : `${runsMax} runs ${shared}`;
-}
-
-/** The text that is interned, and how many executions a job with it makes: that is counted for each job, and stands before the text. */
-export function splitText(scheduleText: string): { readonly shared: string; readonly runsMax: number | undefined } {
-  const [before, runs] = /^(\d+) runs /.exec(scheduleText) ?? [];
-  if (before === undefined) return { shared: scheduleText, runsMax: undefined };
-  return { shared: scheduleText.slice(before.length), runsMax: Number(runs) };
-}
-
-/** Fields in a fixed order. */
-function inOrder(rule: RuleSpec): RuleSpec {
-  if (rule.kind === "every") return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: rule.anchorMs };
-  const { timezone, gap, overlap } = rule;
-  if (rule.kind === "days") return { kind: rule.kind, everyDays: rule.everyDays, anchorMs: rule.anchorMs, timezone, gap, overlap };
-  return { kind: rule.kind, expression: rule.expression, timezone, gap, overlap, days: rule.days };
-}
-
-/** The text under which equal classes are interned: fields in a fixed order. */
-export function classText(spec: ClassSpec): string {
-  const { jobType, priority, overlap, misfire, retry, timeoutMs, delivery, placement, hasPayload } = spec;
-  const { maxConcurrent, concurrencyKey, queue, resources, namespace, heartbeatMs } = spec;
-  const { policy, withinMs, max } = misfire;
-  const { maxAttempts, backoff, initialMs, maxMs, multiplier, jitter } = retry;
-  return JSON.stringify({
-    jobType, priority, overlap, misfire: { policy, withinMs, max },
-    retry: { maxAttempts, backoff, initialMs, maxMs, multiplier, jitter },
-    timeoutMs, delivery, placement: { tags: [...placement.tags].sort(), mode: placement.mode }, hasPayload,
-    maxConcurrent, concurrencyKey, queue,
-    resources: resources && { cpuMilli: resources.cpuMilli, memoryMib: resources.memoryMib },
-    namespace, heartbeatMs,
-  });
-}
-
-/** Whether the text is of a job without due times of its own. */
-export function untimedIn(scheduleText: string): AfterSpec | AlertSpec | undefined {
-  return /^\{"kind":"a(?:fter|lert)"/.test(scheduleText) ? (JSON.parse(scheduleText) as AfterSpec | AlertSpec) : undefined;
-}
-
-/** What an interned schedule says: a bare period, or all of a schedule. */
-export type SharedSchedule = { readonly kind: "every"; readonly everyMs: number } | CronSpec | DaysSpec | AnySpec;
 
 /** A job that left the table: what GET answers until retention. */
 export type Ended = EndedFacts & { readonly definition: Uint8Array };

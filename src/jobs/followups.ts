@@ -2,7 +2,7 @@
 
 import type { LateMessage } from "./tables/alerts.ts";
 import type { Calendar, CalendarFields } from "./tables/calendars.ts";
-import type { JobSpec } from "./spec.ts";
+import type { JobSpec } from "../definition/spec.ts";
 
 /** All that is named has to fit. `error`: a part of its text. */
 export type DeadLetterFilter = {

@@ -6,8 +6,8 @@
 
 import type { Definition } from "./definition.ts";
 import { limits } from "../limits.ts";
-import type { WhenSpec } from "./spec.ts";
-import { specFrom } from "./views/specform.ts";
+import type { WhenSpec } from "../definition/spec.ts";
+import { specFrom } from "../definition/stored.ts";
 
 /** What somebody did to a job. */
 export type Turn = {

@@ -5,14 +5,14 @@ import { limits } from "../limits.ts";
 import { decodeAbout } from "./about.ts";
 import type { News } from "./about.ts";
 import { origins } from "./history.ts";
-import type { ClassSpec, RetrySpec } from "./spec.ts";
+import type { ClassSpec, RetrySpec } from "../definition/spec.ts";
 import type { Alerts } from "./tables/alerts.ts";
 import { coldKeys } from "./tables/cold.ts";
 import type { ColdRows } from "./tables/cold.ts";
 import { jobFlags } from "./tables/jobtable.ts";
 import type { JobTable } from "./tables/jobtable.ts";
 import type { LiveTable } from "./tables/livetable.ts";
-import { isUsualRetry } from "./views/specform.ts";
+import { isUsualRetry } from "../definition/stored.ts";
 
 /** The part of the state that is read here. state.ts imports this file. */
 type State = {

@@ -3,8 +3,8 @@
 // (R2) A job that only its calendar keeps from being due ever again stays, for somebody to change the one or the other. What has an end of
 //      its own ends without due times, as always.
 
-import type { SharedSchedule } from "./definition.ts";
-import type { CalendarUse } from "./spec.ts";
+import type { SharedSchedule } from "../definition/stored.ts";
+import type { CalendarUse } from "../definition/spec.ts";
 import type { Calendars } from "./tables/calendars.ts";
 import type { ColdRows } from "./tables/cold.ts";
 import type { Interned } from "./tables/interned.ts";

@@ -11,9 +11,8 @@ import { Bulk } from "./bulk.ts";
 import { commandKind, commandsOf } from "./command.ts";
 import { planType, planTypesIn, resultsAreWhole } from "./items.ts";
 import { limits } from "../limits.ts";
-import { isTimed, usualQueue } from "./spec.ts";
-import type { AnySpec, ClassSpec, DaysSpec, JobPatch, JobSpec } from "./spec.ts";
-import { DEFAULT_QUEUE } from "./tables/groups.ts";
+import { DEFAULT_QUEUE, isTimed, usualQueue } from "../definition/spec.ts";
+import type { AnySpec, ClassSpec, DaysSpec, JobPatch, JobSpec } from "../definition/spec.ts";
 import type { Change } from "./views.ts";
 
 /** `max`: the highest state version that a build understands. Then which version each kind of command and of plan item needs. */

@@ -11,7 +11,7 @@ import type { endings, origins } from "./history.ts";
 import type { DueTimesAsked, DueTimesView, ManyJobsChange, OperationView } from "./manyjobs.ts";
 import type { Remembered } from "./past.ts";
 import type { doneWords, RefusedJob } from "./reply.ts";
-import type { JobPatch, JobSpec } from "./spec.ts";
+import type { JobPatch, JobSpec } from "../definition/spec.ts";
 import type { Halt, NamespaceView, QueueSettings } from "./tables/groups.ts";
 import type { AuditRecord, Book } from "./auditrecord.ts";
 import type { PrincipalFields } from "./tables/principals.ts";

@@ -1,7 +1,7 @@
 // Owns: schedules that name a calendar, with its days as they are now. Who asks a schedule when it is due hands it through here first.
 
-import type { CalendarUse, WhenSpec } from "../jobs/spec.ts";
-import type { SharedSchedule } from "../jobs/definition.ts";
+import type { CalendarUse, WhenSpec } from "../definition/spec.ts";
+import type { SharedSchedule } from "../definition/stored.ts";
 import type { State } from "../jobs/state.ts";
 import type { Calendar } from "../jobs/tables/calendars.ts";
 import { calendarDays } from "../schedule/holidays.ts";

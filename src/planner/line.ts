@@ -2,7 +2,7 @@
 
 import type { Queue } from "../jobs/tables/groups.ts";
 import { Heap } from "./heap.ts";
-import type { ClassSpec } from "../jobs/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";

@@ -9,7 +9,7 @@
 
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
-import type { ClassSpec, ResourcesSpec } from "../jobs/spec.ts";
+import type { ClassSpec, ResourcesSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 import { Line, Standing } from "./line.ts";

@@ -5,7 +5,7 @@
 // (M2) While the state is of the first version the policy decides only about what is older than `within`: the items for the rest are of the
 //      second.
 
-import type { ClassSpec } from "../jobs/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
 import type { Queue } from "../jobs/tables/groups.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";

@@ -2,7 +2,7 @@
 // on, queued with the definition that was in force; the others have their records (H1f).
 
 import type { PlanWriter } from "../jobs/items.ts";
-import { ownMax } from "../jobs/spec.ts";
+import { ownMax } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 

@@ -8,7 +8,7 @@
 //      of them become empty. They are put in order once in a plan, and only if it comes to that.
 
 import { mayRun, spares } from "../jobs/apply/admission.ts";
-import type { ClassSpec } from "../jobs/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import type { NodeOffer, NodeRow } from "../jobs/tables/nodes.ts";
 import type { Line } from "./line.ts";
 import type { Reserved } from "./reserved.ts";

@@ -5,7 +5,7 @@
 
 import type { ResultCursor } from "../jobs/items.ts";
 import { resultOutcome } from "../jobs/items.ts";
-import { countingEnds } from "../jobs/spec.ts";
+import { countingEnds } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 

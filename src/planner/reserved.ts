@@ -2,7 +2,7 @@
 // The planner counts it as taken (planner.ts, P2).
 
 import { spares } from "../jobs/apply/admission.ts";
-import type { ClassSpec } from "../jobs/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import type { Line } from "./line.ts";

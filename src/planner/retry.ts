@@ -1,7 +1,7 @@
 // Owns: when an attempt that failed, or was given back, is tried again. Computed once, by the leader, and written into the log: in whole
 // milliseconds, as the wheel counts.
 
-import type { RetrySpec } from "../jobs/spec.ts";
+import type { RetrySpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 
 /**

@@ -7,8 +7,8 @@
 import { compileSchedule, countBetween, scheduleOfJob } from "../schedule/schedule.ts";
 import type { Schedule } from "../schedule/schedule.ts";
 import { delayOf } from "../schedule/spread.ts";
-import { isTimed } from "../jobs/spec.ts";
-import type { WhenSpec } from "../jobs/spec.ts";
+import { isTimed } from "../definition/spec.ts";
+import type { WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { Calendar } from "../jobs/tables/calendars.ts";
 import { limits } from "../limits.ts";

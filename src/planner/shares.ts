@@ -7,7 +7,7 @@
 
 import type { Queue } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
-import type { ClassSpec } from "../jobs/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import { Heap } from "./heap.ts";
 import { Lane, QueueShare } from "./line.ts";
 import type { Group, Line } from "./line.ts";

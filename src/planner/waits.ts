@@ -6,7 +6,7 @@ import type { Need } from "../jobs/views/demand.ts";
 import { obstacleReason, rightNodes } from "../jobs/views/waiting.ts";
 import type { Queue, Space } from "../jobs/tables/groups.ts";
 import { sharedObstacle } from "../jobs/apply/admission.ts";
-import type { ClassSpec } from "../jobs/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { QueueWaits, WaitReason, Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";

@@ -1,7 +1,8 @@
 // Owns: the next change of the clocks that a schedule meets, for people who check when it is due. What becomes of its times is cron.ts's.
 
 import { timezoneOf } from "./schedule.ts";
-import type { Schedule, ScheduleSpec } from "./spec.ts";
+import type { Schedule } from "./next.ts";
+import type { ScheduleSpec } from "../definition/spec.ts";
 import { localText, zoneOf } from "./zone.ts";
 
 /** Zones that change their clocks do so once in two years at least. */

@@ -16,7 +16,8 @@
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
 import { NEVER } from "./matcher.ts";
-import type { GapPolicy, OverlapPolicy, Schedule } from "./spec.ts";
+import type { Schedule } from "./next.ts";
+import type { GapPolicy, OverlapPolicy } from "../definition/spec.ts";
 import type { Zone } from "./zone.ts";
 
 /** 1900-01-01 and 9900-01-01: before the one nothing is due, from the other on nothing is searched. */

@@ -15,7 +15,8 @@
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
-import type { CalendarDays, HolidayPolicy, Schedule } from "./spec.ts";
+import type { Schedule } from "./next.ts";
+import type { CalendarDays, HolidayPolicy } from "../definition/spec.ts";
 import { instantOfLocal, zoneOf } from "./zone.ts";
 import type { Zone } from "./zone.ts";
 

@@ -1,7 +1,7 @@
 // Owns: schedules that repeat at a fixed distance: anchor + k * every, k = 0, 1, 2 ... All arithmetic is exact on whole
 // milliseconds: the remainder of two doubles has no rounding error, a quotient would.
 
-import type { Schedule } from "./spec.ts";
+import type { Schedule } from "./next.ts";
 
 /** The instants that texts can name, the years 0000 to 9999. Differences of any two are exact. */
 export const EARLIEST_MS = -62_167_219_200_000;

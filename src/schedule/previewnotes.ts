@@ -4,7 +4,7 @@
 import { aroundHolidays } from "./holidays.ts";
 import type { DayOff } from "./holidays.ts";
 import { compileSchedule, timezoneOf } from "./schedule.ts";
-import type { CalendarDays, ScheduleSpec } from "./spec.ts";
+import type { CalendarDays, ScheduleSpec } from "../definition/spec.ts";
 import { localText } from "./zone.ts";
 
 /** Whose times are shown where an H stands for a number, and nobody has said for which job. */

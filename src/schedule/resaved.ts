@@ -4,7 +4,7 @@ import { PawlError } from "../base/errors.ts";
 import { parseFields } from "./expression.ts";
 import { sameTimes } from "./fields.ts";
 import { fieldsOf } from "./schedule.ts";
-import type { ScheduleSpec } from "./spec.ts";
+import type { ScheduleSpec } from "../definition/spec.ts";
 
 /** Most texts are the same to both readings, which is not worked out for each job of a list. */
 const MAY_DIFFER = /\?|#|[a-z]{4}| \*[/,]\S+( \S+ \S+)?$/i;

@@ -19,15 +19,17 @@ import { firstReading } from "./firstreading.ts";
 import { aroundHolidays } from "./holidays.ts";
 import { EARLIEST_MS, IntervalSchedule, LATEST_MS } from "./interval.ts";
 import { Matcher } from "./matcher.ts";
+import type { Schedule } from "./next.ts";
 import type {
-  AnySpec, CalendarUse, CronSpec, DaysSpec, EverySpec, GapPolicy, OverlapPolicy, RuleSpec, Schedule, ScheduleSpec,
-} from "./spec.ts";
+  AnySpec, CalendarUse, CronSpec, DaysSpec, EverySpec, GapPolicy, OverlapPolicy, RuleSpec, ScheduleSpec,
+} from "../definition/spec.ts";
 import { delayOf, filledIn, hasHash } from "./spread.ts";
 import { Stride } from "./stride.ts";
 import { Later, Together } from "./together.ts";
 import { zoneOf } from "./zone.ts";
 
-export type { Schedule, ScheduleSpec } from "./spec.ts";
+export type { Schedule } from "./next.ts";
+export type { ScheduleSpec } from "../definition/spec.ts";
 
 type CompiledExpression = { readonly matcher: Matcher; readonly elapsed: boolean };
 

@@ -2,7 +2,7 @@
 // (T1) An instant that several of them name is one due time.
 
 import { LATEST_MS } from "./interval.ts";
-import type { Schedule } from "./spec.ts";
+import type { Schedule } from "./next.ts";
 
 export class Together implements Schedule {
   private readonly parts: readonly Schedule[];

@@ -7,7 +7,7 @@ import type { DayRules } from "./days.ts";
 import { everyDate, everyWeekday, sevenDays } from "./days.ts";
 import { WEEKDAYS } from "./expression.ts";
 import { fieldsOf, timezoneOf } from "./schedule.ts";
-import type { AnySpec, CronSpec, DaysSpec, RuleSpec, ScheduleSpec } from "./spec.ts";
+import type { AnySpec, CronSpec, DaysSpec, RuleSpec, ScheduleSpec } from "../definition/spec.ts";
 import { localText, zoneText } from "./zone.ts";
 
 const MONTHS = "January February March April May June July August September October November December".split(" ");

@@ -18,7 +18,7 @@ import type { HistoryRow } from "../jobs/history.ts";
 import { startAbout } from "../jobs/views/abouts.ts";
 import type { RecordOf } from "../jobs/views/abouts.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
-import type { ClassSpec } from "../jobs/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 import { FinishedAttempts, RunningAttempts } from "./attempttable.ts";

@@ -5,7 +5,7 @@ import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { executionId } from "../base/token.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
-import { specFrom } from "../jobs/views/specform.ts";
+import { specFrom } from "../definition/stored.ts";
 
 /** Of start i the bytes [ends[i - 1], ends[i]); none for one that needs nothing or whose definition was not there. */
 export type DetailColumns = { readonly idSpace: string; readonly ends: Uint32Array; readonly bytes: Uint8Array };

@@ -2,8 +2,8 @@
 // it was given, records every change, and fails as a test tells it to.
 
 import { PawlError } from "../../src/base/errors.ts";
-import { isTimed, patched } from "../../src/jobs/spec.ts";
-import type { JobSpec } from "../../src/jobs/spec.ts";
+import { isTimed, patched } from "../../src/definition/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 import type {
   Answer, Answered, Change, ChangeOrigin, ChangeReply, ClusterView, Consistency, EventPosition, EventView, ExecutionView, JobView,
   ActivityView, AlertView, DeadLetterView, DueTimesView, FailureView, ForecastView, MembershipRequest, NodeView,

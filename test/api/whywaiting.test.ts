@@ -6,7 +6,7 @@ import { causeAt, causeNow } from "../../src/api/why/cause.ts";
 import type { Facts } from "../../src/api/why/facts.ts";
 import { Clock } from "../../src/api/why/moment.ts";
 import type { WorkerOffer } from "../../src/jobs/attach.ts";
-import type { ClassSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { queriesOf } from "../cluster/answering.ts";
 import { after } from "../jobs/chainplay.ts";

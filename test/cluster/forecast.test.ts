@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ForecastMaker } from "../../src/cluster/answers/forecast.ts";
 import type { Forecast } from "../../src/cluster/answers/forecast.ts";
-import type { ScheduleSpec } from "../../src/jobs/spec.ts";
+import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { at, daily, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import fc from "../support/fc.ts";

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { applyEntry } from "../../src/jobs/apply/apply.ts";
 import type { Command } from "../../src/jobs/command.ts";
-import type { JobSpec } from "../../src/jobs/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 import type { Capacity } from "../../src/jobs/state.ts";
 import { encodeMembership } from "../../src/raft/membership.ts";
 import type { DiskUse, Heir } from "../../src/cluster/recovery/heir.ts";

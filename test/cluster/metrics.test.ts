@@ -7,7 +7,7 @@ import { Histogram } from "../../src/base/histogram.ts";
 import { LoopDelay } from "../../src/cluster/figures/loopdelay.ts";
 import { coreMetrics } from "../../src/cluster/figures/metrics.ts";
 import type { Timings } from "../../src/cluster/figures/timings.ts";
-import type { JobSpec } from "../../src/jobs/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 import type { NodeRow, WorkerRow } from "../../src/jobs/tables/nodes.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Queries } from "../../src/cluster/answers/queries.ts";
-import { specBytes } from "../../src/jobs/views/specform.ts";
+import { specBytes } from "../../src/definition/stored.ts";
 import type { JobFilter, JobView } from "../../src/jobs/views.ts";
 import { endings } from "../../src/jobs/history.ts";
 import { realSystem } from "../../src/system.ts";

@@ -8,7 +8,7 @@ import { LeaderWaits } from "../../src/cluster/answers/leaderwaits.ts";
 import { within } from "../../src/cluster/answers/sight.ts";
 import { figuresFor, queuesFor } from "../../src/cluster/standing.ts";
 import type { Answer, Query } from "../../src/jobs/views.ts";
-import type { ScheduleSpec } from "../../src/jobs/spec.ts";
+import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { utf8Bytes } from "../../src/base/bytes.ts";
 import { realSystem } from "../../src/system.ts";

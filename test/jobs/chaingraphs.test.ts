@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "../../src/jobs/command.ts";
-import { specBytes } from "../../src/jobs/views/specform.ts";
+import { specBytes } from "../../src/definition/stored.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { drawGraph, FIRST_JOB, pick } from "../sim/chaingraph.ts";
 import type { Graph } from "../sim/chaingraph.ts";

@@ -1,9 +1,9 @@
 // Owns: a chain under test: a state machine whose runs begin and end when the test says so. Runs of the first job are called 1, 2, 3.
 
 import assert from "node:assert/strict";
-import type { CountingEnd, JobSpec } from "../../src/jobs/spec.ts";
+import type { CountingEnd, JobSpec } from "../../src/definition/spec.ts";
 import { aboutOf } from "../../src/jobs/views/abouts.ts";
-import { specBytes } from "../../src/jobs/views/specform.ts";
+import { specBytes } from "../../src/definition/stored.ts";
 import { everySecond, Machine, SECOND, spec } from "./machine.ts";
 
 export type Outcome = "completed" | "failed" | "cancelled";

@@ -9,7 +9,7 @@ import { limits } from "../../src/limits.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { jobStatus } from "../../src/jobs/views/show.ts";
-import type { CountingEnd, JobSpec } from "../../src/jobs/spec.ts";
+import type { CountingEnd, JobSpec } from "../../src/definition/spec.ts";
 import { at, everySecond, Machine, SECOND, spec } from "./machine.ts";
 
 const after = (...upstreams: (string | [string, CountingEnd])[]): JobSpec => {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { News } from "../../src/jobs/about.ts";
 import type { PlanWriter } from "../../src/jobs/items.ts";
-import type { ClassSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
 import type { Alert } from "../../src/jobs/tables/alerts.ts";
 import { aboutOf } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";

@@ -6,7 +6,7 @@ import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { decodeAbout } from "../../src/jobs/about.ts";
 import type { About } from "../../src/jobs/about.ts";
 import type { Command } from "../../src/jobs/command.ts";
-import type { JobSpec } from "../../src/jobs/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";

@@ -8,7 +8,7 @@ import { pastOf } from "../../src/jobs/past.ts";
 import type { Past, Turn } from "../../src/jobs/past.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
-import { specBytes } from "../../src/jobs/views/specform.ts";
+import { specBytes } from "../../src/definition/stored.ts";
 import { limits } from "../../src/limits.ts";
 import { daily, fieldsOf, HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
 

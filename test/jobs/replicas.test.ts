@@ -7,7 +7,7 @@ import type { Command } from "../../src/jobs/command.ts";
 import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
 import { everySecond, at, entryOf, fieldsOf, hourly, Machine, NOON, planOf, SECOND, spec } from "./machine.ts";
 import { applyEntry } from "../../src/jobs/apply/apply.ts";
-import type { JobSpec } from "../../src/jobs/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 
 const ids = ["a", "b"];
 const specs: readonly JobSpec[] = [

@@ -2,9 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { classText, scheduleText } from "../../src/jobs/definition.ts";
-import type { ClassSpec, JobSpec } from "../../src/jobs/spec.ts";
-import { specBytes, specFrom } from "../../src/jobs/views/specform.ts";
+import { classText, scheduleText, specBytes, specFrom } from "../../src/definition/stored.ts";
+import type { ClassSpec, JobSpec } from "../../src/definition/spec.ts";
 import fc from "../support/fc.ts";
 
 const some = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> => fc.option(of, { nil: undefined });

@@ -10,7 +10,7 @@ import { beginEntry, commandKind, encodeCommand } from "../../src/jobs/command.t
 import type { Command } from "../../src/jobs/command.ts";
 import { planType } from "../../src/jobs/items.ts";
 import { lane, State, timerMemory } from "../../src/jobs/state.ts";
-import type { ScheduleSpec } from "../../src/jobs/spec.ts";
+import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { checkProposable, maxStateVersion, neededBy, ownVersions, upgradePending } from "../../src/jobs/versions.ts";
 import type { Versions } from "../../src/jobs/versions.ts";
 import { Wheel } from "../../src/wheel/wheel.ts";

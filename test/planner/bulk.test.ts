@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
-import type { ScheduleSpec } from "../../src/jobs/spec.ts";
+import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { at, daily, everySecond, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";

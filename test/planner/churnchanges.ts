@@ -4,8 +4,8 @@
 import { executionId } from "../../src/base/token.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { alertEvents, keyIn } from "../../src/jobs/spec.ts";
-import type { ClassSpec, JobSpec, ScheduleSpec, WhenSpec } from "../../src/jobs/spec.ts";
+import { alertEvents, keyIn } from "../../src/definition/spec.ts";
+import type { ClassSpec, JobSpec, ScheduleSpec, WhenSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { NumberPool } from "../../src/jobs/tables/numberpool.ts";

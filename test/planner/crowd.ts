@@ -1,7 +1,7 @@
 // Owns: a leader under a load that never lets up: streams of one-shots, each of which is replaced when it has started. Time passes in steps
 // of a tenth of a second, with one entry on its way while the next one is planned.
 
-import type { ClassSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Planned } from "../../src/planner/planner.ts";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ScheduleSpec } from "../../src/jobs/spec.ts";
+import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { limits } from "../../src/limits.ts";
 import { DueCheck } from "../../src/planner/duecheck.ts";

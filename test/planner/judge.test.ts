@@ -16,7 +16,7 @@ import type { Plannable } from "../../src/planner/changes.ts";
 import { judge } from "../../src/planner/judge.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { limits } from "../../src/limits.ts";
-import type { ClassSpec, WhenSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { at, hourly, Machine, SECOND, spec } from "../jobs/machine.ts";
 
 class Cluster {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClassSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
 import type { Queue } from "../../src/jobs/tables/groups.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
 import { Lane, Line, QueueShare } from "../../src/planner/line.ts";

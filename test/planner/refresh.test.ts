@@ -3,11 +3,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { AnySpec } from "../../src/jobs/spec.ts";
+import type { AnySpec } from "../../src/definition/spec.ts";
 import { CalendarRefresh } from "../../src/planner/refresh.ts";
 import { withDays } from "../../src/planner/calendared.ts";
 import { firstDue, ScheduleBook } from "../../src/planner/schedulebook.ts";
-import { specBytes } from "../../src/jobs/views/specform.ts";
+import { specBytes } from "../../src/definition/stored.ts";
 import { calendarsOf } from "../../src/cluster/answers/calendars.ts";
 import { HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { seeded } from "../schedule/random.ts";

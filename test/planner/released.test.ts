@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { JobSpec } from "../../src/jobs/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 import { at, Machine, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { hashText } from "../../src/base/checksum.ts";
-import type { AnySpec, ClassSpec } from "../../src/jobs/spec.ts";
+import type { AnySpec, ClassSpec } from "../../src/definition/spec.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { delayOf } from "../../src/schedule/spread.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClassSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import type { WaitReason } from "../../src/jobs/views.ts";

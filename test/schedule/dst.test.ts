@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { GapPolicy, OverlapPolicy } from "../../src/schedule/spec.ts";
+import type { GapPolicy, OverlapPolicy } from "../../src/definition/spec.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 
 type Policy = { readonly gap?: GapPolicy; readonly overlap?: OverlapPolicy };

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { GapPolicy, OverlapPolicy } from "../../src/schedule/spec.ts";
+import type { GapPolicy, OverlapPolicy } from "../../src/definition/spec.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { compileSchedule, type Schedule } from "../../src/schedule/schedule.ts";
 import { changesOf, clockOf, dueIn, scan, type Scan } from "./oracle.ts";

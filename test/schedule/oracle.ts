@@ -1,7 +1,7 @@
 // Owns: an independent answer to "when is this due": a scan of real instants, one after the other, each turned into local time by
 // Intl and compared with the fields. It shares no code with src/schedule, knows nothing of periods, and is slow.
 
-import type { GapPolicy, OverlapPolicy } from "../../src/schedule/spec.ts";
+import type { GapPolicy, OverlapPolicy } from "../../src/definition/spec.ts";
 
 /** The local time at each of a row of equidistant instants. All in seconds; `walls` are local seconds read as if they were UTC. */
 export type Scan = {

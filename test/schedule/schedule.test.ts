@@ -7,7 +7,7 @@ import fc from "../support/fc.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { limits } from "../../src/limits.ts";
 import { compileSchedule, countBetween, parseCron, type Schedule } from "../../src/schedule/schedule.ts";
-import type { OverlapPolicy, ScheduleSpec } from "../../src/schedule/spec.ts";
+import type { OverlapPolicy, ScheduleSpec } from "../../src/definition/spec.ts";
 import { localText, zoneOf } from "../../src/schedule/zone.ts";
 import { expression, pick, seeded } from "./random.ts";
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
 import type { Schedule } from "../../src/schedule/schedule.ts";
-import type { AnySpec, DaysSpec } from "../../src/schedule/spec.ts";
+import type { AnySpec, DaysSpec } from "../../src/definition/spec.ts";
 
 const at = (text: string): number => Date.parse(text);
 

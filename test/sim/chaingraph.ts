@@ -2,7 +2,7 @@
 
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import type { ClassSpec, JobSpec, UpstreamSpec, WhenSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec, JobSpec, UpstreamSpec, WhenSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import type { SimNode } from "./node.ts";

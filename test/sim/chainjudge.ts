@@ -7,7 +7,7 @@ import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { endings, origins } from "../../src/jobs/history.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import type { Span } from "../../src/jobs/spans.ts";
-import type { UpstreamSpec } from "../../src/jobs/spec.ts";
+import type { UpstreamSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";

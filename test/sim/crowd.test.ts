@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import type { ClassSpec, ScheduleSpec } from "../../src/jobs/spec.ts";
+import type { ClassSpec, ScheduleSpec } from "../../src/definition/spec.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { OFFER } from "./node.ts";
 import type { SimNode } from "./node.ts";

@@ -7,7 +7,7 @@ import { countOf, KEPT } from "../../src/jobs/about.ts";
 import type { News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
-import type { JobSpec, UpstreamSpec } from "../../src/jobs/spec.ts";
+import type { JobSpec, UpstreamSpec } from "../../src/definition/spec.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { endings } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";

@@ -3,7 +3,7 @@
 
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import type { JobSpec } from "../../src/jobs/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";

@@ -1,7 +1,7 @@
 // Owns: what must hold of limits (I10, I12): at no start are there more in a job, with a key, in a queue or within a rate than they allow,
 // nothing starts where somebody stopped it, and what the state counts is what its rows say after every entry. Counted here from the rows.
 
-import { ownMax } from "../../src/jobs/spec.ts";
+import { ownMax } from "../../src/definition/spec.ts";
 import { ignoring } from "../../src/jobs/state.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { Queue, Rate } from "../../src/jobs/tables/groups.ts";

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import type { WhenSpec } from "../../src/jobs/spec.ts";
+import type { WhenSpec } from "../../src/definition/spec.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { ownVersions } from "../../src/jobs/versions.ts";
 import type { Versions } from "../../src/jobs/versions.ts";

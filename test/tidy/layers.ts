@@ -7,10 +7,12 @@ import type { Import, SourceFile } from "./files.ts";
 export type Finding = { readonly path: string; readonly line: number; readonly advice: string };
 
 /** Pure rooms take plain values and return what should happen: no clock, no randomness, no waiting, no Node. */
-export const pureRooms = ["raft", "wheel", "schedule", "jobs", "planner"];
+export const pureRooms = ["definition", "raft", "wheel", "schedule", "jobs", "planner"];
 
 const everywhere = ["limits", "system"];
-const below = ["base", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", "cluster", "client", "api"];
+const below = [
+  "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", "cluster", "client", "api",
+];
 const top = [...below, "limitchecks", "cli", "config", "threads", "node", "core", "embed", "workernode", ...everywhere];
 
 /** It runs in a browser, which no simulated cluster holds: its clock and timers are the browser's. */
@@ -22,24 +24,26 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   limits: ["base"],
   limitchecks: ["base", "limits"],
   system: ["base"],
+  definition: ["base", ...everywhere],
   raft: ["base", ...everywhere],
   wheel: ["base", ...everywhere],
-  schedule: ["base", ...everywhere],
-  jobs: ["base", ...everywhere],
-  planner: ["base", "jobs", "schedule", ...everywhere],
-  storage: ["base", "raft", "jobs", ...everywhere],
+  schedule: ["base", "definition", ...everywhere],
+  jobs: ["base", "definition", ...everywhere],
+  planner: ["base", "definition", "jobs", "schedule", ...everywhere],
+  storage: ["base", "definition", "raft", "jobs", ...everywhere],
   net: ["base", "raft", ...everywhere],
-  worker: ["base", "jobs", "config/admin-token.ts", ...everywhere],
-  dispatch: ["base", "jobs", "worker:types", ...everywhere],
-  cluster: ["base", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
-  client: ["base", "jobs", ...everywhere],
-  api: ["base", "jobs", "schedule", "client", "worker", "net/connections.ts", ...everywhere],
+  worker: ["base", "definition", "jobs", "config/admin-token.ts", ...everywhere],
+  dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
+  cluster: ["base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
+  client: ["base", "definition", "jobs", ...everywhere],
+  api: ["base", "definition", "jobs", "schedule", "client", "worker", "net/connections.ts", ...everywhere],
   cli: [
-    "base", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts", ...everywhere,
+    "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
+    ...everywhere,
   ],
   config: ["base", ...everywhere],
   packed: ["base:types"],
-  dashboard: ["api:types", "client/alertforms.ts", "jobs/access.ts"],
+  dashboard: ["definition", "api:types", "client/alertforms.ts", "jobs/access.ts"],
   threads: top,
   node: top,
   offline: top,

@@ -6,7 +6,7 @@ import type { Investigate } from "../../src/worker/briefing.ts";
 import type { Executor, Logger, OutputStream, RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import type { DetailColumns, StartDetails } from "../../src/worker/startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../../src/worker/types.ts";
-import { specBytes } from "../../src/jobs/views/specform.ts";
+import { specBytes } from "../../src/definition/stored.ts";
 import { realSystem } from "../../src/system.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { Runner } from "../../src/worker/runner.ts";

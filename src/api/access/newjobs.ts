@@ -3,7 +3,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms } from "../../jobs/access.ts";
-import type { JobPatch, JobSpec } from "../../jobs/spec.ts";
+import type { JobPatch, JobSpec } from "../../definition/spec.ts";
 import { need } from "./callers.ts";
 import type { Caller } from "./callers.ts";
 

@@ -4,7 +4,7 @@
 
 import { pastOf } from "../../jobs/past.ts";
 import type { Past, Turn } from "../../jobs/past.ts";
-import type { WhenSpec } from "../../jobs/spec.ts";
+import type { WhenSpec } from "../../definition/spec.ts";
 import type { JobView } from "../../jobs/views.ts";
 
 export type Present = { readonly schedule: WhenSpec; readonly paused: boolean };

@@ -1,6 +1,6 @@
 // Owns: what an answer to "why?" says about a job's blockers: a paused cluster or queue, or the lack of a node that can run it.
 
-import { DEFAULT_QUEUE } from "../../jobs/tables/groups.ts";
+import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import type { Blocker, JobView, WaitingFor } from "../../jobs/views.ts";
 import type { Cause } from "./facts.ts";
 

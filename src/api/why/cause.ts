@@ -4,7 +4,7 @@
 //      it was not due. Each due time that was none of that has a record, for as long as history is kept.
 
 import { hashText } from "../../base/checksum.ts";
-import { isTimed } from "../../jobs/spec.ts";
+import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
 import type { Schedule, ScheduleSpec } from "../../schedule/schedule.ts";

@@ -4,7 +4,7 @@
 import { hashText } from "../../base/checksum.ts";
 import { scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
 import type { ScheduleSpec } from "../../schedule/schedule.ts";
-import type { AnySpec, CalendarUse } from "../../schedule/spec.ts";
+import type { AnySpec, CalendarUse } from "../../definition/spec.ts";
 import { localText } from "../../schedule/zone.ts";
 import { dueIn, lastBefore } from "./duetimes.ts";
 import type { Cause, Facts } from "./facts.ts";

@@ -4,7 +4,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Past, Turn } from "../../jobs/past.ts";
-import { isTimed } from "../../jobs/spec.ts";
+import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { timezoneOf } from "../../schedule/schedule.ts";
 import type { System } from "../../system.ts";

@@ -3,7 +3,7 @@
 
 import { countBetween } from "../../schedule/schedule.ts";
 import type { Schedule } from "../../schedule/schedule.ts";
-import type { AnySpec } from "../../schedule/spec.ts";
+import type { AnySpec } from "../../definition/spec.ts";
 import type { Cause, Facts } from "./facts.ts";
 
 const code = "outside_window";

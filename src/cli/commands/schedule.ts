@@ -6,7 +6,7 @@ import { Option } from "commander";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
-import type { CalendarUse, GapPolicy, OverlapPolicy } from "../../jobs/spec.ts";
+import type { CalendarUse, GapPolicy, OverlapPolicy } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import { hashText } from "../../base/checksum.ts";
 import { holidayPolicies, namedCalendarDays } from "../../schedule/holidays.ts";

@@ -7,7 +7,7 @@ import { formatInstant } from "../../base/time.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { specOf } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
-import { isTimed } from "../../jobs/spec.ts";
+import { isTimed } from "../../definition/spec.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { DueTimesAsked, DueTimesView } from "../../jobs/manyjobs.ts";

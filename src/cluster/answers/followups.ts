@@ -5,7 +5,7 @@ import { executionId } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
-import type { JobSpec } from "../../jobs/spec.ts";
+import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../../jobs/state.ts";
 import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { presentSpec } from "../../jobs/views/show.ts";

@@ -8,7 +8,7 @@ import { withDays } from "../../planner/calendared.ts";
 import { scheduleOnce } from "../../schedule/schedule.ts";
 import type { Schedule } from "../../schedule/schedule.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import type { SharedSchedule } from "../../jobs/definition.ts";
+import type { SharedSchedule } from "../../definition/stored.ts";
 import type { State } from "../../jobs/state.ts";
 import type { Space } from "../../jobs/tables/groups.ts";
 import { isWanted, needOf } from "../../jobs/views/demand.ts";

@@ -4,8 +4,8 @@
 import { Exposition } from "../../base/exposition.ts";
 import { eventCode } from "../../jobs/tables/eventlog.ts";
 import { endings } from "../../jobs/history.ts";
-import { DEFAULT_QUEUE } from "../../jobs/tables/groups.ts";
-import type { ResourcesSpec } from "../../jobs/spec.ts";
+import { DEFAULT_QUEUE } from "../../definition/spec.ts";
+import type { ResourcesSpec } from "../../definition/spec.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";
 import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { listedNodes, nodeState, nodeStates } from "../../jobs/views/nodes.ts";

@@ -10,7 +10,7 @@ import type { State } from "../../jobs/state.ts";
 import { upgradePending } from "../../jobs/versions.ts";
 import type { Capabilities } from "../../net/identity.ts";
 import type { PawlError } from "../../base/errors.ts";
-import type { JobSpec } from "../../jobs/spec.ts";
+import type { JobSpec } from "../../definition/spec.ts";
 import type { Change } from "../../jobs/views.ts";
 import type { Order } from "./proposals.ts";
 

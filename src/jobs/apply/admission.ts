@@ -2,8 +2,8 @@
 // because of apply alone; the planner only saves the log proposals that would have no effect.
 // (M1) Nothing here is true of a state of the first version but slots, tags and the old overlap: there are no settings and no such classes.
 
-import type { ClassSpec } from "../spec.ts";
-import { ownMax } from "../spec.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
+import { ownMax } from "../../definition/spec.ts";
 import type { ShardClass } from "../tables/classes.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";

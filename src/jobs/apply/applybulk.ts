@@ -7,7 +7,7 @@ import { calendarProblem } from "./applycalendars.ts";
 import { notAnInstant } from "./applychanges.ts";
 import { hashText } from "../../base/checksum.ts";
 import { Bulk } from "../bulk.ts";
-import { splitText, untimedIn } from "../definition.ts";
+import { splitText, untimedIn } from "../../definition/stored.ts";
 import { BLOCK_JOBS, definitionOf, addBlock, addDefinition } from "../tables/definitionrows.ts";
 import type { Origin } from "../tables/definitionrows.ts";
 import { forgetEnded, mayHaveEnded } from "../tables/endedrows.ts";

@@ -4,8 +4,8 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { takeRef } from "../command.ts";
-import { splitText } from "../definition.ts";
-import type { SharedSchedule } from "../definition.ts";
+import { splitText } from "../../definition/stored.ts";
+import type { SharedSchedule } from "../../definition/stored.ts";
 import { calendarIn, isStopped } from "../refresh.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";

@@ -7,7 +7,7 @@ import { hashText } from "../../base/checksum.ts";
 import { encodeAbout } from "../about.ts";
 import { takeDefinition, takeRef } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
-import { splitText, untimedIn } from "../definition.ts";
+import { splitText, untimedIn } from "../../definition/stored.ts";
 import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore } from "../past.ts";
 import type { Turn } from "../past.ts";

@@ -5,7 +5,7 @@ import { decodeAbout, encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
 import { unnumbered } from "../spans.ts";
 import type { Span } from "../spans.ts";
-import { countingEnds } from "../spec.ts";
+import { countingEnds } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";

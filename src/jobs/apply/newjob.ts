@@ -6,7 +6,7 @@ import { eventCode } from "../tables/eventlog.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
-import type { ClassSpec } from "../spec.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
 

@@ -8,7 +8,7 @@ import { executionId } from "../../base/token.ts";
 import type { Definition } from "../definition.ts";
 import { specOf } from "../definition.ts";
 import { endings } from "../history.ts";
-import type { AlertEvent } from "../spec.ts";
+import type { AlertEvent } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { matches } from "../tables/alerts.ts";
 import { dropDeadLetter, findDeadLetter, putDeadLetter } from "../tables/deadletters.ts";

@@ -5,7 +5,8 @@
 
 import { hashText } from "../../base/checksum.ts";
 import { assert } from "../../base/errors.ts";
-import { classText, decodeDefinition, lastEndingOf, specOf } from "../definition.ts";
+import { classText } from "../../definition/stored.ts";
+import { decodeDefinition, lastEndingOf, specOf } from "../definition.ts";
 import type { Ended } from "../definition.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";

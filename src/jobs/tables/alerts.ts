@@ -7,7 +7,7 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { countOf } from "../about.ts";
 import type { News, NewsEvent, Undelivered } from "../about.ts";
-import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../spec.ts";
+import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../../definition/spec.ts";
 import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
 

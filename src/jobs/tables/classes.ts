@@ -1,6 +1,6 @@
 // Owns: the policies that many jobs share, as firing needs them: parsed once for all jobs with the same text.
 
-import type { ClassSpec } from "../spec.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 import type { ConcurrencyKey, Groups, Queue, Space } from "./groups.ts";
 
 export type ShardClass = {

@@ -3,9 +3,9 @@
 // (G1) All of it is derived from the rows and from the settings (settings.ts), but for when a queue with a rate may start its next one.
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
-import type { ClassSpec } from "../spec.ts";
+import { DEFAULT_QUEUE } from "../../definition/spec.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 
-export const DEFAULT_QUEUE = "default";
 /** More types of events than there are (eventlog.ts). */
 const EVENT_TYPES_MAX = 32;
 

@@ -6,7 +6,7 @@
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import type { WorkerOffer } from "../attach.ts";
-import type { ResourcesSpec } from "../spec.ts";
+import type { ResourcesSpec } from "../../definition/spec.ts";
 import type { Halt } from "./groups.ts";
 
 /** What a node has for jobs that say what they need, and which types it runs: any, while it has not said. */

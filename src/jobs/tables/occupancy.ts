@@ -2,7 +2,7 @@
 // (O1) What it took is what it leaves, whatever was changed meanwhile: a changed job takes its running attempts along into its new queue
 //      and key; of its node an attempt keeps what the definition says that it runs.
 
-import type { ClassSpec } from "../spec.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "./classes.ts";
 import type { JobTable } from "./jobtable.ts";
 import type { NodeRow } from "./nodes.ts";

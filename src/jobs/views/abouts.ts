@@ -9,13 +9,13 @@ import type { Definition } from "../definition.ts";
 import { specOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import type { HistoryRow } from "../history.ts";
-import type { UpstreamSpec } from "../spec.ts";
+import type { UpstreamSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import type { ExecutionView } from "../views.ts";
 import type { StoredSecret } from "../apply/applyaccess.ts";
 import { checkpointOf } from "../apply/checkpoints.ts";
-import { isUntimed, specFrom } from "./specform.ts";
+import { isUntimed, specFrom } from "../../definition/stored.ts";
 import { limits } from "../../limits.ts";
 
 export type RecordOf = (ordinal: number) => HistoryRow | undefined;

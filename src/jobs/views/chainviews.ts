@@ -1,6 +1,6 @@
 // Owns: the shapes in which jobs that run after each other are shown. Part of views.ts.
 
-import type { CountingEnd } from "../spec.ts";
+import type { CountingEnd } from "../../definition/spec.ts";
 import type { ExecutionStatus, JobStatus } from "./statuses.ts";
 
 /** The run of the chain's first job that a join has some ends for, but not all. The job is named if it is in the same namespace. */

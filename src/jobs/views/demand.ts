@@ -1,6 +1,6 @@
 // Owns: how many slots are wanted of machines with some tags: which jobs are counted, and the sum.
 
-import type { ClassSpec } from "../spec.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "../tables/classes.ts";
 import type { Interned } from "../tables/interned.ts";
 import type { NodeRow } from "../tables/nodes.ts";

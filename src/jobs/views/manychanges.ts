@@ -3,9 +3,9 @@
 // (M1) Which jobs were selected is judged by what they are today. An operation is left out where that may have been otherwise.
 
 import type { Turn } from "../past.ts";
-import type { JobSpec } from "../spec.ts";
+import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
-import { DEFAULT_QUEUE } from "../tables/groups.ts";
+import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import type { Operation, Selection } from "../tables/operations.ts";
 
 type Named = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };

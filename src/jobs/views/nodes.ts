@@ -2,7 +2,7 @@
 // (N1) Workers come and go under ever new names: one that has gone is listed for a while and then no more, whatever is kept of it.
 
 import { limits } from "../../limits.ts";
-import type { ResourcesSpec } from "../spec.ts";
+import type { ResourcesSpec } from "../../definition/spec.ts";
 import type { Halt } from "../tables/groups.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 

@@ -2,7 +2,8 @@
 // of the queues of their jobs, how many of these run and wait there, and what is set of them for all.
 
 import type { State } from "../state.ts";
-import { DEFAULT_QUEUE, Queue } from "../tables/groups.ts";
+import { DEFAULT_QUEUE } from "../../definition/spec.ts";
+import { Queue } from "../tables/groups.ts";
 import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../views.ts";
 
 /** `waits`: undefined when nobody knows them. `seen`: the queues that are told, and how many run in each; all of them without it. */

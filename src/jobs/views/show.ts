@@ -13,7 +13,7 @@ import { endings } from "../history.ts";
 import type { HistoryRow } from "../history.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState, liveStateNames } from "../tables/livetable.ts";
-import type { JobSpec } from "../spec.ts";
+import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import type { ExecutionStatus, ExecutionView, JobStatus, JobView } from "../views.ts";
 import { executionWaitsFor } from "./waiting.ts";

@@ -7,7 +7,7 @@ import { isOver } from "../apply/following.ts";
 import { lastEndingOf, specOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import { endFor } from "../spans.ts";
-import type { JobSpec } from "../spec.ts";
+import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";

@@ -5,8 +5,8 @@
 import { formatInstant } from "../../base/time.ts";
 import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, takes } from "../apply/admission.ts";
 import type { Obstacle } from "../apply/admission.ts";
-import { ownMax } from "../spec.ts";
-import type { ClassSpec, PlacementSpec, ResourcesSpec } from "../spec.ts";
+import { ownMax } from "../../definition/spec.ts";
+import type { ClassSpec, PlacementSpec, ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import type { ShardClass } from "../tables/classes.ts";
 import type { Halt } from "../tables/groups.ts";

@@ -45,17 +45,18 @@ export type AnySpec = {
 };
 export type RuleSpec = CronSpec | EverySpec | DaysSpec;
 
-/** Due times on days off are left out, or come on the working day next to them. `days`: where they are looked up; never stored. */
-type CalendarDays = {
+export type HolidayPolicy = "skip" | "next" | "previous";
+/**
+ * Days off: dates counted from 1970-01-01, days of the week from Sunday. For who tells of them: `names`, and when they were changed last.
+ */
+export type CalendarDays = {
   readonly dates: ReadonlySet<number>;
   readonly weekend: ReadonlySet<number>;
+  readonly names?: ReadonlyMap<number, string>;
   readonly sinceMs?: number | undefined;
 };
-export type CalendarUse = {
-  readonly name: string;
-  readonly onHoliday: "skip" | "next" | "previous";
-  readonly days?: CalendarDays | undefined;
-};
+/** Due times on days off are left out, or moved to the next or previous working day. `days` is looked up, and never stored. */
+export type CalendarUse = { readonly name: string; readonly onHoliday: HolidayPolicy; readonly days?: CalendarDays | undefined };
 
 /** What makes a job due: time, or what becomes of others. */
 export type WhenSpec = ScheduleSpec | AfterSpec | AlertSpec;
@@ -192,6 +193,8 @@ export function patched(spec: JobSpec, patch: JobPatch): JobSpec {
     keepsResult: patch.keepsResult ?? spec.keepsResult,
   };
 }
+
+export const DEFAULT_QUEUE = "default";
 
 /** In which queue a job is that names none: teams that have namespaces of their own share the slots fairly. */
 export function usualQueue(namespace: string): string | undefined {

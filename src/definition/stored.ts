@@ -1,13 +1,13 @@
 // Owns: the stored form of a JobSpec: JSON that leaves out what is usual, so that a definition is little more than its payload. What a
-// spec means is spec.ts's; around it stands the definition (definition.ts).
+// spec means is spec.ts's; around it stands the definition (jobs/definition.ts).
 // (F1) What is left out never changes its meaning: another usual value is another form. These are not the defaults of the API.
 
-import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
-import { carriesPayload } from "../spec.ts";
-import { countingEnds } from "../spec.ts";
+import { utf8Bytes, utf8Text } from "../base/bytes.ts";
+import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
 import type {
-  AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, DaysSpec, JobSpec, MisfireSpec, PlacementSpec, RetrySpec, RuleSpec, WhenSpec,
-} from "../spec.ts";
+  AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec, DaysSpec, JobSpec, MisfireSpec, PlacementSpec, RetrySpec, RuleSpec,
+  WhenSpec,
+} from "./spec.ts";
 
 const usual = {
   priority: "medium",
@@ -215,3 +215,57 @@ function ruleFrom(stored: StoredRule): RuleSpec {
   const { cron, days } = stored;
   return { kind: "cron", expression: cron, timezone, gap, overlap, ...(days === undefined ? undefined : { days }) };
 }
+
+/**
+ * The text under which equal schedules are interned; "" for a one-shot. An interval's phase is in each row's due time, not here. What runs
+ * after others, or tells of events, has a text too, by which it is linked with them (apply/following.ts); that is not interned.
+ */
+export function scheduleText(schedule: WhenSpec): string {
+  if (schedule.kind === "at") return "";
+  if (schedule.kind === "every") return JSON.stringify({ kind: "every", everyMs: schedule.everyMs });
+  if (!isTimed(schedule)) return JSON.stringify(schedule);
+  if (schedule.kind !== "any") return JSON.stringify(inOrder(schedule));
+  const { kind, of, startMs, endMs, jitterMs, runsMax, calendar } = schedule;
+  const named = calendar && { name: calendar.name, onHoliday: calendar.onHoliday };
+  const shared = JSON.stringify({ kind, of: of.map(inOrder), startMs, endMs, jitterMs, calendar: named });
+  return runsMax === undefined ? shared : `${runsMax} runs ${shared}`;
+}
+
+/** The text that is interned, and how many executions a job with it makes: that is counted for each job, and stands before the text. */
+export function splitText(scheduleText: string): { readonly shared: string; readonly runsMax: number | undefined } {
+  const [before, runs] = /^(\d+) runs /.exec(scheduleText) ?? [];
+  if (before === undefined) return { shared: scheduleText, runsMax: undefined };
+  return { shared: scheduleText.slice(before.length), runsMax: Number(runs) };
+}
+
+/** Fields in a fixed order. */
+function inOrder(rule: RuleSpec): RuleSpec {
+  if (rule.kind === "every") return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: rule.anchorMs };
+  const { timezone, gap, overlap } = rule;
+  if (rule.kind === "days") return { kind: rule.kind, everyDays: rule.everyDays, anchorMs: rule.anchorMs, timezone, gap, overlap };
+  return { kind: rule.kind, expression: rule.expression, timezone, gap, overlap, days: rule.days };
+}
+
+/** The text under which equal classes are interned: fields in a fixed order. */
+export function classText(spec: ClassSpec): string {
+  const { jobType, priority, overlap, misfire, retry, timeoutMs, delivery, placement, hasPayload } = spec;
+  const { maxConcurrent, concurrencyKey, queue, resources, namespace, heartbeatMs } = spec;
+  const { policy, withinMs, max } = misfire;
+  const { maxAttempts, backoff, initialMs, maxMs, multiplier, jitter } = retry;
+  return JSON.stringify({
+    jobType, priority, overlap, misfire: { policy, withinMs, max },
+    retry: { maxAttempts, backoff, initialMs, maxMs, multiplier, jitter },
+    timeoutMs, delivery, placement: { tags: [...placement.tags].sort(), mode: placement.mode }, hasPayload,
+    maxConcurrent, concurrencyKey, queue,
+    resources: resources && { cpuMilli: resources.cpuMilli, memoryMib: resources.memoryMib },
+    namespace, heartbeatMs,
+  });
+}
+
+/** Whether the text is of a job without due times of its own. */
+export function untimedIn(scheduleText: string): AfterSpec | AlertSpec | undefined {
+  return /^\{"kind":"a(?:fter|lert)"/.test(scheduleText) ? (JSON.parse(scheduleText) as AfterSpec | AlertSpec) : undefined;
+}
+
+/** What an interned schedule says: a bare period, or all of a schedule. */
+export type SharedSchedule = { readonly kind: "every"; readonly everyMs: number } | CronSpec | DaysSpec | AnySpec;
