@@ -8,7 +8,8 @@ import { bulkActions } from "../jobs/tables/operations.ts";
 import { waitReasons } from "../jobs/views.ts";
 import { nodeStates } from "../jobs/views/nodes.ts";
 import { codes as causeCodes } from "./why/codes.ts";
-import { alert, dependsOn, priority, resources, schedule } from "./schemas.ts";
+import { shapeOf, shownShapes } from "./fieldshapes.ts";
+import { alert, dependsOn, schedule } from "./schemas.ts";
 
 const text = Type.String();
 const count = Type.Integer({ minimum: 0 });
@@ -202,24 +203,9 @@ const jobFields = {
   error: orNull(text),
   running: count,
   revision: count,
-  priority,
-  namespace: text,
-  description: text,
-  labels: Type.Record(text, text),
-  overlap: text,
-  delivery: text,
-  timeout: text,
-  heartbeat_timeout: Type.Optional(text),
-  retry: Type.Object({
-    max_attempts: count, backoff: text, initial_delay: text, max_delay: text, multiplier: Type.Number(), jitter: Type.Number(),
-  }),
-  misfire: Type.Object({ policy: text, within: text, max: count }),
-  placement: Type.Object({ tags: Type.Array(text), mode: text }),
+  ...shownShapes,
+  priority: shapeOf("priority"),
   queue: text,
-  max_concurrent: Type.Optional(count),
-  concurrency_key: Type.Optional(text),
-  resources: Type.Optional(resources),
-  keep_result: Type.Optional(Type.Boolean()),
   waiting_for: waitingFor,
   recent: Type.Optional(Type.Array(recentRun, { description: "In lists that were asked for them" })),
 };

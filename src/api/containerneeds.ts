@@ -4,7 +4,8 @@
 import { PawlError } from "../base/errors.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import type { WholeChange } from "./mergechange.ts";
-import type { ResourcesBody } from "./schemas.ts";
+
+type ResourcesBody = NonNullable<WholeChange["resources"]>;
 
 const names = ["cpu", "memory_mb"] as const;
 

@@ -7,27 +7,20 @@
 
 import { parseDuration } from "../base/time.ts";
 import { hasZone } from "../schedule/schedule.ts";
-import type { AlertBody, JobChangeBody, MisfireBody, PlacementBody, ResourcesBody, RetryBody, ScheduleBody } from "./schemas.ts";
+import { groupNames } from "../definition/table.ts";
+import type { FieldValues, GroupFields, ShownFields } from "../definition/table.ts";
+import type { AlertBody, JobChangeBody, ScheduleBody } from "./schemas.ts";
 
 /** Of a job as GET answers it. */
-export type Mergeable = {
+export type Mergeable = Pick<ShownFields, keyof GroupFields> & {
   readonly schedule: ScheduleBody | null;
-  readonly retry: Required<RetryBody>;
-  readonly misfire: Required<MisfireBody>;
-  readonly placement: Required<PlacementBody>;
-  /** Absent where it needs none. */
-  readonly resources?: ResourcesBody | undefined;
   /** Of a job that tells of others. */
   readonly alert?: AlertBody | undefined;
 };
 
 /** A change whose objects need nothing of the job any more. */
-export type WholeChange = Omit<JobChangeBody, keyof Mergeable> & {
+export type WholeChange = Omit<JobChangeBody, keyof Mergeable> & GroupFields & {
   readonly schedule?: ScheduleBody | undefined;
-  readonly retry?: RetryBody | undefined;
-  readonly misfire?: MisfireBody | undefined;
-  readonly placement?: PlacementBody | undefined;
-  readonly resources?: ResourcesBody | undefined;
   readonly alert?: AlertBody | null | undefined;
 };
 
@@ -37,7 +30,7 @@ type AlertPart = NonNullable<JobChangeBody["alert"]>;
 
 /** The change with what it leaves out, as the job has it; without a job as a new one would. */
 export function mergedChange(change: JobChangeBody, job: Mergeable | undefined): WholeChange {
-  const { schedule, retry: _, misfire: __, placement: ___, resources: ____, alert: _____, ...rest } = change;
+  const { schedule, ...rest } = change;
   // As GET shows a job that runs once: without a schedule, but with its time.
   const unscheduled = schedule === null && rest.schedule_time === undefined ? { schedule_time: null } : {};
   const objects = Object.entries(completed(change, job ?? {})).filter(([name, part]) => name !== "schedule" || part !== null);
@@ -53,13 +46,15 @@ function withoutNulls(part: object): object {
 
 /** The objects of a change, each with what it leaves out as `job` has it. What is null in them is to be taken back, and stays null. */
 export function completed(change: Pick<JobChangeBody, keyof Mergeable>, job: Partial<Mergeable>): typeof change {
-  const { schedule, retry: retried, misfire: missed, placement: placed, resources: needed, alert: telling } = change;
+  const { schedule, retry: retried, alert: telling } = change;
+  const groups = groupNames.flatMap((name) => {
+    const part = (change as FieldValues)[name];
+    return part === undefined ? [] : [[name, part && { ...((job as FieldValues)[name] as object), ...part }]];
+  });
   return {
     ...(schedule === undefined ? {} : { schedule: schedule && wholeSchedule(schedule, job.schedule ?? {}) }),
-    ...(retried === undefined ? {} : { retry: retried && wholeRetry(retried, job.retry ?? {}) }),
-    ...(missed === undefined ? {} : { misfire: missed && { ...job.misfire, ...missed } }),
-    ...(placed === undefined ? {} : { placement: placed && { ...job.placement, ...placed } }),
-    ...(needed === undefined ? {} : { resources: needed && { ...job.resources, ...needed } }),
+    ...Object.fromEntries(groups),
+    ...(retried ? { retry: wholeRetry(retried, job.retry ?? {}) } : {}),
     ...(telling === undefined ? {} : { alert: telling && wholeAlert(telling, job.alert) }),
   };
 }
@@ -87,7 +82,7 @@ function wholeAlert(part: AlertPart, present: AlertBody | undefined): AlertPart 
 }
 
 /** A longest delay that is not named gives way to a longer first one, as in a new job. */
-function wholeRetry(part: RetryPart, present: RetryBody): RetryPart {
+function wholeRetry(part: RetryPart, present: NonNullable<GroupFields["retry"]>): RetryPart {
   const { max_delay: longest, ...rest } = present;
   const first = part.initial_delay;
   const isLonger = first && longest && parseDuration(first, "retry.initial_delay") > parseDuration(longest, "retry.max_delay");

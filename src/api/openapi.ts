@@ -33,7 +33,7 @@ const named: Readonly<Record<string, TSchema>> = {
   Retry: schemas.newJob.properties.retry,
   Misfire: schemas.newJob.properties.misfire,
   Placement: schemas.newJob.properties.placement,
-  Resources: schemas.resources,
+  Resources: schemas.newJob.properties.resources,
   DependsOn: schemas.dependsOn,
   Alert: schemas.alert,
   DeadLetter: answers.deadLetters.items,

@@ -2,7 +2,8 @@
 // cancelling one as running, with the exact state in `detail`. Instants are RFC 3339 in UTC with milliseconds, absent ones null.
 
 import { formatDuration, formatInstant } from "../base/time.ts";
-import { DEFAULT_QUEUE, isTimed, keyIn } from "../definition/spec.ts";
+import { showFields } from "../definition/convert.ts";
+import { isTimed } from "../definition/spec.ts";
 import type { JobSpec, ResourcesSpec, WhenSpec } from "../definition/spec.ts";
 import type { Halt } from "../jobs/tables/groups.ts";
 import type {
@@ -25,7 +26,7 @@ import { runsOf } from "../jobs/views/runrows.ts";
 import { presentFollowing } from "./following.ts";
 import { limits } from "../limits.ts";
 import type { Mergeable } from "./mergechange.ts";
-import type { ResourcesBody, ScheduleBody } from "./schemas.ts";
+import type { ScheduleBody } from "./schemas.ts";
 import { changedWhenSaved } from "../schedule/resaved.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { presentTimes } from "./times.ts";
@@ -44,14 +45,12 @@ export function presentJob(view: JobView): Json {
 /** A job as lists show it: without its payload, so that a page stays small. */
 export function presentListedJob(view: JobView): Json {
   const { spec, execution } = view;
-  const { class: policy } = spec;
-  const { schedule, retry, misfire, placement, resources } = presentMergeable(spec);
   return {
     job_id: view.jobId,
-    job_type: policy.jobType,
+    job_type: spec.class.jobType,
     ...statusOf(view.status),
     schedule_time: spec.schedule.kind === "at" ? formatInstant(spec.schedule.atMs) : instantOrNull(view.nextDueAtMs),
-    schedule,
+    schedule: presentSchedule(spec.schedule),
     ...presentFollowing(spec.schedule),
     ...present("schedule_warning", isTimed(spec.schedule) ? changedWhenSaved(spec.schedule) : undefined),
     next_run: instantOrNull(view.nextDueAtMs),
@@ -64,22 +63,7 @@ export function presentListedJob(view: JobView): Json {
     error: textOrNull(execution?.error),
     running: view.runningCount,
     revision: view.revision,
-    priority: policy.priority,
-    namespace: spec.namespace,
-    description: spec.description,
-    labels: spec.labels,
-    overlap: policy.overlap,
-    delivery: policy.delivery,
-    timeout: formatDuration(policy.timeoutMs),
-    ...present("heartbeat_timeout", policy.heartbeatMs && formatDuration(policy.heartbeatMs)),
-    retry,
-    misfire,
-    placement,
-    queue: policy.queue ?? DEFAULT_QUEUE,
-    ...present("max_concurrent", policy.maxConcurrent),
-    ...present("concurrency_key", policy.concurrencyKey?.slice(keyIn(spec.namespace, "").length)),
-    ...present("resources", resources),
-    ...(spec.keepsResult === true ? { keep_result: true } : {}),
+    ...showFields(spec),
     ...present("waiting_for", view.waitingFor),
     ...(view.recent === undefined ? {} : { recent: runsOf(view.recent).map(presentRecent) }),
   };
@@ -99,22 +83,9 @@ function presentRecent({ executionId, scheduledAtMs, status, tookMs }: RecentRun
 }
 
 /** The objects of which a change may name a part. */
-export function presentMergeable({ schedule, class: { retry, misfire, placement, resources } }: JobSpec): Mergeable {
-  return {
-    schedule: presentSchedule(schedule),
-    retry: {
-      max_attempts: retry.maxAttempts,
-      backoff: retry.backoff,
-      initial_delay: formatDuration(retry.initialMs),
-      max_delay: formatDuration(retry.maxMs),
-      multiplier: retry.multiplier,
-      jitter: retry.jitter,
-    },
-    misfire: { policy: misfire.policy, within: formatDuration(misfire.withinMs), max: misfire.max },
-    placement: { tags: [...placement.tags], mode: placement.mode },
-    ...(resources === undefined ? {} : { resources: presentResources(resources) }),
-    ...(schedule.kind === "alert" ? presentFollowing(schedule) : {}),
-  };
+export function presentMergeable(spec: JobSpec): Mergeable {
+  const { schedule } = spec;
+  return { ...showFields(spec), schedule: presentSchedule(schedule), ...(schedule.kind === "alert" ? presentFollowing(schedule) : {}) };
 }
 
 function whenInWords(when: WhenSpec): string {
@@ -123,10 +94,6 @@ function whenInWords(when: WhenSpec): string {
   const [first, second] = when.upstreams;
   const others = when.upstreams.length > 2 ? ` and ${when.upstreams.length - 1} others` : second ? ` and ${second.jobId}` : "";
   return `After ${first?.jobId}${others}`;
-}
-
-function presentResources({ cpuMilli, memoryMib }: ResourcesSpec): ResourcesBody {
-  return { ...(cpuMilli === 0 ? {} : { cpu: cpuMilli / 1_000 }), ...(memoryMib === 0 ? {} : { memory_mb: memoryMib }) };
 }
 
 /** The schedule as a caller would write it; null for a one-shot, whose instant is its schedule_time. */

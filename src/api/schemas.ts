@@ -4,17 +4,15 @@
 
 import Type from "typebox";
 import type { Static, TOptional, TProperties, TSchema, TUnsafe } from "typebox";
+import { NAMESPACE, QUEUE_NAME } from "../definition/fields.ts";
 import { alertEvents, countingEnds } from "../definition/spec.ts";
 import { bulkActions } from "../jobs/tables/operations.ts";
 import { limits } from "../limits.ts";
 import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
+import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./fieldshapes.ts";
 
 const JOB_ID_CHARS = "[A-Za-z0-9._:-]{1,128}";
 const JOB_ID = `^(?!\\.{1,2}$)${JOB_ID_CHARS}$`;
-const QUEUE = "^(?!\\.{1,2}$)[A-Za-z0-9._-]{1,63}$";
-const LABEL_KEY_CHARS = `[A-Za-z0-9._/-]{1,${limits.labelKeyMaxChars}}`;
-const CONCURRENCY_KEY = "^[^\\u0000-\\u001f\\u007f]{1,128}$";
-const LABEL_KEY = `^${LABEL_KEY_CHARS}$`;
 
 /** Fields of the job model that this version does not have: refused as such (422), so that nobody believes they work. */
 export const laterFields: ReadonlySet<string> = new Set();
@@ -34,15 +32,11 @@ function optional<T extends TSchema>(schema: T) {
 }
 
 const instant = Type.String({ maxLength: 64, description: "RFC 3339 instant, like 2026-11-21T09:30:00Z" });
-const duration = Type.String({ maxLength: 64, description: "ISO 8601 duration of weeks to seconds, like PT30S" });
-const tag = Type.String({ minLength: 1, maxLength: limits.tagMaxChars });
 
 export const jobId = Type.String({ pattern: JOB_ID, description: "1 to 128 of letters, digits, . _ : -" });
 export const isJobId = (value: string): boolean => new RegExp(JOB_ID).test(value);
 
 const jobType = Type.String({ minLength: 1, maxLength: 64 });
-
-export const priority = Type.Enum(["high", "medium", "low"]);
 
 const dst = input({
   gap: optional(Type.Enum(["run_at_gap_end", "skip"])),
@@ -65,7 +59,7 @@ const JITTER = "The job is always due the same time later, up to this; which, is
 const RUNS = "So many executions the schedule makes, then the job ends; what was missed or skipped, or started by hand, is not counted";
 const calendarUse = Type.Object(
   {
-    name: Type.String({ pattern: QUEUE }),
+    name: Type.String({ pattern: QUEUE_NAME }),
     on_holiday: optional(Type.Enum([...holidayPolicies], { description: "Else on the nearest working day; `skip` when absent" })),
   },
   { ...closed, description: "On its days off nothing is due" },
@@ -86,47 +80,13 @@ export const schedule = Type.Object(
 );
 export type ScheduleBody = Static<typeof schedule>;
 
-export const retry = input({
-  max_attempts: optional(Type.Integer({ minimum: 1, maximum: limits.attemptsMax })),
-  backoff: optional(Type.Enum(["exponential", "fixed"])),
-  initial_delay: optional(duration),
-  max_delay: optional(duration),
-  multiplier: optional(Type.Number({ minimum: 1, maximum: 100 })),
-  jitter: optional(Type.Number({ minimum: 0, maximum: 1 })),
-});
-export type RetryBody = Static<typeof retry>;
+export const isQueueName = (value: string): boolean => new RegExp(QUEUE_NAME).test(value);
+const queueName = shapeOf("queue");
+const concurrent = shapeOf("max_concurrent");
+const labels = shapeOf("labels");
 
-export const misfire = input({
-  policy: optional(Type.Enum(["fire_once", "fire_all", "skip"])),
-  within: optional(duration),
-  max: optional(Type.Integer({ minimum: 1, maximum: limits.missedPerRangeMax })),
-});
-export type MisfireBody = Static<typeof misfire>;
-
-export const placement = input({
-  tags: optional(Type.Array(tag, { maxItems: limits.tagsMax })),
-  mode: optional(Type.Enum(["any", "all"])),
-});
-export type PlacementBody = Static<typeof placement>;
-
-export const resources = input({
-  cpu: optional(Type.Number({ minimum: 0.001, maximum: 1_024, description: "Processors that an execution needs, like 0.5" })),
-  memory_mb: optional(Type.Integer({ minimum: 1, maximum: limits.memoryMaxMib, description: "MiB of memory that it needs" })),
-});
-export type ResourcesBody = Static<typeof resources>;
-
-export const isQueueName = (value: string): boolean => new RegExp(QUEUE).test(value);
-const queueName = Type.String({ pattern: QUEUE, description: "1 to 63 of letters, digits, . _ -" });
-const concurrent = Type.Integer({ minimum: 1, maximum: limits.liveExecutionsMax, description: "Executions that may run at once" });
-
-const labels = Type.Record(Type.String({ pattern: LABEL_KEY }), Type.String({ maxLength: limits.labelValueMaxChars }), {
-  ...closed,
-  maxProperties: limits.labelsMax,
-});
-
-export const NAMESPACE = "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$";
 export const isNamespace = (value: string): boolean => new RegExp(NAMESPACE).test(value);
-const namespace = Type.String({ pattern: NAMESPACE, description: "1 to 63 of a-z, 0-9, and - inside" });
+const namespace = shapeOf("namespace");
 
 export const dependsOn = Type.Array(
   input({ job_id: jobId, on: optional(Type.Enum([...countingEnds])) }),
@@ -152,31 +112,13 @@ const definition = {
   schedule: optional(schedule),
   depends_on: optional(dependsOn),
   alert: optional(alert),
-  keep_result: optional(Type.Boolean({ description: "What an execution gives back is kept, for those that run after it" })),
-  priority: optional(priority),
+  // These two are named only because the payload follows them in the OpenAPI document.
+  keep_result: newShapes.keep_result,
+  priority: newShapes.priority,
   payload: optional(Type.Unknown()),
-  description: optional(Type.String({ maxLength: limits.descriptionMaxChars })),
-  labels: optional(labels),
-  retry: optional(retry),
-  timeout: optional(duration),
-  heartbeat_timeout: optional(duration),
-  overlap: optional(Type.Enum(["allow", "skip", "queue", "cancel_running"])),
-  max_concurrent: optional(concurrent),
-  concurrency_key: optional(Type.String({ pattern: CONCURRENCY_KEY, description: "1 to 128 characters, like customer-7" })),
-  queue: optional(queueName),
-  resources: optional(resources),
-  misfire: optional(misfire),
-  delivery: optional(Type.Enum(["at_least_once", "at_most_once"])),
-  placement: optional(placement),
 };
 
-export const newJob = input({
-  job_id: optional(jobId),
-  job_type: jobType,
-  ...definition,
-  namespace: optional(namespace),
-  paused: optional(Type.Boolean()),
-});
+export const newJob = input({ job_id: optional(jobId), job_type: jobType, ...definition, ...newShapes });
 export type NewJobBody = Static<typeof newJob>;
 
 /** Fields of a change: an object may name some of its fields, and null takes back what was set. Labels are the caller's own, and whole. */
@@ -201,7 +143,7 @@ function changing(schema: TSchema): TSchema {
 }
 
 const REVISION_MAX = 0xffffffff;
-const { labels: _, ...changeable } = definition;
+const { labels: _, ...changeable } = { ...definition, ...changeableShapes };
 export const jobChange = input({
   job_id: optional(jobId),
   revision: optional(Type.Integer({ minimum: 1, maximum: REVISION_MAX, description: "Only if the job still has this one" })),
@@ -384,9 +326,7 @@ export const newOperation = input({
   action: Type.Enum([...bulkActions], { description: "redrive: runs what failed for good once more" }),
   select: input({
     namespace: optional(namespace),
-    labels: optional(Type.Record(Type.String({ pattern: LABEL_KEY }), Type.String({ maxLength: limits.labelValueMaxChars }), {
-      ...closed, maxProperties: limits.operationLabelsMax,
-    })),
+    labels: optional(labelsUpTo(limits.operationLabelsMax)),
     prefix: optional(Type.String({ pattern: `^${JOB_ID_CHARS}$`, description: "What job ids begin with" })),
     status: optional(jobStatus),
     queue: optional(queueName),

@@ -1,18 +1,20 @@
 // Owns: whether a change of a job names all that it means, so that nobody has to look at the job first. How one that does not is completed
 // is mergechange.ts's business, which also has the rules.
 
+import { allFields } from "../definition/table.ts";
+import type { FieldValues } from "../definition/table.ts";
 import { boundNames } from "./mergechange.ts";
 import type { SchedulePart } from "./mergechange.ts";
-import { misfire, placement, resources, retry } from "./schemas.ts";
 import type { JobChangeBody } from "./schemas.ts";
 
 /** Whether the change can be told without the job (M1). */
 export function isWhole({ schedule, overlap, ...change }: JobChangeBody): boolean {
   // What cannot change is compared, and of alerts there are few.
   if (change.depends_on !== undefined || change.alert !== undefined) return false;
-  const { retry: tries, misfire: missed, placement: placed, resources: needed } = change;
-  const objects = [[tries, retry], [missed, misfire], [placed, placement], [needed, resources]] as const;
-  const areWhole = objects.every(([part, { properties }]) => !part || Object.keys(properties).every((name) => name in part));
+  const areWhole = allFields.every(({ name, parts }) => {
+    const given = (change as FieldValues)[name];
+    return !given || parts.every((part) => part.name in (given as object));
+  });
   // What null means for the overlap depends on whether the job runs once.
   return areWhole && (!schedule || isWholeSchedule(schedule)) && overlap !== null;
 }

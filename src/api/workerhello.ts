@@ -3,7 +3,8 @@
 import { Type } from "typebox";
 import { limits } from "../limits.ts";
 import type { Hello } from "../worker/remote/messages.ts";
-import { MEMBER_ID, NAMESPACE } from "./schemas.ts";
+import { NAMESPACE } from "../definition/fields.ts";
+import { MEMBER_ID } from "./schemas.ts";
 import { validator } from "./validation.ts";
 
 const number = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });

@@ -10,8 +10,10 @@ import type { JobChangeBody } from "../api/schemas.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { textOfFile } from "../base/textfile.ts";
 import { formatInstant } from "../base/time.ts";
+import { groupNames } from "../definition/table.ts";
 import { isoOfInterval, isoOfTyped, typedDuration } from "./durations.ts";
-import { defined, pairs, recordOf, workOf, workOver } from "./jobwork.ts";
+import { numberOf, typedValues } from "./fieldflags.ts";
+import { defined, recordOf, workOf, workOver } from "./jobwork.ts";
 import type { JobBody, ReadText, Work, WorkFlags } from "./jobwork.ts";
 import { takenBack } from "./takenback.ts";
 
@@ -33,25 +35,6 @@ export type JobFlags = WorkFlags & {
   readonly at?: string;
   readonly in?: string;
   readonly after?: readonly string[];
-  readonly keepResult?: boolean;
-  readonly priority?: string;
-  readonly description?: string;
-  readonly label?: readonly string[];
-  readonly maxAttempts?: string;
-  readonly retryDelay?: string;
-  readonly timeout?: string;
-  readonly heartbeatTimeout?: string;
-  readonly overlap?: string;
-  readonly misfire?: string;
-  readonly atMostOnce?: boolean;
-  readonly tag?: readonly string[];
-  readonly maxConcurrent?: string;
-  readonly concurrencyKey?: string;
-  readonly queue?: string;
-  readonly namespace?: string;
-  readonly cpu?: string;
-  readonly memory?: string;
-  readonly paused?: boolean;
   readonly unset?: readonly string[];
 };
 
@@ -73,35 +56,10 @@ export async function typedJob(flags: JobFlags, { argv, nowMs, readInput }: Body
   };
   return {
     file: flags.file === undefined ? {} : objectOf(await read(flags.file), `--file ${flags.file}`),
-    fields: fieldsOf(flags, nowMs),
+    fields: defined({ job_id: flags.id, ...timeOf(flags, nowMs), ...typedValues(flags) }),
     work: await workOf(flags, argv, read),
     unset: flags.unset ?? [],
   };
-}
-
-function fieldsOf(flags: JobFlags, nowMs: number): JobBody {
-  const tags = flags.tag?.flatMap((text) => text.split(",")).map((tag) => tag.trim()).filter((tag) => tag !== "");
-  return defined({
-    job_id: flags.id,
-    ...timeOf(flags, nowMs),
-    priority: flags.priority,
-    description: flags.description,
-    labels: flags.label && pairs(flags.label, "=", "--label"),
-    timeout: flags.timeout && isoOfTyped(flags.timeout, "--timeout"),
-    heartbeat_timeout: flags.heartbeatTimeout && isoOfTyped(flags.heartbeatTimeout, "--heartbeat-timeout"),
-    overlap: flags.overlap,
-    misfire: flags.misfire && { policy: flags.misfire },
-    delivery: flags.atMostOnce ? "at_most_once" : undefined,
-    placement: tags && { tags },
-    max_concurrent: numberOf(flags.maxConcurrent, "--max-concurrent"),
-    concurrency_key: flags.concurrencyKey,
-    queue: flags.queue,
-    namespace: flags.namespace,
-    resources: resourcesOf(flags),
-    retry: retryOf(flags),
-    paused: flags.paused || undefined,
-    keep_result: flags.keepResult || undefined,
-  });
 }
 
 function timeOf(flags: JobFlags, nowMs: number): JobBody {
@@ -131,33 +89,6 @@ function upstreamOf(text: string): JobBody {
   return jobId === undefined ? { job_id: text } : { job_id: jobId, on };
 }
 
-export function numberOf(text: string | undefined, flag: string, form = /^\d{1,9}$/): number | undefined {
-  if (text === undefined) return undefined;
-  if (form.test(text)) return Number(text);
-  throw new PawlError("invalid", `${flag}: expected a number, got ${JSON.stringify(text)}`);
-}
-
-const KIB_PER_MIB = 1_024;
-
-/** --memory is in MiB, or like 2g, as containers take it. */
-function resourcesOf({ cpu, memory }: JobFlags): JobBody | undefined {
-  if (cpu === undefined && memory === undefined) return undefined;
-  const [, count, unit = "m"] = /^(\d{1,9})([mg])?(?:i?b)?$/i.exec(memory ?? "") ?? [];
-  if (memory !== undefined && count === undefined) {
-    throw new PawlError("invalid", `--memory: expected MiB like 512, or 2g, got ${JSON.stringify(memory)}`);
-  }
-  const mib = count === undefined ? undefined : Number(count) * (unit.toLowerCase() === "g" ? KIB_PER_MIB : 1);
-  return defined({ cpu: numberOf(cpu, "--cpu", /^\d{0,4}(\.\d{1,3})?$(?<=\d)/), memory_mb: mib });
-}
-
-function retryOf({ maxAttempts, retryDelay }: JobFlags): JobBody | undefined {
-  if (maxAttempts === undefined && retryDelay === undefined) return undefined;
-  return defined({
-    max_attempts: numberOf(maxAttempts, "--max-attempts", /^\d{1,6}$/),
-    initial_delay: retryDelay === undefined ? undefined : isoOfTyped(retryDelay, "--retry-delay"),
-  });
-}
-
 /** What makes a job due: of these it has one. */
 const whens = ["schedule", "schedule_time", "depends_on", "alert"] as const;
 
@@ -178,12 +109,12 @@ export function jobBody({ file, fields, work, unset }: Typed, job: JobBody): Job
   return unset.reduce((body, path) => takenBack(body, present, path), { ...(isTimed ? untimed : ofFile), ...named });
 }
 
-const objects = ["schedule", "retry", "misfire", "placement", "resources"] as const;
+const objects = ["schedule", ...groupNames];
 
 /** What is no object stays as it is: the server says what is wrong with it. */
 function wholeOver(fields: JobBody, present: JobBody): JobBody {
   const parts = objects.filter((name) => Object.keys(recordOf(fields[name])).length > 0);
-  const part = Object.fromEntries(parts.map((name) => [name, fields[name]])) as Pick<JobChangeBody, (typeof objects)[number]>;
+  const part = Object.fromEntries(parts.map((name) => [name, fields[name]])) as JobChangeBody;
   return { ...fields, ...completed(part, Object.fromEntries(parts.map((name) => [name, recordOf(present[name])]))) };
 }
 

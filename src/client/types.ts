@@ -1,6 +1,7 @@
 // Owns: what the client sends and gets, as TypeScript: the JSON of the HTTP API with its own names. Instants are RFC 3339 texts,
 // durations ISO 8601 texts, fencing tokens decimal texts (they may exceed what a number can hold).
 
+import type { ChangeableFields, NewFields, ShownFields } from "../definition/table.ts";
 import type { Alert, AlertNews } from "./alerts.ts";
 import type { ClockChange, Schedule } from "./times.ts";
 
@@ -8,32 +9,25 @@ export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./aler
 export type { ClockChange, Dst, Schedule, ScheduleRule } from "./times.ts";
 
 export type Consistency = "linearizable" | "stale";
-export type Priority = "high" | "medium" | "low";
+export type Priority = ShownFields["priority"];
 export type ExecutionStatus = "queued" | "running" | "completed" | "failed" | "cancelled" | "missed" | "skipped" | "unknown";
 export type JobStatus = "scheduled" | "waiting" | "paused" | ExecutionStatus;
 export type LastStatus = Exclude<ExecutionStatus, "queued" | "running">;
 
-export type Retry = {
-  max_attempts?: number;
-  backoff?: "exponential" | "fixed";
-  initial_delay?: string;
-  max_delay?: string;
-  multiplier?: number;
-  jitter?: number;
-};
-export type Misfire = { policy?: "fire_once" | "fire_all" | "skip"; within?: string; max?: number };
-export type Placement = { tags?: readonly string[]; mode?: "any" | "all" };
+export type Retry = NonNullable<NewFields["retry"]>;
+export type Misfire = NonNullable<NewFields["misfire"]>;
+export type Placement = NonNullable<NewFields["placement"]>;
 
 /** What an execution takes of the node that runs it. */
-export type Resources = { cpu?: number; memory_mb?: number };
+export type Resources = NonNullable<NewFields["resources"]>;
 /** What a due time does while the job is full. */
-export type Overlap = "skip" | "queue" | "cancel_running" | "allow";
+export type Overlap = ShownFields["overlap"];
 
 /** Which ends of a job release those that run after it; "success" when absent. */
 export type CountingEnd = "success" | "failure" | "completion";
 export type Upstream = { job_id: string; on?: CountingEnd };
 
-export type JobChange = {
+export type JobChange = ChangeableFields & {
   job_type?: string;
   schedule_time?: string;
   schedule?: Schedule;
@@ -41,24 +35,7 @@ export type JobChange = {
   depends_on?: readonly Upstream[];
   /** In place of a schedule: of what it tells. */
   alert?: Alert;
-  /** What an execution gives back is kept, for those that run after it. */
-  keep_result?: boolean;
-  priority?: Priority;
   payload?: unknown;
-  description?: string;
-  labels?: Readonly<Record<string, string>>;
-  retry?: Retry;
-  timeout?: string; heartbeat_timeout?: string;
-  overlap?: Overlap;
-  misfire?: Misfire;
-  delivery?: "at_least_once" | "at_most_once";
-  placement?: Placement;
-  /** How many run at once: of the job, or of all jobs with its concurrency key. */
-  max_concurrent?: number;
-  concurrency_key?: string;
-  /** That of its namespace when absent. */
-  queue?: string;
-  resources?: Resources;
 };
 
 type Changing<T> = T extends readonly unknown[] ? T : T extends object ? { [Name in keyof T]?: Changing<T[Name]> | null } : T;
@@ -71,7 +48,7 @@ export type JobUpdate = Pick<JobChange, "job_type" | "payload"> &
   Changing<Omit<JobChange, "job_type" | "payload" | "labels">> & { labels?: JobChange["labels"] | null };
 
 /** Needs schedule_time, schedule, depends_on or alert. Without job_id the server makes one. */
-export type NewJob = JobChange & { job_type: string; job_id?: string; namespace?: string; paused?: boolean };
+export type NewJob = JobChange & NewFields & { job_type: string; job_id?: string };
 
 export type ImportOptions = {
   /** Under which nothing is done twice for about a day; without it the lines themselves say whether they came before. */
@@ -95,7 +72,8 @@ export type RefusedLine = { line: number; code: string; message: string; field?:
 /** Everything up to line `cursor`, with `bytes` of text, is done or refused; the other fields are what came with this step. */
 export type ImportProgress = { cursor: number; bytes: number; submitted: number; refused: number; errors: readonly RefusedLine[] };
 
-export type ListedJob = {
+/** `queue` is absent in answers of a server that is older. */
+export type ListedJob = ShownFields & {
   job_id: string;
   job_type: string;
   status: JobStatus;
@@ -108,7 +86,6 @@ export type ListedJob = {
   schedule_warning?: string;
   depends_on?: readonly Required<Upstream>[];
   alert?: Alert;
-  keep_result?: boolean;
   next_run: string | null;
   last_run: string | null;
   start_time: string | null;
@@ -118,21 +95,6 @@ export type ListedJob = {
   error: string | null;
   running: number;
   revision: number;
-  priority: Priority;
-  namespace: string;
-  description: string;
-  labels: Readonly<Record<string, string>>;
-  overlap: Overlap;
-  delivery: "at_least_once" | "at_most_once";
-  timeout: string; heartbeat_timeout?: string;
-  retry: Required<Retry>;
-  misfire: Required<Misfire>;
-  placement: Required<Placement>;
-  /** Absent in answers of a server that is older. */
-  queue?: string;
-  max_concurrent?: number;
-  concurrency_key?: string;
-  resources?: Resources;
   /** Why it does not start though it is due. */
   waiting_for?: WaitingFor;
   /** Its newest executions, newest first, where they were asked for. */

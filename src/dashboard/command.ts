@@ -1,5 +1,6 @@
 // Owns: a definition, or a change of one, as the options of `pawl job add` and `pawl job update`, or as JSON where it has what they lack.
 
+import { allFields, groupNames, leavesOf } from "../definition/table.ts";
 import { isObject, lineOf, wordsIn } from "./editing.ts";
 import type { Fields } from "./editing.ts";
 import { typeable } from "./words.ts";
@@ -23,20 +24,9 @@ const OPTIONS: Readonly<Record<string, string>> = {
   "payload.url": "--url",
   "payload.method": "--method",
   "payload.image": "--image",
-  description: "--description",
-  priority: "--priority",
-  timeout: "--timeout",
-  heartbeat_timeout: "--heartbeat-timeout",
-  "retry.max_attempts": "--max-attempts",
-  "retry.initial_delay": "--retry-delay",
-  overlap: "--overlap",
-  max_concurrent: "--max-concurrent",
-  concurrency_key: "--concurrency-key",
-  queue: "--queue",
-  "resources.cpu": "--cpu",
-  "resources.memory_mb": "--memory",
+  ...Object.fromEntries(leavesOf(allFields).flatMap(({ path, flag, sets }) => (flag && !sets ? [[path, flag.replace(/ .*/, "")]] : []))),
 };
-const NESTED = ["schedule", "payload", "retry", "resources"];
+const NESTED = ["schedule", "payload", ...groupNames];
 
 /** `words` begin the command: ["pawl", "job", "add"]. */
 export function definitionCommand(words: readonly string[], fields: Fields): string {
@@ -50,7 +40,6 @@ function optionsOf({
   payload: whole,
   labels,
   depends_on: upstreams = [],
-  keep_result: keeps,
   job_type: type,
   ...others
 }: Fields): readonly string[] | undefined {
@@ -65,13 +54,11 @@ function optionsOf({
   const options: string[] = [];
   for (const [name, value] of named) {
     const option = OPTIONS[name];
-    if (option === undefined || (typeof value !== "string" && typeof value !== "number")) return undefined;
-    options.push(option, String(value));
+    if (option === undefined || (typeof value !== "string" && typeof value !== "number" && value !== true)) return undefined;
+    options.push(option, ...(value === true ? [] : [String(value)]));
   }
   for (const [name, value] of pairs) options.push("--label", `${name}=${String(value)}`);
   for (const { job_id: id, on = "success" } of upstreams as Upstreams) options.push("--after", on === "success" ? id : `${id}:${on}`);
-  if (keeps === true) options.push("--keep-result");
-  if (keeps === false) return undefined;
   return argv === undefined || argv.length === 0 ? options : [...options, "--", ...argv];
 }
 

@@ -1,34 +1,14 @@
 // Owns: a definition while it is edited: the fields that a caller may set, what was changed, and that as the API wants it. Pure.
 
+import { groupNames, inputFields } from "../definition/table.ts";
 import type { Job } from "./types.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-const NAMES = [
-  "job_type",
-  "schedule_time",
-  "schedule",
-  "depends_on",
-  "alert",
-  "payload",
-  "description",
-  "labels",
-  "priority",
-  "timeout",
-  "heartbeat_timeout",
-  "retry",
-  "overlap",
-  "misfire",
-  "delivery",
-  "placement",
-  "max_concurrent",
-  "concurrency_key",
-  "queue",
-  "resources",
-  "keep_result",
-] as const;
+const WRITTEN_BY_HAND = ["job_type", "schedule_time", "schedule", "depends_on", "alert", "payload"];
+const NAMES = [...WRITTEN_BY_HAND, ...inputFields.filter(({ fixed }) => !fixed).map(({ name }) => name)] as readonly (keyof Job)[];
 /** Of these a change may name a part; null takes a part back. All others are replaced whole. */
-const MERGED = new Set(["schedule", "alert", "retry", "misfire", "placement", "resources"]);
+const MERGED = new Set(["schedule", "alert", ...groupNames]);
 
 export function definitionOf(job: Job): Fields {
   const isOnce = job.schedule === null && job.depends_on === undefined && job.alert === undefined;

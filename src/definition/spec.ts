@@ -1,7 +1,11 @@
 // Owns: a job's definition as it is stored and travels in the log: validated, with every default filled in. Where it comes from
 // (JSON of a request) and how it is checked is the business of src/api; what it does is decided by the state machine.
 
-export type Priority = "high" | "medium" | "low";
+import type { policyRows, propertyRows } from "./fields.ts";
+import type { Changeable, Values } from "./row.ts";
+import { isOmitted, policyFields, propertyFields } from "./table.ts";
+import type { FieldValues } from "./table.ts";
+
 export type GapPolicy = "run_at_gap_end" | "skip";
 export type OverlapPolicy = "first" | "second" | "both";
 
@@ -96,60 +100,21 @@ export function isTimed(schedule: WhenSpec): schedule is ScheduleSpec {
   return schedule.kind !== "after" && schedule.kind !== "alert";
 }
 
-/** What happens to a due time that was not fired within `withinMs`. */
-export type MisfireSpec = {
-  readonly policy: "fire_once" | "fire_all" | "skip";
-  readonly withinMs: number;
-  readonly max: number;
-};
-
-/**
- * Delay before attempt n+1 (n from 1): initialMs * multiplier^(n-1) if exponential, initialMs if fixed; at most maxMs; then varied
- * by +-jitter.
- */
-export type RetrySpec = {
-  readonly maxAttempts: number;
-  readonly backoff: "exponential" | "fixed";
-  readonly initialMs: number;
-  readonly maxMs: number;
-  readonly multiplier: number;
-  /** Fraction in [0, 1] of the delay by which it is varied. */
-  readonly jitter: number;
-};
-
-export type PlacementSpec = { readonly tags: readonly string[]; readonly mode: "any" | "all" };
-
 /** What many jobs share and firing needs: interned in replicated state, so that a job's hot row holds only a reference. */
-export type ClassSpec = {
+export type ClassSpec = Values<typeof policyRows> & {
   readonly jobType: string;
-  readonly priority: Priority;
-  readonly overlap: Overlap;
-  readonly misfire: MisfireSpec;
-  readonly retry: RetrySpec;
-  readonly timeoutMs: number;
-  readonly delivery: "at_least_once" | "at_most_once";
-  readonly placement: PlacementSpec;
   /** True when the definition carries a payload that the executor must be given. */
   readonly hasPayload: boolean;
-  // Absent in what was stored before there were these.
-  /** How many run at once: of the job, or of all with its concurrency key. */
-  readonly maxConcurrent?: number | undefined;
-  /** With the namespace in front of it, since it counts there. */
-  readonly concurrencyKey?: string | undefined;
-  /** Absent: "default". */
-  readonly queue?: string | undefined;
-  readonly resources?: ResourcesSpec | undefined;
-  /** An attempt of which nothing is heard for so long has failed. */
-  readonly heartbeatMs?: number | undefined;
   /** Absent: "default", and where a job was stored before classes had one. */
   readonly namespace?: string | undefined;
 };
 
-/** What a due time does while the job is full: it is skipped, waits, waits and stops what runs, or waits like all before it. */
-export type Overlap = "skip" | "queue" | "cancel_running" | "allow";
-
+export type MisfireSpec = ClassSpec["misfire"];
+/** The delay before attempt n+1 is initialMs, times multiplier^(n-1) if exponential, at most maxMs, and then varied by +-jitter. */
+export type RetrySpec = ClassSpec["retry"];
+export type PlacementSpec = ClassSpec["placement"];
 /** What an execution takes of its node: thousandths of a processor, mebibytes. */
-export type ResourcesSpec = { readonly cpuMilli: number; readonly memoryMib: number };
+export type ResourcesSpec = NonNullable<ClassSpec["resources"]>;
 
 /** How many executions a job may have by its own policy; those of its key are counted apart. */
 export function ownMax({ overlap, maxConcurrent, concurrencyKey }: ClassSpec): number {
@@ -157,41 +122,38 @@ export function ownMax({ overlap, maxConcurrent, concurrencyKey }: ClassSpec): n
   return concurrencyKey === undefined ? (maxConcurrent ?? usual) : usual;
 }
 
-export type JobSpec = {
+export type JobSpec = Values<typeof propertyRows> & {
   readonly schedule: WhenSpec;
   readonly class: ClassSpec;
   /** Any JSON value; null when absent. */
   readonly payload: unknown;
-  readonly namespace: string;
-  readonly description: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly paused: boolean;
-  /** What an execution gives back is kept, for those that run after it. */
-  readonly keepsResult?: boolean | undefined;
 };
 
-/** A partial change: fields absent stay as they are; `class` is merged field by field. */
-export type JobPatch = {
+/** A partial change: fields absent stay as they are; `class` is merged field by field. An empty value removes an optional field. */
+export type JobPatch = Partial<Values<Changeable<typeof propertyRows>>> & {
   readonly schedule?: WhenSpec | undefined;
   readonly class?: Partial<ClassSpec> | undefined;
   readonly payload?: unknown;
-  readonly description?: string | undefined;
-  readonly labels?: Readonly<Record<string, string>> | undefined;
-  readonly keepsResult?: boolean | undefined;
 };
 
 export function patched(spec: JobSpec, patch: JobPatch): JobSpec {
-  const merged = limitsIn(spec.namespace, { ...spec.class, ...defined(patch.class ?? {}) }, patch.class ?? {});
+  const merged = patchedClass(spec, patch.class ?? {});
+  const properties = propertyFields.filter(({ fixed }) => !fixed).map(({ key }) => [key, (patch as FieldValues)[key] ?? undefined]);
   return {
+    ...spec,
+    ...defined(Object.fromEntries(properties)),
     schedule: patch.schedule ?? spec.schedule,
     class: patch.payload === undefined ? merged : { ...merged, hasPayload: carriesPayload(patch.payload) },
     payload: patch.payload === undefined ? spec.payload : patch.payload,
-    namespace: spec.namespace,
-    description: patch.description ?? spec.description,
-    labels: patch.labels ?? spec.labels,
-    paused: spec.paused,
-    keepsResult: patch.keepsResult ?? spec.keepsResult,
   };
+}
+
+/** A change names a concurrency key without its namespace. */
+function patchedClass({ class: present, namespace }: JobSpec, changed: Partial<ClassSpec>): ClassSpec {
+  const concurrencyKey = changed.concurrencyKey && keyIn(namespace, changed.concurrencyKey);
+  const merged: Record<string, unknown> = { ...present, ...defined({ ...changed, concurrencyKey }) };
+  for (const field of policyFields) if (field.optional && isOmitted(field, merged[field.key])) merged[field.key] = undefined;
+  return { ...merged, queue: merged["queue"] ?? usualQueue(namespace), namespace: usualQueue(namespace) } as ClassSpec;
 }
 
 export const DEFAULT_QUEUE = "default";
@@ -203,23 +165,6 @@ export function usualQueue(namespace: string): string | undefined {
 
 export function keyIn(namespace: string, key: string): string {
   return `${namespace}/${key}`;
-}
-
-/** Of what changes name, 0 and "" take a limit away. A key is named without its namespace. */
-function limitsIn(namespace: string, merged: ClassSpec, changed: Partial<ClassSpec>): ClassSpec {
-  const { maxConcurrent, resources } = merged;
-  const named = changed.concurrencyKey;
-  const key = named === undefined ? merged.concurrencyKey : named && keyIn(namespace, named);
-  const takesNothing = resources === undefined || resources.cpuMilli + resources.memoryMib === 0;
-  return {
-    ...merged,
-    maxConcurrent: maxConcurrent || undefined,
-    heartbeatMs: merged.heartbeatMs || undefined,
-    concurrencyKey: key || undefined,
-    queue: merged.queue || usualQueue(namespace),
-    namespace: usualQueue(namespace),
-    resources: takesNothing ? undefined : resources,
-  };
 }
 
 /** Whether an executor needs to be handed this payload: null and {} say nothing. */

@@ -1,26 +1,18 @@
-// Owns: the stored form of a JobSpec: JSON that leaves out what is usual, so that a definition is little more than its payload. What a
-// spec means is spec.ts's; around it stands the definition (jobs/definition.ts).
-// (F1) What is left out never changes its meaning: another usual value is another form. These are not the defaults of the API.
+// The stored form of a JobSpec, and the texts by which equal schedules and equal policies are found. Every member must make the very
+// same bytes, so neither the order of keys nor what is left out ever changes (test/definition/released.test.ts).
+// The form is JSON without what is usual, which makes a definition little more than its payload.
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
 import type {
-  AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec, DaysSpec, JobSpec, MisfireSpec, PlacementSpec, RetrySpec, RuleSpec,
-  WhenSpec,
+  AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec, DaysSpec, JobSpec, RetrySpec, RuleSpec, WhenSpec,
 } from "./spec.ts";
+import { isOmitted, policyFields, propertyFields, valuesOf } from "./table.ts";
+import type { Field, FieldValues } from "./table.ts";
 
-const usual = {
-  priority: "medium",
-  misfire: { policy: "fire_once", withinMs: 60_000, max: 100 } as MisfireSpec,
-  retry: { maxAttempts: 3, backoff: "exponential", initialMs: 1_000, maxMs: 300_000, multiplier: 2, jitter: 0.1 } as RetrySpec,
-  timeoutMs: 3_600_000,
-  delivery: "at_least_once",
-  placement: { tags: [], mode: "all" } as PlacementSpec,
-  timezone: "UTC",
-  gap: "run_at_gap_end",
-  overlap: "first",
-  namespace: "default",
-} as const;
+const usual = { timezone: "UTC", gap: "run_at_gap_end", overlap: "first" } as const;
+const usualClass = { jobType: "", ...valuesOf(policyFields, "omitted"), hasPayload: false };
+const usualSpec = { schedule: undefined, class: undefined, payload: null, ...valuesOf(propertyFields, "omitted") };
 
 type StoredZone = { readonly zone?: string; readonly gap?: "skip"; readonly overlap?: "second" | "both" };
 type StoredRule =
@@ -34,66 +26,36 @@ type StoredSchedule =
   | { readonly after: readonly (readonly [string, number?])[] }
   | { readonly alert: Omit<AlertSpec, "kind"> };
 
-type Stored = StoredSchedule & {
-  readonly type: string;
-  readonly class?: Partial<ClassSpec>;
-  readonly payload?: unknown;
-  readonly namespace?: string;
-  readonly description?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly paused?: true;
-  readonly keepsResult?: true;
-};
+type Stored = StoredSchedule & FieldValues & { readonly type: string; readonly class?: Partial<ClassSpec> };
 
 export function specBytes(spec: JobSpec): Uint8Array {
   return utf8Bytes(specText(spec));
 }
 
-export function specText({ schedule, class: shared, payload, namespace, description, labels, paused, keepsResult }: JobSpec): string {
+export function specText(spec: JobSpec): string {
+  const { schedule, class: shared, payload } = spec;
   const stored: Record<string, unknown> = storedSchedule(schedule);
   stored["type"] = shared.jobType;
   const unusual = unusualIn(shared, schedule);
   if (unusual !== undefined) stored["class"] = unusual;
   if (payload !== null && payload !== undefined) stored["payload"] = payload;
-  if (namespace !== usual.namespace) stored["namespace"] = namespace;
-  if (description !== "") stored["description"] = description;
-  for (const _ in labels) {
-    stored["labels"] = labels;
-    break;
+  for (const field of propertyFields) {
+    const value = (spec as FieldValues)[field.key];
+    if (!isOmitted(field, value)) stored[field.key] = value;
   }
-  if (paused) stored["paused"] = true;
-  if (keepsResult) stored["keepsResult"] = true;
   return JSON.stringify(stored);
 }
 
 export function specFrom(bytes: Uint8Array): JobSpec {
   const stored = JSON.parse(utf8Text(bytes)) as Stored;
   const schedule = scheduleFrom(stored);
-  const payload = stored.payload ?? null;
-  return {
-    schedule,
-    class: {
-      jobType: stored.type,
-      priority: usual.priority,
-      overlap: usualOverlap(schedule),
-      misfire: usual.misfire,
-      retry: usual.retry,
-      timeoutMs: usual.timeoutMs,
-      delivery: usual.delivery,
-      placement: usual.placement,
-      ...stored.class,
-      hasPayload: carriesPayload(payload),
-    },
-    payload,
-    namespace: stored.namespace ?? usual.namespace,
-    description: stored.description ?? "",
-    labels: stored.labels ?? {},
-    paused: stored.paused ?? false,
-    ...(stored.keepsResult && { keepsResult: true }),
-  };
+  const payload = stored["payload"] ?? null;
+  const shared = { ...usualClass, jobType: stored.type, overlap: usualOverlap(schedule), hasPayload: carriesPayload(payload) };
+  const spec: Record<string, unknown> = { ...usualSpec, schedule, class: Object.assign(shared, stored.class), payload };
+  for (const { key } of propertyFields) if (stored[key] !== undefined) spec[key] = stored[key];
+  return spec as JobSpec;
 }
 
-/** What a due time does while the job is full, unless it says so. */
 const UNTIMED = [utf8Bytes('{"after"'), utf8Bytes('{"alert"')];
 
 /** Whether a stored spec is of a job that others make due: what makes it due stands first. */
@@ -101,6 +63,7 @@ export function isUntimed(bytes: Uint8Array): boolean {
   return UNTIMED.some((begin) => begin.every((byte, at) => bytes[at] === byte));
 }
 
+/** What a due time does while the job is full, unless it says so. */
 export function usualOverlap(schedule: Pick<WhenSpec, "kind">): ClassSpec["overlap"] {
   if (schedule.kind === "after" || schedule.kind === "alert") return "queue";
   return schedule.kind === "at" ? "allow" : "skip";
@@ -118,37 +81,18 @@ function unusualIn(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | 
   return made.of;
 }
 
-/** What is unusual of a class; undefined for nothing, without an object made for it. */
+/** What is unusual of a class; undefined for nothing. */
 function unusualOf(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
-  const { priority, overlap, misfire, retry, timeoutMs, delivery, placement } = shared;
-  const { maxConcurrent, concurrencyKey, queue, resources, heartbeatMs, namespace } = shared;
-  const changed = {
-    ...(priority === usual.priority ? undefined : { priority }),
-    ...(overlap === usualOverlap(schedule) ? undefined : { overlap }),
-    ...(isUsualMisfire(misfire) ? undefined : { misfire }),
-    ...(isUsualRetry(retry) ? undefined : { retry }),
-    ...(timeoutMs === usual.timeoutMs ? undefined : { timeoutMs }),
-    ...(delivery === usual.delivery ? undefined : { delivery }),
-    ...(placement.tags.length === 0 && placement.mode === usual.placement.mode ? undefined : { placement }),
-    ...(maxConcurrent === undefined ? undefined : { maxConcurrent }),
-    ...(concurrencyKey === undefined ? undefined : { concurrencyKey }),
-    ...(queue === undefined ? undefined : { queue }),
-    ...(resources === undefined ? undefined : { resources }),
-    ...(heartbeatMs === undefined ? undefined : { heartbeatMs }),
-    ...(namespace === undefined ? undefined : { namespace }),
-  };
-  return Object.keys(changed).length === 0 ? undefined : changed;
+  let unusual: Record<string, unknown> | undefined;
+  for (const field of policyFields) {
+    const value = (shared as FieldValues)[field.key];
+    if (field.key === "overlap" ? value !== usualOverlap(schedule) : !isOmitted(field, value)) (unusual ??= {})[field.key] = value;
+  }
+  return shared.namespace === undefined ? unusual : { ...unusual, namespace: shared.namespace };
 }
 
-function isUsualMisfire({ policy, withinMs, max }: MisfireSpec): boolean {
-  const { misfire } = usual;
-  return policy === misfire.policy && withinMs === misfire.withinMs && max === misfire.max;
-}
-
-export function isUsualRetry({ maxAttempts, backoff, initialMs, maxMs, multiplier, jitter }: RetrySpec): boolean {
-  const { retry } = usual;
-  const isUsualDelay = initialMs === retry.initialMs && maxMs === retry.maxMs && multiplier === retry.multiplier && jitter === retry.jitter;
-  return isUsualDelay && maxAttempts === retry.maxAttempts && backoff === retry.backoff;
+export function isUsualRetry(retry: RetrySpec): boolean {
+  return policyFields.some((field) => field.key === "retry" && isOmitted(field, retry));
 }
 
 /** "success" is what is usual. */
@@ -246,20 +190,26 @@ function inOrder(rule: RuleSpec): RuleSpec {
   return { kind: rule.kind, expression: rule.expression, timezone, gap, overlap, days: rule.days };
 }
 
-/** The text under which equal classes are interned: fields in a fixed order. */
+/** The keys of released classes in their order. Those of newer fields follow. */
+const classKeys = [
+  "jobType", "priority", "overlap", "misfire", "retry", "timeoutMs", "delivery", "placement", "hasPayload", "maxConcurrent",
+  "concurrencyKey", "queue", "resources", "namespace", "heartbeatMs",
+];
+const blankClass = Object.fromEntries(classKeys.map((key) => [key, undefined]));
+
+/** The text under which equal classes are interned. */
 export function classText(spec: ClassSpec): string {
-  const { jobType, priority, overlap, misfire, retry, timeoutMs, delivery, placement, hasPayload } = spec;
-  const { maxConcurrent, concurrencyKey, queue, resources, namespace, heartbeatMs } = spec;
-  const { policy, withinMs, max } = misfire;
-  const { maxAttempts, backoff, initialMs, maxMs, multiplier, jitter } = retry;
-  return JSON.stringify({
-    jobType, priority, overlap, misfire: { policy, withinMs, max },
-    retry: { maxAttempts, backoff, initialMs, maxMs, multiplier, jitter },
-    timeoutMs, delivery, placement: { tags: [...placement.tags].sort(), mode: placement.mode }, hasPayload,
-    maxConcurrent, concurrencyKey, queue,
-    resources: resources && { cpuMilli: resources.cpuMilli, memoryMib: resources.memoryMib },
-    namespace, heartbeatMs,
-  });
+  const { jobType, hasPayload, namespace } = spec;
+  return JSON.stringify(inFixedOrder(policyFields, spec, { ...blankClass, jobType, hasPayload, namespace }));
+}
+
+function inFixedOrder(fields: readonly Field[], values: FieldValues, out: Record<string, unknown>): FieldValues {
+  for (const { key, kind, parts } of fields) {
+    const value = values[key];
+    if (kind === "group") out[key] = value && inFixedOrder(parts, value as FieldValues, {});
+    else out[key] = kind === "tags" ? (value as readonly string[]).toSorted() : value;
+  }
+  return out;
 }
 
 /** Whether the text is of a job without due times of its own. */

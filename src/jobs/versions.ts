@@ -11,8 +11,10 @@ import { Bulk } from "./bulk.ts";
 import { commandKind, commandsOf } from "./command.ts";
 import { planType, planTypesIn, resultsAreWhole } from "./items.ts";
 import { limits } from "../limits.ts";
-import { DEFAULT_QUEUE, isTimed, usualQueue } from "../definition/spec.ts";
-import type { AnySpec, ClassSpec, DaysSpec, JobPatch, JobSpec } from "../definition/spec.ts";
+import { isTimed } from "../definition/spec.ts";
+import type { AnySpec, DaysSpec, JobPatch, JobSpec } from "../definition/spec.ts";
+import { isOmitted, policyFields, propertyFields } from "../definition/table.ts";
+import type { Field, FieldValues } from "../definition/table.ts";
 import type { Change } from "./views.ts";
 
 /** `max`: the highest state version that a build understands. Then which version each kind of command and of plan item needs. */
@@ -47,21 +49,18 @@ export function rulesOf(version: number): { readonly classesMax: number; readonl
 /** Something in a change that came with this version of the state: `field` names it to the caller, `value` what is new about it. */
 export type Need = { readonly version: number; readonly field: string; readonly value?: string };
 
-/** What a definition, or a change of one, has that came later than the first version: what is new goes here. */
-function needsOf(
-  { schedule, class: shared, payload, keepsResult, namespace = "default" }: JobPatch & Partial<Pick<JobSpec, "namespace">>,
-): Need[] {
+/** What a definition, or a change of one, has that came later than the first version: fields say so in their rows. */
+function needsOf(patch: JobPatch & Partial<Pick<JobSpec, "namespace">>): Need[] {
+  const { schedule, class: shared, payload, namespace = "default" } = patch;
   const needs: Need[] = [];
   if (schedule !== undefined && !isTimed(schedule)) needs.push({ version: 2, field: schedule.kind === "alert" ? "alert" : "depends_on" });
-  if (keepsResult) needs.push({ version: 2, field: "keep_result" });
+  needs.push(...newFields(propertyFields, patch, namespace));
   if ((shared?.jobType ?? "shell") === "shell" && isCommand(payload)) {
     if ("stdin" in payload) needs.push({ version: 2, field: "payload.stdin" });
     const cwd = "cwd" in payload ? String(payload.cwd) : "";
     if (/^~(?:\/|$)/.test(cwd)) needs.push({ version: 2, field: "payload.cwd", value: cwd });
   }
-  for (const [field, value] of newFields(shared ?? {}, namespace)) {
-    needs.push({ version: 2, field, ...(value === undefined ? {} : { value }) });
-  }
+  needs.push(...newFields(policyFields, shared ?? {}, namespace));
   if (schedule?.kind === "any" || schedule?.kind === "days") needs.push({ version: 2, field: newInSchedule(schedule) });
   const marked = schedule?.kind === "cron" && schedule.days !== undefined;
   if (marked) needs.push({ version: 2, field: "schedule.cron", value: schedule.expression });
@@ -75,20 +74,14 @@ function newInSchedule(schedule: AnySpec | DaysSpec): string {
   return `schedule.${bounds.find(([, bound]) => bound !== undefined)?.[0] ?? "any_of"}`;
 }
 
-/**
- * Of a class: those that limit what runs at once. That a job is in the queue of its namespace is no wish of its maker, and to take back
- * what no job can have changes nothing.
- */
-function newFields(shared: Partial<ClassSpec>, namespace: string): [string, string?][] {
-  const { overlap, maxConcurrent, concurrencyKey, queue, resources, heartbeatMs } = shared;
-  const fields: [string, string?][] = [];
-  if (overlap === "queue" || overlap === "cancel_running") fields.push(["overlap", overlap]);
-  if (maxConcurrent) fields.push(["max_concurrent"]);
-  if (concurrencyKey) fields.push(["concurrency_key"]);
-  if (queue && queue !== usualQueue(namespace) && queue !== DEFAULT_QUEUE) fields.push(["queue", queue]);
-  if (heartbeatMs) fields.push(["heartbeat_timeout"]);
-  if (resources && resources.cpuMilli + resources.memoryMib > 0) fields.push(["resources"]);
-  return fields;
+/** To remove what no job can have changes nothing, and needs no version. */
+function newFields(fields: readonly Field[], values: FieldValues, namespace: string): Need[] {
+  return fields.flatMap((field) => {
+    const { name, since: version, isNew } = field;
+    const value = values[field.key] ?? undefined;
+    if (version === undefined || isOmitted(field, value) || isNew?.(value, namespace) === false) return [];
+    return { version, field: name, ...(isNew && { value: String(value) }) };
+  });
 }
 
 /** A change may leave the type as it is, so that the payload must tell it. */

@@ -89,7 +89,7 @@ test("an alert that could not be delivered says so before all else", () => {
 
 test("a job that runs after others is told in options", () => {
   const fields = { job_type: "noop", depends_on: [{ job_id: "a", on: "success" }, { job_id: "b", on: "completion" }], keep_result: true };
-  const told = "pawl job add --type noop --after a --after b:completion --keep-result";
+  const told = "pawl job add --type noop --keep-result --after a --after b:completion";
   assert.equal(definitionCommand(["pawl", "job", "add"], fields), told);
 });
 

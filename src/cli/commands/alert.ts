@@ -12,7 +12,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { pairs } from "../jobwork.ts";
 import { plain } from "../output.ts";
 import { alertTable } from "../views.ts";
-import { collect } from "./definejob.ts";
+import { collect } from "../fieldflags.ts";
 import { showDone } from "./showing.ts";
 
 type FormName = keyof typeof alertForms;

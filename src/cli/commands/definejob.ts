@@ -6,6 +6,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { Client, JobUpdate, NewJob, Submitted } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { collect, fieldOptions } from "../fieldflags.ts";
 import { jobBody, needsJob, newJobBody, typedJob } from "../jobbody.ts";
 import type { BodyInputs, JobFlags, Typed } from "../jobbody.ts";
 import { commandOf } from "../words.ts";
@@ -30,16 +31,14 @@ Examples:
   pawl job get report --json > job.json; pawl job update report --file job.json`;
 
 export function addDefine(job: Command, context: Context): void {
-  withBody(job.command("add").argument("[command...]", "after --: what a shell job or a container runs"))
+  withBody(job.command("add").argument("[command...]", "after --: what a shell job or a container runs"), true)
     .description("submit a job; without a time it runs once, now")
     .option("--id <id>", "its id; made by the server when absent")
     .option("--type <type>", "http, shell, container, noop or a plugin's; http with --url, shell with a command")
-    .option("--namespace <name>", "its namespace; the one that you may write in when absent, else default")
-    .option("--paused", "submit it paused")
     .option("--key <key>", "Idempotency-Key: submitting again with the same one does nothing twice")
     .addHelpText("after", addExamples)
     .action((words: string[], _: unknown, command: Command) => add(words, command.optsWithGlobals<Flags>(), context));
-  withBody(job.command("update").argument("<job>").argument("[command...]", "after --: what a shell job or a container runs"))
+  withBody(job.command("update").argument("<job>").argument("[command...]", "after --: what a shell job or a container runs"), false)
     .description("change what is named; all else stays")
     .option("--unset <field>", "take a field back, like description, retry.jitter or labels.team", collect)
     .addHelpText("after", updateExamples)
@@ -68,7 +67,7 @@ async function update(id: string, words: readonly string[], flags: Flags, contex
   if (flags.json) return;
   const blockers = await blockersOf(id, client);
   tellBlockers(blockers, context);
-  if (blockers === undefined && flags.tag !== undefined) await tellPlaces((await client.jobs.get(id)).placement, client, context);
+  if (blockers === undefined && "placement" in typed.fields) await tellPlaces((await client.jobs.get(id)).placement, client, context);
 }
 
 /** (D1) */
@@ -96,14 +95,9 @@ async function whole(input: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   return Buffer.concat(pieces);
 }
 
-/** For an option that may be given several times. */
-export function collect(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, value];
-}
-
 /** The flags that submitting and changing share. */
-function withBody(command: Command): Command {
-  return command
+function withBody(command: Command, isNewJob: boolean): Command {
+  command
     .option("--file <file>", "JSON of the fields, as in the API or as `pawl job get --json` shows them; - for standard input")
     .option("--cron <expression>", "cron expression of 5 fields, or 6 with seconds; several times for several", collect)
     .option("--tz <zone>", "its IANA time zone; UTC when absent")
@@ -120,28 +114,13 @@ function withBody(command: Command): Command {
     .option("--at <instant>", "once, like 2026-11-21T09:30:00Z")
     .option("--in <duration>", "once, this long from now")
     .option("--after <job>", "after each run of this job that succeeds; job:failure or job:completion for others", collect)
-    .option("--keep-result", "keep what it gives back, up to 4 KiB, for those that run after it")
-    .option("--priority <priority>", "high, medium or low")
     .option("--payload <json>", "JSON, or @file")
     .option("--url <url>", "what an http job calls")
     .option("--method <method>", "its method")
     .option("--header <name:value>", "one of its headers", collect)
     .option("--body <text>", "its body, or @file")
     .option("--image <image>", "what a container job runs, with the command after -- if there is one")
-    .option("--stdin <text>", "what a command reads from its standard input, or @file")
-    .option("--description <text>", "a note")
-    .option("--label <name=value>", "one of its labels", collect)
-    .option("--tag <tags>", "run on nodes with these tags, comma separated", collect)
-    .option("--max-attempts <n>", "how often it is tried")
-    .option("--retry-delay <duration>", "delay before the second attempt")
-    .option("--timeout <duration>", "time limit of an attempt")
-    .option("--heartbeat-timeout <duration>", "an attempt of which nothing is heard for so long has failed")
-    .option("--overlap <policy>", "skip, queue, cancel_running or allow: a due time while it still runs")
-    .option("--max-concurrent <n>", "how many run at once: of the job, or of all with its concurrency key")
-    .option("--concurrency-key <key>", "jobs with the same key share that limit, like customer-7")
-    .option("--queue <name>", "the queue that it waits in; that of its namespace when absent")
-    .option("--cpu <n>", "processors that it needs of a node, like 0.5")
-    .option("--memory <mib>", "memory that it needs of a node, in MiB or like 2g")
-    .option("--misfire <policy>", "fire_once, fire_all or skip: due times that were missed")
-    .option("--at-most-once", "never start it a second time, even if its outcome is unknown");
+    .option("--stdin <text>", "what a command reads from its standard input, or @file");
+  for (const option of fieldOptions(isNewJob)) command.addOption(option);
+  return command;
 }

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
-import { numberOf } from "../jobbody.ts";
+import { numberOf } from "../fieldflags.ts";
 import { plain } from "../output.ts";
 
 export function addNamespace(program: Command, context: Context): void {

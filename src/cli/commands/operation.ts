@@ -10,7 +10,7 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { numberOf } from "../jobbody.ts";
+import { numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
 import { plain } from "../output.ts";
 import { progress } from "../progress.ts";

@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { Queue, QueueChange } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
-import { numberOf } from "../jobbody.ts";
+import { numberOf } from "../fieldflags.ts";
 import { queueTable } from "../views.ts";
 import { showDone, showOne } from "./showing.ts";
 

@@ -1,0 +1,136 @@
+// The fields of a job, one row each. API shapes, types, parsing, the stored form, version checks, flags, the dashboard's lists and the
+// manual's table all come from these rows (docs/adding.md). Rules that span several fields are code, in api/parse.ts, and so are
+// `job_type`, `payload`, `schedule`, `depends_on` and `alert`. New rows go at the end of their table: its order is the stored order.
+
+import { limits } from "../limits.ts";
+import type { Rows } from "./row.ts";
+
+export const QUEUE_NAME = "^(?!\\.{1,2}$)[A-Za-z0-9._-]{1,63}$";
+export const NAMESPACE = "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$";
+
+/** What decides when and where a job runs. Stored once for all jobs that agree on all of them. */
+export const policyRows = {
+  priority: {
+    key: "priority", kind: "word", words: ["high", "medium", "low"], omitted: "medium",
+    flag: "--priority <priority>", help: "which jobs go first when slots are short",
+  },
+  overlap: {
+    key: "overlap", kind: "word", words: ["allow", "skip", "queue", "cancel_running"], omitted: "skip",
+    otherwise: "`skip`; `allow` for a job that runs once; `queue` with `depends_on` or `alert`",
+    since: 2, isNew: (word: unknown) => word === "queue" || word === "cancel_running",
+    flag: "--overlap <policy>", help: "what happens if it is due while it still waits or runs",
+    see: "schedules.md#a-run-that-is-still-going",
+  },
+  misfire: {
+    key: "misfire", kind: "group",
+    parts: {
+      policy: {
+        key: "policy", kind: "word", words: ["fire_once", "fire_all", "skip"], omitted: "fire_once",
+        flag: "--misfire <policy>", help: "what happens to due times that were missed", see: "schedules.md#times-that-were-missed",
+      },
+      within: {
+        key: "withinMs", kind: "duration", omitted: 60_000, default: limits.misfireWithinDefaultMs,
+        help: "how late a run may start before it counts as missed",
+      },
+      max: {
+        key: "max", kind: "integer", schema: { minimum: 1, maximum: limits.missedPerRangeMax },
+        omitted: 100, default: limits.misfireMaxDefault, help: "how many missed runs `fire_all` makes up for",
+      },
+    },
+  },
+  retry: {
+    key: "retry", kind: "group",
+    parts: {
+      max_attempts: {
+        key: "maxAttempts", kind: "integer", schema: { minimum: 1, maximum: limits.attemptsMax }, omitted: 3,
+        flag: "--max-attempts <n>", help: "how many attempts a run gets",
+      },
+      backoff: { key: "backoff", kind: "word", words: ["exponential", "fixed"], omitted: "exponential", help: "whether the delay grows" },
+      initial_delay: {
+        key: "initialMs", kind: "duration", omitted: 1_000, flag: "--retry-delay <duration>", help: "the delay before the second attempt",
+      },
+      max_delay: {
+        key: "maxMs", kind: "duration", omitted: 300_000, help: "the longest delay; a longer `initial_delay` raises the default",
+      },
+      multiplier: {
+        key: "multiplier", kind: "number", schema: { minimum: 1, maximum: 100 }, omitted: 2,
+        help: "the factor by which an exponential delay grows",
+      },
+      jitter: {
+        key: "jitter", kind: "number", schema: { minimum: 0, maximum: 1 }, omitted: 0.1, help: "the fraction by which a delay varies",
+      },
+    },
+  },
+  timeout: {
+    key: "timeoutMs", kind: "duration", minMs: 1, omitted: 3_600_000, default: limits.timeoutDefaultMs,
+    flag: "--timeout <duration>", help: "the time limit of an attempt",
+  },
+  delivery: {
+    key: "delivery", kind: "word", words: ["at_least_once", "at_most_once"], omitted: "at_least_once",
+    flag: "--at-most-once", sets: "at_most_once", help: "with at_most_once, a run whose outcome is unknown never starts again",
+    see: "running.md#when-an-effect-must-not-happen-twice",
+  },
+  placement: {
+    key: "placement", kind: "group",
+    parts: {
+      tags: { key: "tags", kind: "tags", flag: "--tag <tags>", help: "run only on nodes with these tags" },
+      mode: { key: "mode", kind: "word", words: ["any", "all"], omitted: "all", help: "how many of the tags a node needs" },
+    },
+  },
+  max_concurrent: {
+    key: "maxConcurrent", kind: "integer", optional: true, otherwise: "1; no limit with overlap `allow`", since: 2,
+    schema: { minimum: 1, maximum: limits.liveExecutionsMax, description: "Executions that may run at once" },
+    flag: "--max-concurrent <n>", help: "how many run at once: of this job, or of all jobs with its concurrency key",
+    see: "sharing.md#only-one-at-a-time",
+  },
+  /** Inside, its namespace stands in front of it. */
+  concurrency_key: {
+    key: "concurrencyKey", kind: "text", optional: true, since: 2,
+    schema: { pattern: "^[^\\u0000-\\u001f\\u007f]{1,128}$", description: "1 to 128 characters, like customer-7" },
+    flag: "--concurrency-key <key>", help: "jobs of a namespace that have the same key share that limit",
+  },
+  queue: {
+    key: "queue", kind: "text", optional: true, otherwise: "that of its namespace",
+    schema: { pattern: QUEUE_NAME, description: "1 to 63 of letters, digits, . _ -" },
+    since: 2, isNew: (name: unknown, namespace: string) => name !== namespace && name !== "default",
+    flag: "--queue <name>", help: "where it waits for a slot, if not in its namespace's queue", see: "sharing.md#teams-share-fairly",
+  },
+  resources: {
+    key: "resources", kind: "group", optional: true, since: 2,
+    parts: {
+      cpu: {
+        key: "cpuMilli", kind: "processors",
+        schema: { minimum: 0.001, maximum: 1_024, description: "Processors that an execution needs, like 0.5" },
+        flag: "--cpu <n>", help: "how many processors a node must have free, like 0.5", see: "sharing.md#a-job-that-needs-a-large-machine",
+      },
+      memory_mb: {
+        key: "memoryMib", kind: "mebibytes",
+        schema: { minimum: 1, maximum: limits.memoryMaxMib, description: "MiB of memory that it needs" },
+        flag: "--memory <mib>", help: "how many MiB of memory a node must have free",
+      },
+    },
+  },
+  heartbeat_timeout: {
+    key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
+    flag: "--heartbeat-timeout <duration>", help: "an attempt that is silent for this long fails", see: "running.md#work-that-takes-hours",
+  },
+} as const satisfies Rows;
+
+/** What is stored with each job. */
+export const propertyRows = {
+  namespace: {
+    key: "namespace", kind: "text", schema: { pattern: NAMESPACE, description: "1 to 63 of a-z, 0-9, and - inside" },
+    omitted: "default", otherwise: "the only one that you may write in, or else `default`", fixed: true,
+    flag: "--namespace <name>", help: "the namespace that it belongs to",
+  },
+  description: {
+    key: "description", kind: "text", schema: { maxLength: limits.descriptionMaxChars }, flag: "--description <text>", help: "a note",
+  },
+  labels: { key: "labels", kind: "labels", flag: "--label <name=value>", help: "names and values to find it by" },
+  paused: { key: "paused", kind: "boolean", fixed: true, flag: "--paused", help: "create it paused" },
+  keep_result: {
+    key: "keepsResult", kind: "boolean", optional: true, since: 2,
+    schema: { description: "What an execution gives back is kept, for those that run after it" },
+    flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it", see: "chains.md#hand-on-results",
+  },
+} as const satisfies Rows;
