@@ -192,3 +192,21 @@ test("who leaves the cluster gets no snapshot any more, and keeps nobody waiting
   assert.deepEqual(offered, ["b", "d"]);
   assert.equal(sender.progress?.peer, "d");
 });
+
+test("a member that is down doesn't keep one that is up from its snapshot, which a majority may depend on", () => {
+  const failed: string[] = [];
+  const sender = new SnapshotSender("a.1", {
+    send: () => true,
+    begin: () => ({ next: async () => undefined, close: () => undefined }),
+    failed: (peer) => void failed.push(peer),
+    wake: () => undefined,
+  });
+  const servedAt = (nowMs: number, ...up: string[]): string | undefined => {
+    sender.tick(1, nowMs, (peer) => up.includes(peer));
+    return sender.progress?.peer;
+  };
+  for (const peer of ["b", "c", "d"]) sender.need(peer);
+  const lateMs = limits.memberSilentMs + 1;
+  assert.deepEqual([servedAt(0, "b"), servedAt(lateMs - 1, "d"), servedAt(lateMs, "b", "d"), servedAt(lateMs)], ["b", "b", "b", "b"]);
+  assert.deepEqual([servedAt(lateMs, "d"), failed], ["d", ["b"]]);
+});

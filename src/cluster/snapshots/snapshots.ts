@@ -131,7 +131,7 @@ export class Snapshots {
     const { role, term, peers } = this.parts.raft.status();
     if (role !== "leader") return this.sender.stop();
     for (const peer of peers) if (peer.state !== "snapshot") this.sender.caughtUp(peer.id);
-    this.sender.tick(term, nowMs);
+    this.sender.tick(term, nowMs, (id) => peers.some((peer) => peer.id === id && peer.recentActive));
   }
 
   stop(): void {

@@ -3,7 +3,8 @@
 // (X1) One copy at a time, one chunk on its way: a copy takes what the disk and the link can spare, and no more memory than a chunk.
 // (X2) A chunk is sent again until the receiver wants the next one; it is made once. Who wants an earlier one, and says so again (a
 //      word may be late), has lost what it had, and gets a new copy.
-// (X3) A receiver that is silent for too long is given up; the core asks again when it is heard.
+// (X3) A receiver that is silent for too long is given up; the core asks again when it is heard. One that is down gives way to one
+//      that is up much sooner: the majority may depend on that one.
 
 import { messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -67,8 +68,11 @@ export class SnapshotSender {
   }
 
   /** Sends what is due in this term, or gives up on who is silent. */
-  tick(term: number, nowMs: number): void {
-    this.sending ??= this.begin(nowMs);
+  tick(term: number, nowMs: number, isUp: (peer: string) => boolean = () => true): void {
+    const { sending: before } = this;
+    const isDown = before !== undefined && nowMs - before.heardAtMs > limits.memberSilentMs && !isUp(before.peer);
+    if (isDown && this.waiting.some(isUp)) this.end(before, "it doesn't answer, and another member is waiting");
+    this.sending ??= this.begin(nowMs, isUp);
     const { sending } = this;
     if (sending === undefined) return;
     if (nowMs - sending.heardAtMs > limits.snapshotSilenceMaxMs) return this.end(sending, "it was silent for too long");
@@ -78,8 +82,8 @@ export class SnapshotSender {
     this.io.send(peer, chunk === undefined ? { kind: "offer", term, copy } : { kind: "chunk", term, copy, number, bytes: chunk });
   }
 
-  private begin(nowMs: number): Sending | undefined {
-    const peer = this.waiting.shift();
+  private begin(nowMs: number, isUp: (peer: string) => boolean): Sending | undefined {
+    const [peer] = this.waiting.splice(Math.max(0, this.waiting.findIndex(isUp)), 1);
     if (peer === undefined) return undefined;
     const copy = `${this.prefix}.${++this.copies}`;
     const source = this.io.begin(copy);
