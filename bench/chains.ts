@@ -129,9 +129,11 @@ async function send(cluster: BenchCluster, node: BenchNode, lines: readonly Line
 /** The executions of all jobs with ids that begin so, once they have completed. */
 async function done(cluster: BenchCluster, node: BenchNode, prefix: string, count: number): Promise<Execution[]> {
   for (const untilMs = performance.now() + DRAIN_MAX_MS; performance.now() < untilMs; await wait(500)) {
-    const waiting = await ask<readonly unknown[]>(cluster, node, `/jobs?prefix=${prefix}&status=waiting&limit=1`);
-    const due = await ask<readonly unknown[]>(cluster, node, `/jobs?prefix=${prefix}&status=scheduled&limit=1`);
-    if (waiting.length + due.length === 0) break;
+    let left = 0;
+    for (const status of ["waiting", "scheduled", "queued", "running"]) {
+      left ||= (await ask<readonly unknown[]>(cluster, node, `/jobs?prefix=${prefix}&status=${status}&limit=1`)).length;
+    }
+    if (left === 0) break;
   }
   const found: Execution[] = [];
   const headers = { authorization: `Bearer ${cluster.token}` };
