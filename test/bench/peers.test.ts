@@ -14,7 +14,7 @@ const { sides, missing } = sidesHere();
 describe("each side does every work in small", () => {
   // Three nodes of Pawl differ from one by a number; they are measured in full only.
   for (const side of sides.filter(({ facts }) => facts.name !== "pawl, three nodes")) {
-    test(side.facts.name, { timeout: 280_000 }, async (context) => {
+    test(side.facts.name, async (context) => {
       for (const sentence of missing) context.diagnostic(sentence);
       const comparison = new Comparison(smokeSizes);
       const all = (await Promise.all(Object.keys(works).map((work) => comparison.run(side, work)))).flat();

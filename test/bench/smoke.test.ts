@@ -18,7 +18,7 @@ describe("each benchmark runs in small", { concurrency: 2 }, () => {
   // Three nodes are enough once, with submits.
   const one = (bench: Bench): BenchRun[] => runsOf(bench).slice(bench.name === "submit" ? -1 : 0).slice(0, 1);
   for (const { name, nodes, run } of benches.filter(({ name }) => !alike.has(name)).flatMap(one)) {
-    test(name, { timeout: 240_000 }, async () => {
+    test(name, async () => {
       const figures = await run("smoke", nodes === undefined ? {} : { nodes });
       assert.ok(figures.length > 0, "it gives figures");
       for (const { figure, value, unit } of figures) {

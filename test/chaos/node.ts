@@ -8,6 +8,7 @@ import type { Transport } from "../../src/client/transport.ts";
 import { textOf } from "../../src/client/caller.ts";
 import { TransportError } from "../../src/client/transport.ts";
 import type { Cluster } from "../../src/client/index.ts";
+import { underLoad } from "../support/load.ts";
 import type { FakeClock } from "./fakeclock.ts";
 import type { DiskFaults } from "./shim/diskfaults.ts";
 
@@ -112,7 +113,8 @@ export class ChaosNode {
     const { transport, url, token } = this.options;
     const headers = { authorization: `Bearer ${token}` };
     try {
-      const response = await transport.send({ server: url, method: "GET", path, headers, signal: AbortSignal.timeout(LOOK_MS) });
+      const signal = AbortSignal.timeout(underLoad(LOOK_MS));
+      const response = await transport.send({ server: url, method: "GET", path, headers, signal });
       const text = await textOf(response);
       return response.status < 300 ? text : undefined;
     } catch (error) {

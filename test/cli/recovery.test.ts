@@ -178,7 +178,7 @@ test("resync touches nothing when the others do not answer, do not know the node
   await refused({}, 2, /a is the only member in its settings: name another one with --server/, single.flags);
 });
 
-test("no node starts on a directory that must not be started on, nor when the note cannot be read", { timeout: 30_000 }, async (t) => {
+test("no node starts on a directory that must not be started on, nor when the note cannot be read", async (t) => {
   const place = placed(t);
   used(place);
   writeStandstill(place.dataDir, { atMs: NOW_MS, reason: "a block of history fails its checksum", by: "damage" });

@@ -2,6 +2,7 @@
 
 import type { TestContext } from "node:test";
 import type { Page as Tab } from "playwright-core";
+import { underLoad } from "../support/load.ts";
 import { until } from "../support/processes.ts";
 
 export const WITHIN_MS = 60_000;
@@ -39,7 +40,7 @@ export class BrowserPage extends Page {
     super();
     this.tab = tab;
     this.api = api;
-    tab.setDefaultTimeout(WITHIN_MS);
+    tab.setDefaultTimeout(underLoad(WITHIN_MS));
   }
 
   open(address: string): Promise<unknown> {

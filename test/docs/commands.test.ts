@@ -185,7 +185,7 @@ test("every configuration of the manual is read", async (t) => {
   }
 });
 
-test("every command of the manual ends with 0, on the cluster that the manual sets up", { timeout: 280_000 }, async (t) => {
+test("every command of the manual ends with 0, on the cluster that the manual sets up", async (t) => {
   const own = await stage(t);
   const pages = manualPages();
   const cluster = pages.find(({ path }) => path === CLUSTER) as Page;

@@ -10,6 +10,7 @@ import { dirname, join } from "node:path";
 import { SMTPServer } from "smtp-server";
 import { run } from "../../src/cli/program.ts";
 import { realSystem } from "../../src/system.ts";
+import { underLoad } from "../support/load.ts";
 import { Pawl } from "../support/processes.ts";
 import { root } from "./pages.ts";
 
@@ -40,7 +41,7 @@ export async function pawl(words: readonly string[], env: Readonly<Record<string
 export function inShell(line: string, env: Readonly<Record<string, string>>): Promise<Said> {
   const path = `${join(root, "bin")}:${dirname(process.execPath)}:${process.env["PATH"] ?? ""}`;
   return new Promise((resolve) => {
-    const child = execFile("bash", ["-c", line], { env: { PATH: path, ...env }, timeout: 60_000 }, (error, stdout, stderr) =>
+    const child = execFile("bash", ["-c", line], { env: { PATH: path, ...env }, timeout: underLoad(60_000) }, (error, stdout, stderr) =>
       resolve({ code: error === null ? 0 : (child.exitCode ?? 1), text: `${stdout}${stderr}` }));
   });
 }

@@ -187,7 +187,7 @@ test("ten thousand small frames", async (t) => {
   await closeAll(a, b);
 });
 
-test("silent connections that fill the peer port keep no member out, and push none out", { timeout: 60_000 }, async (t) => {
+test("silent connections that fill the peer port keep no member out, and push none out", async (t) => {
   const ports = await freePorts("a", "b");
   const [a, b] = [makeNode("a", ports), makeNode("b", ports)];
   const sockets: Socket[] = [];

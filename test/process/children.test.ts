@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Client, NewJob } from "../../src/client/index.ts";
+import { underLoad } from "../support/load.ts";
 import { TOKEN, launcher, layOut, processesNaming, program, root, temporaryFolder, until } from "../support/processes.ts";
 import type { RealNode } from "../support/processes.ts";
 
@@ -22,7 +23,7 @@ const STREAMS = "0, 1, 2";
 /** Node itself only takes care of the first few descriptors that it was started with. */
 const LEFT_OPEN_FD = 200;
 /** A test's own timeout ends neither a call that blocks nor a child. */
-const bounded = { timeout: 240_000, killSignal: "SIGKILL" } as const;
+const bounded = { timeout: underLoad(240_000), killSignal: "SIGKILL" } as const;
 
 const PLUGIN = `import { exec, execSync } from "node:child_process";
 import { promisify } from "node:util";

@@ -8,6 +8,7 @@ import type { TestContext } from "node:test";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Client, Execution } from "../../src/client/index.ts";
+import { underLoad } from "../support/load.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import type { RealCluster } from "../support/processes.ts";
 
@@ -75,7 +76,7 @@ test("leaders die between an end and what follows it: each runs once, each failu
   const { nodes, client } = cluster;
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
-  const soon = new Date(Date.now() + 2_000).toISOString();
+  const soon = new Date(Date.now() + underLoad(2_000)).toISOString();
   const http = (path: string): object => {
     return { job_type: "http", payload: { url: target.url(path), method: "POST" }, retry: { max_attempts: 1 } };
   };

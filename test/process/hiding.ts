@@ -72,9 +72,11 @@ async function tellsAll(apis: readonly string[], id: string): Promise<string> {
     "events?after=0", "cluster", "metrics", "dead-letters",
   ];
   const read = async (url: string): Promise<string> => {
-    const answer = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` }, signal: AbortSignal.timeout(1_000) });
-    let text = "";
+    const enough = new AbortController();
+    const answer = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` }, signal: enough.signal });
     // The stream of events does not end.
+    if (url.includes("/events")) setTimeout(() => enough.abort(), 1_000);
+    let text = "";
     try {
       for await (const piece of answer.body ?? []) text += Buffer.from(piece).toString();
     } catch (error) {

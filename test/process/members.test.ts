@@ -25,7 +25,7 @@ async function layOutJoining(t: TestContext, { folder, client }: RealCluster): P
   return { node, peer, api };
 }
 
-test("a node joins, votes, leads, starts again, is wiped and refused, and is removed", { timeout: 180_000 }, async (t) => {
+test("a node joins, votes, leads, starts again, is wiped and refused, and is removed", async (t) => {
   const cluster = await layOut(t, ["a", "b", "c"]);
   for (const node of cluster.nodes) node.start();
   for (const node of cluster.nodes) await node.ready();

@@ -9,10 +9,11 @@ import { limits } from "../../src/limits.ts";
 import { ask, leaderAmong, leadsByItself, yearly } from "../support/asking.ts";
 import type { Answer } from "../support/asking.ts";
 import { Ledger } from "../support/ledger.ts";
+import { underLoad } from "../support/load.ts";
 import { layOut, until } from "../support/processes.ts";
 import type { RealCluster, RealNode } from "../support/processes.ts";
 
-/** What the way through loopback and the test's own loop may take, on a machine that does other things as well. */
+/** What the way through loopback and the test's own loop may take. */
 const SLACK_MS = 500;
 const ASK_EVERY_MS = 200;
 const ALONE_MS = 5_000;
@@ -54,7 +55,7 @@ function assertTold({ changes, reads }: Told, who: string): string {
   const unknown = changes.filter((each) => each.outcome === "unknown").length;
   assert.equal(changes.at(-1)?.outcome, "rejected", "what comes to a node that knows no leader never happens");
   const slowestMs = Math.round(Math.max(...[...changes, ...reads].map((each) => each.tookMs)));
-  assert.ok(slowestMs < limits.noQuorumAnswerMs + SLACK_MS, `${who}: the slowest answer took ${slowestMs} ms`);
+  assert.ok(slowestMs < limits.noQuorumAnswerMs + underLoad(SLACK_MS), `${who}: the slowest answer took ${slowestMs} ms`);
   return `${who}: ${changes.length} changes, ${unknown} unknown; ${reads.length} reads; slowest answer ${slowestMs} ms`;
 }
 

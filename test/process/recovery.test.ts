@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Execution } from "../../src/client/index.ts";
+import { underLoad } from "../support/load.ts";
 import { layOut, ran, until } from "../support/processes.ts";
 import type { RealCluster, RealNode } from "../support/processes.ts";
 import { hides, useSecrets } from "./hiding.ts";
@@ -48,7 +49,7 @@ function flip(path: string, at: number): void {
   closeSync(file);
 }
 
-test("a node whose log is damaged says so, is resynchronised by one command, and votes again", { timeout: 120_000 }, async (t) => {
+test("a node whose log is damaged says so, is resynchronised by one command, and votes again", async (t) => {
   const cluster = await started(t, ["a", "b", "c"]);
   const { client, nodes } = cluster;
   await client.jobs.submit({ job_id: "beat", job_type: "noop", schedule: { every: "PT1S" } });
@@ -79,7 +80,7 @@ test("a node whose log is damaged says so, is resynchronised by one command, and
   });
 });
 
-test("a node that finds damage while it runs ends, and does not start on these data again", { timeout: 90_000 }, async (t) => {
+test("a node that finds damage while it runs ends, and does not start on these data again", async (t) => {
   const cluster = await started(t, ["a"]);
   const [a] = cluster.nodes as [RealNode];
   await cluster.client.jobs.submit({ job_id: "beat", job_type: "noop", schedule: { every: "PT1S" } });
@@ -103,7 +104,7 @@ test("a node that finds damage while it runs ends, and does not start on these d
   assert.match(a.process?.stderr ?? "", /must not be started on since .*: .*; run `pawl resync`/);
 });
 
-test("a backup of a running cluster begins another one elsewhere, which does not run the past", { timeout: 120_000 }, async (t) => {
+test("a backup of a running cluster begins another one elsewhere, which does not run the past", async (t) => {
   const cluster = await started(t, ["a", "b", "c"]);
   const { client, folder, nodes } = cluster;
   const servers = ["--server", nodes.map(({ api }) => api).join(","), "--token-file", join(folder, "admin.token")];
@@ -112,7 +113,8 @@ test("a backup of a running cluster begins another one elsewhere, which does not
     client.jobs.submit({ job_id: `load-${at}`, job_type: "noop", schedule_time: "2030-01-01T00:00:00Z" }));
   await until("the job has run", 30_000, async () => (await executionsOf(cluster, "beat")).length > 1);
   await useSecrets(t, cluster);
-  await client.jobs.submit({ job_id: "last", job_type: "noop", schedule_time: new Date(Date.now() + 5_000).toISOString() });
+  const afterBackup = new Date(Date.now() + underLoad(5_000)).toISOString();
+  await client.jobs.submit({ job_id: "last", job_type: "noop", schedule_time: afterBackup });
   const file = join(folder, "a.pawl");
   assert.match(await pawl(["backup", file, ...servers]), /a\.pawl is whole: .* cluster process/);
   await Promise.all(load);
@@ -152,7 +154,7 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   assert.ok(beats.every(({ status, reason }) => status !== "missed" || reason !== "misfire"), "no misfire policy applied to the past");
 });
 
-test("what is left of a cluster goes on by force, and refuses the others", { timeout: 120_000 }, async (t) => {
+test("what is left of a cluster goes on by force, and refuses the others", async (t) => {
   const cluster = await started(t, ["a", "b", "c"]);
   const { client, nodes } = cluster;
   await client.jobs.submit({ job_id: "beat", job_type: "noop", schedule: { every: "PT1S" } });

@@ -11,7 +11,7 @@ const PAYLOAD = { url: "https://example.invalid/", method: "POST", body: "x".rep
 const JOBS = 60;
 const FAR = "2040-01-01T00:00:00Z";
 
-test("a node that lacks the log is sent the state, is killed and starts again on it, and leads", { timeout: 180_000 }, async (t) => {
+test("a node that lacks the log is sent the state, is killed and starts again on it, and leads", async (t) => {
   const { nodes, client } = await layOut(t, ["a", "b", "c"]);
   const settings = { PAWL_STORAGE_LOG_KEEP_MIB: "1" };
   for (const node of nodes) node.start(settings);

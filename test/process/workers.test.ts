@@ -44,7 +44,7 @@ async function alerted(client: Client, api: string): Promise<void> {
   }
 }
 
-test("workers take work, outlive the member that they speak to, and leave in order", { timeout: 120_000 }, async (t) => {
+test("workers take work, outlive the member that they speak to, and leave in order", async (t) => {
   const { nodes, folder, client } = await layOut(t, ["n1", "n2", "n3"]);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));

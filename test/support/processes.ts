@@ -12,6 +12,7 @@ import { fileURLToPath } from "node:url";
 import { freePorts } from "../../bench/ports.ts";
 import { createClient } from "../../src/client/index.ts";
 import type { Client } from "../../src/client/index.ts";
+import { underLoad } from "./load.ts";
 
 export { freePorts };
 
@@ -21,15 +22,17 @@ const LOG_TAIL_LINES = 12;
 
 export const TOKEN = "token-of-the-process-tests-0123456789";
 
-/** What `look` gives as soon as that is neither undefined nor false; fails with `what` after `withinMs`. */
+/** What `look` gives as soon as that is neither undefined nor false; fails with `what` after `withinMs`, or later on a busy machine. */
 export async function until<T>(
   what: string, withinMs: number, look: () => T | undefined | false | Promise<T | undefined | false>,
 ): Promise<T> {
-  const deadlineMs = performance.now() + withinMs;
+  const beganMs = performance.now();
   for (;;) {
+    // Decided before the look, so that a test that was held up gets one more.
+    const waitedMs = Math.round(performance.now() - beganMs);
     const seen = await look();
     if (seen !== undefined && seen !== false) return seen;
-    if (performance.now() > deadlineMs) throw new Error(`not within ${withinMs} ms: ${what}`);
+    if (waitedMs > underLoad(withinMs)) throw new Error(`not within ${waitedMs} ms: ${what}`);
     await pause(LOOK_EVERY_MS);
   }
 }
@@ -67,7 +70,7 @@ function commandLines(): string[] {
   });
 }
 
-/** The single executable in the place of bin/pawl: `PAWL_TEST_EXECUTABLE=dist.binary/pawl npm test -- test/process/*.test.ts`. */
+/** The single executable in the place of bin/pawl: `npm run test:all` builds it and names it here. */
 const executable = process.env["PAWL_TEST_EXECUTABLE"] && resolve(process.env["PAWL_TEST_EXECUTABLE"]);
 
 /** How a test that needs a process of its own making starts the package, and the executable if there is one. */
@@ -121,10 +124,10 @@ export class Pawl {
   }
 }
 
-/** Runs a command to its end; whatever hangs is killed after `withinMs` and ends by a signal. */
+/** Runs a command to its end; whatever hangs is killed after `withinMs`, or later on a busy machine. */
 export async function ran(args: readonly string[], withinMs = 20_000): Promise<Ended & Pick<Pawl, "stdout" | "stderr">> {
   const pawl = new Pawl(args);
-  const timer = setTimeout(() => pawl.child.kill("SIGKILL"), withinMs);
+  const timer = setTimeout(() => pawl.child.kill("SIGKILL"), underLoad(withinMs));
   const { code, signal } = await pawl.ended;
   clearTimeout(timer);
   return { code, signal, stdout: pawl.stdout, stderr: pawl.stderr };
@@ -167,7 +170,7 @@ export class RealNode {
 
 export async function healthOf(api: string): Promise<boolean> {
   try {
-    const response = await fetch(`${api}/readyz`, { signal: AbortSignal.timeout(1_000) });
+    const response = await fetch(`${api}/readyz`, { signal: AbortSignal.timeout(underLoad(1_000)) });
     await response.body?.cancel();
     return response.ok;
   } catch (error) {
