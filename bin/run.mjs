@@ -1,4 +1,4 @@
-// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|build:binary|check|lint|sim|mutants|chaos|docs|pictures|bench|bench:docs|bench:peers [arguments]`.
+// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|check|lint|sim|mutants|chaos|docs|pictures|bench|bench:docs|bench:peers [arguments]`.
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, dirname } from "node:path";
@@ -12,8 +12,11 @@ const node = existsSync(local) ? local : process.execPath;
 const [task, ...rest] = process.argv.slice(2);
 
 const tsc = join(root, "node_modules", ".bin", "tsc");
+// The timeout only ends a test that hangs: waits have their own bounds, which grow with the load (test/support/load.ts).
+const runner = ["--test", "--test-concurrency=3", "--test-timeout=900000"];
 const tasks = {
-  test: () => [node, ["--test", "--test-concurrency=3", "--test-timeout=300000", ...(rest.length ? rest : testFiles())]],
+  test: () => [node, [...runner, ...(rest.length ? rest : testFiles(false))]],
+  "test:all": () => [node, [...runner, ...testFiles(true)]],
   "build:binary": () => [node, [join(root, "bin", "binary.mjs"), ...rest]],
   check: () => [node, [tsc, "-p", join(root, "test", "tsconfig.json"), ...rest]],
   lint: () => [node, [join(root, "bin", "lint.mjs")]],
@@ -31,25 +34,34 @@ if (!Object.hasOwn(tasks, task ?? "")) {
   process.stderr.write(`usage: node bin/run.mjs ${Object.keys(tasks).join("|")}\n`);
   process.exit(2);
 }
-if (rest.length > 0 && ["lint", "docs", "pictures", "bench:docs"].includes(task)) {
+if (rest.length > 0 && ["test:all", "lint", "docs", "pictures", "bench:docs"].includes(task)) {
   process.stderr.write(`${task} takes no arguments\n`);
   process.exit(2);
 }
+const isTest = task === "test" || task === "test:all";
 const testMinutes = Number(process.env.PAWL_TEST_MINUTES || 30);
-if (task === "test" && !(testMinutes > 0 && testMinutes <= 1_440)) {
+if (isTest && !(testMinutes > 0 && testMinutes <= 1_440)) {
   process.stderr.write("PAWL_TEST_MINUTES must be a number above 0, and at most 1440\n");
   process.exit(2);
 }
 const [command, args] = tasks[task]();
-// The tests of processes run the single executable. Where it cannot be made, test/process/executable.test.ts says so.
-const executable = join(root, "dist.binary", "pawl");
-const isWhole = task === "test" && rest.length === 0;
-const hasExecutable = isWhole && spawnSync(node, [join(root, "bin", "binary.mjs")], { stdio: ["ignore", "ignore", "inherit"] }).status === 0;
-// The tests load the same modules in dozens of processes: half of what each takes to begin is to compile them.
-const compiled = { NODE_COMPILE_CACHE: join(root, "dist.tests", "compiled") };
-const env = task === "test" ? { ...compiled, ...(isWhole && { PAWL_TEST_EXECUTABLE: hasExecutable ? executable : "" }), ...process.env } : process.env;
+
+/** Empty where it cannot be built: test/process/executable.test.ts then says so. */
+function builtExecutable() {
+  const { status } = spawnSync(node, [join(root, "bin", "binary.mjs")], { stdio: ["ignore", "ignore", "inherit"] });
+  return status === 0 ? join(root, "dist.binary", "pawl") : "";
+}
+
+function testEnvironment() {
+  // The tests load the same modules in dozens of processes: half of what each takes to begin is to compile them.
+  const env = { NODE_COMPILE_CACHE: join(root, "dist.tests", "compiled"), ...process.env };
+  if (task === "test:all") return { ...env, PAWL_TEST_QUICK: "", PAWL_TEST_EXECUTABLE: env.PAWL_TEST_EXECUTABLE ?? builtExecutable() };
+  return rest.length === 0 ? { ...env, PAWL_TEST_QUICK: "1" } : env;
+}
+
+const env = isTest ? testEnvironment() : process.env;
 const child = spawn(command, args, { cwd: root, stdio: "inherit", env });
-if (task === "test") endAfter(testMinutes, child);
+if (isTest) endAfter(testMinutes, child);
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill(signal));
 child.on("error", (error) => {
   process.stderr.write(`pawl: ${error.message}\n`);

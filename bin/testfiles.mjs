@@ -1,33 +1,44 @@
-// Which files `npm test` hands to the test runner. The runner starts a process for each of them, which loads Node, the runner and the modules
-// anew: for most tests that is more than they do themselves. So the tests of a room share a process, as long as they need no other than
-// their own: one file in dist.tests/ imports all of theirs.
+// Which files the test runner gets, and in which order. The runner starts a process for each file, which for most tests costs more than
+// they do. So the tests of a room share a process: one file in dist.tests/ imports them all. The runner sorts files by name, so these
+// files are numbered, fastest first.
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
-const rooms = ["api", "base", "cli", "cluster", "config", "dashboard", "jobs", "net", "planner", "raft", "schedule", "storage", "worker"];
-/** One looks at what its process does besides, one takes as long as all others. */
-const alone = ["api/passwords.test.ts", "dashboard/pages.test.ts"].map((file) => join(root, "test", file));
+/** Fastest first. */
+const rooms = ["config", "dashboard", "base", "raft", "net", "worker", "planner", "jobs", "schedule", "cli", "storage", "cluster", "api"];
+/** One looks at the threads of its process, and one starts a cluster. */
+const alone = ["api/passwords.", "dashboard/pages."];
+/** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */
+const slow = ["tidy/", "constants.", "dashboard/", "process/", "api/", "bench/smoke.", "bench/peers.", "docs/commands.", "released/", "sim/"];
+/** Only `npm run test:all` runs these. */
+const deep = [
+  "released/", "bench/smoke.", "bench/peers.", "docs/commands.", "sim/divergence.", "sim/retention.", "sim/versions.",
+  // It waits until a processor is idle.
+  "api/passwords.",
+  ...[
+    "chaos", "children", "credentials", "disk", "executable", "following", "import", "lasting", "members", "package", "pause", "recovery",
+    "rejoining", "returning", "roles", "snapshot", "tls",
+  ].map((name) => `process/${name}.`),
+];
 
-function filesBelow(dir) {
-  return readdirSync(dir, { withFileTypes: true })
-    .flatMap((entry) =>
-      entry.isDirectory() ? filesBelow(join(dir, entry.name)) : entry.name.endsWith(".test.ts") ? [join(dir, entry.name)] : [],
-    )
-    .sort();
-}
+const isIn = (starts, file) => starts.some((start) => file.startsWith(start));
 
-export function testFiles() {
-  const all = filesBelow(join(root, "test"));
-  const folder = join(root, "dist.tests");
+export function testFiles(withDeep) {
+  const all = readdirSync(join(root, "test"), { recursive: true }).filter((file) => file.endsWith(".test.ts")).sort();
+  const chosen = all.filter((file) => withDeep || !isIn(deep, file));
+  const together = rooms.map((name) => ({ name, files: chosen.filter((file) => file.startsWith(`${name}/`) && !isIn(alone, file)) }));
+  const single = chosen.filter((file) => !together.some(({ files }) => files.includes(file)));
+  const ranked = (rank) =>
+    single
+      .filter((file) => slow.findIndex((start) => file.startsWith(start)) === rank)
+      .map((file) => ({ name: file.replace(".test.ts", "").replaceAll("/", "-"), files: [file] }));
+  const folder = join(root, "dist.tests", withDeep ? "all" : "quick");
   mkdirSync(folder, { recursive: true });
-  const together = rooms.map((room) => {
-    const files = all.filter((file) => file.startsWith(join(root, "test", room, "/")) && !alone.includes(file));
-    const entry = join(folder, `${room}.test.mjs`);
-    writeFileSync(entry, files.map((file) => `import ${JSON.stringify(pathToFileURL(file).href)};\n`).join(""));
-    return { files, entry };
+  return [...ranked(-1), ...together, ...slow.flatMap((_, rank) => ranked(rank))].map(({ name, files }, at) => {
+    const entry = join(folder, `${String(at).padStart(3, "0")}-${name}.test.mjs`);
+    writeFileSync(entry, files.map((file) => `import ${JSON.stringify(pathToFileURL(join(root, "test", file)).href)};\n`).join(""));
+    return entry;
   });
-  const shared = new Set(together.flatMap(({ files }) => files));
-  return [...together.map(({ entry }) => entry), ...all.filter((file) => !shared.has(file))];
 }

@@ -10,8 +10,9 @@ import { at, spec } from "../jobs/machine.ts";
 import { Network } from "../sim/network.ts";
 import { SimNode } from "../sim/node.ts";
 import { WALL_START_MS, World } from "../sim/world.ts";
+import { sized } from "../support/depth.ts";
 
-const SEEDS = 60;
+const SEEDS = sized(16, 60);
 const ids = ["a", "b", "c"];
 const none = (): void => undefined;
 

@@ -27,18 +27,16 @@ export function onThisMachine(): string | undefined {
   return [...NAMES.flatMap((name) => folders.map((folder) => join(folder, name))), ...APPS].find(isProgram);
 }
 
-/**
- * `PAWL_TEST_BROWSER`: the path of one, or `install`: the one of this machine, or else a new one. Only when it is asked for: on a machine
- * that is busy a browser takes longer than a test can wait.
- */
+/** `PAWL_TEST_BROWSER` is a path, `none`, or `install`, which installs one if needed. By default, this machine's browser is used. */
 export async function findChromium(setting = process.env["PAWL_TEST_BROWSER"] ?? ""): Promise<Chromium> {
-  if (setting === "") return { missing: "PAWL_TEST_BROWSER names no browser" };
-  if (setting !== "install") {
+  if (setting === "none") return { missing: "PAWL_TEST_BROWSER is none" };
+  if (setting !== "" && setting !== "install") {
     if (isProgram(setting)) return { path: setting };
     throw new Error(`PAWL_TEST_BROWSER: there is no program ${setting}`);
   }
   const found = onThisMachine();
   if (found !== undefined) return { path: found };
+  if (setting === "") return { missing: "no Chromium is installed" };
   await install();
   const installed = onThisMachine();
   if (installed === undefined) throw new Error("apt-get has installed a Chromium, but there is none on the PATH");

@@ -1,6 +1,7 @@
 // How pages look and are told: to a screen reader, in both themes, on a phone and enlarged.
 
 import { AxeBuilder } from "@axe-core/playwright";
+import { sized } from "../support/depth.ts";
 import type { BrowserPage } from "./browsing.ts";
 
 const DESK = { width: 1280, height: 900 };
@@ -21,8 +22,10 @@ async function axeOn(page: BrowserPage, rules: readonly string[] = []): Promise<
 export async function findingsOn(page: BrowserPage): Promise<readonly string[]> {
   const { tab } = page;
   const found = [...(await axeOn(page))];
-  await tab.emulateMedia({ colorScheme: "dark" });
-  found.push(...(await axeOn(page, ["color-contrast"])).map((text) => `dark: ${text}`));
+  for (const colorScheme of sized<readonly "dark"[]>([], ["dark"])) {
+    await tab.emulateMedia({ colorScheme });
+    found.push(...(await axeOn(page, ["color-contrast"])).map((text) => `${colorScheme}: ${text}`));
+  }
   await tab.emulateMedia({ colorScheme: "light" });
   for (const size of NARROW) {
     await tab.setViewportSize(size);

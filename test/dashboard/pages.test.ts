@@ -1,9 +1,11 @@
-// The dashboard as somebody uses it, on a real cluster and in a real browser. Where there is none, only the main ways are gone, in a DOM.
+// The dashboard as somebody uses it, on a real cluster and in a real browser. `npm test` tries only the main paths, on one node.
+// Without a browser, those paths are tried in a DOM.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { startWorker } from "../../src/workernode.ts";
+import { sized } from "../support/depth.ts";
 import { layOut, TOKEN } from "../support/processes.ts";
 import { BrowserPage, pageWithoutBrowser } from "./browsing.ts";
 import type { Page } from "./browsing.ts";
@@ -24,18 +26,27 @@ async function staysText(page: Page, address: string): Promise<void> {
   assert.equal(await page.count("#page img, #page script, #page pre pre"), 0, address);
 }
 
-async function withoutBrowser(t: TestContext): Promise<void> {
+async function pageInBrowser(t: TestContext, chromium: string, api: string): Promise<Page> {
+  const browser = await launch(chromium);
+  t.after(() => browser.close());
+  const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+  return new BrowserPage(await context.newPage(), api);
+}
+
+async function mainPaths(t: TestContext, chromium?: string): Promise<void> {
   const { nodes, client } = await layOut(t, ["node-a"], SETTINGS);
   for (const node of nodes) node.start();
   await nodes[0]?.ready();
   const found = await submitHostile(client);
-  const page = await pageWithoutBrowser(t, nodes[0]?.api ?? "");
+  const api = nodes[0]?.api ?? "";
+  const page = await (chromium === undefined ? pageWithoutBrowser(t, api) : pageInBrowser(t, chromium, api));
   await signIn(page);
-  const hands = await startHands(nodes.map(({ api }) => api));
+  const hands = await startHands([api]);
   for (const [address, wanted] of pagesWith(found)) {
     await page.open(address);
     await page.sees(wanted);
     await staysText(page, address);
+    if (page instanceof BrowserPage && address === "/jobs") assert.deepEqual(await findingsOn(page), []);
   }
   await hands.stop();
   await edit(page, client);
@@ -123,5 +134,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
 }
 
 const chromium = await findChromium();
-if ("path" in chromium) test("the dashboard, in a browser", { concurrency: 2 }, (t) => inBrowser(t, chromium.path));
-else test(`the dashboard, but not how it looks, nor what it does in trouble: ${chromium.missing}`, withoutBrowser);
+if ("path" in chromium) {
+  const { path } = chromium;
+  test("the dashboard, in a browser", { concurrency: 2 }, (t) => sized(mainPaths, inBrowser)(t, path));
+} else test(`the dashboard, but not how it looks, nor what it does in trouble: ${chromium.missing}`, (t) => mainPaths(t));

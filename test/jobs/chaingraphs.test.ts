@@ -10,9 +10,10 @@ import { drawGraph, FIRST_JOB, pick } from "../sim/chaingraph.ts";
 import type { Graph } from "../sim/chaingraph.ts";
 import { ChainJudge } from "../sim/chainjudge.ts";
 import { recordsByEvent } from "../sim/followers.ts";
+import { sized } from "../support/depth.ts";
 import { fieldsOf, Machine, planOf, SECOND } from "./machine.ts";
 
-const GRAPHS = Number(process.env["PAWL_TEST_GRAPHS"] ?? 120);
+const GRAPHS = Number(process.env["PAWL_TEST_GRAPHS"] ?? sized(30, 120));
 const STEPS = 500;
 
 function commandFor(machine: Machine, graph: Graph, jobId: string, random: () => number): Command | undefined {

@@ -10,6 +10,7 @@ import { after } from "../jobs/chainplay.ts";
 import { at, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { pick } from "../sim/chaingraph.ts";
 import { waitersIn } from "../sim/turns.ts";
+import { sized } from "../support/depth.ts";
 import { cpu, Crowd } from "./crowd.ts";
 import type { CrowdNode, Stream } from "./crowd.ts";
 
@@ -224,7 +225,7 @@ test("a long chain doesn't keep the only slot from others", () => {
   assert.deepEqual(["other", "link.1"].map((jobId) => machine.liveOf(jobId).length), [1, 0]);
 });
 
-const MIXES = Number(process.env["PAWL_TEST_MIXES"] ?? 12);
+const MIXES = Number(process.env["PAWL_TEST_MIXES"] ?? sized(4, 12));
 
 function drawStream(random: () => number): Stream {
   const meanMs = pick(random, [200, 1_000, 3_000]);

@@ -6,11 +6,12 @@ import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Client, Execution, NewJob } from "../../src/client/index.ts";
+import { sized } from "../support/depth.ts";
 import { Ledger } from "../support/ledger.ts";
 import { layOut, until } from "../support/processes.ts";
 import type { RealCluster, RealNode } from "../support/processes.ts";
 
-const KILLS = 5;
+const KILLS = sized(2, 5);
 const DOWN_MS = 700;
 /** Some kills hit the burst of what became due without a leader, some a cluster that has caught up. */
 const CALM_MS = 1_500;

@@ -6,9 +6,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MembershipAt, NodeId } from "../../src/raft/types.ts";
 import { decodeMembership } from "../../src/raft/membership.ts";
+import { sized } from "../support/depth.ts";
 import { type Flying, SimCluster, type SimNode } from "./cluster.ts";
 
-const SEEDS = Number(process.env["RAFT_SEEDS"] ?? 400);
+const SEEDS = Number(process.env["RAFT_SEEDS"] ?? sized(80, 400));
 const FIRST = Number(process.env["RAFT_SEED"] ?? 1);
 const STEPS = 2000;
 

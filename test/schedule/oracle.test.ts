@@ -6,6 +6,7 @@ import { test } from "node:test";
 import type { GapPolicy, OverlapPolicy } from "../../src/definition/spec.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { compileSchedule, type Schedule } from "../../src/schedule/schedule.ts";
+import { sized } from "../support/depth.ts";
 import { changesOf, clockOf, dueIn, scan, type Scan } from "./oracle.ts";
 import { expression, pick, type Random, seeded } from "./random.ts";
 
@@ -57,7 +58,7 @@ test("due minutes equal a minute-by-minute scan around every clock change and el
   t.diagnostic(`PAWL_SEED=${SEED}`);
   const random = seeded(SEED);
   let windows = 0;
-  for (const zone of ZONES) {
+  for (const zone of sized(ZONES.filter((_, at) => at % 8 === 0), ZONES)) {
     const clock = clockOf(zone);
     const centres = changesOf(clock, FROM, UNTIL);
     for (let extra = 0; extra < 2; extra++) centres.push(FROM + random((UNTIL - FROM) / 60) * 60);
@@ -67,7 +68,7 @@ test("due minutes equal a minute-by-minute scan around every clock change and el
       windows += 1;
     }
   }
-  assert.ok(windows > 500, `only ${windows} windows`);
+  assert.ok(windows > sized(50, 500), `only ${windows} windows`);
   t.diagnostic(`${windows} windows`);
 });
 
@@ -76,7 +77,7 @@ test("due seconds equal a second-by-second scan close to clock changes", () => {
   for (const zone of ["Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Africa/Casablanca", "America/Sao_Paulo"]) {
     const clock = clockOf(zone);
     const changes = changesOf(clock, FROM, UNTIL);
-    for (let window = 0; window < 6; window++) {
+    for (let window = 0; window < sized(1, 6); window++) {
       const centre = pick(random, changes);
       const seen = scan(clock, centre - 2.5 * HOUR, centre + 2.5 * HOUR, 1);
       for (let round = 0; round < 8; round++) compare(random, zone, seen, 1.25 * HOUR, true);

@@ -1,16 +1,17 @@
-// Owns: the simulator in the default test run: 60 seeds, the same run from the same seed, and plays of rules that need a whole cluster.
+// Owns: the simulator in the tests: some seeds, the same run from the same seed, and plays of rules that need a whole cluster.
 
 import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import { describe, it } from "node:test";
 import { limits } from "../../src/limits.ts";
+import { sized } from "../support/depth.ts";
 import { isolate } from "./faults/cuts.ts";
 import { runAll } from "./pool.ts";
 import { runSeed, Simulation } from "./run.ts";
 import type { Order } from "./worker.ts";
 import { WALL_START_MS } from "./world.ts";
 
-const SEEDS = 60;
+const SEEDS = sized(12, 60);
 /** Clocks that were saved at times, in 2099, and in 1970. */
 const EDGE_SEEDS = [33, 41, 52];
 const STORM_MS = 20_000;
@@ -44,7 +45,9 @@ describe("simulation", () => {
   });
 
   it("replays bit for bit", async () => {
-    for (const seed of [7, 8]) assert.deepEqual(await runSeed({ seed, stormMs: 8000 }), await runSeed({ seed, stormMs: 8000 }));
+    for (const seed of sized([7], [7, 8])) {
+      assert.deepEqual(await runSeed({ seed, stormMs: 8000 }), await runSeed({ seed, stormMs: 8000 }));
+    }
   });
 });
 

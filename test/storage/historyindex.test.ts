@@ -11,6 +11,7 @@ import { FAN } from "../../src/storage/history/historyindex.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import type { HistoryMarks } from "../../src/storage/history/historymarks.ts";
 import type { FindAt, HistoryQuery } from "../../src/storage/history/historysearch.ts";
+import { sized } from "../support/depth.ts";
 import { Crashable, isQuarantine, randomOf } from "./bench.ts";
 
 const DAY_MS = 86_400_000;
@@ -168,7 +169,7 @@ function grow(model: Model, blocks: number, days: number): void {
 }
 
 test("random streams in many blocks are searched as a list of all rows is, over restarts and power cuts", (context) => {
-  for (const seed of [1, 2, 3]) {
+  for (const seed of sized([1], [1, 2, 3])) {
     context.diagnostic(`seed ${seed}`);
     const model = new Model(seed);
     for (let round = 0; round < 6; round++) {
