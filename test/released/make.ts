@@ -11,6 +11,7 @@ import { root } from "../support/processes.ts";
 import { play } from "./calls/play.ts";
 import { releasedBuild } from "./calls/builds.ts";
 import { DatedNode } from "./dated.ts";
+import { definitionsOf } from "./definitions.ts";
 import { fillAlone, fillTogether } from "./fill.ts";
 import { assertKept } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, pack, unpack } from "./opened.ts";
@@ -64,6 +65,11 @@ async function makeAnswers(version: Version, build: string, folder: string, targ
   write(target, "answers", answers);
 }
 
+async function makeDefinitions(build: string, target: string): Promise<void> {
+  const rows = (await definitionsOf(build)).map((row) => JSON.stringify(row));
+  writeFileSync(join(target, "definitions.json"), `[\n${rows.join(",\n")}\n]\n`);
+}
+
 function write(target: string, name: string, value: unknown): void {
   writeFileSync(join(target, `${name}.json`), `${lines(value, name === "data" ? 3 : 1)}\n`);
 }
@@ -79,12 +85,14 @@ const [number, given] = process.argv.slice(2);
 const version = versions.find((each) => String(each.number) === number);
 assert.ok(version !== undefined, `usage: node test/released/make.ts ${versions.map((each) => each.number).join("|")} [CHECKOUT]`);
 const target = folderOf(version);
-const missing = ["data", "answers"].filter((name) => !existsSync(join(target, `${name}.json`)));
+const parts = ["data", "answers", ...(version.number === 2 ? ["definitions"] : [])];
+const missing = parts.filter((name) => !existsSync(join(target, `${name}.json`)));
 assert.ok(missing.length > 0, `${target} is whole, and what was released is not made anew`);
 const folder = mkdtempSync(join(tmpdir(), "pawl-released-"));
 try {
   mkdirSync(target, { recursive: true });
   const build = given ?? checkOut(version, folder);
+  if (missing.includes("definitions")) await makeDefinitions(build, target);
   if (missing.includes("data")) await makeData(build, folder, target);
   if (missing.includes("answers")) await makeAnswers(version, build, folder, target);
 } finally {

@@ -1,0 +1,31 @@
+// Owns: what the commit of version 2 makes of each job body: the texts that it stores, and its answer. It calls that commit's own
+// functions, so a test can compare today's with them without starting a node.
+
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { bodies } from "./bodies.ts";
+
+/** Signatures as they are in that commit, as far as they matter here. */
+type Spec = { readonly class: object; readonly schedule: object };
+type Released = {
+  readonly jobSpecOf: (body: object, known: object, nowMs: number) => Spec;
+  readonly specText: (spec: Spec) => string;
+  readonly classText: (policies: object) => string;
+  readonly scheduleText: (schedule: object) => string;
+  readonly presentJob: (view: object) => object;
+};
+
+const files = ["api/parse.js", "api/present.js", "jobs/definition.js", "jobs/views/specform.js"];
+const known = { jobTypes: (): readonly string[] => ["noop", "http", "shell"], validatePayload: (): void => undefined };
+const nowMs = Date.UTC(2026, 0, 1);
+
+/** `build` is a built checkout of that commit. */
+export async function definitionsOf(build: string): Promise<readonly object[]> {
+  const modules = await Promise.all(files.map(async (file): Promise<unknown> => import(pathToFileURL(join(build, "dist", file)).href)));
+  const { jobSpecOf, specText, classText, scheduleText, presentJob } = Object.assign({}, ...modules) as Released;
+  return bodies.map((body) => {
+    const spec = jobSpecOf(body, known, nowMs);
+    const answer = presentJob({ jobId: body.job_id, spec, status: "scheduled", runningCount: 0, revision: 1 });
+    return { body, stored: specText(spec), policies: classText(spec.class), schedule: scheduleText(spec.schedule), answer };
+  });
+}
