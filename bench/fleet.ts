@@ -5,12 +5,12 @@ import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
 import { realSystem } from "../src/system.ts";
 import { Attachment } from "../src/worker/remote/attachment.ts";
-import { GateLine } from "../src/worker/remote/line.ts";
-import { decodeGateFrame } from "../src/worker/remote/wire.ts";
+import { MemberLine } from "../src/worker/remote/line.ts";
+import { decodeMemberFrame } from "../src/worker/remote/wire.ts";
 import type { ResultBatch, StartBatch } from "../src/worker/types.ts";
 import type { BenchCluster, BenchNode } from "./cluster.ts";
 
-type FleetWorker = { readonly line: GateLine; readonly attachment: Attachment };
+type FleetWorker = { readonly line: MemberLine; readonly attachment: Attachment };
 
 export class Fleet {
   /** Of first attempts, from the due time to the worker. */
@@ -36,10 +36,10 @@ export class Fleet {
     const offer = { types: [type], namespaces: [], version: "", cpuMilli: 1_000, memoryMib: 1_024 };
     const birth = 1 + Math.floor(realSystem.random() * 1e9);
     const about = { node, birth, slots: limits.workerSlots, tags: [], lostAfterMs: limits.workerLostMinMs, offer };
-    const line: GateLine = new GateLine({ servers, ca: undefined, system: realSystem, token: () => token }, {
+    const line: MemberLine = new MemberLine({ servers, ca: undefined, system: realSystem, token: () => token }, {
       connected: () => attachment.connected(),
       disconnected: () => attachment.disconnected(),
-      received: (data) => attachment.received(decodeGateFrame(data)),
+      received: (data) => attachment.received(decodeMemberFrame(data)),
       failed: (error) => {
         throw error;
       },
@@ -51,7 +51,7 @@ export class Fleet {
       stop: () => undefined,
       welcomed: (_, known) => line.learn(known),
       refused: (refusal) => line.refused(refusal),
-      silent: () => line.leaveGate(),
+      silent: () => line.leaveMember(),
     });
     return { line, attachment };
   }
@@ -60,7 +60,7 @@ export class Fleet {
     const nowMs = realSystem.wallMs();
     for (const dueMs of scheduledAtMs) this.latenessMs.push(nowMs - dueMs);
     const atMs = new Float64Array(count).fill(nowMs);
-    return { count, sequences, tokens, outcomes: new Uint8Array(count), startAtMs: atMs, endAtMs: atMs, errors: undefined };
+    return { count, sequences, tokens, outcomes: new Uint8Array(count), startAtMs: atMs, endAtMs: atMs, texts: undefined };
   }
 
   /** Beats spread over the second, as those of many machines are. */

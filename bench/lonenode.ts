@@ -109,5 +109,5 @@ export class LoneNode {
 function completed({ count, sequences, tokens }: StartBatch, atMs: number): ResultBatch {
   const at = new Float64Array(count).fill(atMs);
   const outcomes = new Uint8Array(count).fill(resultOutcome.completed);
-  return { count, sequences, tokens, outcomes, startAtMs: at, endAtMs: at, errors: undefined };
+  return { count, sequences, tokens, outcomes, startAtMs: at, endAtMs: at, texts: undefined };
 }

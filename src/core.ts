@@ -8,11 +8,11 @@ import { CertificateTerms } from "./cluster/members/certificateterms.ts";
 import { ClusterKey } from "./cluster/members/clusterkey.ts";
 import { sendable } from "./cluster/port.ts";
 import type { CoreOptions, CoreToFace, FaceToCore } from "./cluster/port.ts";
-import type { Transport } from "./cluster/transport.ts";
+import type { PeerTransport } from "./cluster/transport.ts";
 import { readAdminToken } from "./config/admin-token.ts";
 import { noteJoinedCluster } from "./config/identity.ts";
 import { Timings } from "./cluster/figures/timings.ts";
-import { HEIR_PREFIX } from "./jobs/loginstate.ts";
+import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { maxStateVersion } from "./jobs/versions.ts";
 import { loadTls } from "./net/certificates.ts";
 import { noMembership } from "./net/identity.ts";
@@ -60,7 +60,7 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
     },
     joined: (clusterId) => {
       try {
-        noteJoinedCluster(dataDir, clusterId.startsWith(HEIR_PREFIX) ? clusterId : undefined);
+        noteJoinedCluster(dataDir, clusterId.startsWith(RESTORED_PREFIX) ? clusterId : undefined);
       } catch (error) {
         host.fail(error as Error);
       }
@@ -86,7 +86,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
   const thread = new ThreadMetrics("core", realSystem, timings.all, options.isOfNodeAlone);
   thread.start();
   let links: Links | undefined;
-  const send: Transport["send"] = (to, lane, message) => links?.send(to, lane, message) ?? false;
+  const send: PeerTransport["send"] = (to, lane, message) => links?.send(to, lane, message) ?? false;
   const terms = new CertificateTerms(options.node, options.certificateEnd, (to, message) => void send(to, "control", message));
   const host = new Host({
     options,

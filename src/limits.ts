@@ -135,9 +135,9 @@ export const limits = {
   queuedEarlyMax: 16_384,
   rereadMs: 100,
   /** Of those that wait for their own job or key, so many are looked at again each time, though nothing of theirs was seen to end. */
-  asideLooksMax: 256,
+  parkedLooksMax: 256,
   /** Of those whose job is full, so many are looked at to say in which queues they are; the others are taken to be like them. */
-  asideCountedMax: 16_384,
+  parkedCountedMax: 16_384,
   /** How long a leader is waited for that is asked how many wait, and how long its answer is good. */
   waitsAskMs: 1_000,
   missedPerChangeMax: 1_000,

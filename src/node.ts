@@ -49,7 +49,7 @@ import { openOutputFiles } from "./worker/outputfiles.ts";
 import { OutputStore } from "./worker/outputs.ts";
 import type { Handler } from "./worker/plugin.ts";
 import { Runner } from "./worker/runner.ts";
-import { Vault } from "./worker/vault.ts";
+import { Vault } from "./worker/secrets/vault.ts";
 
 export type NodeOptions = {
   readonly system: System;

@@ -17,7 +17,7 @@ import { Remains } from "./cluster/recovery/remains.ts";
 import type { Config } from "./config/config.ts";
 import { claimRejoining, claimRestored, isClaimed, makeDataDir, noteJoinedCluster } from "./config/identity.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
-import { HEIR_PREFIX } from "./jobs/loginstate.ts";
+import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { limits } from "./limits.ts";
 import { takeOut } from "./storage/copies/aside.ts";
 import { BackupFile, verifyBackup, verifyPassing } from "./storage/copies/backup.ts";
@@ -174,6 +174,6 @@ function heirOf({ node, peer, api, cluster }: Config, { tokenFloor, catchUp, pau
   const own = cluster.members.find(({ id }) => id === node.id);
   const self = { id: node.id, peer: formatAddress(own?.peer ?? peer), api: own?.api ?? formatAddress(api) };
   const letter = (): string => Math.floor(system.random() * 36).toString(36);
-  const clusterId = HEIR_PREFIX + Array.from({ length: CLUSTER_ID_CHARS - HEIR_PREFIX.length }, letter).join("");
+  const clusterId = RESTORED_PREFIX + Array.from({ length: CLUSTER_ID_CHARS - RESTORED_PREFIX.length }, letter).join("");
   return { self, clusterId, atMs: system.wallMs(), tokenFloor, catchUp, paused };
 }

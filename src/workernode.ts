@@ -15,7 +15,7 @@ import { withholdDescriptors } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
 import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
-import type { Progress } from "./jobs/about.ts";
+import type { SavedProgress } from "./jobs/about.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
 import type { Findings } from "./worker/briefing.ts";
@@ -179,7 +179,7 @@ class RemoteWorker implements RunningWorker {
     this.runner = new Runner({
       executors, logger, system: realSystem, shard: 0, slots: options.slots ?? limits.workerSlots,
       // What is secret comes opened: this machine has no key of the cluster.
-      vault: { isOpen: true, open: (_namespace, _name, value) => value },
+      vault: { isOpen: true, decrypt: (_namespace, _name, value) => value },
       outputs: this.outputs,
       report: (batch) => {
         this.running -= batch.count;
@@ -257,7 +257,7 @@ class RemoteWorker implements RunningWorker {
     for (const executor of this.executors.values()) executor.close?.();
   }
 
-  private save(executionId: string, token: number, progress: Progress): Promise<void> {
+  private save(executionId: string, token: number, progress: SavedProgress): Promise<void> {
     const id = ++this.lastSave;
     return new Promise((resolve, reject) => {
       const timer = realSystem.after(limits.proposalTimeoutMs, () => {

@@ -8,7 +8,7 @@ import type { FaceToCore } from "../src/cluster/port.ts";
 import { CoreLink } from "../src/threads/corelink.ts";
 import type { System } from "../src/system.ts";
 import { OutputStore } from "../src/worker/outputs.ts";
-import { Vault } from "../src/worker/vault.ts";
+import { Vault } from "../src/worker/secrets/vault.ts";
 import { runnerWith, settled } from "./worker/fixtures.ts";
 
 /** A core that keeps what it is told, and answers what the test says. */

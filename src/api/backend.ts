@@ -73,10 +73,10 @@ export interface Backend {
   /** Throws a PawlError whose field starts with "payload". */
   validatePayload(jobType: string, payload: unknown, isAlert: boolean): void;
   /** What the log may hold of a secret. Throws upgrade_pending while this node lacks the cluster's key. */
-  seal(namespace: string, name: string, value: string): string;
+  encrypt(namespace: string, name: string, value: string): string;
   /** The same value by the newest key; undefined when it is so already, or cannot be opened. */
-  resealed(namespace: string, name: string, sealed: string): string | undefined;
-  canOpen(namespace: string, name: string, sealed: string): boolean;
+  reencrypted(namespace: string, name: string, sealed: string): string | undefined;
+  canDecrypt(namespace: string, name: string, sealed: string): boolean;
   /** The cluster's key, then those before it; none while this node has none that counts. Never in an answer or a log line. */
   clusterKeys(): readonly string[];
   memberApi(): Member;

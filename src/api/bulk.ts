@@ -18,7 +18,7 @@ import type { ChangeOrigin } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 import * as answers from "./answers.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Requester } from "./access/callers.ts";
 import type { Backend, BulkReply } from "./backend.ts";
 import type { BodyStream } from "./bodystream.ts";
 import { BulkWindow } from "./bulkwindow.ts";
@@ -59,7 +59,7 @@ type Parts = {
   readonly body: BodyStream;
   readonly query: BulkQuery;
   readonly origin: ChangeOrigin;
-  readonly caller: Caller;
+  readonly caller: Requester;
 };
 
 const LIMIT = `at most ${limits.bulkLinesMax} lines and ${limits.bulkBodyMaxBytes} bytes in one request; go on from the cursor`;

@@ -9,7 +9,7 @@ import type { ErrorCode } from "../base/errors.ts";
 import type { Chunk } from "../client/ndjson.ts";
 import { BulkWriter } from "../jobs/bulk.ts";
 import { limits } from "../limits.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Requester } from "./access/callers.ts";
 import { checkMayMake, placed, scoped } from "./access/newjobs.ts";
 import type { Backend, BulkReply } from "./backend.ts";
 import { submissionOf } from "./givenback.ts";
@@ -45,7 +45,7 @@ const checked = bodyCheck(newJob, "the line", submissionOf);
 const writer = new BulkWriter();
 
 export function readChunk(
-  chunk: Chunk, backend: Backend, caller: Caller, nowMs: number, idOfLine: (line: number) => string,
+  chunk: Chunk, backend: Backend, caller: Requester, nowMs: number, idOfLine: (line: number) => string,
 ): ReadChunk {
   const { firstLine, lastLine, bytes } = chunk;
   const tooLong = new Set(chunk.tooLong);

@@ -4,7 +4,7 @@ import { nearest } from "../base/nearest.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
 import type { Answer, ChangeOrigin, Consistency } from "../jobs/views.ts";
-import type { CalendarFields, Holiday } from "../jobs/tables/calendars.ts";
+import type { CalendarDate, CalendarFields } from "../jobs/tables/calendars.ts";
 import { limits } from "../limits.ts";
 import { weekdayNames } from "../schedule/holidays.ts";
 import type { System } from "../system.ts";
@@ -79,7 +79,7 @@ function fieldsOf({ dates = [], weekend = [] }: NewCalendarBody): CalendarFields
     named.set(date, names);
   }
   const sorted = [...named].sort(([a], [b]) => (a < b ? -1 : 1));
-  const days = sorted.map(([date, names]): Holiday => (names.length === 0 ? { date } : { date, name: names.join(", ") }));
+  const days = sorted.map(([date, names]): CalendarDate => (names.length === 0 ? { date } : { date, name: names.join(", ") }));
   return { dates: days, weekend: weekdayNames.filter((day) => weekend.includes(day)) };
 }
 

@@ -1,6 +1,6 @@
 // Owns: the route that replaces the cluster's key. How the members agree on one is src/cluster/members/clusterkey.ts's.
-// (K1) Keys before the new one are forgotten only when every secret that can be read is sealed by it. What was cut short is finished by
-//      asking again.
+// (K1) Keys before the new one are forgotten only when every secret that can be read is encrypted with it. What was cut short is finished
+//      by asking again.
 
 import { PawlError } from "../base/errors.ts";
 import type { ChangeOrigin, SecretView } from "../jobs/views.ts";
@@ -20,7 +20,7 @@ export function clusterKeyRoutes(backend: Backend): readonly Route[] {
       query: noQuery, answers: { 200: answers.keyReplaced },
       handle: async ({ origin }) => {
         await backend.cluster.renewKey("replace");
-        const secrets = await sealAnew(backend, { ...origin, key: undefined, bodyHash: undefined });
+        const secrets = await reencryptAll(backend, { ...origin, key: undefined, bodyHash: undefined });
         await backend.cluster.renewKey("drop_earlier");
         return { body: { status: "replaced", secrets } };
       },
@@ -28,19 +28,19 @@ export function clusterKeyRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-async function sealAnew(backend: Backend, origin: ChangeOrigin): Promise<number> {
+async function reencryptAll(backend: Backend, origin: ChangeOrigin): Promise<number> {
   let count = 0;
   let cursor: string | undefined;
   do {
     const { answer } = await read(backend, origin, { kind: "secrets", limit: limits.pageMax, cursor });
-    for (const each of answer.page.items) if (await sealOne(backend, each, origin)) count++;
+    for (const each of answer.page.items) if (await reencrypt(backend, each, origin)) count++;
     ({ cursor } = answer.page);
   } while (cursor !== undefined);
   return count;
 }
 
-async function sealOne(backend: Backend, { namespace, name, sealed: from }: SecretView, origin: ChangeOrigin): Promise<boolean> {
-  const sealed = backend.resealed(namespace, name, from);
+async function reencrypt(backend: Backend, { namespace, name, sealed: from }: SecretView, origin: ChangeOrigin): Promise<boolean> {
+  const sealed = backend.reencrypted(namespace, name, from);
   if (sealed === undefined) return false;
   try {
     await backend.change({ kind: "secret", namespace, name, sealed, from }, origin);

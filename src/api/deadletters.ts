@@ -5,7 +5,7 @@
 import { atOnce } from "../base/atonce.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
-import type { Change, ChangeOrigin, DeadLetterFilter, DeadLetterView, FailureView } from "../jobs/views.ts";
+import type { Change, ChangeOrigin, DeadLetterQuery, DeadLetterView, FailureView } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
@@ -86,7 +86,7 @@ function decisionRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-function filterOf({ namespace, error, prefix }: DeadLettersQuery): DeadLetterFilter {
+function filterOf({ namespace, error, prefix }: DeadLettersQuery): DeadLetterQuery {
   return { namespace, error, prefix };
 }
 

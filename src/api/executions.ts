@@ -2,7 +2,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import * as answers from "./answers.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Requester } from "./access/callers.ts";
 import type { Backend, OutputPart } from "./backend.ts";
 import { changed } from "./changed.ts";
 import type { FollowedOutputs } from "./followoutput.ts";
@@ -97,7 +97,7 @@ async function list(backend: Backend, { query, url, origin }: Call<unknown, Exec
 }
 
 /** Output is not in the state, so the core does not look at who reads it: the namespace is that of the job. */
-async function checkMayRead(backend: Backend, executionId: string, { number, rights }: Caller): Promise<void> {
+async function checkMayRead(backend: Backend, executionId: string, { number, rights }: Requester): Promise<void> {
   if (number === 0 || rights.where("logs:read") === undefined) return;
   const { execution } = (await read(backend, "itself", { kind: "execution", executionId })).answer;
   const job = execution && (await read(backend, "itself", { kind: "job", jobId: execution.jobId })).answer.job;

@@ -10,7 +10,7 @@ import { scheduleOfJob, timezoneOf } from "../schedule/schedule.ts";
 import type { System } from "../system.ts";
 import { limits } from "../limits.ts";
 import * as answers from "./answers.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Requester } from "./access/callers.ts";
 import { placed, scoped } from "./access/newjobs.ts";
 import type { Backend } from "./backend.ts";
 import { calendared } from "./calendardays.ts";
@@ -113,7 +113,7 @@ function aroundRoutes(backend: Backend): readonly Route[] {
 }
 
 /** A payload may hold what its maker would not tell everybody. */
-function presentFor({ rights }: Caller): (job: JobView) => Json {
+function presentFor({ rights }: Requester): (job: JobView) => Json {
   return (job) => {
     const whole = presentJob(job);
     if (rights.may("jobs:payload", job.spec.namespace)) return whole;

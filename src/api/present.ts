@@ -5,23 +5,12 @@ import { formatDuration, formatInstant } from "../base/time.ts";
 import { showFields } from "../definition/convert.ts";
 import { isTimed } from "../definition/spec.ts";
 import type { JobSpec, ResourcesSpec, WhenSpec } from "../definition/spec.ts";
-import type { Halt } from "../jobs/tables/groups.ts";
+import type { StoredHalt } from "../jobs/tables/groups.ts";
 import type {
-  AttemptView,
-  CertificateEnd,
-  ClusterView,
-  EventPosition,
-  EventView,
-  ExecutionStatus,
-  ExecutionView,
-  JobStatus,
-  JobView,
-  NodeView,
-  QueueView,
-  RecentRun,
-  WaitsByReason,
+  AttemptView, CertificateEnd, ClusterView, EventPosition, EventView, ExecutionView, ExecutionViewStatus, JobView, JobViewStatus, NodeView,
+  QueueView, RecentRun, WaitsByReason,
 } from "../jobs/views.ts";
-import type { AwaitedRun, GraphView, UpstreamView } from "../jobs/views/chainviews.ts";
+import type { AwaitedRunView, GraphView, UpstreamView } from "../jobs/views/chainviews.ts";
 import { runsOf } from "../jobs/views/runrows.ts";
 import { presentFollowing } from "./following.ts";
 import { limits } from "../limits.ts";
@@ -73,7 +62,7 @@ function presentUpstream({ jobId, on, isMet, status }: UpstreamView): Json {
   return { job_id: jobId, on, met: isMet, last_status: status ?? null };
 }
 
-function presentAwaited(run: AwaitedRun | undefined): Json {
+function presentAwaited(run: AwaitedRunView | undefined): Json {
   return present("awaited_run", run && { execution_id: run.executionId, job_id: run.jobId ?? null });
 }
 
@@ -150,7 +139,7 @@ function presentAttempt({ attempt, fencingToken, nodeId, startAtMs, endAtMs, sta
   };
 }
 
-function statusOf(status: JobStatus | ExecutionStatus): { status: string; detail?: string } {
+function statusOf(status: JobViewStatus | ExecutionViewStatus): { status: string; detail?: string } {
   if (status === "retrying") return { status: "queued", detail: status };
   if (status === "cancelling") return { status: "running", detail: status };
   return { status };
@@ -184,7 +173,7 @@ function presentAmounts({ cpuMilli, memoryMib }: ResourcesSpec): Json {
   return { cpu: cpuMilli / 1_000, memory_mb: memoryMib };
 }
 
-export function presentHalt(halt: Halt | undefined): Json | null {
+export function presentHalt(halt: StoredHalt | undefined): Json | null {
   return halt === undefined ? null : { by: halt.by, at: formatInstant(halt.atMs), reason: halt.reason };
 }
 

@@ -10,7 +10,7 @@ import { limits } from "../limits.ts";
 import { nextClockChange } from "../schedule/clockchange.ts";
 import { daysOffNote, EXAMPLE_ID, exampleNote } from "../schedule/previewnotes.ts";
 import { compileSchedule, scheduleOfJob } from "../schedule/schedule.ts";
-import type { Schedule, ScheduleSpec } from "../schedule/schedule.ts";
+import type { DueTimes, ScheduleSpec } from "../schedule/schedule.ts";
 import { hasHash } from "../schedule/spread.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import type { System } from "../system.ts";
@@ -108,7 +108,7 @@ function* textsOf(item: PreviewItem, days: DaysByName, nowMs: number): Generator
   }
 }
 
-function clockChangeOf(spec: ScheduleSpec, schedule: Schedule, afterMs: number): string {
+function clockChangeOf(spec: ScheduleSpec, schedule: DueTimes, afterMs: number): string {
   const change = nextClockChange(spec, schedule, afterMs);
   if (change === undefined) return "";
   const { atMs, minutes, nextMs, text } = change;

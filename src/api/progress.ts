@@ -9,11 +9,11 @@ import type { Consistency, ExecutionView } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { checkpointText } from "../worker/checkpoints.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Requester } from "./access/callers.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
 import { changed } from "./changed.ts";
-import { Paces } from "./paces.ts";
+import { Throttle } from "./throttle.ts";
 import { read } from "./reading.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Call, Route } from "./registry.ts";
@@ -21,7 +21,7 @@ import { beating, noQuery, saving } from "./schemas.ts";
 
 export function progressRoutes(backend: Backend, system: System): readonly Route[] {
   const one = `${PREFIX}/executions/{execution_id}`;
-  const paces = new Paces(system, limits.progressEveryMs, limits.progressPacesMax);
+  const throttle = new Throttle(system, limits.progressEveryMs, limits.progressThrottledMax);
   return [
     route({
       method: "POST", path: `${one}/checkpoint`, permission: "executions:report", reach: "execution", change: true, audit: "never",
@@ -35,7 +35,7 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
         if (call.caller.rights.where("executions:report") !== undefined) {
           await checkMayReport(backend, executionId, await find(backend, executionId, "linearizable"), call.caller);
         }
-        paces.take(executionId, "a checkpoint of an execution");
+        throttle.take(executionId, "a checkpoint of an execution");
         const result = await changed(backend, { kind: "save", executionId, token, text }, call.origin);
         // It is a sign of life, too; what is not heard of it is heard of the next one.
         await beat(backend, await find(backend, executionId, "stale"), token).catch(ignoreRefusal);
@@ -91,7 +91,7 @@ function tokenOf({ body, header }: Call<{ readonly fencing_token?: string }, unk
 
 /** Work that only reports needs to see nothing of its namespace. */
 async function checkMayReport(
-  backend: Backend, executionId: string, execution: ExecutionView | undefined, { rights, name }: Caller,
+  backend: Backend, executionId: string, execution: ExecutionView | undefined, { rights, name }: Requester,
 ): Promise<void> {
   if (execution !== undefined && rights.where("executions:report") === undefined) return;
   const { job } = execution === undefined ? {} : (await read(backend, "itself", { kind: "job", jobId: execution.jobId }, "stale")).answer;

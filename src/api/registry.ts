@@ -12,7 +12,7 @@ import { PawlError } from "../base/errors.ts";
 import type { ChangeOrigin } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import type { Permission } from "../jobs/access.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Requester } from "./access/callers.ts";
 import { problem } from "./answers.ts";
 import { canonicalHash } from "./json.ts";
 import type { BodyStream } from "./bodystream.ts";
@@ -43,7 +43,7 @@ export type Call<Body, Query> = {
   /** Who asks, with which key: to be handed on with a change or a question. */
   readonly origin: ChangeOrigin;
   /** The same, and what he may do. */
-  readonly caller: Caller;
+  readonly caller: Requester;
 };
 
 export type Result = {
@@ -125,7 +125,7 @@ export function routeName(route: Pick<Route, "method" | "path">): string {
 }
 
 /** Who sent a request. `hold`: an answer without an end, which ends when he may not have it any more. */
-export type Asker = { of(request: FastifyRequest): Caller; hold(request: FastifyRequest, stream: Readable): void };
+export type Asker = { of(request: FastifyRequest): Requester; hold(request: FastifyRequest, stream: Readable): void };
 
 /** Registers the table. Call it once, before anything else can add routes. */
 export function mount(app: FastifyInstance, routes: readonly Route[], asker: Asker): void {
@@ -246,7 +246,7 @@ function fastifyPath(path: string): string {
 /** What of a request a route sees. */
 export type Asked = Pick<FastifyRequest, "params" | "headers" | "body" | "query" | "url" | "ip">;
 
-export function callOf(row: Route, request: Asked, caller: Caller): Call<unknown, unknown> {
+export function callOf(row: Route, request: Asked, caller: Requester): Call<unknown, unknown> {
   const params = request.params as Readonly<Record<string, string>>;
   const key = row.change ? idempotencyKey(request.headers["idempotency-key"]) : undefined;
   return {

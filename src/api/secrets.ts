@@ -1,4 +1,4 @@
-// Owns: the routes of secrets, and that a job refers to none that is not there. A value that comes in is sealed at once (worker/vault.ts).
+// Owns: the routes of secrets, and that a job refers to none that is not there. A value is encrypted as soon as it arrives.
 // (S1) No answer holds a value, nor does the log: also not the hash of a body by which an Idempotency-Key is compared.
 
 import { hash } from "node:crypto";
@@ -56,7 +56,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       handle: async ({ param, query, body: { namespace = query.namespace ?? DEFAULT, value }, origin }) => {
         const name = param("secret");
         checkValue(value);
-        const sealed = backend.seal(namespace, name, value);
+        const sealed = backend.encrypt(namespace, name, value);
         const { index } = await backend.change({ kind: "secret", namespace, name, sealed }, keyed(backend, origin));
         const revision = (await found(backend, origin, namespace, name))?.revision ?? 0;
         return { body: { name, namespace, revision }, headers: { "pawl-applied-index": String(index) } };
@@ -99,7 +99,8 @@ function missing(namespace: string, name: string): PawlError {
 }
 
 function presentSecret(backend: Backend, { namespace, name, revision, atMs, by, sealed }: SecretView): Json {
-  return { name, namespace, revision, readable: backend.canOpen(namespace, name, sealed), updated_at: formatInstant(atMs), updated_by: by };
+  const readable = backend.canDecrypt(namespace, name, sealed);
+  return { name, namespace, revision, readable, updated_at: formatInstant(atMs), updated_by: by };
 }
 
 /**

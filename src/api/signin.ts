@@ -5,7 +5,7 @@ import { formatInstant } from "../base/time.ts";
 import { permissions } from "../jobs/access.ts";
 import { settingNames } from "../jobs/tables/settings.ts";
 import { limits } from "../limits.ts";
-import type { Caller, Credential } from "./access/callers.ts";
+import type { Credential, Requester } from "./access/callers.ts";
 import * as forms from "./access/forms.ts";
 import { adminLogoutsIn, withoutLogin } from "./access/logins.ts";
 import type { LogIn, LoginParts } from "./access/loginroute.ts";
@@ -110,7 +110,9 @@ async function logOut(parts: SignInParts, call: Call<unknown, unknown>): Promise
 }
 
 /** It ends for whoever has a copy, too. */
-async function endLogin({ rows, system }: SignInParts, { name, number, via, login }: Caller, call: Call<unknown, unknown>): Promise<void> {
+async function endLogin(
+  { rows, system }: SignInParts, { name, number, via, login }: Requester, call: Call<unknown, unknown>,
+): Promise<void> {
   if (login === undefined) return;
   const origin = vouched(name, call.origin, via);
   const row = rows.people.of(number)?.row;
@@ -125,7 +127,7 @@ async function endLogin({ rows, system }: SignInParts, { name, number, via, logi
   }).catch(ifNeeded);
 }
 
-function about({ name, number, rights, via, expiresAtMs }: Caller, { callers: { people } }: SignInParts): object {
+function about({ name, number, rights, via, expiresAtMs }: Requester, { callers: { people } }: SignInParts): object {
   const known = people.of(number);
   const grants = known === undefined ? ["admin@*"] : grantsOf(known);
   return {

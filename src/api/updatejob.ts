@@ -10,7 +10,7 @@ import type { JobPatch } from "../definition/spec.ts";
 import { secretNamesIn } from "../jobs/views/abouts.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
-import type { Caller } from "./access/callers.ts";
+import type { Requester } from "./access/callers.ts";
 import { scoped } from "./access/newjobs.ts";
 import type { Backend } from "./backend.ts";
 import { changed, changedJob, isNotFound, notThere } from "./changed.ts";
@@ -88,7 +88,7 @@ function madeFrom(
 
 /** Its secrets are those of its namespace, which may not have been looked at. */
 async function checkNamed(
-  backend: Backend, caller: Caller, jobId: string, job: JobView | undefined, { payload }: JobPatch,
+  backend: Backend, caller: Requester, jobId: string, job: JobView | undefined, { payload }: JobPatch,
 ): Promise<void> {
   if (secretNamesIn(payload).length === 0) return;
   const { spec } = job ?? (await read(backend, caller, { kind: "job", jobId })).answer.job ?? {};

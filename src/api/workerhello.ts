@@ -2,7 +2,7 @@
 
 import { Type } from "typebox";
 import { limits } from "../limits.ts";
-import type { Hello } from "../worker/remote/messages.ts";
+import type { WorkerHello } from "../worker/remote/messages.ts";
 import { NAMESPACE } from "../definition/fields.ts";
 import { MEMBER_ID } from "./schemas.ts";
 import { validator } from "./validation.ts";
@@ -38,8 +38,8 @@ const hello = Type.Object({
 const check = validator(hello, true);
 
 /** Throws invalid, which names the field. */
-export function checkedHello(value: unknown): Hello {
+export function checkedHello(value: unknown): WorkerHello {
   const checked = check(value);
   if ("error" in checked) throw checked.error;
-  return checked.value as Hello;
+  return checked.value as WorkerHello;
 }

@@ -1,5 +1,5 @@
 // Owns: the connections of workers that are no members: who may open one, and that what is said on it goes on to the core and comes back.
-// What it means is cluster/gate.ts's, how it is written worker/remote/wire.ts's.
+// What it means is cluster/attachedworkers.ts's, how it is written worker/remote/wire.ts's.
 // (S1) A connection is opened by whoever has worker:run for the whole cluster, by a program and not by a page of a browser; it ends when
 //      the credential does.
 // (S2) A worker says things only of what was given to it on this connection, or that it held when it came.
@@ -16,8 +16,8 @@ import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 import type { OutputSink } from "../worker/executor.ts";
 import type { WorkerDoor } from "../worker/remote/door.ts";
-import type { FromWorker, GateFrame, Refusal, ToWorker, WorkerFrame } from "../worker/remote/messages.ts";
-import { decodeWorkerFrame, encodeGateFrame } from "../worker/remote/wire.ts";
+import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../worker/remote/messages.ts";
+import { decodeWorkerFrame, encodeMemberFrame } from "../worker/remote/wire.ts";
 import { withOpenSecrets } from "../worker/startdetails.ts";
 import type { Access } from "./access/access.ts";
 import { need } from "./access/callers.ts";
@@ -233,7 +233,7 @@ export class WorkerSockets {
     for (let i = 0; i < batch.count; i++) {
       line.attempts.set(batch.sequences[i] as number, { token: batch.tokens[i] as number, sinks: new Map() });
     }
-    const details = withOpenSecrets(batch.details, (...sealed) => this.door.openSecret(...sealed));
+    const details = withOpenSecrets(batch.details, (...secret) => this.door.openSecret(...secret));
     const leftMs = Math.max(0, batch.notAfterMs - this.system.monotonicMs());
     this.send(line, { kind: "start", batch: { ...batch, details, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });
   }
@@ -257,15 +257,15 @@ export class WorkerSockets {
     if (found?.answer.kind === "cluster") this.servers = found.answer.cluster.members.map(({ api }) => api).filter((api) => api !== "");
   }
 
-  private refuse(line: Line, refusal: Refusal): void {
+  private refuse(line: Line, refusal: AttachRefusal): void {
     this.send(line, { kind: "refused", refusal });
     line.socket.close(code.refused);
   }
 
-  private send({ socket }: Line, frame: GateFrame): void {
+  private send({ socket }: Line, frame: MemberFrame): void {
     if (socket.readyState !== socket.OPEN) return;
-    if (socket.bufferedAmount > limits.gateWaitingMaxBytes) return socket.terminate(); // (S3)
-    for (const bytes of encodeGateFrame(frame)) socket.send(bytes);
+    if (socket.bufferedAmount > limits.memberWaitingMaxBytes) return socket.terminate(); // (S3)
+    for (const bytes of encodeMemberFrame(frame)) socket.send(bytes);
   }
 
   /** The workers go to other members, and take along what they run. */

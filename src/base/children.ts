@@ -5,6 +5,9 @@ import { fileURLToPath } from "node:url";
 import { messageOf } from "./errors.ts";
 import { packed } from "./packed.ts";
 
+/** A system user other than that of this process. */
+export type Account = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
+
 type Addon = { withholdCapabilities(): void };
 
 /** The three streams, and the folder that the shell opens to list them. */

@@ -11,7 +11,7 @@ export type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 const NEWLINE = 0x0a;
 const SHOWN_BYTES = 24;
 /** Told of an encoding by so many bytes. */
-const MARK_BYTES = 5;
+const BOM_BYTES = 5;
 
 /** What a file of another kind begins with, and what it is. */
 const others: readonly (readonly [readonly number[], string])[] = [
@@ -44,12 +44,12 @@ export async function* utf8Pieces(pieces: AsyncIterable<Uint8Array>, name: strin
       continue;
     }
     start = start.length === 0 ? piece : joined(start, piece);
-    if (start.length < MARK_BYTES) continue;
+    if (start.length < BOM_BYTES) continue;
     text = new TextPieces(encodingOf(start, name), name);
     yield text.take(start);
   }
   text ??= new TextPieces(encodingOf(start, name), name);
-  yield text.take(start.length < MARK_BYTES ? start : new Uint8Array(0), true);
+  yield text.take(start.length < BOM_BYTES ? start : new Uint8Array(0), true);
 }
 
 /** Looks at each piece, and hands on UTF-8 as it is. */
@@ -73,9 +73,9 @@ class TextPieces {
   take(piece: Uint8Array, isLast = false): Uint8Array {
     if (this.encoding !== "utf-8") return new TextEncoder().encode(this.decoded(piece, isLast));
     this.check(piece, isLast);
-    const isMarked = this.isFirst && piece[0] === 0xef && piece[1] === 0xbb && piece[2] === 0xbf;
+    const hasBom = this.isFirst && piece[0] === 0xef && piece[1] === 0xbb && piece[2] === 0xbf;
     this.isFirst = false;
-    return isMarked ? piece.subarray(3) : piece;
+    return hasBom ? piece.subarray(3) : piece;
   }
 
   /** Without making a text of it, which would cost as much as to send it. */

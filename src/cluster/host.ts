@@ -16,7 +16,7 @@ import type { LinkIdentity } from "../net/identity.ts";
 import { WorkerSession } from "../worker/session.ts";
 import { assemble } from "./assemble.ts";
 import type { Assembled, AssembleOptions } from "./assemble.ts";
-import { Gate } from "./gate.ts";
+import { AttachedWorkers } from "./attachedworkers.ts";
 import { Backups } from "./snapshots/backups.ts";
 import { LeaderWaits } from "./answers/leaderwaits.ts";
 import { within } from "./answers/sight.ts";
@@ -67,7 +67,7 @@ export class Host {
   private state: State | undefined;
   private linked = false;
   private session: WorkerSession | undefined;
-  private readonly gate: Gate;
+  private readonly attached: AttachedWorkers;
   private outcomes: ChangeOutcome[] = [];
   readonly peers: Whereabouts;
   private readonly waits: LeaderWaits;
@@ -93,7 +93,7 @@ export class Host {
     const own = (): Waits | undefined => this.assembled?.replica.leadership?.waits();
     this.waits = new LeaderWaits({ system: parts.system, leader: () => this.leader, own, send });
     this.logs = new RemoteLogs({ post: parts.post, send });
-    this.gate = new Gate(parts.system, () => this.assembled, (messages) => parts.post({ kind: "workers", messages }));
+    this.attached = new AttachedWorkers(parts.system, () => this.assembled, (messages) => parts.post({ kind: "workers", messages }));
   }
 
   /** Opens what is stored and begins to take part. Rejects when the stored data fails its checks. */
@@ -163,7 +163,7 @@ export class Host {
     this.backups = this.backupsOf(assembled);
     this.committedAtOpening = assembled.replica.raft.status().commit;
     this.noteState();
-    assembled.replica.start(session, this.gate);
+    assembled.replica.start(session, this.attached);
     this.voter = undefined;
   }
 
@@ -179,7 +179,7 @@ export class Host {
     const { session } = this;
     assert(session !== undefined, "a session is there from the first opening on");
     session.stateReplaced(assembled.replica.state);
-    this.gate.stateReplaced(assembled.replica.state);
+    this.attached.stateReplaced(assembled.replica.state);
     this.begin(assembled, session);
     this.noteStanding();
     this.log("info", `took up a snapshot at index ${assembled.replica.state.appliedIndex}`);
@@ -322,7 +322,7 @@ export class Host {
         this.session?.results(message.batch, this.system.monotonicMs());
         return this.assembled?.replica.wake();
       case "workers":
-        return this.gate.receive(message.messages);
+        return this.attached.receive(message.messages);
       case "metrics":
         return this.sendMetrics(message.id);
       case "beat":

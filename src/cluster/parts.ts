@@ -9,11 +9,11 @@ import type { Checkpointer } from "./upkeep/checkpointer.ts";
 import type { DiskSpace } from "./upkeep/diskspace.ts";
 import type { HousekeepingParts } from "./upkeep/housekeeping.ts";
 import type { LogWriter } from "./leading/logwriter.ts";
-import type { VersionGate } from "./leading/versiongate.ts";
+import type { VersionCheck } from "./leading/versioncheck.ts";
 import type { Reached } from "./members/members.ts";
 import type { SnapshotParts } from "./snapshots/snapshots.ts";
 import type { Timings } from "./figures/timings.ts";
-import type { Transport } from "./transport.ts";
+import type { PeerTransport } from "./transport.ts";
 import type { Voter } from "./voter.ts";
 
 export type ReplicaParts = {
@@ -26,11 +26,11 @@ export type ReplicaParts = {
   readonly voter: Voter;
   readonly state: State;
   readonly wheel: Wheel;
-  readonly transport: Transport;
+  readonly transport: PeerTransport;
   readonly checkpointer: Checkpointer;
   readonly snapshots: SnapshotParts;
   readonly space: DiskSpace;
-  readonly gate: VersionGate;
+  readonly versionCheck: VersionCheck;
   readonly housekeeping: HousekeepingParts;
   /** Where a member is reached, as this node found it. */
   placeOf(id: string, isAlone: boolean): Reached | undefined;

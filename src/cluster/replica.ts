@@ -24,7 +24,7 @@ import { TrustedClock } from "./time/clock.ts";
 import { Committed } from "./leading/committed.ts";
 import { Contact } from "./members/contact.ts";
 import { Freshness } from "./time/freshness.ts";
-import type { Gate } from "./gate.ts";
+import type { AttachedWorkers } from "./attachedworkers.ts";
 import { encodeFrame, laneOf, readableFrame } from "./frames.ts";
 import type { Frame } from "./frames.ts";
 import { Leadership } from "./leading/leadership.ts";
@@ -58,7 +58,7 @@ export class Replica {
   private readonly parts: ReplicaParts;
   private readonly events: ReplicaEvents;
   session: WorkerSession | undefined;
-  gate: Gate | undefined;
+  attached: AttachedWorkers | undefined;
   leadership: Leadership | undefined;
   private readonly timer: WakeTimer;
   private turnWaiting = false;
@@ -80,7 +80,7 @@ export class Replica {
     this.raft = parts.raft;
     this.clock = new TrustedClock(parts.system, parts.id, (message) => events.alarm(message));
     this.clock.applied(parts.state.clockMs, parts.system.monotonicMs());
-    this.proposals = new Proposals(parts.birth, parts.space, parts.gate);
+    this.proposals = new Proposals(parts.birth, parts.space, parts.versionCheck);
     this.reads = new Reads(parts.raft);
     this.committed = new Committed(parts.raft);
     this.writer = parts.writer;
@@ -112,9 +112,9 @@ export class Replica {
   }
 
   /** Takes over from the voter, with the leader that it found. The session is made by the caller, since it runs on its executors. */
-  start(session: WorkerSession, gate?: Gate): void {
+  start(session: WorkerSession, attached?: AttachedWorkers): void {
     this.session = session;
-    this.gate = gate;
+    this.attached = attached;
     this.parts.voter.handOver(this);
     if (this.raft.status().leader !== undefined) this.roleChanged(this.parts.system.monotonicMs());
     this.membersChanged(this.raft.circle());
@@ -322,7 +322,7 @@ export class Replica {
     if (command.length > 0) this.clock.applied(readHeader(command).clockMs, nowMs, this.state.clockMs);
     // What starts here is a part of what the entry costs: each needs a definition from anywhere on disk.
     this.session?.entryApplied(nowMs, this.freshness.behindSinceMs);
-    this.gate?.entryApplied(nowMs, this.freshness.behindSinceMs);
+    this.attached?.entryApplied(nowMs, this.freshness.behindSinceMs);
     const endMs = system.monotonicMs();
     timings.apply.add(endMs - fromMs);
     this.proposals.applied(entry.index, entry.term, replies, this.state.idSpace, endMs - fromMs);
@@ -340,7 +340,7 @@ export class Replica {
 
   private listens(nowMs: number): void {
     this.session?.leaderChanged(nowMs, this.parts.system.wallMs());
-    this.gate?.leaderChanged(nowMs);
+    this.attached?.leaderChanged(nowMs);
   }
 
   private beginLeadership(term: number): void {
@@ -415,7 +415,7 @@ export class Replica {
   }
 
   private proposeAndForward(nowMs: number): void {
-    const { raft, proposals, parts: { gate } } = this;
+    const { raft, proposals, parts: { versionCheck } } = this;
     const status = raft.status();
     const { leader } = status;
     if (nowMs >= this.expiryDueMs) {
@@ -431,7 +431,7 @@ export class Replica {
     }
     if (leader !== undefined && leader !== this.id && proposals.waiting > 0) {
       proposals.forward(leader, (id, change, key) =>
-        gate.refusalFor(leader, change) ?? this.send(leader, { kind: "change", id, change, key, bytes: 0, term: status.term }));
+        versionCheck.refusalFor(leader, change) ?? this.send(leader, { kind: "change", id, change, key, bytes: 0, term: status.term }));
     }
   }
 

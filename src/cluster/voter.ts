@@ -12,12 +12,12 @@ import type { System } from "../system.ts";
 import { encodeFrame, laneOf, readableFrame } from "./frames.ts";
 import type { Frame } from "./frames.ts";
 import type { LogWriter } from "./leading/logwriter.ts";
-import type { Transport } from "./transport.ts";
+import type { PeerTransport } from "./transport.ts";
 
 export type VoterParts = {
   readonly raft: Raft;
   readonly writer: LogWriter;
-  readonly transport: Transport;
+  readonly transport: PeerTransport;
   readonly system: System;
   readonly fatal: (error: Error) => void;
 };

@@ -1,5 +1,5 @@
-// Owns: how what workers and their leader say to each other gets from gate to leader and back. A gate is the member that a worker is
-// attached to (gate.ts).
+// Owns: how what workers and their leader say to each other gets to the leader and back, through the member that a worker
+// is attached to (attachedworkers.ts).
 // (M1) What one side says in a turn is one message for each member: hundreds of workers live by it each second.
 
 import { ResultCounts } from "../dispatch/desk.ts";
@@ -8,14 +8,14 @@ import type { LeaderMessage, Refused } from "../dispatch/messages.ts";
 import type { RaftStatus } from "../raft/types.ts";
 import type { System } from "../system.ts";
 import type { Frame } from "./frames.ts";
-import type { FromWorkers, Gate, ToWorkers } from "./gate.ts";
+import type { AttachedWorkers, FromWorkers, ToWorkers } from "./attachedworkers.ts";
 
 /** A replica, as far as it matters here. */
 type Mailing = {
   readonly id: string;
   readonly raft: { status(): RaftStatus };
   readonly leadership: { readonly desk: LeaderDesk } | undefined;
-  readonly gate: Gate | undefined;
+  readonly attached: AttachedWorkers | undefined;
   wake(): void;
 };
 
@@ -27,7 +27,7 @@ export class WorkerMail {
   private readonly replica: Mailing;
   private readonly system: Pick<System, "soon" | "monotonicMs">;
   private readonly send: (to: string, frame: Letters) => void;
-  private byGate = new Map<string, (readonly [string, LeaderMessage | Refused])[]>();
+  private byMember = new Map<string, (readonly [string, LeaderMessage | Refused])[]>();
 
   constructor(replica: Mailing, system: Pick<System, "soon" | "monotonicMs">, send: (to: string, frame: Letters) => void) {
     this.replica = replica;
@@ -35,25 +35,25 @@ export class WorkerMail {
     this.send = send;
   }
 
-  /** Of this gate's workers, for whoever leads. */
+  /** Of this member's workers, for whoever leads. */
   toLeader(messages: FromWorkers): void {
     const { leader } = this.replica.raft.status();
     if (leader !== undefined) this.pass(leader, { kind: "workers", messages });
   }
 
-  /** Of the leader, for a worker of that gate. */
-  add(gate: string, worker: string, message: LeaderMessage | Refused): void {
-    const known = this.byGate.get(gate);
+  /** Of the leader, for a worker of that member. */
+  add(member: string, worker: string, message: LeaderMessage | Refused): void {
+    const known = this.byMember.get(member);
     if (known !== undefined) return void known.push([worker, message]);
-    this.byGate.set(gate, [[worker, message]]);
-    if (this.byGate.size === 1) this.system.soon(() => this.leave());
+    this.byMember.set(member, [[worker, message]]);
+    if (this.byMember.size === 1) this.system.soon(() => this.leave());
   }
 
   private leave(): void {
-    const all: ReadonlyMap<string, ToWorkers> = this.byGate;
-    this.byGate = new Map();
+    const all: ReadonlyMap<string, ToWorkers> = this.byMember;
+    this.byMember = new Map();
     const { term } = this.replica.raft.status();
-    for (const [gate, messages] of all) this.pass(gate, { kind: "gate", term, messages });
+    for (const [member, messages] of all) this.pass(member, { kind: "gate", term, messages });
   }
 
   private pass(to: string, letters: Letters): void {
@@ -62,9 +62,9 @@ export class WorkerMail {
   }
 
   take(from: string, letters: Letters): void {
-    const { leadership, gate, raft } = this.replica;
+    const { leadership, attached, raft } = this.replica;
     if (letters.kind === "gate") {
-      if (letters.term >= raft.status().term) gate?.fromLeader(letters.messages);
+      if (letters.term >= raft.status().term) attached?.fromLeader(letters.messages);
     } else {
       const nowMs = this.system.monotonicMs();
       for (const [worker, message] of letters.messages) leadership?.desk.receive(worker, message, nowMs, from);

@@ -2,9 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { withholdDescriptors } from "../base/children.ts";
+import type { Account } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
-
-export type Account = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
 
 /** Of Linux: to signal, and to take another group and user. */
 const CAPABILITIES = [5n, 6n, 7n];

@@ -16,7 +16,7 @@ import { parseMailAddress } from "../base/mailaddress.ts";
 import type { MailAddress } from "../base/mailaddress.ts";
 import { parseAddress } from "./address.ts";
 import { accountOf } from "./account.ts";
-import type { Account } from "./account.ts";
+import type { Account } from "../base/children.ts";
 import { readAdminToken } from "./admin-token.ts";
 import { dashboardUrlIn, memberUrl } from "./alerts.ts";
 import { readAuthorities } from "./authorities.ts";

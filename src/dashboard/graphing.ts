@@ -4,7 +4,7 @@
 import { boxesIn } from "./folding.ts";
 import type { Folded, Room } from "./folding.ts";
 import { inOrder, linesIn } from "./ordering.ts";
-import type { Line, Place } from "./ordering.ts";
+import type { GraphSlot, Line } from "./ordering.ts";
 import { rankAll } from "./ranking.ts";
 import type { Graph } from "./types.ts";
 
@@ -50,12 +50,12 @@ export function pictureOf(graph: Graph, self: string, wide: number): Picture {
   return drawn(places, lines, isUpright, boxWide);
 }
 
-type Spot = { readonly place: Place; readonly x: number; readonly y: number };
+type Spot = { readonly place: GraphSlot; readonly x: number; readonly y: number };
 
 /** Rows are as far apart as boxes need, and each stands in the middle. */
-function drawn(rows: readonly (readonly Place[])[], lines: readonly Line[], isUpright: boolean, boxWide: number): Picture {
+function drawn(rows: readonly (readonly GraphSlot[])[], lines: readonly Line[], isUpright: boolean, boxWide: number): Picture {
   const [deep, broad] = isUpright ? [BOX_HIGH, boxWide] : [boxWide, BOX_HIGH];
-  const sizeOf = ({ box }: Place): number => (box === undefined ? PASSING : broad);
+  const sizeOf = ({ box }: GraphSlot): number => (box === undefined ? PASSING : broad);
   const lengths = rows.map((row) => row.reduce((sum, place) => sum + sizeOf(place) + BESIDE, -BESIDE));
   const longest = Math.max(...lengths);
   const spots = new Map<string, Spot>();

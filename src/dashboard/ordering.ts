@@ -4,7 +4,7 @@ import type { Folded } from "./folding.ts";
 import type { Graph } from "./types.ts";
 
 /** A box, or a gap through which a long line passes. */
-export type Place = { readonly key: string; readonly box?: Folded };
+export type GraphSlot = { readonly key: string; readonly box?: Folded };
 /** From box to box, by the keys of the places that it passes. */
 export type Line = { readonly key: string; readonly through: readonly string[]; readonly isOnWay: boolean };
 
@@ -36,8 +36,8 @@ export function lineKey(from: Pick<Folded, "ids">, to: Pick<Folded, "ids">): str
 }
 
 /** The places of each rank. */
-export function inOrder(boxes: readonly Folded[], lines: readonly Line[]): readonly (readonly Place[])[] {
-  const rows: Place[][] = Array.from({ length: 1 + Math.max(...boxes.map(({ rank }) => rank)) }, () => []);
+export function inOrder(boxes: readonly Folded[], lines: readonly Line[]): readonly (readonly GraphSlot[])[] {
+  const rows: GraphSlot[][] = Array.from({ length: 1 + Math.max(...boxes.map(({ rank }) => rank)) }, () => []);
   for (const box of boxes) rows[box.rank]?.push({ key: keyOf(box), box });
   for (const key of new Set(lines.flatMap(({ through }) => through.slice(1, -1)))) rows[Number(/\d+$/.exec(key)?.[0])]?.push({ key });
   const [back, ahead] = [new Map<string, Set<string>>(), new Map<string, Set<string>>()];
@@ -61,7 +61,7 @@ function link(links: Map<string, Set<string>>, from: string, to: string): void {
 }
 
 /** Each goes to the middle of what it is tied to; who has no ties there stays. */
-function nearTo(row: readonly Place[], other: readonly Place[], ties: ReadonlyMap<string, ReadonlySet<string>>): Place[] {
+function nearTo(row: readonly GraphSlot[], other: readonly GraphSlot[], ties: ReadonlyMap<string, ReadonlySet<string>>): GraphSlot[] {
   const at = new Map(other.map(({ key }, i) => [key, i - (other.length - 1) / 2]));
   const wanted = new Map(
     row.map(({ key }, i) => {

@@ -6,13 +6,13 @@ import type { AttachFields } from "../jobs/attach.ts";
 import type { State } from "../jobs/state.ts";
 import { rulesOf } from "../jobs/versions.ts";
 import { limits } from "../limits.ts";
-import type { Refusal } from "../worker/remote/messages.ts";
+import type { AttachRefusal } from "../worker/remote/messages.ts";
 
-/** `known`: the newest session of this attachment that its gate has applied. */
+/** `known`: the newest session of this attachment that its member has applied. */
 export type AttachMessage = { readonly kind: "attach"; readonly known: number } & Omit<AttachFields, "replaces">;
 
 /** `silentMs`: for how long nothing was heard of the session that has the name now. */
-export function attachRefusal({ nodes, version }: State, { node, birth }: AttachMessage, silentMs: number): Refusal | undefined {
+export function attachRefusal({ nodes, version }: State, { node, birth }: AttachMessage, silentMs: number): AttachRefusal | undefined {
   if (version === 1) {
     const text = "workers need every member on the same newer Pawl; some seconds after the last upgrade they are taken";
     return { code: "upgrade_pending", text };

@@ -227,7 +227,7 @@ export class LeaderDesk {
     const early = new ResultWriter();
     while (item.next()) {
       if (item.token > this.state.tokenCounter) {
-        early.add(item.sequence, item.token, item.outcome, item.startAtMs, item.endAtMs, item.retryAtMs, item.error);
+        early.add(item.sequence, item.token, item.outcome, item.startAtMs, item.endAtMs, item.retryAtMs, item.text);
         continue;
       }
       const slot = live.find(item.sequence);
@@ -250,7 +250,7 @@ export class LeaderDesk {
       const { startAtMs, endAtMs } = runs ? runTimes(item, live.startedAtMs[slot] as number) : item;
       const isKeptAlive = runs && failed && retryAtMs > 0 && retryBeyondLast(this.state, slot) !== undefined;
       const outcome = isKeptAlive ? resultOutcome.notStarted : item.outcome;
-      this.addResult(item.sequence, item.token, outcome, startAtMs, endAtMs, retryAtMs, item.error);
+      this.addResult(item.sequence, item.token, outcome, startAtMs, endAtMs, retryAtMs, item.text);
     }
     if (early.count > 0) this.keepEarly(from, early);
   }
@@ -290,9 +290,9 @@ export class LeaderDesk {
     startAtMs: number,
     endAtMs: number,
     retryAtMs: number,
-    error: string,
+    text: string,
   ): void {
-    this.results.add(sequence, token, outcome, startAtMs, endAtMs, retryAtMs, error);
+    this.results.add(sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text);
     if (this.results.count >= limits.entryItemsMin || this.results.bytes >= LOT_MAX_BYTES) this.pack();
   }
 

@@ -5,7 +5,7 @@ import { PawlError } from "../base/errors.ts";
 import type { HeldAttempt } from "../jobs/command.ts";
 import { resultsAreWhole } from "../jobs/items.ts";
 import type { SessionMessage } from "../worker/session.ts";
-import type { Refusal } from "../worker/remote/messages.ts";
+import type { AttachRefusal } from "../worker/remote/messages.ts";
 import type { AttachMessage } from "./attaching.ts";
 
 export type WorkerMessage =
@@ -20,7 +20,7 @@ export type LeaderMessage =
   | { readonly kind: "reconcile"; readonly term: number; readonly session: number; readonly index: number };
 
 /** A worker may not attach itself. */
-export type Refused = { readonly kind: "refused"; readonly term: number; readonly connection: number } & Refusal;
+export type Refused = { readonly kind: "refused"; readonly term: number; readonly connection: number } & AttachRefusal;
 
 export function encodeWorkerMessage(message: WorkerMessage): unknown[] {
   switch (message.kind) {
@@ -103,7 +103,7 @@ function heldOf(value: unknown): HeldAttempt[] {
 export function decodeGateMessage(value: readonly unknown[]): LeaderMessage | Refused {
   const [kind, a, b, c, d] = value;
   if (kind !== "refused") return decodeLeaderMessage(value);
-  return { kind, term: number(a), connection: number(b), code: text(c) as Refusal["code"], text: text(d) };
+  return { kind, term: number(a), connection: number(b), code: text(c) as AttachRefusal["code"], text: text(d) };
 }
 
 function number(value: unknown): number {

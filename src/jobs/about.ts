@@ -2,7 +2,7 @@
 // gave back, what it redrives, and why it was put aside. One cold row, written when there is something to say, kept as long as history.
 
 import { ByteWriter, utf8Text } from "../base/bytes.ts";
-import type { Span } from "./spans.ts";
+import type { DueSpan } from "./spans.ts";
 
 /** The end of an execution: ordinal of its history record, and an index into `endings`; KEPT more where what it gave back is kept. */
 export type EndRef = readonly [ordinal: number, ending: number];
@@ -16,7 +16,7 @@ export type About = {
   /** In the order in which its job names the jobs that it runs after. */
   readonly after?: readonly EndRef[];
   /** Which runs of its chain's first job it is for. A list, so that chains with several first jobs would need no new form. */
-  readonly spans?: readonly [Span];
+  readonly spans?: readonly [DueSpan];
   readonly news?: News;
   /** As JSON. */
   readonly result?: string;
@@ -24,16 +24,16 @@ export type About = {
 };
 
 /** How far a live execution has got. `text`: any value, as JSON; `token`: counter of the fencing token of the attempt that saved it. */
-export type Checkpoint = { readonly token: number; readonly atMs: number } & Progress;
+export type Checkpoint = { readonly token: number; readonly atMs: number } & SavedProgress;
 
 /** `serial` counts the saves of one attempt, so that one that was delayed can't replace a later one. From state version 3 on. */
-export type Progress = { readonly text: string; readonly serial?: number | undefined };
+export type SavedProgress = { readonly text: string; readonly serial?: number | undefined };
 
 /** Somebody looked at a failure, and nothing more is to be done. */
 export type Aside = { readonly atMs: number; readonly by: string; readonly reason: string };
 
 /** What an alert tells: the first events in full, and how many there were besides. */
-export type News = { readonly events: readonly NewsEvent[]; readonly more: number; readonly undelivered?: Undelivered };
+export type News = { readonly events: readonly StoredNewsEvent[]; readonly more: number; readonly undelivered?: Undelivered };
 
 /** How many of a message's events an earlier message failed to deliver, and that message's last error. */
 export type Undelivered = { readonly count: number; readonly error: string };
@@ -44,7 +44,7 @@ export function countOf({ events, more }: Pick<News, "events" | "more">): number
 
 export const newsKinds = ["failed", "recovered", "missed", "overdue", "cluster", "test"] as const;
 
-export type NewsEvent = {
+export type StoredNewsEvent = {
   readonly event: (typeof newsKinds)[number];
   readonly atMs: number;
   /** Absent where it is about the cluster. */

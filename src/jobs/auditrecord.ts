@@ -22,7 +22,7 @@ export type AuditEvent = {
 };
 
 /** As it is stored, and answered: its hash is that of this JSON without it, with the fields in their order. */
-export type AuditRecord = Omit<AuditEvent, "atMs"> & {
+export type StoredAuditRecord = Omit<AuditEvent, "atMs"> & {
   readonly number: number;
   readonly at: string;
   readonly book: Book;

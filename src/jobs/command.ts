@@ -5,7 +5,7 @@
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
-import type { NewsEvent, Progress } from "./about.ts";
+import type { SavedProgress, StoredNewsEvent } from "./about.ts";
 import { encodeAttach, encodeNodeUp } from "./attach.ts";
 import type { AttachFields, NodeUpFields } from "./attach.ts";
 import { encodeStep } from "./operationitems.ts";
@@ -134,7 +134,7 @@ export type Command =
       readonly from?: string | undefined;
     }
   /** How far an attempt has got, as JSON. `token`: counter of the attempt's fencing token. */
-  | ({ readonly kind: "save"; readonly key: KeyUse | undefined; readonly sequence: number; readonly token: number } & Progress)
+  | ({ readonly kind: "save"; readonly key: KeyUse | undefined; readonly sequence: number; readonly token: number } & SavedProgress)
   /** The newest execution of a job failed and is run once more, or somebody wants no more of it. `sequence`: only that one; 0 for any. */
   | { readonly kind: "redrive"; readonly key: KeyUse | undefined; readonly jobId: string; readonly sequence: number }
   | {
@@ -186,7 +186,7 @@ export type Command =
       readonly alert: number;
       readonly fromMs: number;
       readonly untilMs: number;
-      readonly events: readonly NewsEvent[];
+      readonly events: readonly StoredNewsEvent[];
       readonly more: number;
     }
   | { readonly kind: "clock"; readonly toMs: number }

@@ -1,11 +1,11 @@
 // Owns: the shapes in which is told what follows executions, and what is kept beside jobs: dead letters, alerts, secrets. Part of views.ts.
 
 import type { LateMessage } from "./tables/alerts.ts";
-import type { Calendar, CalendarFields } from "./tables/calendars.ts";
+import type { CalendarFields, CalendarRow } from "./tables/calendars.ts";
 import type { JobSpec } from "../definition/spec.ts";
 
 /** All that is named has to fit. `error`: a part of its text. */
-export type DeadLetterFilter = {
+export type DeadLetterQuery = {
   readonly namespace?: string | undefined;
   readonly error?: string | undefined;
   readonly prefix?: string | undefined;
@@ -64,7 +64,7 @@ export type SecretView = {
 
 export type { CalendarFields };
 /** In a list with the next of its dates alone, else with all of them; `days` says how many there are. */
-export type CalendarView = Calendar & {
+export type CalendarView = CalendarRow & {
   readonly days: number;
   /** Whether the due times of its jobs are still computed anew. */
   readonly isRefreshing: boolean;

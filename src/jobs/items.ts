@@ -188,11 +188,11 @@ export class PlanCursor {
   }
 }
 
-/** What a result item says; order is part of the log's format. The first five are those of an attempt (src/worker/types.ts). */
-export const resultOutcomes = ["completed", "failed", "timeout", "cancelled", "not_started"] as const;
-/** Bytes of a result item before its error text. */
-const RESULT_BYTES = 41;
+/** How an attempt ended. The numbers are part of the log's format, and have no gaps. */
 export const resultOutcome = { completed: 0, failed: 1, timeout: 2, cancelled: 3, notStarted: 4 } as const;
+const OUTCOMES = Object.keys(resultOutcome).length;
+/** Bytes of a result item before its text: the error, or the result of an attempt that completed. */
+const RESULT_BYTES = 41;
 
 export class ResultWriter {
   count = 0;
@@ -200,10 +200,10 @@ export class ResultWriter {
 
   /**
    * `retryAtMs`: in an entry, when the next attempt is due if this one failed and may be repeated; 0 for never (computed by the leader). Of
-   * one that was not started, from version 2 of the state on: when it is due again at the earliest, with the reason as its error. In
+   * one that was not started, from version 2 of the state on: when it is due again at the earliest, with the reason as its text. In
    * what a node sends to its leader, how early it may be at most, by the same clock as `endAtMs`; 0 where nothing was asked for.
    */
-  add(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, error: string): void {
+  add(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string): void {
     this.count++;
     const { out } = this;
     out.u48(sequence);
@@ -212,10 +212,10 @@ export class ResultWriter {
     out.f64(startAtMs);
     out.f64(endAtMs);
     out.f64(retryAtMs);
-    if (error === "") return out.u16(0);
-    const text = utf8Bytes(error);
-    out.u16(text.length);
-    out.raw(text);
+    if (text === "") return out.u16(0);
+    const bytes = utf8Bytes(text);
+    out.u16(bytes.length);
+    out.raw(bytes);
   }
 
   get bytes(): number {
@@ -233,7 +233,7 @@ export function resultsAreWhole(items: Uint8Array): boolean {
   const view = new DataView(items.buffer, items.byteOffset, items.byteLength);
   let at = 0;
   while (at + RESULT_BYTES <= items.length) {
-    if (view.getUint8(at + 14) >= resultOutcomes.length) return false;
+    if (view.getUint8(at + 14) >= OUTCOMES) return false;
     at += RESULT_BYTES + view.getUint16(at + RESULT_BYTES - 2, true);
   }
   return at === items.length;
@@ -246,7 +246,7 @@ export class ResultCursor {
   startAtMs = 0;
   endAtMs = 0;
   retryAtMs = 0;
-  error = "";
+  text = "";
   private readonly items: Uint8Array;
   private readonly view: DataView;
   private at = 0;
@@ -266,7 +266,7 @@ export class ResultCursor {
     this.endAtMs = view.getFloat64(at + 23, true);
     this.retryAtMs = view.getFloat64(at + 31, true);
     const length = view.getUint16(at + 39, true);
-    this.error = length === 0 ? "" : lenientText(this.items.subarray(at + 41, at + 41 + length));
+    this.text = length === 0 ? "" : lenientText(this.items.subarray(at + 41, at + 41 + length));
     this.at = at + 41 + length;
     return true;
   }

@@ -1,7 +1,7 @@
 // Owns: what decides whether a login counts, besides its user's row: the cluster that it was made for, and the admin's logouts.
 
 /** Begins the id of a cluster that was restored or recovered from another one. No founder draws such an id. */
-export const HEIR_PREFIX = "r-";
+export const RESTORED_PREFIX = "r-";
 
 export type LoginState = {
   /** Goes into the signature of every login and the hash of every password code. */
@@ -16,5 +16,5 @@ export type LoginState = {
  */
 export function epochOf(clusterId: string): string {
   if (clusterId === "") return "unknown";
-  return clusterId.startsWith(HEIR_PREFIX) ? clusterId : "";
+  return clusterId.startsWith(RESTORED_PREFIX) ? clusterId : "";
 }

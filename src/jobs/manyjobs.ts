@@ -1,9 +1,9 @@
 // Owns: the shapes in which long work on many jobs is asked for and answered. Part of views.ts.
 
-import type { BulkAction, Operation, Selection } from "./tables/operations.ts";
+import type { OperationAction, OperationRow, Selection } from "./tables/operations.ts";
 
 export type OperationAsked = {
-  readonly action: BulkAction;
+  readonly action: OperationAction;
   readonly select: Selection;
   readonly rate?: number | undefined;
   readonly isDry?: boolean | undefined;
@@ -42,4 +42,4 @@ export type DueTimesView = {
 };
 
 /** `left`: jobs that it has yet to look at, whether they are selected or not; of a backfill due times, of a redrive failures. */
-export type OperationView = Operation & { readonly left: number };
+export type OperationView = OperationRow & { readonly left: number };

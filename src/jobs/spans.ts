@@ -2,13 +2,13 @@
 // job, which are known by their execution numbers. A join runs for a number that an unused end of each of its upstream jobs covers.
 
 /** The runs of the first job that a run counts for. It is *for* `to`, and catches up on those since `from`. */
-export type Span = { readonly from: number; readonly to: number };
+export type DueSpan = { readonly from: number; readonly to: number };
 
 /** The end of a run: the ordinal of its history record, and how it ended (about.ts). Ordinal 0 only says that no other will follow. */
-export type End = Span & { readonly ordinal: number; readonly ending: number };
+export type End = DueSpan & { readonly ordinal: number; readonly ending: number };
 
 /** For runs whose origin is unknown, such as those from before version 3. They match each other, and no numbered run. */
-export const unnumbered: Span = { from: 0, to: 0 };
+export const unnumbered: DueSpan = { from: 0, to: 0 };
 
 export const noEnd: End = { ordinal: 0, ending: 0, ...unnumbered };
 
@@ -28,7 +28,7 @@ export function withEnd(ends: readonly End[], end: End, hasRoom: boolean): reado
 }
 
 /** The runs from `least` on that every list has an end for, from the oldest to the newest; undefined if there is none. */
-export function commonSpan(lists: readonly (readonly Span[])[], least: number): Span | undefined {
+export function commonSpan(lists: readonly (readonly DueSpan[])[], least: number): DueSpan | undefined {
   const to = agree(lists, Number.POSITIVE_INFINITY, (spans, run) => Math.min(run, spans.findLast(({ from }) => from <= run)?.to ?? -1));
   if (to < least) return undefined;
   if (to === 0) return unnumbered;
@@ -39,10 +39,10 @@ export function commonSpan(lists: readonly (readonly Span[])[], least: number): 
 }
 
 /** Moves a number until all lists cover it. `nearest` returns the next number in one direction that a list covers. */
-function agree(lists: readonly (readonly Span[])[], start: number, nearest: (spans: readonly Span[], run: number) => number): number {
+function agree(lists: readonly (readonly DueSpan[])[], start: number, nearest: (spans: readonly DueSpan[], run: number) => number): number {
   let run = start;
   for (let agreed = 0, at = 0; agreed < lists.length && run >= 0; at = (at + 1) % lists.length) {
-    const next = nearest(lists[at] as readonly Span[], run);
+    const next = nearest(lists[at] as readonly DueSpan[], run);
     agreed = next === run ? agreed + 1 : 1;
     run = next;
   }

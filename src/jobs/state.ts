@@ -33,7 +33,7 @@ import { emptyHistoryRow } from "./history.ts";
 import type { HistorySink } from "./history.ts";
 import { Interned } from "./tables/interned.ts";
 import { JobTable, jobFlags } from "./tables/jobtable.ts";
-import { Links } from "./tables/links.ts";
+import { LinkTable } from "./tables/links.ts";
 import { LiveTable, liveState } from "./tables/livetable.ts";
 import { NodeRegistry } from "./tables/nodes.ts";
 import { Operations } from "./tables/operations.ts";
@@ -135,7 +135,7 @@ export class State {
   readonly classes: Interned<ShardClass>;
   readonly events: EventLog;
   readonly cold: SummedRows;
-  readonly links: Links;
+  readonly links: LinkTable;
   readonly alerts: Alerts;
   readonly principals: Principals;
   readonly calendars: Calendars;
@@ -205,7 +205,7 @@ export class State {
     this.memory = memory;
     this.timers = timers;
     this.cold = new SummedRows(cold);
-    this.links = new Links(this.cold);
+    this.links = new LinkTable(this.cold);
     this.alerts = new Alerts(this.cold);
     this.principals = new Principals(this.cold);
     this.calendars = new Calendars(this.cold);

@@ -1,26 +1,26 @@
 // Owns: the shapes in which the replicated state is asked and answered: changes, queries and views. Plain data that crosses
 // threads and nodes; src/api turns it into JSON, src/cluster answers it. Instants in milliseconds, absent ones undefined.
 
-import type { Aside, Checkpoint, News, Progress, UpstreamRun } from "./about.ts";
+import type { Aside, Checkpoint, News, SavedProgress, UpstreamRun } from "./about.ts";
 import type { Permission } from "./access.ts";
 import type { Actor } from "./command.ts";
-import type { AlertView, CalendarFields, CalendarView, DeadLetterFilter, DeadLetterView, FailureView, SecretView } from "./followups.ts";
-import type { AwaitedRun, GraphView, UpstreamView } from "./views/chainviews.ts";
-import type { ExecutionStatus, JobStatus } from "./views/statuses.ts";
+import type { AlertView, CalendarFields, CalendarView, DeadLetterQuery, DeadLetterView, FailureView, SecretView } from "./followups.ts";
+import type { AwaitedRunView, GraphView, UpstreamView } from "./views/chainviews.ts";
+import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
 import type { endings, origins } from "./history.ts";
 import type { DueTimesAsked, DueTimesView, ManyJobsChange, OperationView } from "./manyjobs.ts";
 import type { Remembered } from "./past.ts";
 import type { doneWords, RefusedJob } from "./reply.ts";
 import type { JobPatch, JobSpec } from "../definition/spec.ts";
-import type { Halt, NamespaceView, QueueSettings } from "./tables/groups.ts";
-import type { AuditRecord, Book } from "./auditrecord.ts";
+import type { NamespaceView, QueueSettings, StoredHalt } from "./tables/groups.ts";
+import type { Book, StoredAuditRecord } from "./auditrecord.ts";
 import type { PrincipalFields } from "./tables/principals.ts";
-import type { DemandView, Need, Wanted } from "./views/demand.ts";
+import type { DemandView, Wanted, WorkerNeed } from "./views/demand.ts";
 import type { NodeView } from "./views/nodes.ts";
 
-export type { AlertView, DeadLetterFilter, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
+export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
 
-export type { ExecutionStatus, JobStatus };
+export type { ExecutionViewStatus, JobViewStatus };
 
 /** Who asks, and with which Idempotency-Key (scope: principal, route, key) and body. */
 export type ChangeOrigin = {
@@ -48,7 +48,7 @@ type Asked =
   | { readonly kind: "pause"; readonly jobId: string } | { readonly kind: "resume"; readonly jobId: string }
   | { readonly kind: "trigger"; readonly jobId: string } | { readonly kind: "cancel_execution"; readonly executionId: string }
   /** How far an attempt has got: `text` is JSON, `token` the counter of its fencing token. */
-  | ({ readonly kind: "save"; readonly executionId: string; readonly token: number } & Progress)
+  | ({ readonly kind: "save"; readonly executionId: string; readonly token: number } & SavedProgress)
   /** The newest execution of a job failed and is run once more; `executionId` names it where it must be that one. */
   | { readonly kind: "redrive"; readonly jobId: string; readonly executionId?: string | undefined }
   /** Somebody looked at that failure, and nothing more is to be done. */
@@ -134,10 +134,10 @@ type Question =
   | { readonly kind: "nodes" }
   /** The job, and those before and after it, as far as there is room for them. */
   | { readonly kind: "graph"; readonly jobId: string }
-  | ({ readonly kind: "dead_letters"; readonly filter: DeadLetterFilter; readonly limit: number } & Within &
+  | ({ readonly kind: "dead_letters"; readonly filter: DeadLetterQuery; readonly limit: number } & Within &
       { readonly cursor?: string | undefined })
   /** The same, by error. */
-  | ({ readonly kind: "failures"; readonly filter: DeadLetterFilter } & Within)
+  | ({ readonly kind: "failures"; readonly filter: DeadLetterQuery } & Within)
   | { readonly kind: "alerts" }
   | { readonly kind: "operations"; readonly number?: number | undefined }
   | ({ readonly kind: "due_times" } & DueTimesAsked)
@@ -175,7 +175,7 @@ type Within = { readonly namespaces?: readonly string[] | undefined };
 
 export type JobFilter = {
   /** A job's or, for a one-shot, its execution's status. */
-  readonly status?: JobStatus | ExecutionStatus | undefined;
+  readonly status?: JobViewStatus | ExecutionViewStatus | undefined;
   /** How the newest record of a job that has not ended ended; what became of one that has is its status. */
   readonly lastStatus?: (typeof endings)[number] | undefined;
   readonly jobType?: string | undefined;
@@ -195,7 +195,7 @@ export type JobFilter = {
 
 export type ExecutionFilter = {
   readonly jobId?: string | undefined;
-  readonly status?: ExecutionStatus | undefined;
+  readonly status?: ExecutionViewStatus | undefined;
   readonly jobType?: string | undefined;
   /** What runs there now. */
   readonly nodeId?: string | undefined;
@@ -228,7 +228,7 @@ export type Waits = {
   /** The same queues by namespace; absent where a leader of an older version tells it, as all below. */
   readonly spaces?: Readonly<Record<string, Readonly<Record<string, QueueWaits>>>> | undefined;
   /** What those that wait for a slot or a node ask of it, and how long runs took that asked for the same. */
-  readonly needs?: readonly Need[] | undefined;
+  readonly needs?: readonly WorkerNeed[] | undefined;
   /** Nodes that end what they run, and go. */
   readonly leaving?: readonly string[] | undefined;
 };
@@ -236,7 +236,7 @@ export type Waits = {
 export type QueueView = {
   readonly name: string;
   readonly settings: QueueSettings | undefined;
-  readonly halt: Halt | undefined;
+  readonly halt: StoredHalt | undefined;
   readonly running: number;
   /** Undefined when the leader was not heard. */
   readonly waiting: number | undefined;
@@ -249,7 +249,7 @@ export type JobView = Remembered & {
   /** Log index of its creation. */
   readonly uid: number;
   readonly spec: JobSpec;
-  readonly status: JobStatus | ExecutionStatus;
+  readonly status: JobViewStatus | ExecutionViewStatus;
   readonly nextDueAtMs?: number | undefined;
   readonly runsMade?: number | undefined;
   readonly lastScheduledAtMs?: number | undefined;
@@ -267,7 +267,7 @@ export type JobView = Remembered & {
   readonly blockers?: readonly Blocker[] | undefined;
   /** Where one job was asked for that runs after others. */
   readonly upstreams?: readonly UpstreamView[] | undefined;
-  readonly awaitedRun?: AwaitedRun | undefined;
+  readonly awaitedRun?: AwaitedRunView | undefined;
 };
 
 /** Executions in few words, newest first, as numbers: views/runrows.ts makes them and turns them back. Their ids begin with `idSpace`. */
@@ -277,7 +277,7 @@ export type RunRows = { readonly idSpace: string; readonly numbers: Float64Array
 export type RecentRun = {
   readonly executionId: string;
   readonly scheduledAtMs: number;
-  readonly status: ExecutionStatus;
+  readonly status: ExecutionViewStatus;
   readonly tookMs?: number | undefined;
 };
 
@@ -287,7 +287,7 @@ export type ExecutionView = {
   readonly jobType: string;
   readonly kind: (typeof origins)[number];
   readonly scheduledAtMs: number;
-  readonly status: ExecutionStatus;
+  readonly status: ExecutionViewStatus;
   readonly attempt: number;
   /** Attempts that were lost with their node or never started, which use up no retry. Absent if there were none. */
   readonly losses?: number | undefined;
@@ -375,7 +375,7 @@ export type ClusterView = {
   readonly leaderId?: string | undefined;
   readonly commitIndex: number;
   /** Nothing starts anywhere. */
-  readonly halt?: Halt | undefined;
+  readonly halt?: StoredHalt | undefined;
   readonly members: readonly MemberView[];
   readonly figures: FiguresView;
 };
@@ -466,7 +466,7 @@ export type Answer =
   | { readonly kind: "operations"; readonly operations: readonly OperationView[] }
   | { readonly kind: "due_times"; readonly found: DueTimesView | undefined }
   | { readonly kind: "namespaces"; readonly namespaces: readonly NamespaceView[] }
-  | { readonly kind: "audit"; readonly page: Page<AuditRecord> }
+  | { readonly kind: "audit"; readonly page: Page<StoredAuditRecord> }
   | { readonly kind: "secrets"; readonly page: Page<SecretView> }
   | { readonly kind: "calendars"; readonly calendars: readonly CalendarView[] }
   | { readonly kind: "queues"; readonly page: Page<QueueView> }

@@ -6,7 +6,7 @@ export const progressLimits = {
   /** What an attempt saves more often is put together: the newest counts. */
   progressEveryMs: 1_000,
   /** Executions of which a node remembers when its callers saved last. */
-  progressPacesMax: 10_000,
+  progressThrottledMax: 10_000,
   /** A node that is busy for a moment hears its attempts no sooner. */
   heartbeatTimeoutMinMs: 1_000,
 

@@ -11,13 +11,13 @@ export const workerLimits = {
   workerLostMaxMs: 3_600_000,
   /** A member that does not answer an attachment, or is silent later, is left for another one. */
   workerWelcomeMs: 8_000,
-  workerGateSilenceMs: 5_000,
+  workerMemberSilenceMs: 5_000,
   workerReconnectMinMs: 50,
   workerReconnectMaxMs: 2_000,
   /** What one message may hold, either way; and what waits for a worker that reads too slowly, before it is cut off. */
   workerFrameMaxBytes: 4_194_304,
-  gateFrameMaxBytes: 16_777_216,
-  gateWaitingMaxBytes: 16_777_216,
+  memberFrameMaxBytes: 16_777_216,
+  memberWaitingMaxBytes: 16_777_216,
   /** One that has gone is listed for so long. */
   workerListedMs: 600_000,
   workerTypesMax: 256,

@@ -14,7 +14,7 @@ import type { TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 import { unusedCertificateWarning } from "./unusedcertificates.ts";
 
-export type Holder = { readonly cluster: string; readonly node: string };
+export type CertificateHolder = { readonly cluster: string; readonly node: string };
 
 /** When the first of the certificates expires, and what an operator should know of them now. */
 export type CertificateTerm = {
@@ -41,7 +41,7 @@ export function certificateTerm({ tls, cluster, node }: Settings, nowMs: number)
   return checkCertificates(directory, files, { cluster: cluster.name, node: node.id }, nowMs);
 }
 
-export function checkCertificates(directory: string, tls: TlsMaterial, holder: Holder, nowMs: number): CertificateTerm {
+export function checkCertificates(directory: string, tls: TlsMaterial, holder: CertificateHolder, nowMs: number): CertificateTerm {
   const [caFile, certFile, keyFile] = [join(directory, "ca.pem"), join(directory, "node.pem"), join(directory, "node-key.pem")];
   const authorities = parsed(tls.ca, caFile);
   const [own, ...between] = parsed(tls.cert, certFile) as [X509Certificate, ...X509Certificate[]];

@@ -3,14 +3,14 @@
 import type { CalendarUse, WhenSpec } from "../definition/spec.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import type { State } from "../jobs/state.ts";
-import type { Calendar } from "../jobs/tables/calendars.ts";
+import type { CalendarRow } from "../jobs/tables/calendars.ts";
 import { calendarDays } from "../schedule/holidays.ts";
 import type { CalendarDays } from "../schedule/holidays.ts";
 
-const daysOf = new WeakMap<Calendar, CalendarDays>();
+const daysOf = new WeakMap<CalendarRow, CalendarDays>();
 
 /** Undefined where the schedule names no calendar, or one that is not there. */
-export function calendarFor({ calendars }: State, schedule: WhenSpec | SharedSchedule): Calendar | undefined {
+export function calendarFor({ calendars }: State, schedule: WhenSpec | SharedSchedule): CalendarRow | undefined {
   const use: CalendarUse | undefined = schedule.kind === "any" ? schedule.calendar : undefined;
   return use && calendars.rows.get(use.name);
 }

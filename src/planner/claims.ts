@@ -7,7 +7,7 @@ import { sharedObstacle } from "../jobs/apply/admission.ts";
 import type { State } from "../jobs/state.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
-import { Claim } from "./line.ts";
+import { RunClaim } from "./line.ts";
 import type { Line, Want } from "./line.ts";
 import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
@@ -28,11 +28,11 @@ export class Claims {
   private readonly pools: Pools;
   private readonly reserved: Reserved;
   /** By key, share of a queue, or node (C1). */
-  private readonly seats = new WeakMap<object, Claim>();
+  private readonly seats = new WeakMap<object, RunClaim>();
   private isUsed = false;
   private nowMs = 0;
   /** The claims that the run in question overtakes if it starts. */
-  private readonly overtaken = new Set<Claim>();
+  private readonly overtaken = new Set<RunClaim>();
 
   constructor(state: State, heads: Heads, pools: Pools, reserved: Reserved) {
     this.state = state;
@@ -58,12 +58,12 @@ export class Claims {
   }
 
   /** The wait counts from the last start of its kind, so that others get their turns beside a backlog. */
-  private newClaim(line: Line, want: Want): Claim | undefined {
-    if (this.nowMs - (want === "key" ? line : line.lane).startedAtMs < limits.claimAfterMs) return undefined;
+  private newClaim(line: Line, want: Want): RunClaim | undefined {
+    if (this.nowMs - (want === "key" ? line : line.flow).startedAtMs < limits.claimAfterMs) return undefined;
     const sinceMs = this.heads.waitingSinceMs(line);
     if (sinceMs === undefined || this.nowMs - sinceMs < limits.claimAfterMs || !this.canStart(line)) return undefined;
     this.isUsed = true;
-    return (line.claim = new Claim(line, this.heads.head(line), sinceMs));
+    return (line.claim = new RunClaim(line, this.heads.head(line), sinceMs));
   }
 
   /** Whether the first run of this line has been overtaken, and would lose that count as a queued execution. */
@@ -76,7 +76,7 @@ export class Claims {
     if (!this.isUsed) return undefined;
     this.overtaken.clear();
     if (this.holdsBack(line, sinceMs, "key", line.shared.key)) return "key";
-    return this.holdsBack(line, sinceMs, "queue", line.lane.share) ? "queue" : undefined;
+    return this.holdsBack(line, sinceMs, "queue", line.flow.share) ? "queue" : undefined;
   }
 
   keepsNode(node: NodeRow, line: Line, sinceMs: number): boolean {
@@ -85,7 +85,7 @@ export class Claims {
 
   /** The run that was asked about last starts. */
   started(line: Line): void {
-    line.startedAtMs = line.lane.startedAtMs = this.nowMs;
+    line.startedAtMs = line.flow.startedAtMs = this.nowMs;
     if (!this.isUsed) return;
     for (const claim of this.overtaken) claim.overtakes++;
     this.overtaken.clear();
@@ -112,7 +112,7 @@ export class Claims {
   }
 
   /** (C2) */
-  private stands(claim: Claim): boolean {
+  private stands(claim: RunClaim): boolean {
     const { line, item, sinceMs } = claim;
     const isFirst = line.claim === claim && this.heads.head(line) === item;
     return isFirst && this.heads.waitingSinceMs(line) === sinceMs && this.canStart(line);
@@ -123,25 +123,25 @@ export class Claims {
   }
 
   /** Whether there is enough of it for a run of this line, after `more` other starts. */
-  private has({ shared, lane, needs }: Line, want: Want, more = 0): boolean {
+  private has({ shared, flow, needs }: Line, want: Want, more = 0): boolean {
     if (want === "node") return this.pools.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
     const key = want === "key" ? this.reserved.withKey(shared.key) + more : Number.NEGATIVE_INFINITY;
-    const obstacle = sharedObstacle(this.state, shared, this.nowMs, { queue: lane.share.inFlight + more, key });
+    const obstacle = sharedObstacle(this.state, shared, this.nowMs, { queue: flow.share.inFlight + more, key });
     return want === "key" ? obstacle !== "key" : obstacle === undefined;
   }
 
   /** Whether there is enough of it for this claim's run that no older run keeps from it. */
-  private canTake(claim: Claim, want: Want): boolean {
+  private canTake(claim: RunClaim, want: Want): boolean {
     const { line } = claim;
     const isOpen = (seat: object | undefined): boolean => {
       const other = seat && this.seats.get(seat);
       return other === undefined || other.sinceMs >= claim.sinceMs || !this.keeps(other, line, want, seat as object);
     };
-    if (want !== "node") return this.has(line, want) && isOpen(want === "key" ? line.shared.key : line.lane.share);
+    if (want !== "node") return this.has(line, want) && isOpen(want === "key" ? line.shared.key : line.flow.share);
     return this.pools.suited(line.needs).some((node) => this.reserved.shortage(node, line.needs) === 0 && isOpen(node));
   }
 
-  private keeps(claim: Claim, from: Line, want: Want, seat: object): boolean {
+  private keeps(claim: RunClaim, from: Line, want: Want, seat: object): boolean {
     return holds(claim, want, seat) && this.stands(claim) && this.competes(claim.line, from, want, seat);
   }
 
@@ -153,7 +153,7 @@ export class Claims {
   }
 
   /** (C3) `wanted`: what somebody else is about to take. */
-  private advance(claim: Claim, wanted: Want): void {
+  private advance(claim: RunClaim, wanted: Want): void {
     const { line, awaited } = claim;
     if (awaited !== undefined && !this.canTake(claim, awaited)) this.waitOn(claim, awaited);
     else {
@@ -162,11 +162,11 @@ export class Claims {
       claim.held.add(claim.awaited ?? wanted);
     }
     if (claim.held.has("key")) this.seat(claim, "key", line.shared.key);
-    if (claim.held.has("queue")) this.seat(claim, "queue", line.lane.share);
+    if (claim.held.has("queue")) this.seat(claim, "queue", line.flow.share);
     if (claim.held.has("node")) this.holdNode(claim);
   }
 
-  private waitOn(claim: Claim, awaited: Want): void {
+  private waitOn(claim: RunClaim, awaited: Want): void {
     const { line, node, held } = claim;
     const shortage = awaited === "node" && node !== undefined ? this.reserved.shortage(node, line.needs) : claim.shortage;
     if (shortage < claim.shortage) claim.awaitedAtMs = this.nowMs;
@@ -180,7 +180,7 @@ export class Claims {
   }
 
   /** Keeps its node, or takes the one that is closest to having room, of those that it hasn't tried yet. */
-  private holdNode(claim: Claim): void {
+  private holdNode(claim: RunClaim): void {
     const { line, tried } = claim;
     const suited = this.pools.suited(line.needs);
     if (claim.node !== undefined && this.seats.get(claim.node) === claim && suited.includes(claim.node)) return;
@@ -196,29 +196,29 @@ export class Claims {
   }
 
   /** A claim that is active elsewhere takes only a seat that nobody needs. */
-  private seat(claim: Claim, want: Want, seat: object | undefined): void {
+  private seat(claim: RunClaim, want: Want, seat: object | undefined): void {
     if (seat === undefined) return;
     const beforeMs = isElsewhere(claim, want, seat) ? Number.POSITIVE_INFINITY : claim.sinceMs + 1;
     if (!this.isTaken(seat, want, beforeMs, claim)) this.seats.set(seat, claim);
   }
 
   /** Whether another run needs this seat that has waited since before then. */
-  private isTaken(seat: object, want: Want, beforeMs: number, asker: Claim): boolean {
+  private isTaken(seat: object, want: Want, beforeMs: number, asker: RunClaim): boolean {
     const other = this.seats.get(seat);
     return other !== undefined && other !== asker && other.sinceMs < beforeMs && !isElsewhere(other, want, seat) && this.stands(other);
   }
 }
 
-function holds({ held, node }: Claim, want: Want, seat: object): boolean {
+function holds({ held, node }: RunClaim, want: Want, seat: object): boolean {
   return held.has(want) && (want !== "node" || node === seat);
 }
 
-function isElsewhere(claim: Claim, want: Want, seat: object): boolean {
+function isElsewhere(claim: RunClaim, want: Want, seat: object): boolean {
   return claim.isActive && !holds(claim, want, seat);
 }
 
 /** Whether runs of one line get more turns than those of the other. */
-function outranks({ lane: one }: Line, { lane: other }: Line): boolean {
+function outranks({ flow: one }: Line, { flow: other }: Line): boolean {
   if (one.share === other.share) return one.priority < other.priority;
   return (one.share.queue.settings?.weight ?? 1) > (other.share.queue.settings?.weight ?? 1);
 }

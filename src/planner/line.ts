@@ -1,6 +1,6 @@
-// Owns: what lines, lanes and the shares of queues are; who stands in them is lines.ts's, whose turn it is shares.ts's.
+// Owns: what lines, flows and the shares of queues are; who stands in them is lines.ts's, whose turn it is shares.ts's.
 
-import type { Queue } from "../jobs/tables/groups.ts";
+import type { QueueRow } from "../jobs/tables/groups.ts";
 import { Heap } from "./heap.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
@@ -24,26 +24,26 @@ export class Line extends Standing {
   readonly shared: ShardClass;
   /** Where those in it may run, and what they take there. */
   readonly needs: ClassSpec;
-  readonly lane: Lane;
-  /** Its place in the heap of its lane; -1 while it is in none. */
+  readonly flow: Flow;
+  /** Its place in the heap of its flow; -1 while it is in none. */
   at = -1;
   /** When its first one was due as it came to stand there: that one's job may change meanwhile, and the heap must not. */
   headDueAtMs = 0;
   /** Its key is full. */
-  isAside = false;
+  isParked = false;
   /** Another one has taken its place: it is there for who stands in it. */
   isOver = false;
   /** Its name among the pinned ones (lines.ts, L4); "" for others. */
   pinnedAs = "";
   /** When the last one of it started, and the claim of its first one (claims.ts). */
   startedAtMs = 0;
-  claim: Claim | undefined;
+  claim: RunClaim | undefined;
 
-  constructor(id: number, shared: ShardClass, needs: ClassSpec, lane: Lane) {
+  constructor(id: number, shared: ShardClass, needs: ClassSpec, flow: Flow) {
     super(id);
     this.shared = shared;
     this.needs = needs;
-    this.lane = lane;
+    this.flow = flow;
   }
 }
 
@@ -51,7 +51,7 @@ export class Line extends Standing {
 export type Want = "key" | "queue" | "node";
 
 /** The first run of a line that has waited long. */
-export class Claim {
+export class RunClaim {
   readonly line: Line;
   readonly item: number;
   readonly sinceMs: number;
@@ -79,7 +79,7 @@ export class Claim {
 }
 
 /** Lines with the same queue, priority and needs, the one with the earliest head first. */
-export class Lane {
+export class Flow {
   readonly share: QueueShare;
   readonly priority: number;
   readonly lines = new Heap<Line>((one, other) => one.headDueAtMs < other.headDueAtMs);
@@ -96,30 +96,30 @@ export class Lane {
   }
 
   /** Where it stands while something of it may start. */
-  get group(): Heap<Lane> {
-    const { ready, due } = this.share.groups[this.priority] as Group;
+  get group(): Heap<Flow> {
+    const { ready, due } = this.share.groups[this.priority] as FlowGroup;
     return this.isReady ? ready : due;
   }
 }
 
-/** Lanes of one priority: those of executions, and those of due times, the one with the earliest head first. */
-export type Group = {
-  readonly ready: Heap<Lane>;
-  readonly due: Heap<Lane>;
+/** Flows of one priority: those of executions, and those of due times, the one with the earliest head first. */
+export type FlowGroup = {
+  readonly ready: Heap<Flow>;
+  readonly due: Heap<Flow>;
   /** If the last start was that of an execution, since when that had waited: an older due time is next. Else 0. */
   readySinceMs: number;
 };
 
-function isEarlier(one: Lane, other: Lane): boolean {
+function isEarlier(one: Flow, other: Flow): boolean {
   return (one.lines.first as Line).headDueAtMs < (other.lines.first as Line).headDueAtMs;
 }
 
 export class QueueShare {
-  readonly queue: Queue;
-  readonly lanes = new Map<string, Lane>();
+  readonly queue: QueueRow;
+  readonly flows = new Map<string, Flow>();
   /** By priority. */
-  readonly groups: readonly Group[] = [0, 1, 2].map(() => ({ ready: new Heap(isEarlier), due: new Heap(isEarlier), readySinceMs: 0 }));
-  /** By priority: in how many lanes somebody stands, closed or not. */
+  readonly groups: readonly FlowGroup[] = [0, 1, 2].map(() => ({ ready: new Heap(isEarlier), due: new Heap(isEarlier), readySinceMs: 0 }));
+  /** By priority: in how many flows somebody stands, closed or not. */
   readonly open = [0, 0, 0];
   /** How far it is, and each of its priorities; and how far the last one of these was that had its turn (S1). */
   pass = 0;
@@ -133,7 +133,7 @@ export class QueueShare {
   at = -1;
   isClosed = false;
 
-  constructor(queue: Queue) {
+  constructor(queue: QueueRow) {
     this.queue = queue;
   }
 

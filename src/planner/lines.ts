@@ -1,9 +1,9 @@
 // Owns: who waits to start, in which order, in the leader's memory. Items of the wheel are read once and stand in a line with those that
-// have the same policies; lines with the same queue, priority and needs form a lane; lanes share the starts (shares.ts).
+// have the same policies; lines with the same queue, priority and needs form a flow; flows share the starts (shares.ts).
 // (L1) A line is in due order. What was proposed in vain goes back to its front.
-// (L2) Executions that are ready go before due times, and else the earliest head is next, so that among lines of a lane due order holds.
-// (L3) A line whose key is full stands aside, and so does a due time whose job is full: each is looked at again when an execution of that
-//      key or job has ended. Since that may be missed, and limits may change, the first of those aside are looked at again all the time.
+// (L2) Executions that are ready go before due times, and else the earliest head is next, so that among lines of a flow due order holds.
+// (L3) A line whose key is full is parked, and so is a due time whose job is full: each is looked at again when an execution of that
+//      key or job has ended. Since that may be missed, and limits may change, the first of those parked are looked at again all the time.
 // (L4) An execution takes of its node what the definition says that it runs (H12). Where its job needs something else by now, it stands
 //      in a line with those that need as much as it does: it would be asked for in vain, or wait behind who needs more.
 
@@ -41,12 +41,12 @@ export class Lines {
     this.lines = [this.full, this.full];
   }
 
-  /** Whether anybody stands aside. */
-  get hasAside(): boolean {
+  /** Whether anybody is parked. */
+  get hasParked(): boolean {
     return this.full.count > 0 || this.keyed.size > 0;
   }
 
-  /** Whether somebody stands aside for this key. */
+  /** Whether somebody is parked for this key. */
   waitsFor(key: ConcurrencyKey | undefined): boolean {
     return key !== undefined && this.keyed.has(key);
   }
@@ -108,7 +108,7 @@ export class Lines {
   }
 
   private make(shared: ShardClass, needs: ClassSpec, isReady: boolean): Line {
-    const made = new Line(this.freeIds.pop() ?? this.lines.length, shared, needs, this.shares.lane(shared, needs, isReady));
+    const made = new Line(this.freeIds.pop() ?? this.lines.length, shared, needs, this.shares.flow(shared, needs, isReady));
     this.lines[made.id] = made;
     return made;
   }
@@ -178,22 +178,22 @@ export class Lines {
 
   /** The head of a line may have changed. */
   private placed(line: Line): void {
-    if (!line.isAside) this.shares.placed(line);
+    if (!line.isParked) this.shares.placed(line);
   }
 
   /** The job of the first one in this line is full (L3). */
-  setAside(line: Line): void {
+  park(line: Line): void {
     const item = this.head(line);
     this.shift(line);
     this.append(this.full, this.places.take(item));
   }
 
   /** The key of this line is full (L3). */
-  setLineAside(line: Line): void {
+  parkLine(line: Line): void {
     const key = line.shared.key as ConcurrencyKey;
     const others = this.keyed.get(key);
     this.shares.removed(line);
-    line.isAside = true;
+    line.isParked = true;
     if (others) others.push(line);
     else this.keyed.set(key, [line]);
   }
@@ -211,7 +211,7 @@ export class Lines {
     this.back(oldest);
   }
 
-  /** From aside into its line, if it is still due. */
+  /** A parked one goes back into its line, if it is still due. */
   private back(place: number): void {
     if (place === 0 || this.places.line[place] !== this.full.id) return;
     const item = this.places.item[place] as number;
@@ -225,15 +225,15 @@ export class Lines {
     if (lines === undefined) return;
     this.keyed.delete(key);
     for (const line of lines) {
-      line.isAside = false;
+      line.isParked = false;
       this.shares.placed(line, true);
     }
   }
 
-  /** The first of those aside get another look (L3). */
+  /** The first of those parked get another look (L3). */
   lookAgain(): void {
-    for (let left = Math.min(this.full.count, limits.asideLooksMax); left > 0; left--) this.back(this.full.first);
-    let left = limits.asideLooksMax;
+    for (let left = Math.min(this.full.count, limits.parkedLooksMax); left > 0; left--) this.back(this.full.first);
+    let left = limits.parkedLooksMax;
     for (const key of this.keyed.keys()) {
       if (left-- === 0) return;
       this.reopen(key);

@@ -7,7 +7,7 @@
 
 import type { ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
-import type { Queue } from "../jobs/tables/groups.ts";
+import type { QueueRow } from "../jobs/tables/groups.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
@@ -20,7 +20,7 @@ export type Fire = (dueMs: number, nextDueMs: number) => void;
 export type Served = number | ((withinMs: number) => number);
 
 /** R for the jobs of a queue: nobody looks after them while it is paused, or the cluster; Infinity until that is over. */
-export function servedSince({ settings }: State, { name, halt }: Queue, sinceMs: number): number {
+export function servedSince({ settings }: State, { name, halt }: QueueRow, sinceMs: number): number {
   if (settings.halt !== undefined || halt !== undefined) return Number.POSITIVE_INFINITY;
   return Math.max(sinceMs, settings.resumedAtMs, settings.resumedAtMsOf(name));
 }

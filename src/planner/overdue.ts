@@ -3,14 +3,14 @@
 // (O1) A due time is overdue at one moment: `after` itself. Each look is about the moments since the last one, and says which that was: so
 //      each is told once, whoever leads (H1).
 
-import type { NewsEvent } from "../jobs/about.ts";
+import type { StoredNewsEvent } from "../jobs/about.ts";
 import type { Command } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { matches } from "../jobs/tables/alerts.ts";
-import type { Alert } from "../jobs/tables/alerts.ts";
+import type { AlertRow } from "../jobs/tables/alerts.ts";
 import type { State } from "../jobs/state.ts";
 import { executionWaitsFor, jobWaitsFor } from "../jobs/views/waiting.ts";
 import { executionId } from "../base/token.ts";
@@ -32,7 +32,7 @@ export function* overdueNotices(state: State, nowMs: number): Generator<Command 
     const late: Late[] = [];
     yield* lateExecutions(state, fromMs - overdueMs, untilMs - overdueMs, late);
     yield* lateJobs(state, fromMs - overdueMs, untilMs - overdueMs, late);
-    const events: NewsEvent[] = [];
+    const events: StoredNewsEvent[] = [];
     let more = 0;
     for (let at = 0; at < late.length; at++) {
       if (at % JOBS_PER_PART === 0) yield;
@@ -66,7 +66,7 @@ function* lateJobs({ jobs }: State, fromMs: number, toMs: number, late: Late[]):
 }
 
 /** Undefined when it has changed since it was found, or does not fit. */
-function eventOf(state: State, { job, slot, dueAtMs }: Late, { spec }: Alert, nowMs: number): NewsEvent | undefined {
+function eventOf(state: State, { job, slot, dueAtMs }: Late, { spec }: AlertRow, nowMs: number): StoredNewsEvent | undefined {
   const { jobs, live } = state;
   const isThere = slot === 0 ? jobs.dueAtMs[job] === dueAtMs : live.job[slot] === job && live.scheduledAtMs[slot] === dueAtMs;
   if (!isThere || !jobs.pool.has(job) || jobs.has(job, jobFlags.deleted) || state.alerts.rows.has(job)) return undefined;

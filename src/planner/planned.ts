@@ -1,7 +1,7 @@
 // Owns: what the planner remembers of an entry that it has proposed, until that is applied or lost (planner.ts, P1).
 
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
-import type { Lane, Line } from "./line.ts";
+import type { Flow, Line } from "./line.ts";
 
 /** What was proposed in one entry: the items, and the due time or attempt that each was computed from. */
 export type Planned = {
@@ -15,8 +15,8 @@ export type Planned = {
   readonly freed: Uint32Array;
   /** Of which lines these slots were given to somebody. */
   readonly lines: readonly Line[];
-  /** Lanes of due times that become queued executions since no slot was free, one for each (P4). */
-  readonly queueing: readonly Lane[];
+  /** Flows of due times that become queued executions since no slot was free, one for each (P4). */
+  readonly queueing: readonly Flow[];
   /** Jobs and keys of which results in the entry tell, while somebody waits for the end of an execution. */
   readonly ended: readonly number[];
   readonly endedKeys: ReadonlySet<ConcurrencyKey>;

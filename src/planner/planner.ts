@@ -29,7 +29,7 @@ import { limits } from "../limits.ts";
 import { Claims } from "./claims.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Lines } from "./lines.ts";
-import type { Lane, Line } from "./line.ts";
+import type { Flow, Line } from "./line.ts";
 import { isMisfire, misfireItems, servedSince, staysDue, unsureItem } from "./misfire.ts";
 import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
@@ -83,7 +83,7 @@ export class Planner {
   private freed: number[] = [];
   private ended: number[] = [];
   private endedKeys = new Set<ConcurrencyKey>();
-  private toQueue: Lane[] = [];
+  private toQueue: Flow[] = [];
 
   constructor(
     state: State,
@@ -113,7 +113,7 @@ export class Planner {
   plan(nowMs: number, monotonicMs: number, budget: number, results?: Uint8Array): Planned | undefined {
     const { rows } = this.state.nodes;
     this.pools.begin(rows.filter(({ session, halt }) => session !== 0 && halt === undefined && this.usable(session)));
-    if (results && (this.lines.hasAside || this.pools.free < budget)) this.freeBy(results);
+    if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results);
     this.lookAgain(monotonicMs);
     this.read(Math.max(READS_PER_PLAN, 2 * budget));
     this.claims.begin(nowMs);
@@ -155,7 +155,7 @@ export class Planner {
       const session = live.session[slot] as number;
       this.reserved.slot(session, -1);
       this.freed.push(session);
-      if (this.lines.hasAside) this.noteEnd(live.job[slot] as number);
+      if (this.lines.hasParked) this.noteEnd(live.job[slot] as number);
     }
     this.pools.count();
   }
@@ -169,7 +169,7 @@ export class Planner {
     while (!this.isOut && writer.count - before < budget && item.next()) {
       for (const job of releasedBy(state, item)) {
         const line = this.lines.lineFor(job);
-        const { shared, lane: { share } } = line;
+        const { shared, flow: { share } } = line;
         const isBehind = line.count > 0 || this.lines.waitsFor(shared.key) || (shared.queue.settings !== undefined && share.isOpen);
         this.sinceMs = nowMs;
         if (isBehind || this.inFlight[job] !== 0 || (this.obstacleOf(line, nowMs) ?? this.claims.obstacle(line, nowMs))) continue;
@@ -178,7 +178,7 @@ export class Planner {
         const dueMs = Math.max(nowMs, (jobs.lastAtMs[job] as number) + 1);
         writer.due(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs, 0, session);
         this.note(job, dueMs);
-        this.lines.shares.started(line.lane, nowMs);
+        this.lines.shares.started(line.flow, nowMs);
       }
     }
     return writer.count - before;
@@ -266,7 +266,7 @@ export class Planner {
     for (let looks = 0; left > 0 && looks < SCANS_PER_PLAN; looks++) {
       const line = shares.next();
       if (line === undefined) return;
-      const used = this.planHead(line, line.lane, nowMs);
+      const used = this.planHead(line, line.flow, nowMs);
       left -= used;
       this.isOut ||= used === 0 && this.pools.free <= 0;
       if (this.isOut && !asksAll) return;
@@ -276,7 +276,7 @@ export class Planner {
   }
 
   /** Returns how many items were written for the first one of a line: 0 when it has to wait, or stands there no longer. */
-  private planHead(line: Line, from: Lane, nowMs: number): number {
+  private planHead(line: Line, from: Flow, nowMs: number): number {
     const { lines } = this;
     const item = lines.head(line);
     if (!this.due.isDue(item)) {
@@ -284,7 +284,7 @@ export class Planner {
       return 0;
     }
     if ((this.state.memory.dueAtMs[item] as number) > nowMs) {
-      lines.shares.closeLane(from);
+      lines.shares.closeFlow(from);
       return 0;
     }
     this.sinceMs = lines.waitingSinceMs(item);
@@ -300,14 +300,14 @@ export class Planner {
       const isHopeless = this.taken.length === taken && this.isToQueue(limits.queueAfterMs) && this.pools.suited(line.needs).length === 0;
       if (!isHopeless) lines.shares.started(from, this.sinceMs);
     } else if (line.count > 0 && lines.head(line) === item) {
-      lines.shares.closeLane(from);
+      lines.shares.closeFlow(from);
       if (this.pools.free > 0 || line.needs.resources !== undefined) this.claims.lacks(line, "node");
     }
     return used;
   }
 
   /** Whether something that others share is full, paused or claimed: the whole queue waits then, or all with this key. */
-  private isBarred(line: Line, from: Lane, nowMs: number): boolean {
+  private isBarred(line: Line, from: Flow, nowMs: number): boolean {
     const obstacle = this.obstacleOf(line, nowMs);
     const barrier = obstacle ?? this.claims.obstacle(line, this.sinceMs);
     if (barrier === undefined) return false;
@@ -315,13 +315,13 @@ export class Planner {
     if (this.state.settings.halt === undefined && line.shared.queue.halt === undefined && this.waitsForOwn(line)) return false;
     if (barrier === "key") {
       this.claims.lacks(line, "key");
-      this.lines.setLineAside(line);
-    } else if (obstacle === undefined) this.lines.shares.closeLane(from);
+      this.lines.parkLine(line);
+    } else if (obstacle === undefined) this.lines.shares.closeFlow(from);
     else this.lines.shares.close(from.share);
     return true;
   }
 
-  private obstacleOf({ shared, lane: { share } }: Line, nowMs: number): Obstacle | undefined {
+  private obstacleOf({ shared, flow: { share } }: Line, nowMs: number): Obstacle | undefined {
     return sharedObstacle(this.state, shared, nowMs, { queue: share.inFlight, key: this.reserved.withKey(shared.key) });
   }
 
@@ -346,7 +346,7 @@ export class Planner {
 
   /** A session with a free slot and what those of the line need, taken in turn; 0 for none. */
   private place(line: Line): number {
-    const { share, priority, isReady } = line.lane;
+    const { share, priority, isReady } = line.flow;
     if (!isReady && (share.queueing[priority] as number) > 0) return 0;
     this.asking = line;
     const session = this.pools.take(line, this.isClaimed);
@@ -360,7 +360,7 @@ export class Planner {
   private planReady(line: Line, item: number, slot: number): number {
     const { live } = this.state;
     const ready = live.state[slot] === liveState.queued || live.state[slot] === liveState.retrying;
-    if (!ready || runsMost(this.state, slot, line.shared)) return this.setAside(line);
+    if (!ready || runsMost(this.state, slot, line.shared)) return this.park(line);
     const session = this.place(line);
     if (session === 0) return 0;
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);
@@ -373,8 +373,8 @@ export class Planner {
     return 0;
   }
 
-  private setAside(line: Line): 0 {
-    this.lines.setAside(line);
+  private park(line: Line): 0 {
+    this.lines.park(line);
     return 0;
   }
 
@@ -383,7 +383,7 @@ export class Planner {
     const { state, book, writer } = this;
     const { spec } = line.shared;
     const dueMs = state.jobs.dueAtMs[job] as number;
-    if (staysDue(state, job)) return this.setAside(line);
+    if (staysDue(state, job)) return this.park(line);
     if (isUnsure(state, job)) {
       unsureItem(state, book, writer, job, dueMs);
       this.note(job, dueMs);
@@ -411,7 +411,7 @@ export class Planner {
     while (stops && live.nextOfJob[oldest] !== 0) oldest = live.nextOfJob[oldest] as number;
     const startedAtMs = live.startedAtMs[oldest] as number;
     const isOvertaken = stops && startedAtMs !== 0 && this.book.missed(job, dueMs, nowMs).lastMs > startedAtMs;
-    if (!isOvertaken || live.state[oldest] === liveState.cancelling) return this.setAside(line);
+    if (!isOvertaken || live.state[oldest] === liveState.cancelling) return this.park(line);
     this.writer.yield(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs);
     this.note(job, dueMs);
     return 1;
@@ -454,7 +454,7 @@ export class Planner {
   /** (P4) Who waits for other nodes than there are holds nobody up. */
   private countQueueing(line: Line): void {
     if (this.pools.free > 0) return;
-    const of = line.lane;
+    const of = line.flow;
     of.share.queueing[of.priority] = (of.share.queueing[of.priority] as number) + 1;
     this.toQueue.push(of);
   }

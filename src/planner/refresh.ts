@@ -38,7 +38,7 @@ export class CalendarRefresh {
     if (refresh === undefined) return undefined;
     if (refresh !== this.current) this.begin(refresh, lastProposed);
     if (this.isProposed || appliedIndex < this.afterIndex) return undefined;
-    this.named ??= this.marked(refresh.name);
+    this.named ??= this.schedulesNaming(refresh.name);
     while (this.job !== 0 && this.rows.length < limits.redueRowsMax) {
       if (isOver()) return undefined;
       for (let left = JOBS_PER_LOOK; left > 0 && this.job !== 0; left--) {
@@ -60,10 +60,10 @@ export class CalendarRefresh {
     this.job = this.state.jobs.pool.nextUsed(refresh.from - 1);
   }
 
-  private marked(calendar: string): Uint8Array {
-    const marks = new Uint8Array(this.state.schedules.end);
-    for (const schedule of this.state.calendars.schedulesWith(calendar)) marks[schedule] = 1;
-    return marks;
+  private schedulesNaming(calendar: string): Uint8Array {
+    const isNaming = new Uint8Array(this.state.schedules.end);
+    for (const schedule of this.state.calendars.schedulesWith(calendar)) isNaming[schedule] = 1;
+    return isNaming;
   }
 
   private add(job: number, { atMs, index }: Refresh, nowMs: number): void {

@@ -51,9 +51,9 @@ export class Reserved {
   }
 
   /** All that one start takes for somebody of this line. */
-  start(session: number, { lane, needs, shared: { key } }: Line, by: 1 | -1): void {
+  start(session: number, { flow, needs, shared: { key } }: Line, by: 1 | -1): void {
     this.slot(session, by);
-    lane.share.inFlight += by;
+    flow.share.inFlight += by;
     if (key !== undefined) add(this.keys, key, by);
     if (needs.resources === undefined) return;
     add(this.cpuMilli, session, by * needs.resources.cpuMilli);

@@ -5,12 +5,12 @@
 // (B2) A job with jitter is due so much later than its schedule says. All that is kept is in the schedule's own time, which its jobs share.
 
 import { compileSchedule, countBetween, scheduleOfJob } from "../schedule/schedule.ts";
-import type { Schedule } from "../schedule/schedule.ts";
+import type { DueTimes } from "../schedule/schedule.ts";
 import { delayOf } from "../schedule/spread.ts";
 import { isTimed } from "../definition/spec.ts";
 import type { WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
-import type { Calendar } from "../jobs/tables/calendars.ts";
+import type { CalendarRow } from "../jobs/tables/calendars.ts";
 import { limits } from "../limits.ts";
 import { calendarFor, withDays } from "./calendared.ts";
 
@@ -20,10 +20,10 @@ export type MissedRange = { readonly count: number; readonly lastMs: number; rea
 type Compiled = {
   readonly text: string;
   /** As it was then: a changed one is another object. */
-  readonly calendar: Calendar | undefined;
+  readonly calendar: CalendarRow | undefined;
   /** As without the calendar, if there is one. */
-  readonly unmoved: Schedule | undefined;
-  readonly schedule: Schedule | undefined;
+  readonly unmoved: DueTimes | undefined;
+  readonly schedule: DueTimes | undefined;
   readonly everyMs: number;
   readonly jitterMs: number;
   missed: { fromMs: number; toMs: number; range: MissedRange } | undefined;
@@ -127,7 +127,7 @@ function later(atMs: number, byMs: number): number {
   return atMs === 0 ? 0 : atMs + byMs;
 }
 
-function standInOf(compiled: Compiled, schedule: Schedule, dueMs: number, lastMs: number, nowMs: number): number {
+function standInOf(compiled: Compiled, schedule: DueTimes, dueMs: number, lastMs: number, nowMs: number): number {
   if (firstAhead(compiled, schedule, Math.max(nowMs, lastMs)) === dueMs) return dueMs;
   // The last one may have stood for the next that there is.
   const afterLastMs = lastMs === 0 ? 0 : following(compiled, schedule, lastMs);
@@ -136,7 +136,7 @@ function standInOf(compiled: Compiled, schedule: Schedule, dueMs: number, lastMs
   return firstMs <= dueMs || standsForLater(compiled, schedule, dueMs, firstMs) ? firstMs : dueMs;
 }
 
-function missedOf(compiled: Compiled, schedule: Schedule, fromMs: number, toMs: number): MissedRange {
+function missedOf(compiled: Compiled, schedule: DueTimes, fromMs: number, toMs: number): MissedRange {
   const known = compiled.missed;
   if (known && known.fromMs === fromMs && known.toMs === toMs) return known.range;
   const range = missedCron(schedule, fromMs, toMs, following(compiled, schedule, fromMs));
@@ -145,7 +145,7 @@ function missedOf(compiled: Compiled, schedule: Schedule, fromMs: number, toMs: 
 }
 
 /** The due time after one that may not be the schedule's own (B1). */
-function following(compiled: Compiled, schedule: Schedule, atMs: number): number {
+function following(compiled: Compiled, schedule: DueTimes, atMs: number): number {
   if (compiled.askedMs === atMs) return compiled.nextMs;
   // What followed the last one is the schedule's own; it is mostly the next that is asked for.
   const ownMs = compiled.nextMs === atMs ? atMs : (schedule.nextAfter(atMs - 1) ?? atMs);
@@ -157,7 +157,7 @@ function following(compiled: Compiled, schedule: Schedule, atMs: number): number
 }
 
 /** The first due time after `atMs`. Millions of jobs with one schedule ask for it in a row, a little later each time. */
-function firstAhead(compiled: Compiled, schedule: Schedule, atMs: number): number | undefined {
+function firstAhead(compiled: Compiled, schedule: DueTimes, atMs: number): number | undefined {
   if (atMs >= compiled.emptyFromMs && atMs < compiled.emptyToMs) return compiled.emptyToMs;
   const nextMs = schedule.nextAfter(atMs);
   compiled.emptyFromMs = atMs;
@@ -166,7 +166,7 @@ function firstAhead(compiled: Compiled, schedule: Schedule, atMs: number): numbe
 }
 
 /** Of a time that is none of the schedule's: whether the next one is nearer than the last. */
-function standsForLater({ unmoved }: Compiled, schedule: Schedule, atMs: number, laterMs: number): boolean {
+function standsForLater({ unmoved }: Compiled, schedule: DueTimes, atMs: number, laterMs: number): boolean {
   // What only its calendar has taken away since stands for no other one.
   if (unmoved !== undefined && (laterMs - atMs > ZONE_SHIFT_MAX_MS || unmoved.nextAfter(atMs - 1) === atMs)) return false;
   return (schedule.nextAfter(2 * atMs - laterMs - 1) ?? laterMs) >= atMs;
@@ -178,7 +178,7 @@ function missedInterval(everyMs: number, fromMs: number, toMs: number): MissedRa
   return { count, lastMs, beforeLastMs: count > 1 ? lastMs - everyMs : 0, more: false };
 }
 
-function missedCron(schedule: Schedule, fromMs: number, toMs: number, secondMs: number): MissedRange {
+function missedCron(schedule: DueTimes, fromMs: number, toMs: number, secondMs: number): MissedRange {
   if (secondMs === 0 || secondMs > toMs) return { count: 1, lastMs: fromMs, beforeLastMs: 0, more: false };
   const others = countBetween(schedule, secondMs, toMs, limits.missedPerRangeMax - 1);
   const { lastMs } = others;

@@ -3,25 +3,25 @@
 // (S1) Who had nothing to start begins where the others are: idling saves nothing up.
 // (S2) Of 21 starts of a queue 16 are of high priority, 4 of medium and 1 of low, as far as there are such: none starves.
 //      Who waits for a key has not idled, and keeps its turn. Executions go before due times, but take turns with older ones.
-// (S3) What cannot start for a reason that many share is asked for once in a plan: a lane whose needs no node meets, a queue that is full.
+// (S3) What cannot start for a reason that many share is asked for once in a plan: a flow whose needs no node meets, a queue that is full.
 
-import type { Queue } from "../jobs/tables/groups.ts";
+import type { QueueRow } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { Heap } from "./heap.ts";
-import { Lane, QueueShare } from "./line.ts";
-import type { Group, Line } from "./line.ts";
+import { Flow, QueueShare } from "./line.ts";
+import type { FlowGroup, Line } from "./line.ts";
 
 const PRIORITY_WEIGHTS = [16, 4, 1] as const;
 
 export class Shares {
   private readonly dueOf: (place: number) => number;
-  private readonly queues = new WeakMap<Queue, QueueShare>();
+  private readonly queues = new WeakMap<QueueRow, QueueShare>();
   /** Those with something to start, least far first. */
   private readonly busy = new Heap<QueueShare>((one, other) => one.pass < other.pass);
-  /** Busy, but not any more in this plan; and lanes of which nothing more can start in it. */
+  /** Busy, but not any more in this plan; and flows of which nothing more can start in it. */
   private closed: QueueShare[] = [];
-  private closedLanes: Lane[] = [];
+  private closedFlows: Flow[] = [];
   /** How far the last one was that had its turn (S1). */
   private front = 0;
 
@@ -29,24 +29,24 @@ export class Shares {
     this.dueOf = dueOf;
   }
 
-  lane({ queue, lane: priority }: ShardClass, needs: ClassSpec, isReady: boolean): Lane {
+  flow({ queue, lane: priority }: ShardClass, needs: ClassSpec, isReady: boolean): Flow {
     const share = this.queues.get(queue) ?? new QueueShare(queue);
     this.queues.set(queue, share);
     const name = `${priority} ${isReady} ${needsOf(needs)}`;
-    const known = share.lanes.get(name);
+    const known = share.flows.get(name);
     if (known) return known;
-    const made = new Lane(share, priority, isReady);
-    share.lanes.set(name, made);
+    const made = new Flow(share, priority, isReady);
+    share.flows.set(name, made);
     return made;
   }
 
   /** What was closed is open again. */
   begin(): void {
-    const { closed, closedLanes } = this;
-    if (closedLanes.length > 0) this.closedLanes = [];
-    for (const lane of closedLanes) {
-      lane.isClosed = false;
-      if (lane.lines.size > 0) lane.group.place(lane);
+    const { closed, closedFlows } = this;
+    if (closedFlows.length > 0) this.closedFlows = [];
+    for (const flow of closedFlows) {
+      flow.isClosed = false;
+      if (flow.lines.size > 0) flow.group.place(flow);
     }
     if (closed.length > 0) this.closed = [];
     for (const share of closed) {
@@ -55,51 +55,51 @@ export class Shares {
     }
   }
 
-  /** A line has another head, or none. `hasWaited`: it stood aside for its key (S2). */
+  /** A line has another head, or none. `hasWaited`: it was parked for its key (S2). */
   placed(line: Line, hasWaited = false): void {
     if (line.count === 0) return this.removed(line);
-    const { lane } = line;
-    const { share, lines } = lane;
+    const { flow } = line;
+    const { share, lines } = flow;
     line.headDueAtMs = this.dueOf(line.first);
-    if (lines.size === 0) this.open(lane, hasWaited);
+    if (lines.size === 0) this.open(flow, hasWaited);
     lines.place(line);
-    if (!lane.isClosed) lane.group.place(lane);
+    if (!flow.isClosed) flow.group.place(flow);
     if (share.at === -1 && !share.isClosed) this.join(share);
   }
 
   /** A priority that had nothing to start begins behind the one that has its turn (S1). */
-  private open({ share, priority }: Lane, hasWaited: boolean): void {
+  private open({ share, priority }: Flow, hasWaited: boolean): void {
     const open = share.open[priority] as number;
     share.open[priority] = open + 1;
     if (open === 0 && !hasWaited) share.passes[priority] = Math.max(share.passes[priority] as number, share.front + strideOf(priority));
   }
 
   removed(line: Line): void {
-    const { lane } = line;
-    const { share, lines, priority } = lane;
+    const { flow } = line;
+    const { share, lines, priority } = flow;
     if (line.at === -1) return;
     lines.remove(line);
-    if (lines.size > 0) return lane.isClosed ? undefined : lane.group.place(lane);
-    lane.group.remove(lane);
+    if (lines.size > 0) return flow.isClosed ? undefined : flow.group.place(flow);
+    flow.group.remove(flow);
     share.open[priority] = (share.open[priority] as number) - 1;
   }
 
   /** The line whose head is next; undefined when nothing more can start in this plan. */
   next(): Line | undefined {
     for (let share = this.busy.first; share !== undefined; share = this.busy.first) {
-      const lane = laneOf(share, this.dueOf);
-      if (lane !== undefined) return lane.lines.first;
+      const flow = flowOf(share, this.dueOf);
+      if (flow !== undefined) return flow.lines.first;
       this.close(share);
     }
     return undefined;
   }
 
-  /** Nothing more of this lane can start in this plan. */
-  closeLane(lane: Lane): void {
-    if (lane.isClosed) return;
-    lane.isClosed = true;
-    lane.group.remove(lane);
-    this.closedLanes.push(lane);
+  /** Nothing more of this flow can start in this plan. */
+  closeFlow(flow: Flow): void {
+    if (flow.isClosed) return;
+    flow.isClosed = true;
+    flow.group.remove(flow);
+    this.closedFlows.push(flow);
   }
 
   /** Nothing more of this queue can start in this plan. */
@@ -110,9 +110,9 @@ export class Shares {
     this.closed.push(share);
   }
 
-  /** Something of this lane was started that had waited since then. */
-  started({ share, priority, isReady }: Lane, sinceMs: number): void {
-    (share.groups[priority] as Group).readySinceMs = isReady ? sinceMs : 0;
+  /** Something of this flow was started that had waited since then. */
+  started({ share, priority, isReady }: Flow, sinceMs: number): void {
+    (share.groups[priority] as FlowGroup).readySinceMs = isReady ? sinceMs : 0;
     this.front = share.pass;
     share.pass += 1 / (share.queue.settings?.weight ?? 1);
     // One of which nothing could start is behind by as many starts as there were since.
@@ -128,14 +128,14 @@ export class Shares {
   }
 }
 
-/** Of the priority that is least far the lane with ready executions, or with the earliest due time. */
-function laneOf({ groups, passes }: QueueShare, dueOf: (place: number) => number): Lane | undefined {
-  let best: Lane | undefined;
+/** Of the priority that is least far the flow with ready executions, or with the earliest due time. */
+function flowOf({ groups, passes }: QueueShare, dueOf: (place: number) => number): Flow | undefined {
+  let best: Flow | undefined;
   for (const { ready, due, readySinceMs } of groups) {
     const line = readySinceMs === 0 ? undefined : due.first?.lines.first;
-    const lane = line !== undefined && dueOf(line.first) < readySinceMs ? line.lane : (ready.first ?? due.first);
-    if (lane === undefined) continue;
-    if (best === undefined || (passes[lane.priority] as number) < (passes[best.priority] as number)) best = lane;
+    const flow = line !== undefined && dueOf(line.first) < readySinceMs ? line.flow : (ready.first ?? due.first);
+    if (flow === undefined) continue;
+    if (best === undefined || (passes[flow.priority] as number) < (passes[best.priority] as number)) best = flow;
   }
   return best;
 }

@@ -2,36 +2,36 @@
 // (W1) Lines are walked, not who stands in them: a look costs the same whether a hundred or a million wait for the same.
 
 import { needOf } from "../jobs/views/demand.ts";
-import type { Need } from "../jobs/views/demand.ts";
+import type { WorkerNeed } from "../jobs/views/demand.ts";
 import { obstacleReason, rightNodes } from "../jobs/views/waiting.ts";
-import type { Queue, Space } from "../jobs/tables/groups.ts";
+import type { QueueRow, Space } from "../jobs/tables/groups.ts";
 import { sharedObstacle } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { QueueWaits, WaitReason, Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import { Line } from "./line.ts";
-import type { Lane, Standing } from "./line.ts";
+import type { Flow, Standing } from "./line.ts";
 import type { Lines } from "./lines.ts";
 
 type Counted = QueueWaits & { count: number; oldestDueAtMs: number; readonly reasons: Partial<Record<WaitReason, number>> };
 type Waiting = { readonly count: number; readonly reason: WaitReason; readonly dueAtMs: number };
-type Queues = Map<Queue, Counted>;
+type Queues = Map<QueueRow, Counted>;
 /** In all, and by namespace. */
 type Sums = { readonly queues: Queues; readonly spaces: Map<Space, Queues> };
 
 export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
   const sums: Sums = { queues: new Map(), spaces: new Map() };
   const reasons: Record<WaitReason, number> = { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0 };
-  const hasNode = new Map<Lane, boolean>();
-  const needs = new Map<string, Need & { count: number }>();
+  const hasNode = new Map<Flow, boolean>();
+  const needs = new Map<string, WorkerNeed & { count: number }>();
   const [full] = lines.all;
   for (const line of lines.all) {
     if (line.count === 0 || !(line instanceof Line)) continue;
-    const { shared, lane } = line;
+    const { shared, flow } = line;
     const obstacle = sharedObstacle(state, shared, nowMs);
-    if (!hasNode.has(lane)) hasNode.set(lane, rightNodes(state, shared.spec).length > 0);
-    const reason = obstacle === undefined ? (hasNode.get(lane) === true ? "slot" : "placement") : obstacleReason[obstacle];
+    if (!hasNode.has(flow)) hasNode.set(flow, rightNodes(state, shared.spec).length > 0);
+    const reason = obstacle === undefined ? (hasNode.get(flow) === true ? "slot" : "placement") : obstacleReason[obstacle];
     reasons[reason] += line.count;
     if (reason === "slot" || reason === "placement") need(needs, shared.spec, line.count);
     const waiting = { count: line.count, reason, dueAtMs: line.headDueAtMs };
@@ -50,7 +50,7 @@ export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
   return { queues: byName(sums.queues), reasons, spaces, needs: most };
 }
 
-function need(needs: Map<string, Need & { count: number }>, spec: ClassSpec, count: number): void {
+function need(needs: Map<string, WorkerNeed & { count: number }>, spec: ClassSpec, count: number): void {
   const asked = needOf(spec);
   const name = JSON.stringify(asked);
   const known = needs.get(name);
@@ -62,12 +62,12 @@ function byName(queues: Queues): Record<string, QueueWaits> {
   return Object.fromEntries([...queues].map(([{ name }, counted]) => [name, counted]));
 }
 
-type Add = (space: Space, queue: Queue, one: Waiting) => void;
+type Add = (space: Space, queue: QueueRow, one: Waiting) => void;
 
 /** Of those whose job is full, and of jobs of the first version, the line does not tell where they are. The first ones stand for all. */
 function countEach(state: State, lines: Lines, line: Standing, reason: WaitReason, add: Add): void {
-  const times = Math.max(1, line.count / limits.asideCountedMax);
-  for (const item of lines.firstOf(line, limits.asideCountedMax)) {
+  const times = Math.max(1, line.count / limits.parkedCountedMax);
+  for (const item of lines.firstOf(line, limits.parkedCountedMax)) {
     const slot = state.liveOfItem(item);
     const job = slot === 0 ? item : (state.live.job[slot] as number);
     add(state.spaceOf(job), state.classOf(job).queue, { count: times, reason, dueAtMs: state.memory.dueAtMs[item] as number });
@@ -75,12 +75,12 @@ function countEach(state: State, lines: Lines, line: Standing, reason: WaitReaso
 }
 
 function queuesOf({ spaces }: Sums, space: Space): Queues {
-  const known = spaces.get(space) ?? new Map<Queue, Counted>();
+  const known = spaces.get(space) ?? new Map<QueueRow, Counted>();
   spaces.set(space, known);
   return known;
 }
 
-function count(queues: Queues, queue: Queue, { count, reason, dueAtMs }: Waiting): void {
+function count(queues: Queues, queue: QueueRow, { count, reason, dueAtMs }: Waiting): void {
   const known = queues.get(queue) ?? { count: 0, oldestDueAtMs: dueAtMs, reasons: {} };
   queues.set(queue, known);
   known.count += count;

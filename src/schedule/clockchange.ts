@@ -1,7 +1,7 @@
 // Owns: the next change of the clocks that a schedule meets, for people who check when it is due. What becomes of its times is cron.ts's.
 
 import { timezoneOf } from "./schedule.ts";
-import type { Schedule } from "./next.ts";
+import type { DueTimes } from "./next.ts";
 import type { ScheduleSpec } from "../definition/spec.ts";
 import { localText, zoneOf } from "./zone.ts";
 
@@ -9,10 +9,10 @@ import { localText, zoneOf } from "./zone.ts";
 const FARTHEST_SECONDS = 2 * 366 * 86_400;
 
 /** `minutes`: by how many the clocks go forward, less than 0 for back. `nextMs`: when the schedule is due first from then on. */
-export type ClockChange = { readonly atMs: number; readonly minutes: number; readonly nextMs: number; readonly text: string };
+export type DstTransition = { readonly atMs: number; readonly minutes: number; readonly nextMs: number; readonly text: string };
 
 /** Undefined where its clocks do not change, or it is not due any more by then. */
-export function nextClockChange(spec: ScheduleSpec, schedule: Schedule, afterMs: number): ClockChange | undefined {
+export function nextClockChange(spec: ScheduleSpec, schedule: DueTimes, afterMs: number): DstTransition | undefined {
   const timezone = timezoneOf(spec);
   const zone = zoneOf(timezone);
   const after = Math.floor(afterMs / 1000);

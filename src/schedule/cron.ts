@@ -16,7 +16,7 @@
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
 import { NEVER } from "./matcher.ts";
-import type { Schedule } from "./next.ts";
+import type { DueTimes } from "./next.ts";
 import type { GapPolicy, OverlapPolicy } from "../definition/spec.ts";
 import type { Zone } from "./zone.ts";
 
@@ -30,7 +30,7 @@ const FAR_SECONDS = 3 * DAY_SECONDS;
 /** Local times, as Matcher and Stride have them: the first one at or after a local second, or NEVER. */
 export type LocalTimes = { firstFrom(second: number): number };
 
-export class CronSchedule implements Schedule {
+export class CronSchedule implements DueTimes {
   private readonly matcher: LocalTimes;
   private readonly zone: Zone;
   private readonly runsAtGapEnd: boolean;

@@ -15,7 +15,7 @@
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
-import type { Schedule } from "./next.ts";
+import type { DueTimes } from "./next.ts";
 import type { CalendarDays, HolidayPolicy } from "../definition/spec.ts";
 import { instantOfLocal, zoneOf } from "./zone.ts";
 import type { Zone } from "./zone.ts";
@@ -52,20 +52,20 @@ export function namedCalendarDays(
 /** A day off on which something would be due, and the working day to which that is moved; both counted from 1970-01-01. */
 export type DayOff = { readonly day: number; readonly to: number | undefined };
 
-export function aroundHolidays(schedule: Schedule, timezone: string, days: CalendarDays, onHoliday: HolidayPolicy): WorkingDays {
+export function aroundHolidays(schedule: DueTimes, timezone: string, days: CalendarDays, onHoliday: HolidayPolicy): WorkingDays {
   return new WorkingDays(schedule, zoneOf(timezone), days, onHoliday);
 }
 
 /** Refuses a schedule that is never due any more because of its calendar. */
-export function requireDueTimes(schedule: Schedule, calendar: string, afterMs: number): void {
+export function requireDueTimes(schedule: DueTimes, calendar: string, afterMs: number): void {
   if (schedule.nextAfter(afterMs) !== undefined) return;
   const field = "schedule.calendar";
   const what = `all its due times of the next ${limits.scheduleHorizonYears} years are on days off of ${JSON.stringify(calendar)}`;
   throw new PawlError("unprocessable", `${field}: ${what}; choose other days, or on_holiday "next" or "previous"`, { field });
 }
 
-export class WorkingDays implements Schedule {
-  private readonly schedule: Schedule;
+export class WorkingDays implements DueTimes {
+  private readonly schedule: DueTimes;
   private readonly zone: Zone;
   private readonly days: CalendarDays;
   private readonly onHoliday: HolidayPolicy;
@@ -74,7 +74,7 @@ export class WorkingDays implements Schedule {
   private untilMs = 0;
   private answerMs: number | undefined;
 
-  constructor(schedule: Schedule, zone: Zone, days: CalendarDays, onHoliday: HolidayPolicy) {
+  constructor(schedule: DueTimes, zone: Zone, days: CalendarDays, onHoliday: HolidayPolicy) {
     this.schedule = schedule;
     this.zone = zone;
     this.days = days;

@@ -1,13 +1,13 @@
 // Owns: schedules that repeat at a fixed distance: anchor + k * every, k = 0, 1, 2 ... All arithmetic is exact on whole
 // milliseconds: the remainder of two doubles has no rounding error, a quotient would.
 
-import type { Schedule } from "./next.ts";
+import type { DueTimes } from "./next.ts";
 
 /** The instants that texts can name, the years 0000 to 9999. Differences of any two are exact. */
 export const EARLIEST_MS = -62_167_219_200_000;
 export const LATEST_MS = 253_402_300_799_999;
 
-export class IntervalSchedule implements Schedule {
+export class IntervalSchedule implements DueTimes {
   readonly everyMs: number;
   readonly anchorMs: number;
 

@@ -19,7 +19,7 @@ import { firstReading } from "./firstreading.ts";
 import { aroundHolidays } from "./holidays.ts";
 import { EARLIEST_MS, IntervalSchedule, LATEST_MS } from "./interval.ts";
 import { Matcher } from "./matcher.ts";
-import type { Schedule } from "./next.ts";
+import type { DueTimes } from "./next.ts";
 import type {
   AnySpec, CalendarUse, CronSpec, DaysSpec, EverySpec, GapPolicy, OverlapPolicy, RuleSpec, ScheduleSpec,
 } from "../definition/spec.ts";
@@ -28,7 +28,7 @@ import { Stride } from "./stride.ts";
 import { Later, Together } from "./together.ts";
 import { zoneOf } from "./zone.ts";
 
-export type { Schedule } from "./next.ts";
+export type { DueTimes } from "./next.ts";
 export type { ScheduleSpec } from "../definition/spec.ts";
 
 type CompiledExpression = { readonly matcher: Matcher; readonly elapsed: boolean };
@@ -45,7 +45,7 @@ const parsed = new Kept<string, CronSpec | EverySpec>(limits.compiledSchedulesMa
 const compiledOf = new WeakMap<CronSpec | EverySpec, CronSchedule>();
 
 /** As the job with this hash of its id is due. */
-export function scheduleOfJob(spec: ScheduleSpec, idHash: number): Schedule {
+export function scheduleOfJob(spec: ScheduleSpec, idHash: number): DueTimes {
   const schedule = compileSchedule(spec);
   const jitterMs = spec.kind === "any" ? (spec.jitterMs ?? 0) : 0;
   return jitterMs === 0 ? schedule : new Later(schedule, delayOf(idHash, jitterMs));
@@ -55,7 +55,7 @@ export function scheduleOfJob(spec: ScheduleSpec, idHash: number): Schedule {
  * As all jobs with this schedule have it, whatever delays each has of its own. Throws PawlError "invalid" (wrong shape) or "unprocessable"
  * (can never fire), with the field as the API names it.
  */
-export function compileSchedule(spec: ScheduleSpec): Schedule {
+export function compileSchedule(spec: ScheduleSpec): DueTimes {
   if (spec.kind === "cron") return compiledOf.get(spec) ?? compileCron(spec);
   if (spec.kind === "any") return compileAny(spec);
   if (spec.kind === "days") return compileDays(spec);
@@ -69,19 +69,19 @@ export function compileSchedule(spec: ScheduleSpec): Schedule {
   return { nextAfter: (afterMs) => (atMs > afterMs ? atMs : undefined) };
 }
 
-function compileAny({ of, startMs, endMs, calendar }: AnySpec): Schedule {
+function compileAny({ of, startMs, endMs, calendar }: AnySpec): DueTimes {
   if (startMs !== undefined) requireInstant(startMs, "schedule.start_at");
   if (endMs !== undefined) requireInstant(endMs, "schedule.end_at");
   return new Together(of.map((rule) => onWorkingDays(compileSchedule(rule), rule, calendar)), startMs, endMs);
 }
 
 /** Each rule has the days of its own zone. */
-function onWorkingDays(schedule: Schedule, rule: RuleSpec, calendar: CalendarUse | undefined): Schedule {
+function onWorkingDays(schedule: DueTimes, rule: RuleSpec, calendar: CalendarUse | undefined): DueTimes {
   const days = calendar?.days;
   return days === undefined ? schedule : aroundHolidays(schedule, timezoneOf(rule), days, calendar?.onHoliday ?? "skip");
 }
 
-function compileDays({ everyDays, anchorMs, timezone, gap, overlap }: DaysSpec): Schedule {
+function compileDays({ everyDays, anchorMs, timezone, gap, overlap }: DaysSpec): DueTimes {
   requireInterval(everyDays * DAY_MS, "schedule.every");
   requireInstant(anchorMs, "schedule.anchor");
   return new CronSchedule(new Stride(everyDays, Math.floor(anchorMs / 1000)), false, zoneOf(timezone), gap, overlap);
@@ -148,7 +148,7 @@ function markOf(text: string): { readonly days?: 2 } {
  * Counts the due times t with fromMs <= t <= toMs (whole milliseconds), at most `max`; `lastMs` is the last one counted,
  * 0 if there is none. Takes constant time for intervals, one search per due time for cron.
  */
-export function countBetween(schedule: Schedule, fromMs: number, toMs: number, max: number): { count: number; lastMs: number } {
+export function countBetween(schedule: DueTimes, fromMs: number, toMs: number, max: number): { count: number; lastMs: number } {
   let count = 0;
   let lastMs = 0;
   let next = schedule.nextAfter(fromMs - 1);
@@ -174,7 +174,7 @@ export function fieldsOf({ expression, days }: Pick<CronSpec, "expression" | "da
  * The same for who asks one after the other of many schedules for all that it says: it is not kept, so it drives none out that jobs need,
  * and takes nobody's latest answer away (C5). Of a spec that compileSchedule took.
  */
-export function scheduleOnce(spec: ScheduleSpec): Schedule {
+export function scheduleOnce(spec: ScheduleSpec): DueTimes {
   if (spec.kind === "any") {
     const { of, startMs, endMs, calendar } = spec;
     return new Together(of.map((rule) => onWorkingDays(scheduleOnce(rule), rule, calendar)), startMs, endMs);

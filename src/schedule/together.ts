@@ -2,17 +2,17 @@
 // (T1) An instant that several of them name is one due time.
 
 import { LATEST_MS } from "./interval.ts";
-import type { Schedule } from "./next.ts";
+import type { DueTimes } from "./next.ts";
 
-export class Together implements Schedule {
-  private readonly parts: readonly Schedule[];
+export class Together implements DueTimes {
+  private readonly parts: readonly DueTimes[];
   private readonly startMs: number;
   private readonly endMs: number;
   /** As C5 of cron.ts. */
   private askedMs = 0;
   private answerMs = 0;
 
-  constructor(parts: readonly Schedule[], startMs = Number.NEGATIVE_INFINITY, endMs = LATEST_MS) {
+  constructor(parts: readonly DueTimes[], startMs = Number.NEGATIVE_INFINITY, endMs = LATEST_MS) {
     this.parts = parts;
     this.startMs = startMs;
     this.endMs = endMs;
@@ -31,11 +31,11 @@ export class Together implements Schedule {
 }
 
 /** The same schedule, each time so much later. */
-export class Later implements Schedule {
-  private readonly schedule: Schedule;
+export class Later implements DueTimes {
+  private readonly schedule: DueTimes;
   private readonly byMs: number;
 
-  constructor(schedule: Schedule, byMs: number) {
+  constructor(schedule: DueTimes, byMs: number) {
     this.schedule = schedule;
     this.byMs = byMs;
   }

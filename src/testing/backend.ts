@@ -10,13 +10,13 @@ import type { Answered, Change, ChangeOrigin, ChangeReply, Query } from "../jobs
 import { actorOf, keyOf } from "../threads/asking.ts";
 import type { Executor } from "../worker/executor.ts";
 import { checkReferences } from "../worker/secrets/references.ts";
-import type { Vault } from "../worker/vault.ts";
+import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedCluster } from "./cluster.ts";
 
 const NAME = "simulation";
 const NONCE = new Uint8Array(12);
 
-export type BackendParts = {
+export type SimulatedBackendParts = {
   readonly cluster: SimulatedCluster;
   readonly executors: ReadonlyMap<string, Executor>;
   readonly vault: Vault;
@@ -27,7 +27,7 @@ function missing(what: string): PawlError {
   return new PawlError("unprocessable", `a simulated cluster has no ${what}`);
 }
 
-export function simulatedBackend({ cluster, executors, vault, isOver }: BackendParts): Backend {
+export function simulatedBackend({ cluster, executors, vault, isOver }: SimulatedBackendParts): Backend {
   const leader = { now: async () => cluster.waits(), forTeams: async () => cluster.waits() };
   const refuse = async (): Promise<never> => {
     throw missing("members to change, and no backups");
@@ -70,9 +70,9 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: BackendP
       executors.get(jobType)?.validate(payload, isAlert);
     },
     // Nobody else ever sees what it protects.
-    seal: (namespace, name, value) => vault.seal(namespace, name, value, NONCE),
-    resealed: () => undefined,
-    canOpen: (namespace, name, sealed) => vault.open(namespace, name, sealed) !== undefined,
+    encrypt: (namespace, name, value) => vault.encrypt(namespace, name, value, NONCE),
+    reencrypted: () => undefined,
+    canDecrypt: (namespace, name, ciphertext) => vault.decrypt(namespace, name, ciphertext) !== undefined,
     clusterKeys: () => vault.clusterKeys,
     memberApi: () => ({ selfId: NAME, clusterName: NAME, version }),
   };

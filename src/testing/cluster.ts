@@ -24,10 +24,10 @@ import { testingLimits } from "../limits/testing.ts";
 import { entryKinds } from "../raft/wire.ts";
 import { Wheel } from "../wheel/wheel.ts";
 import { OutputStore } from "../worker/outputs.ts";
-import type { Vault } from "../worker/vault.ts";
+import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedClock } from "./clock.ts";
-import { Member } from "./member.ts";
-import type { Machine, MemberIo } from "./member.ts";
+import { SimulatedMember } from "./member.ts";
+import type { MemberIo, SimulatedMachine } from "./member.ts";
 import { MemoryHistory, MemoryRows } from "./memory.ts";
 
 const never = Number.POSITIVE_INFINITY;
@@ -64,7 +64,7 @@ class AttendedClock extends TrustedClock {
 
 export type ClusterOptions = {
   readonly clock: SimulatedClock;
-  readonly machines: readonly Machine[];
+  readonly machines: readonly SimulatedMachine[];
   /** Jobs, and executions that have not ended: memory for all of them is taken at the beginning. */
   readonly jobsMax: number;
   readonly vault: Vault;
@@ -82,7 +82,7 @@ export class SimulatedCluster {
   private readonly cold = new MemoryRows();
   private readonly history = new MemoryHistory();
   private readonly proposals = new Proposals(1);
-  private readonly members = new Map<string, Member>();
+  private readonly members = new Map<string, SimulatedMember>();
   private readonly incarnations = new Map<string, number>();
   private leadership: Leadership | undefined;
   private isDown = false;
@@ -105,7 +105,7 @@ export class SimulatedCluster {
 
   private watch(): void {
     const { state, members, options: { clock } } = this;
-    const each = (tell: (member: Member) => void): void => members.forEach(tell);
+    const each = (tell: (member: SimulatedMember) => void): void => members.forEach(tell);
     state.watcher = {
       ...ignoring,
       started: (slot, session) => each((member) => member.session.started(slot, session)),
@@ -145,7 +145,7 @@ export class SimulatedCluster {
     for (const { id } of this.options.machines) this.restart(id);
   }
 
-  private start(machine: Machine): void {
+  private start(machine: SimulatedMachine): void {
     const { clock, executorsOf, vault } = this.options;
     const incarnation = (this.incarnations.get(machine.id) ?? 0) + 1;
     this.incarnations.set(machine.id, incarnation);
@@ -160,7 +160,7 @@ export class SimulatedCluster {
       },
       recordOf: (ordinal) => this.history.record(ordinal),
     };
-    this.members.set(machine.id, new Member(machine, incarnation, io));
+    this.members.set(machine.id, new SimulatedMember(machine, incarnation, io));
     this.leadership ??= this.elected();
   }
 

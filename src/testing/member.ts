@@ -10,10 +10,10 @@ import { Runner } from "../worker/runner.ts";
 import type { RunnerOptions } from "../worker/runner.ts";
 import { WorkerSession } from "../worker/session.ts";
 import type { SessionMessage } from "../worker/session.ts";
-import type { Vault } from "../worker/vault.ts";
+import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedClock } from "./clock.ts";
 
-export type Machine = { readonly id: string; readonly slots: number; readonly tags: readonly string[] };
+export type SimulatedMachine = { readonly id: string; readonly slots: number; readonly tags: readonly string[] };
 
 export type MemberIo = {
   readonly clock: SimulatedClock;
@@ -29,14 +29,14 @@ export type MemberIo = {
 const nothing = (): void => undefined;
 const silent = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
-export class Member {
-  readonly machine: Machine;
+export class SimulatedMember {
+  readonly machine: SimulatedMachine;
   readonly session: WorkerSession;
   isAlive = true;
   private readonly runner: Runner;
   private readonly system: System;
 
-  constructor(machine: Machine, incarnation: number, io: MemberIo) {
+  constructor(machine: SimulatedMachine, incarnation: number, io: MemberIo) {
     const { clock, outputs, vault, saveCheckpoint } = io;
     const { id, slots, tags } = machine;
     this.machine = machine;

@@ -3,7 +3,7 @@
 import { formatInstant } from "../base/time.ts";
 import type { Client, Execution, Why } from "../client/index.ts";
 import { limits } from "../limits.ts";
-import type { Span } from "./script.ts";
+import type { TimeSpan } from "./script.ts";
 
 /** A due time that came to nothing, or that still waits at the end. With `range_count` it stands for so many, up to `range_to`. */
 export type MissedRun = Pick<Execution, "job_id" | "scheduled_at" | "status" | "range_to" | "range_count"> & {
@@ -27,18 +27,18 @@ export class SimulatedRun {
   readonly client: Client;
   /** The ids of all jobs that there are at the end. */
   readonly jobs: readonly string[];
-  private readonly span: Span;
+  private readonly span: TimeSpan;
   private readonly executions: readonly Execution[];
-  private readonly unrun: readonly MissedRun[];
+  private readonly missedRuns: readonly MissedRun[];
   private readonly idle: readonly string[];
 
-  constructor(seed: number, span: Span, client: Client, { jobs, ran, missed, idle }: Gathered) {
+  constructor(seed: number, span: TimeSpan, client: Client, { jobs, ran, missed, idle }: Gathered) {
     this.seed = seed;
     this.span = span;
     this.client = client;
     this.jobs = jobs;
     this.executions = ran;
-    this.unrun = missed;
+    this.missedRuns = missed;
     this.idle = idle;
   }
 
@@ -49,7 +49,7 @@ export class SimulatedRun {
 
   /** What was due and did not run, oldest first: of one job, or of all. */
   missed(jobId?: string): readonly MissedRun[] {
-    return of(this.unrun, jobId);
+    return of(this.missedRuns, jobId);
   }
 
   /** Why a job did or did not run at a time; without one, why it does not run at the end. */
@@ -61,7 +61,7 @@ export class SimulatedRun {
   toString(): string {
     const lines = [
       ...this.executions.map((each) => [each.scheduled_at, `${each.job_id}: ${endText(each)}`] as const),
-      ...this.unrun.map((each) => [each.scheduled_at, `${each.job_id}: ${each.status}. ${each.why}`] as const),
+      ...this.missedRuns.map((each) => [each.scheduled_at, `${each.job_id}: ${each.status}. ${each.why}`] as const),
     ];
     const sorted = lines.sort(([a], [b]) => compare(a, b));
     const { fromMs, toMs } = this.span;
@@ -95,7 +95,7 @@ function inOrder(a: Execution, b: Execution): number {
 }
 
 /** Reads what became of everything. */
-export async function gathered(client: Client, span: Span, seed: number): Promise<SimulatedRun> {
+export async function gathered(client: Client, span: TimeSpan, seed: number): Promise<SimulatedRun> {
   const ran: Execution[] = [];
   const missed: MissedRun[] = [];
   for await (const each of client.executions.list({ limit: limits.pageMax })) {
@@ -116,9 +116,9 @@ export async function gathered(client: Client, span: Span, seed: number): Promis
   return new SimulatedRun(seed, span, client, { jobs, ran: ran.sort(inOrder), missed, idle });
 }
 
-type Unrun = Pick<Execution, "job_id" | "scheduled_at" | "status" | "range_to" | "range_count">;
+type Missed = Pick<Execution, "job_id" | "scheduled_at" | "status" | "range_to" | "range_count">;
 
-async function explained(client: Client, { job_id, scheduled_at, status, range_to: to, range_count: count }: Unrun): Promise<MissedRun> {
+async function explained(client: Client, { job_id, scheduled_at, status, range_to: to, range_count: count }: Missed): Promise<MissedRun> {
   const { text: why, code } = await client.jobs.why(job_id, { at: scheduled_at });
   const range = to === undefined || count === undefined ? {} : { range_to: to, range_count: count };
   return { job_id, scheduled_at, status, ...range, code, why };

@@ -19,8 +19,8 @@ export type Failure =
   /** All nodes are down. */
   | { readonly nodes: "down"; readonly from: string; readonly for: string };
 
-export type Span = { readonly fromMs: number; readonly toMs: number };
-type OfJob = Span & { readonly jobId: string; left: number };
+export type TimeSpan = { readonly fromMs: number; readonly toMs: number };
+type OfJob = TimeSpan & { readonly jobId: string; left: number };
 type Failing = OfJob & { readonly error: string };
 type Dying = OfJob & { readonly afterMs: number };
 
@@ -31,7 +31,7 @@ function lengthIn(value: unknown, field: string): number {
   return parseDuration(String(value), field);
 }
 
-export function spanOf(from: string, lasts: string, names: { readonly from: string; readonly for: string }): Span {
+export function spanOf(from: string, lasts: string, names: { readonly from: string; readonly for: string }): TimeSpan {
   const fromMs = parseInstant(String(from), names.from);
   const forMs = lengthIn(lasts, names.for);
   if (forMs === 0) throw new PawlError("invalid", `${names.for}: expected some time, like P3D`, { field: names.for });
@@ -39,23 +39,23 @@ export function spanOf(from: string, lasts: string, names: { readonly from: stri
 }
 
 export class Script {
-  readonly downs: readonly Span[];
-  private readonly whole: Span;
+  readonly downs: readonly TimeSpan[];
+  private readonly whole: TimeSpan;
   private readonly takes: ReadonlyMap<string, readonly [leastMs: number, mostMs: number]>;
   private readonly failing: Failing[] = [];
   private readonly dying: Dying[] = [];
   private readonly random: () => number;
 
-  constructor(whole: Span, takes: Readonly<Record<string, Lasting>>, failures: readonly Failure[], random: () => number) {
+  constructor(whole: TimeSpan, takes: Readonly<Record<string, Lasting>>, failures: readonly Failure[], random: () => number) {
     this.whole = whole;
     this.random = random;
     this.takes = new Map(Object.entries(takes).map(([jobId, lasting]) => [jobId, lastingOf(lasting, `takes.${jobId}`)]));
-    const downs: Span[] = [];
+    const downs: TimeSpan[] = [];
     for (const [i, failure] of failures.entries()) this.take(failure, `failures[${i}]`, downs);
     this.downs = joined(downs);
   }
 
-  private take(failure: Failure, at: string, downs: Span[]): void {
+  private take(failure: Failure, at: string, downs: TimeSpan[]): void {
     if ("nodes" in failure) {
       downs.push(spanOf(failure.from, failure.for, { from: `${at}.from`, for: `${at}.for` }));
       return;
@@ -108,8 +108,8 @@ function next<Row extends OfJob>(rows: readonly Row[], jobId: string, nowMs: num
 }
 
 /** Spans that overlap are one. */
-function joined(spans: readonly Span[]): Span[] {
-  const all: Span[] = [];
+function joined(spans: readonly TimeSpan[]): TimeSpan[] {
+  const all: TimeSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const last = all.at(-1);
     if (last === undefined || last.toMs < span.fromMs) all.push(span);

@@ -27,20 +27,20 @@ import { limits } from "../limits.ts";
 import { testingLimits } from "../limits/testing.ts";
 import type { System } from "../system.ts";
 import type { Executor } from "../worker/executor.ts";
-import { Vault } from "../worker/vault.ts";
+import { Vault } from "../worker/secrets/vault.ts";
 import { simulatedBackend } from "./backend.ts";
 import { SimulatedClock } from "./clock.ts";
 import { SimulatedCluster } from "./cluster.ts";
 import { doorTo } from "./door.ts";
 import { seeded } from "./eventqueue.ts";
-import type { Machine } from "./member.ts";
+import type { SimulatedMachine } from "./member.ts";
 import { gathered } from "./run.ts";
 import type { SimulatedRun } from "./run.ts";
 import { Script, spanOf, wrong } from "./script.ts";
-import type { Failure, Lasting, Span } from "./script.ts";
+import type { Failure, Lasting, TimeSpan } from "./script.ts";
 import { standIns } from "./standins.ts";
 import type { SimulatedHandler } from "./standins.ts";
-import { UserCode } from "./usercode.ts";
+import { UserCodeRunner } from "./usercode.ts";
 
 export type SimulatedNode = { readonly slots?: number | undefined; readonly tags?: readonly string[] | undefined };
 
@@ -102,10 +102,10 @@ function checkNames(options: SimulateOptions): void {
 class Simulation {
   private readonly options: SimulateOptions;
   private readonly seed: number;
-  private readonly span: Span;
+  private readonly span: TimeSpan;
   private readonly clock: SimulatedClock;
   private readonly script: Script;
-  private readonly userCode: UserCode;
+  private readonly userCode: UserCodeRunner;
   private readonly cluster: SimulatedCluster;
   private readonly client: Client;
   private isOver = false;
@@ -121,7 +121,7 @@ class Simulation {
     // So that what is due at `from` is due after its job was made.
     this.clock = new SimulatedClock(this.span.fromMs - 1, seed, options.setTime);
     this.script = new Script(this.span, takes, failures, this.clock.random);
-    this.userCode = new UserCode(patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"));
+    this.userCode = new UserCodeRunner(patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"));
     const vault = new Vault();
     vault.take([CLUSTER_KEY]);
     const executorsOf = (node: string, system: System): ReadonlyMap<string, Executor> => standIns({
@@ -204,7 +204,7 @@ function upstreamsOf({ depends_on: upstreams = [] }: NewJob): readonly string[] 
   return Array.isArray(upstreams) ? upstreams.map((upstream: Partial<Upstream> | null) => `=${upstream?.job_id}`) : [];
 }
 
-function machinesOf(nodes: SimulateOptions["nodes"] = 3): Machine[] {
+function machinesOf(nodes: SimulateOptions["nodes"] = 3): SimulatedMachine[] {
   const asked: readonly SimulatedNode[] = typeof nodes === "number" ? Array.from({ length: nodes }, () => ({})) : nodes;
   if (asked.length < 1 || asked.length > testingLimits.simulatedNodesMax) {
     throw wrong("nodes", `expected 1 to ${testingLimits.simulatedNodesMax}`);

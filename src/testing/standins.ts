@@ -15,7 +15,7 @@ import { parseRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
 import { wrong } from "./script.ts";
 import type { Script } from "./script.ts";
-import type { UserCode } from "./usercode.ts";
+import type { UserCodeRunner } from "./usercode.ts";
 
 /** What a handler is given on a node, and simulated time. */
 export type SimulatedContext = HandlerContext & {
@@ -29,7 +29,7 @@ export type StandInParts = {
   /** Of the node: with it all ends that waits here. */
   readonly system: System;
   readonly script: Script;
-  readonly userCode: UserCode;
+  readonly userCode: UserCodeRunner;
   readonly handlers: Readonly<Record<string, SimulatedHandler>>;
   /** An attempt begins. Throws when there are too many. */
   begun(context: RunContext): void;

@@ -16,7 +16,7 @@ async function followers(): Promise<void> {
 /** One call of a handler. */
 type Call = { readonly what: string; sleeps: number };
 
-export class UserCode {
+export class UserCodeRunner {
   private readonly patienceMs: number;
   private readonly calls = new Set<Call>();
   private changed: () => void = () => undefined;

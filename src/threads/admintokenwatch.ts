@@ -45,9 +45,9 @@ export class AdminTokenWatch {
   }
 
   private async look(changed: () => void): Promise<void> {
-    const mark = await stat(this.file).then(({ ino, size, mtimeMs }) => `${ino} ${size} ${mtimeMs}`, messageOf);
-    if (mark === this.seen) return;
-    this.seen = mark;
+    const stamp = await stat(this.file).then(({ ino, size, mtimeMs }) => `${ino} ${size} ${mtimeMs}`, messageOf);
+    if (stamp === this.seen) return;
+    this.seen = stamp;
     try {
       const tokens = [...readAdminTokens(this.file), this.own];
       if (tokens.join("\n") === this.tokens.join("\n")) return;

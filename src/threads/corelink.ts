@@ -15,7 +15,7 @@ import { PawlError } from "../base/errors.ts";
 import { CoreWatch } from "../cluster/figures/corewatch.ts";
 import { received } from "../cluster/port.ts";
 import type { ChangeRequest, CoreToFace, FaceToCore } from "../cluster/port.ts";
-import type { Progress } from "../jobs/about.ts";
+import type { SavedProgress } from "../jobs/about.ts";
 import type { KeyUse } from "../jobs/command.ts";
 import { epochOf } from "../jobs/loginstate.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
@@ -38,7 +38,7 @@ import { checkReferences } from "../worker/secrets/references.ts";
 import type { ResultBatch } from "../worker/types.ts";
 import type { WorkerDoor } from "../worker/remote/door.ts";
 import type { ToWorker } from "../worker/remote/messages.ts";
-import { NONCE_BYTES, Vault } from "../worker/vault.ts";
+import { NONCE_BYTES, Vault } from "../worker/secrets/vault.ts";
 
 type Waiting<T> = { readonly resolve: (value: T) => void; readonly reject: (error: PawlError) => void };
 /** What is used of the worker thread. */
@@ -272,12 +272,12 @@ export class CoreLink {
         if (own?.isOff !== true || !this.offered.includes(jobType)) own?.validate(payload, isAlert);
         else own.check?.(payload, isAlert);
       },
-      seal: (namespace, name, value) => this.vault.seal(namespace, name, value, randomBytes(NONCE_BYTES)),
-      resealed: (namespace, name, sealed) => {
-        const value = this.vault.isNewest(sealed) ? undefined : this.vault.open(namespace, name, sealed);
-        return value === undefined ? undefined : this.vault.seal(namespace, name, value, randomBytes(NONCE_BYTES));
+      encrypt: (namespace, name, value) => this.vault.encrypt(namespace, name, value, randomBytes(NONCE_BYTES)),
+      reencrypted: (namespace, name, sealed) => {
+        const value = this.vault.isNewest(sealed) ? undefined : this.vault.decrypt(namespace, name, sealed);
+        return value === undefined ? undefined : this.vault.encrypt(namespace, name, value, randomBytes(NONCE_BYTES));
       },
-      canOpen: (namespace, name, sealed) => this.vault.open(namespace, name, sealed) !== undefined,
+      canDecrypt: (namespace, name, sealed) => this.vault.decrypt(namespace, name, sealed) !== undefined,
       clusterKeys: () => this.vault.clusterKeys,
       workers: this.workerDoor(parts.investigate),
       memberApi: () => ({ selfId: self, clusterName, version }),
@@ -297,7 +297,7 @@ export class CoreLink {
         this.toWorkers = take;
         this.heardOfWorker = heard;
       },
-      openSecret: (namespace, name, sealed) => this.vault.open(namespace, name, sealed),
+      openSecret: (namespace, name, sealed) => this.vault.decrypt(namespace, name, sealed),
       save: (...sent) => this.saveCheckpoint(...sent),
       output: (executionId, attempt) => this.outputs?.open(executionId, attempt) ?? { write: () => undefined },
     };
@@ -309,7 +309,7 @@ export class CoreLink {
   }
 
   /** How far an attempt of this node has got. Nobody asked for it, so that nobody's rights count; a node that stops says it too. */
-  async saveCheckpoint(executionId: string, token: number, progress: Progress): Promise<void> {
+  async saveCheckpoint(executionId: string, token: number, progress: SavedProgress): Promise<void> {
     if (this.ended) throw gone();
     await this.send({ kind: "save", executionId, token, ...progress }, undefined);
   }

@@ -9,7 +9,7 @@ import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { collectGarbage } from "./v8settings.ts";
 
-export type Heap = {
+export type V8Heap = {
   size(): { readonly usedBytes: number; readonly heldBytes: number };
   /** Undefined in a program that embeds a node. */
   readonly collect: (() => void) | undefined;
@@ -20,14 +20,14 @@ export type Heap = {
 
 export class RestingHeap {
   private readonly system: System;
-  private readonly heap: Heap;
+  private readonly heap: V8Heap;
   private lookedAtMs: number;
   private restedMs: number;
   /** After the last collection that was asked for here, and after the last time that the process gave back. */
   private heldBytes = 0;
   private processBytes = 0;
 
-  constructor(system: System, heap: Heap) {
+  constructor(system: System, heap: V8Heap) {
     this.system = system;
     this.heap = heap;
     this.lookedAtMs = system.monotonicMs();
@@ -57,7 +57,7 @@ export class RestingHeap {
 }
 
 /** Only one thread of a process gives back what all have freed, and none does while it works: for that it may be held up. */
-export function ownHeap(givesBack: boolean, isOfNodeAlone: boolean): Heap {
+export function ownHeap(givesBack: boolean, isOfNodeAlone: boolean): V8Heap {
   return {
     size: () => {
       const { heapUsed, heapTotal } = process.memoryUsage();

@@ -110,25 +110,25 @@ export class FinishedAttempts extends AttemptTable {
   retryAtMs = new Float64Array(FIRST_ROWS);
   sentAtMs = new Float64Array(FIRST_ROWS);
   /** By sequence, where there is one. */
-  private readonly errors = new Map<number, string>();
+  private readonly texts = new Map<number, string>();
 
-  finish(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, error: string): void {
+  finish(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string): void {
     const row = this.put(sequence, token);
     this.outcome[row] = outcome;
     this.startAtMs[row] = startAtMs;
     this.endAtMs[row] = endAtMs;
     this.retryAtMs[row] = retryAtMs;
     this.sentAtMs[row] = Number.NEGATIVE_INFINITY;
-    if (error !== "") this.errors.set(sequence, error);
-    else if (this.errors.size > 0) this.errors.delete(sequence);
+    if (text !== "") this.texts.set(sequence, text);
+    else if (this.texts.size > 0) this.texts.delete(sequence);
   }
 
-  error(row: number): string {
-    return this.errors.size === 0 ? "" : (this.errors.get(this.sequence[row] as number) ?? "");
+  text(row: number): string {
+    return this.texts.size === 0 ? "" : (this.texts.get(this.sequence[row] as number) ?? "");
   }
 
   override remove(row: number): void {
-    if (this.errors.size > 0) this.errors.delete(this.sequence[row] as number);
+    if (this.texts.size > 0) this.texts.delete(this.sequence[row] as number);
     super.remove(row);
   }
 

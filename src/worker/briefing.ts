@@ -1,7 +1,7 @@
 // An alert's news together with what is found out when its message is sent: where the failed runs ran, their last output, and whether
 // the message is late. None of this goes through the log, so two attempts to deliver a message can differ.
 
-import type { News, NewsEvent } from "../jobs/about.ts";
+import type { News, StoredNewsEvent } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
 
 export type FailedRun = {
@@ -30,7 +30,7 @@ export type Briefing = News & Findings & { readonly late?: Late | undefined };
 /** Looks up the findings for an execution of an alert. Resolves after about `withinMs` at most, with undefined if it has none. */
 export type Investigate = (executionId: string, withinMs: number) => Promise<Findings | undefined>;
 
-export type FailedEvent = NewsEvent & { readonly jobId: string; readonly executionId: string };
+export type FailedEvent = StoredNewsEvent & { readonly jobId: string; readonly executionId: string };
 
 /** The failures that get details: the first one of each job, for the first few jobs. */
 export function detailedEvents({ events }: News): readonly FailedEvent[] {

@@ -4,12 +4,12 @@
 // (C3) Work is not ended because it cannot be saved; its output says so, once.
 
 import { PawlError, messageOf } from "../base/errors.ts";
-import type { Progress } from "../jobs/about.ts";
+import type { SavedProgress } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 
 /** Resolves when a majority has it. */
-export type SendCheckpoint = (executionId: string, tokenCounter: number, progress: Progress) => Promise<void>;
+export type SendCheckpoint = (executionId: string, tokenCounter: number, progress: SavedProgress) => Promise<void>;
 
 /** A value as it is kept: JSON in ASCII, which headers carry too. */
 export function checkpointText(value: unknown): string {
@@ -35,7 +35,7 @@ const final: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_foun
 /** Of one attempt. */
 export class Checkpoints {
   private readonly system: System;
-  private readonly send: (progress: Progress) => Promise<void>;
+  private readonly send: (progress: SavedProgress) => Promise<void>;
   private readonly warn: (text: string) => void;
   private newest: string | undefined;
   private sending: Promise<void> | undefined;
@@ -45,7 +45,7 @@ export class Checkpoints {
   private isOver = false;
   private hasWarned = false;
 
-  constructor(system: System, send: (progress: Progress) => Promise<void>, warn: (text: string) => void) {
+  constructor(system: System, send: (progress: SavedProgress) => Promise<void>, warn: (text: string) => void) {
     this.system = system;
     this.send = send;
     this.warn = warn;

@@ -6,7 +6,7 @@
 
 import type { System } from "../system.ts";
 import type { Engine } from "./container/engine.ts";
-import type { Order } from "./container/order.ts";
+import type { ContainerOrder } from "./container/order.ts";
 import type { Owner } from "./container/owner.ts";
 import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
 import { messageOf } from "../base/errors.ts";
@@ -14,10 +14,10 @@ import { limits } from "../limits.ts";
 import { EngineError, read } from "./container/engine.ts";
 import { StepError, pullReasonOf, step } from "./container/failures.ts";
 import { ContainerFiles, fileNamesFor } from "./container/files.ts";
-import { Frames } from "./container/frames.ts";
+import { OutputDemuxer } from "./container/frames.ts";
 import { Meter } from "./container/meter.ts";
 import { checkOrder, openedMounts, parseOrder } from "./container/order.ts";
-import { labelsOf, randomMark, removeContainer, removeIfOwn } from "./container/owner.ts";
+import { labelsOf, randomId, removeContainer, removeIfOwn } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
 import { Rounds } from "./container/rounds.ts";
 import { failedWith, succeeded } from "./executor.ts";
@@ -92,7 +92,7 @@ class Containers {
   }
 
   /** (D1) */
-  private bodyOf({ image, command, env, mounts, memoryMib, cpu }: Order, context: RunContext): object {
+  private bodyOf({ image, command, env, mounts, memoryMib, cpu }: ContainerOrder, context: RunContext): object {
     const bytes = memoryMib === undefined ? undefined : memoryMib * 2 ** 20;
     return {
       Image: image,
@@ -115,7 +115,7 @@ class Containers {
   }
 
   /** Returns the name of a container that has not started. */
-  private async make({ image, login }: Order, body: object, context: RunContext): Promise<string> {
+  private async make({ image, login }: ContainerOrder, body: object, context: RunContext): Promise<string> {
     const what = `no container can be made of ${image}`;
     try {
       return await this.create(body, context);
@@ -126,10 +126,10 @@ class Containers {
     return step(what, this.create(body, context));
   }
 
-  /** Other clusters that share the engine have the same tokens, and a copied data directory has the same mark. */
+  /** Other clusters that share the engine have the same tokens, and a copied data directory has the same id. */
   private async create(body: object, { token }: RunContext): Promise<string> {
     const { engine, system } = this.options;
-    const name = `pawl-${token}-${randomMark(system)}`;
+    const name = `pawl-${token}-${randomId(system)}`;
     try {
       await engine.ask("/containers/create", { method: "POST", query: { name }, body });
       this.running.add(name);
@@ -142,7 +142,7 @@ class Containers {
   }
 
   /** The outcome, once it has ended; until then it is seen how far it gets. */
-  private async followed(name: string, order: Order, context: RunContext, files: ContainerFiles): Promise<RunOutcome> {
+  private async followed(name: string, order: ContainerOrder, context: RunContext, files: ContainerFiles): Promise<RunOutcome> {
     const look = (): Promise<void> => files.look();
     this.rounds.add(look);
     try {
@@ -154,7 +154,7 @@ class Containers {
     }
   }
 
-  private async outcomeOf(name: string, { image, memoryMib }: Order, context: RunContext): Promise<RunOutcome> {
+  private async outcomeOf(name: string, { image, memoryMib }: ContainerOrder, context: RunContext): Promise<RunOutcome> {
     const { engine } = this.options;
     const inspect = async (): Promise<Inspected> => (await engine.ask(`/containers/${name}/json`)) as Inspected;
     const { HostConfig: { NetworkMode: network } } = await step(`cannot start ${image}`, inspect());
@@ -181,7 +181,7 @@ class Containers {
   private async read(name: string, { output }: RunContext, signal: AbortSignal): Promise<{ readonly end: Promise<void> }> {
     const query = { stream: "true", stdout: "true", stderr: "true" };
     const answer = await this.options.engine.stream(`/containers/${name}/attach`, { method: "POST", query, signal });
-    const frames = new Frames(output);
+    const frames = new OutputDemuxer(output);
     // What it still says behind a broken connection is lost, and its end decides.
     return { end: read(answer, (piece) => frames.write(piece)).catch(() => undefined) };
   }

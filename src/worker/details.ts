@@ -2,29 +2,29 @@
 // The text never exceeds its style's length. Output lines are set apart, so they can't pass for the message's own words.
 
 import { limits } from "../limits.ts";
-import type { NewsEvent } from "../jobs/about.ts";
+import type { StoredNewsEvent } from "../jobs/about.ts";
 import type { Briefing, FailedRun } from "./briefing.ts";
 import { counted, cutTo, lineOf, linkTo, logsCommand, notesOf } from "./news.ts";
 
 /** How a destination takes text. */
-export type Style = {
+export type TextStyle = {
   readonly maxChars: number;
   escape(text: string): string;
   quote(lines: readonly string[]): string;
   link(url: string): string;
 };
 
-export const plainStyle: Style = {
+export const plainStyle: TextStyle = {
   maxChars: limits.alertDetailsMaxChars,
   escape: (text) => text,
   quote: (lines) => lines.map((line) => `| ${line}`).join("\n"),
   link: (url) => url,
 };
 
-export const slackStyle: Style = { ...plainStyle, maxChars: limits.slackTextMaxChars };
+export const slackStyle: TextStyle = { ...plainStyle, maxChars: limits.slackTextMaxChars };
 
 /** Discord renders Markdown, except in a code block. Angle brackets keep it from fetching a preview of a link. */
-export const discordStyle: Style = {
+export const discordStyle: TextStyle = {
   maxChars: limits.discordTextMaxChars,
   escape: (text) => text.replace(/[\\`*_~|[\]<>]|:(?=\/\/)/g, "\\$&"),
   quote: (lines) => ["```", ...lines.map((line) => line.replaceAll("```", "'''")), "```"].join("\n"),
@@ -39,7 +39,7 @@ const LINE_MIN_CHARS = 160;
 const COUNT_CHARS = 40;
 const GAP = "\n\n";
 
-export function detailedText(briefing: Briefing, style: Style = plainStyle): string {
+export function detailedText(briefing: Briefing, style: TextStyle = plainStyle): string {
   const { events, more } = briefing;
   const notes = notesOf(briefing).map((note) => cutTo(style.escape(note), limits.alertNoteMaxChars)).join("\n");
   let roomChars = style.maxChars - notes.length - COUNT_CHARS;
@@ -59,7 +59,7 @@ export function detailedText(briefing: Briefing, style: Style = plainStyle): str
   return notes === "" ? body : `${notes}${GAP}${body}`;
 }
 
-function blocksOf(briefing: Briefing, style: Style, roomChars: number): ReadonlyMap<NewsEvent, string> {
+function blocksOf(briefing: Briefing, style: TextStyle, roomChars: number): ReadonlyMap<StoredNewsEvent, string> {
   const { events, runs = [] } = briefing;
   const shown = runs.slice(0, Math.floor(style.maxChars / RUN_MIN_CHARS));
   const maxChars = Math.floor((roomChars * (events.length > shown.length ? 1 - OTHERS_SHARE : 1)) / shown.length) - 2 * GAP.length;
@@ -69,7 +69,7 @@ function blocksOf(briefing: Briefing, style: Style, roomChars: number): Readonly
   }));
 }
 
-function blockOf(event: NewsEvent, run: FailedRun, briefing: Briefing, style: Style, maxChars: number): string {
+function blockOf(event: StoredNewsEvent, run: FailedRun, briefing: Briefing, style: TextStyle, maxChars: number): string {
   const { executionId, nodeId, output, outputError } = run;
   const url = linkTo(briefing, executionId);
   const head = [
@@ -87,7 +87,7 @@ function blockOf(event: NewsEvent, run: FailedRun, briefing: Briefing, style: St
   return around([]);
 }
 
-function headline(event: NewsEvent, { timeZone = "UTC" }: Briefing, style: Style): string {
+function headline(event: StoredNewsEvent, { timeZone = "UTC" }: Briefing, style: TextStyle): string {
   return style.escape(lineOf(event, (atMs) => readableTime(atMs, timeZone)));
 }
 

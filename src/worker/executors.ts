@@ -17,7 +17,7 @@ import { unprocessable } from "./payload.ts";
 import { handlerExecutor, loadPlugins } from "./plugin.ts";
 import { shellExecutor } from "./shell.ts";
 import { Cgroups } from "./shell/cgroups.ts";
-import type { Account } from "./shell/gate.ts";
+import type { Account } from "../base/children.ts";
 import { killLeftovers } from "./shell/leftovers.ts";
 import { Pipes } from "./shell/pipes.ts";
 import { processTable } from "./shell/processes.ts";

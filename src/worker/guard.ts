@@ -14,7 +14,7 @@ import { limits } from "../limits.ts";
 import { Authorities, isUnknownAuthority } from "./http/authorities.ts";
 import { NoAnswerError } from "./http/circuits.ts";
 import type { Resolver } from "./http/namehelper.ts";
-import { Names, systemNames } from "./http/names.ts";
+import { NameResolver, systemNames } from "./http/names.ts";
 
 const REFUSED_V4 = [
   "0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.0.0.0/24", "192.0.2.0/24",
@@ -93,7 +93,7 @@ export class Guard {
   private readonly allowed: AddressSet;
   private readonly barred: AddressSet;
   private readonly authorities: Authorities;
-  private readonly names: Names;
+  private readonly names: NameResolver;
   private readonly refused = new AddressSet([...REFUSED_V4, ...REFUSED_V6], "built-in ranges");
 
   constructor(options: GuardOptions) {
@@ -102,7 +102,7 @@ export class Guard {
     this.allowed = new AddressSet(options.allowAddresses, "http.allow_addresses");
     this.barred = new AddressSet(options.refuseAddresses ?? [], "http.refuse_addresses");
     this.authorities = new Authorities(options.ca);
-    this.names = resolve === undefined ? systemNames(system) : new Names({ system, resolve, ownMax: Number.POSITIVE_INFINITY });
+    this.names = resolve === undefined ? systemNames(system) : new NameResolver({ system, resolve, ownMax: Number.POSITIVE_INFINITY });
   }
 
   allows(address: string): boolean {

@@ -4,7 +4,7 @@
 // (N2) An error may hold anything. In the text it has no line breaks and no control characters, in the title it is not at all.
 
 import { formatInstant } from "../base/time.ts";
-import type { News, NewsEvent, Undelivered } from "../jobs/about.ts";
+import type { News, StoredNewsEvent, Undelivered } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
 import type { Briefing } from "./briefing.ts";
 
@@ -68,7 +68,7 @@ export function counted(count: number): string {
 }
 
 /** What happened, without the words of others. */
-function headOf({ event, jobId, text }: NewsEvent): string {
+function headOf({ event, jobId, text }: StoredNewsEvent): string {
   if (event === "test") return "Test of an alert";
   if (jobId === undefined) return event === "recovered" ? `Over: ${plain(text)}` : plain(text) || "The cluster needs a look";
   return `${jobId} ${VERBS[event]}`;
@@ -76,7 +76,7 @@ function headOf({ event, jobId, text }: NewsEvent): string {
 
 const VERBS = { failed: "failed", recovered: "works again", missed: "missed a run", overdue: "is overdue", cluster: "" } as const;
 
-export function lineOf(event: NewsEvent, timeText: (atMs: number) => string = formatInstant): string {
+export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => string = formatInstant): string {
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
   const error = plain(text);
   if (event.event === "test") return `Test of an alert: ${error}`;
@@ -117,7 +117,7 @@ export function messageForm(news: Briefing): NewsForm & { readonly late?: object
   return { ...newsForm(news), events: detailed, ...(late && { late: { age_ms: late.ageMs, attempt: late.attempt } }) };
 }
 
-function runForm({ event, executionId }: NewsEvent, news: Briefing): object {
+function runForm({ event, executionId }: StoredNewsEvent, news: Briefing): object {
   if (event !== "failed" || executionId === undefined) return {};
   const { nodeId, output, outputError } = news.runs?.find((run) => run.executionId === executionId) ?? {};
   const url = linkTo(news, executionId);
@@ -130,7 +130,7 @@ function runForm({ event, executionId }: NewsEvent, news: Briefing): object {
   };
 }
 
-function eventForm({ event, atMs, jobId, executionId, scheduledAtMs, attempts, text }: NewsEvent): object {
+function eventForm({ event, atMs, jobId, executionId, scheduledAtMs, attempts, text }: StoredNewsEvent): object {
   return {
     event,
     at: formatInstant(atMs),

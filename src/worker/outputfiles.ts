@@ -17,7 +17,7 @@ import { diskReserveEnd, limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { Logger, OutputStream } from "./executor.ts";
 
-export type OutputFrame = {
+export type StoredOutputFrame = {
   readonly executionId: string;
   readonly attempt: number;
   readonly stream: OutputStream;
@@ -73,7 +73,7 @@ export class OutputFiles {
     return this.segments.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  append({ executionId, attempt, stream, data }: OutputFrame): void {
+  append({ executionId, attempt, stream, data }: StoredOutputFrame): void {
     if (this.waitingBytes + data.length > limits.outputWaitingMaxBytes) return void (this.droppedBytes += data.length);
     const out = this.waiting;
     const from = out.length;
@@ -89,7 +89,7 @@ export class OutputFiles {
   }
 
   /** Calls `take` with what an execution wrote, in order. Rejects with PawlError "overloaded" when too many wait (F4). */
-  read(executionId: string, take: (frame: OutputFrame) => void): Promise<void> {
+  read(executionId: string, take: (frame: StoredOutputFrame) => void): Promise<void> {
     if (this.readers >= limits.outputReadersMax) return Promise.reject(tooMany());
     this.readers++;
     const read = this.reading.then(async () => {
@@ -230,7 +230,7 @@ function goodBytes(bytes: Uint8Array): number {
 }
 
 /** (F4) Behind a bad frame no other is found. */
-function* framesIn(bytes: Uint8Array, executionId: string): Generator<OutputFrame> {
+function* framesIn(bytes: Uint8Array, executionId: string): Generator<StoredOutputFrame> {
   const id = Buffer.from(executionId);
   for (const [from, to] of placesIn(bytes)) {
     const idAt = from + ID_AT;

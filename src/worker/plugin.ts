@@ -8,13 +8,13 @@ import type { Briefing, FailedRun, Late } from "./briefing.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
-import type { NewsEvent, Undelivered } from "../jobs/about.ts";
+import type { StoredNewsEvent, Undelivered } from "../jobs/about.ts";
 import { checkpointText } from "./checkpoints.ts";
 import { failedWith, succeeded } from "./executor.ts";
 import { succeededWith } from "./kept.ts";
 import { unprocessable } from "./payload.ts";
 import { Template, wordsOf } from "./templates.ts";
-import type { Words } from "./templates.ts";
+import type { TemplateValues } from "./templates.ts";
 import { followedRun } from "./upstream.ts";
 import type { FollowedRun } from "./upstream.ts";
 
@@ -60,7 +60,7 @@ export type HandlerNews = {
   /** A few lines. */
   readonly text: string;
   /** The first ones, whole. */
-  readonly events: readonly NewsEvent[];
+  readonly events: readonly StoredNewsEvent[];
   /** How many there were besides. */
   readonly more: number;
   /** The text that a mail gets, with the node and the last output of failed runs. */
@@ -133,7 +133,7 @@ function handlerContext(context: RunContext): HandlerContext {
   };
 }
 
-function handlerNews({ events, more, runs = [], undelivered, late }: Briefing, { title, text, details }: Words): HandlerNews {
+function handlerNews({ events, more, runs = [], undelivered, late }: Briefing, { title, text, details }: TemplateValues): HandlerNews {
   return { title, text, details, events, more, runs, ...(undelivered && { undelivered }), ...(late && { late }) };
 }
 

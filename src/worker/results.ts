@@ -2,15 +2,11 @@
 // (Q1) Everything that ends within one turn of the loop leaves as one batch; a batch that reaches limits.entryItemsMax leaves at once.
 
 import type { System } from "../system.ts";
-import type { AttemptOutcome, ResultBatch } from "./types.ts";
+import type { ResultBatch } from "./types.ts";
 import { limits } from "../limits.ts";
-import { outcomes } from "./types.ts";
+import { resultOutcome } from "../jobs/items.ts";
 
 const FIRST_ROWS = 16;
-
-const indexes = outcomes.map((outcome, index) => [outcome, index]);
-
-export const outcomeIndex = Object.fromEntries(indexes) as Readonly<Record<AttemptOutcome, number>>;
 
 export class ResultColumns {
   private readonly system: System;
@@ -23,7 +19,7 @@ export class ResultColumns {
   private startAtMs = new Float64Array(0);
   private endAtMs = new Float64Array(0);
   private retryAtMs: Float64Array<ArrayBuffer> | undefined;
-  private errors: (string | undefined)[] | undefined;
+  private texts: (string | undefined)[] | undefined;
   private flushDue = false;
 
   constructor(system: System, report: (batch: ResultBatch) => void) {
@@ -38,7 +34,7 @@ export class ResultColumns {
   }
 
   add(
-    sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, error: string | undefined, retryAtMs = 0,
+    sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, text: string | undefined, retryAtMs = 0,
   ): void {
     const at = this.count;
     if (at === this.capacity) this.resize(Math.min(limits.entryItemsMax, Math.max(FIRST_ROWS, at * 2)));
@@ -48,7 +44,7 @@ export class ResultColumns {
     this.startAtMs[at] = startAtMs;
     this.endAtMs[at] = endAtMs;
     if (retryAtMs > 0) (this.retryAtMs ??= new Float64Array(this.capacity))[at] = retryAtMs;
-    if (error !== undefined) (this.errors ??= [])[at] = outcome === outcomeIndex.completed ? error : cut(error);
+    if (text !== undefined) (this.texts ??= [])[at] = outcome === resultOutcome.completed ? text : cut(text);
     this.count = at + 1;
     if (this.count === limits.entryItemsMax) this.flush();
     else if (!this.flushDue) this.flushSoon();
@@ -60,12 +56,12 @@ export class ResultColumns {
     if (count === 0) return;
     if (count < this.capacity) this.resize(count);
     const { sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs } = this;
-    const errors = this.errors && Array.from({ length: count }, (_, at) => this.errors?.[at]);
+    const texts = this.texts && Array.from({ length: count }, (_, at) => this.texts?.[at]);
     this.count = 0;
-    this.errors = undefined;
+    this.texts = undefined;
     this.retryAtMs = undefined;
     this.resize(0);
-    this.report({ count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, errors });
+    this.report({ count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts });
   }
 
   private flushSoon(): void {

@@ -21,14 +21,16 @@ import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
 import type { OutputStore } from "./outputs.ts";
 import type { StartDetails } from "./startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
-import type { Vault } from "./vault.ts";
+import type { Vault } from "./secrets/vault.ts";
 import { BugError, assert, messageOf } from "../base/errors.ts";
 import { Histogram } from "../base/histogram.ts";
 import { formatDuration } from "../base/time.ts";
 import { parseExecutionId, tokenText } from "../base/token.ts";
+import type { HeldAttempt } from "../jobs/attach.ts";
+import { resultOutcome } from "../jobs/items.ts";
 import { limits } from "../limits.ts";
 import { failedWith } from "./executor.ts";
-import { ResultColumns, outcomeIndex } from "./results.ts";
+import { ResultColumns } from "./results.ts";
 import { OpenedSecrets } from "./secrets/opened.ts";
 import { detailsOf, hasDetails } from "./startdetails.ts";
 
@@ -41,13 +43,11 @@ export type RunnerOptions = {
   readonly report: (batch: ResultBatch) => void;
   readonly saveCheckpoint: SendCheckpoint;
   readonly outputs: Pick<OutputStore, "open">;
-  readonly vault: Pick<Vault, "isOpen" | "open">;
+  readonly vault: Pick<Vault, "isOpen" | "decrypt">;
   /** Without it, alerts go out with their news alone. */
   readonly investigate?: Investigate | undefined;
   readonly logger: Logger;
 };
-
-export type HeldAttempt = { readonly sequence: number; readonly token: number };
 
 /** When something was heard of an attempt last, and how long it may be silent. */
 type Pulse = { heardAtMs: number; readonly silentMaxMs: number };
@@ -117,10 +117,10 @@ export class Runner {
       if (token > newest) newest = token;
       if (attempts.size > 0 && attempts.has(sequence)) this.supersede(sequence);
       if (late || (stopsAhead.size > 0 && stopsAhead.has(token))) {
-        results.add(sequence, token, outcomeIndex.not_started, 0, 0, undefined);
+        results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       } else if (instant[typeColumn[i] as number] === true && !hasDetails(details, i)) {
         if (attemptColumn[i] === 1) this.noteLateness(batch, i, wallMs);
-        results.add(sequence, token, outcomeIndex.completed, wallMs, wallMs, undefined);
+        results.add(sequence, token, resultOutcome.completed, wallMs, wallMs, undefined);
       } else {
         this.launch(batch, i, types[typeColumn[i] as number]);
         // User code has run meanwhile: the clocks are looked at again (R3).
@@ -224,7 +224,7 @@ export class Runner {
     const token = batch.tokens[i] as number;
     if (this.running >= 2 * this.options.slots) {
       logger.warn({ sequence, running: this.running }, "no free slot: too much user code does not end after its abort");
-      this.results.add(sequence, token, outcomeIndex.not_started, 0, 0, undefined);
+      this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       return;
     }
     const startAtMs = system.wallMs();
@@ -238,7 +238,7 @@ export class Runner {
     const details = detailsOf(batch.details, i, sequence);
     if (details === undefined) {
       logger.error({ sequence }, "the definition that this execution is pinned to is not on this node");
-      this.results.add(sequence, token, outcomeIndex.not_started, 0, 0, undefined);
+      this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       return;
     }
     if (details.secrets !== undefined && !this.options.vault.isOpen) {
@@ -393,13 +393,13 @@ export class Runner {
 
   /** A deadline that passed, of the whole or of its silence, is a timeout whatever came after it. */
   private addCutOff(sequence: number, token: number, startAtMs: number, error: string): void {
-    this.results.add(sequence, token, outcomeIndex.timeout, startAtMs, this.options.system.wallMs(), error);
+    this.results.add(sequence, token, resultOutcome.timeout, startAtMs, this.options.system.wallMs(), error);
   }
 
   /** (R7) */
   private addGivenBack({ sequence, token, deliverOnce }: Attempt): void {
     const endAtMs = this.options.system.wallMs();
-    if (!deliverOnce) this.results.add(sequence, token, outcomeIndex.not_started, 0, endAtMs, "its node left", endAtMs + 1);
+    if (!deliverOnce) this.results.add(sequence, token, resultOutcome.notStarted, 0, endAtMs, "its node left", endAtMs + 1);
   }
 
   private noteLateness({ past, scheduledAtMs }: StartBatch, i: number, startAtMs: number): void {
@@ -409,13 +409,13 @@ export class Runner {
   /** A cancellation that came too late changes nothing: done is done. */
   private add(sequence: number, token: number, outcome: RunOutcome, startAtMs: number, verdict?: "cancelled"): void {
     const endAtMs = this.options.system.wallMs();
-    const unsuccessful = verdict === "cancelled" ? outcomeIndex.cancelled : outcomeIndex.failed;
+    const unsuccessful = verdict === "cancelled" ? resultOutcome.cancelled : resultOutcome.failed;
     if (outcome.ok) {
-      this.results.add(sequence, token, outcomeIndex.completed, startAtMs, endAtMs, outcome.result);
+      this.results.add(sequence, token, resultOutcome.completed, startAtMs, endAtMs, outcome.result);
     } else {
       const retryAtMs = outcome.waitMs === undefined ? 0 : endAtMs + outcome.waitMs;
       const isGivenBack = outcome.isGivenBack === true && verdict === undefined;
-      const how = isGivenBack ? outcomeIndex.not_started : unsuccessful;
+      const how = isGivenBack ? resultOutcome.notStarted : unsuccessful;
       this.results.add(sequence, token, how, isGivenBack ? 0 : startAtMs, endAtMs, outcome.error, retryAtMs);
     }
   }

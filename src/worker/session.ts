@@ -331,16 +331,16 @@ export class WorkerSession {
         batch.startAtMs[i] as number,
         batch.endAtMs[i] as number,
         batch.retryAtMs?.[i] ?? 0,
-        batch.errors?.[i] ?? "",
+        batch.texts?.[i] ?? "",
       );
     }
     this.sendFresh(nowMs);
   }
 
   private finish(
-    sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, error: string,
+    sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string,
   ): void {
-    this.finished.finish(sequence, token, outcome, startAtMs, endAtMs, retryAtMs, error);
+    this.finished.finish(sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text);
     this.fresh.push(sequence);
     this.io.ended?.(token);
   }
@@ -368,9 +368,9 @@ export class WorkerSession {
       const at = finished.find(sequence);
       if (at < 0) continue;
       if (nowMs !== Number.POSITIVE_INFINITY) sentAtMs[at] = nowMs;
-      const error = finished.error(at);
+      const text = finished.text(at);
       const [started, ended, retry] = [startAtMs[at] as number, endAtMs[at] as number, retryAtMs[at] as number];
-      writer.add(sequence, token[at] as number, outcome[at] as number, started, ended, retry, error);
+      writer.add(sequence, token[at] as number, outcome[at] as number, started, ended, retry, text);
     }
     if (writer.count > 0) this.io.toLeader({ kind: "results", session: this.session, items: writer.take() });
   }

@@ -27,8 +27,8 @@ import { commandOf, parseCommand, refusePlaces } from "./shell/command.ts";
 import { Endings, signal, terminate } from "./shell/ending.ts";
 import { cronEnvironment, environmentOf } from "./shell/environment.ts";
 import type { Environment } from "./shell/environment.ts";
-import { enterCgroup, gateFor } from "./shell/gate.ts";
-import type { Account } from "./shell/gate.ts";
+import { enterCgroup, launcherFor } from "./shell/launcher.ts";
+import type { Account } from "../base/children.ts";
 import { Families } from "./shell/family.ts";
 import { MemoryWatch } from "./shell/memory.ts";
 import { takeResult } from "./shell/resultfile.ts";
@@ -151,9 +151,9 @@ class Commands {
       });
       const result = context.keepsResult === true ? pipes.resultFile(context.tokenCounter) : undefined;
       saved.begin();
-      const gate = gateFor(command, cgroup, account);
-      const child = spawn("/bin/sh", gate.argv, {
-        ...gate.options,
+      const launcher = launcherFor(command, cgroup, account);
+      const child = spawn("/bin/sh", launcher.argv, {
+        ...launcher.options,
         env: environmentOf(this.environment, command.env, context, { result, checkpoint: saved.name }),
         detached: true,
         stdio: [input ?? "ignore", made[0]?.writeFd ?? "pipe", made[1]?.writeFd ?? "pipe", "pipe"],

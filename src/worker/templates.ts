@@ -11,28 +11,28 @@ import { unprocessable } from "./payload.ts";
 
 const PLACES = /\{\{\s*(text|details|title|severity|execution_id)\s*\}\}/g;
 
-export type Words = Readonly<Record<"text" | "details" | "title" | "severity" | "execution_id", string>>;
+export type TemplateValues = Readonly<Record<"text" | "details" | "title" | "severity" | "execution_id", string>>;
 
-export function wordsOf(news: Briefing, executionId: string): Words {
+export function wordsOf(news: Briefing, executionId: string): TemplateValues {
   return { text: textOf(news), details: detailedText(news), title: titleOf(news), severity: severityOf(news), execution_id: executionId };
 }
 
 /** The name of the first place in a text; undefined where there is none. */
-export function placeIn(text: string): keyof Words | undefined {
-  return [...text.matchAll(PLACES)][0]?.[1] as keyof Words | undefined;
+export function placeIn(text: string): keyof TemplateValues | undefined {
+  return [...text.matchAll(PLACES)][0]?.[1] as keyof TemplateValues | undefined;
 }
 
 export class Template {
-  readonly words: Words;
+  readonly words: TemplateValues;
   private places = 0;
 
-  constructor(words: Words) {
+  constructor(words: TemplateValues) {
     this.words = words;
   }
 
   /** The value with the places in all of its texts filled; names of fields stay as they are. */
   fill(value: unknown, write: (word: string) => string = (word) => word): unknown {
-    if (typeof value === "string") return value.replace(PLACES, (_, name: keyof Words) => this.take(write(this.words[name])));
+    if (typeof value === "string") return value.replace(PLACES, (_, name: keyof TemplateValues) => this.take(write(this.words[name])));
     if (Array.isArray(value)) return value.map((part) => this.fill(part, write));
     if (typeof value !== "object" || value === null) return value;
     return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, this.fill(part, write)]));

@@ -26,10 +26,7 @@ export type StartBatch = {
   readonly details: DetailColumns;
 };
 
-export const outcomes = ["completed", "failed", "timeout", "cancelled", "not_started"] as const;
-export type AttemptOutcome = (typeof outcomes)[number];
-
-/** What became of attempts. `outcomes` holds indexes into the list above; times are wall-clock milliseconds, 0 when it never ran. */
+/** What became of attempts. `outcomes` holds values of `resultOutcome`; times are wall-clock milliseconds, 0 when it never ran. */
 export type ResultBatch = {
   readonly count: number;
   readonly sequences: Float64Array;
@@ -41,7 +38,7 @@ export type ResultBatch = {
    *  was asked for, undefined when nothing was in all of the batch. */
   readonly retryAtMs?: Float64Array | undefined;
   /** Error texts, cut to limits.errorTextMaxBytes; of what completed, what it gives back, as JSON. Undefined when the batch has none. */
-  readonly errors: readonly (string | undefined)[] | undefined;
+  readonly texts: readonly (string | undefined)[] | undefined;
 };
 
 /** Executions that the face must stop (cancelled, or their token is void). */

@@ -8,16 +8,16 @@ import type { RunContext, RunOutcome } from "./executor.ts";
 import { jsonOrText, resultOmitted, succeededWith } from "./kept.ts";
 
 /** The text of a file, or what is wrong with it. */
-export type Written = { readonly text: string } | { readonly problem: string };
+export type WrittenText = { readonly text: string } | { readonly problem: string };
 
 /** Of work that is done. */
-export function resultIn(written: Written, context: RunContext): RunOutcome {
+export function resultIn(written: WrittenText, context: RunContext): RunOutcome {
   if ("problem" in written) return resultOmitted(`$PAWL_RESULT ${written.problem}`, context);
   return succeededWith(jsonOrText(written.text), context);
 }
 
 /** How far one attempt says that it has got. */
-export class Progress {
+export class ProgressSaver {
   private readonly context: Pick<RunContext, "save" | "output">;
   private told = "";
 
@@ -26,7 +26,7 @@ export class Progress {
   }
 
   /** What `read` throws is no failure of the work either. */
-  take(read: () => Written): void {
+  take(read: () => WrittenText): void {
     try {
       const written = read();
       if ("problem" in written) this.warn(`$PAWL_CHECKPOINT ${written.problem}`);

@@ -8,7 +8,7 @@ import type { LightMyRequestResponse } from "fastify";
 import { BackOff } from "../../src/api/access/backoff.ts";
 import { newToken, tokenIdIn } from "../../src/api/access/credentials.ts";
 import { Logins } from "../../src/api/access/logins.ts";
-import { Seals } from "../../src/api/access/seals.ts";
+import { Signers } from "../../src/api/access/signers.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { HttpRefusal } from "../../src/api/problem.ts";
 import { createApi } from "../../src/api/server.ts";
@@ -40,7 +40,7 @@ async function tokenWith({ api }: Face, name: string, ...grants: string[]): Prom
 async function userWith({ api, backend, system }: Face, name: string, ...grants: string[]): Promise<string> {
   assert.equal((await ask(api, "POST", "/api/v1/users", { name, grants })).statusCode, 201);
   const row = backend.principals.find((each) => each.name === name) ?? assert.fail();
-  return new Logins(new Seals(() => [TOKEN]), system).begin("terminal", row).text;
+  return new Logins(new Signers(() => [TOKEN]), system).begin("terminal", row).text;
 }
 
 async function withPassword({ api }: Face, name: string): Promise<string> {
@@ -65,7 +65,7 @@ test("a token has a form and a checksum of its own: one that was changed is nobo
 });
 
 test("a login is signed: any other text is none, nor is one of the other kind", () => {
-  const logins = new Logins(new Seals(() => [TOKEN]), { wallMs: () => NOW_MS });
+  const logins = new Logins(new Signers(() => [TOKEN]), { wallMs: () => NOW_MS });
   const user = { number: 7, index: 1, kind: "user", name: "anna", grants: [], madeAtMs: 0, madeBy: "admin" } as const;
   const { text, expiresAtMs } = logins.begin("terminal", user);
   assert.equal(expiresAtMs, NOW_MS + limits.loginMs);
@@ -176,7 +176,7 @@ test("a code is good once, for a password; name and password log in; a new passw
 test("a logout ends one login, everywhere", async () => {
   const all = await face();
   const one = await userWith(all, "anna", "viewer@*");
-  const two = new Logins(new Seals(() => [TOKEN]), all.system).begin("terminal", all.backend.principals[0] ?? assert.fail()).text;
+  const two = new Logins(new Signers(() => [TOKEN]), all.system).begin("terminal", all.backend.principals[0] ?? assert.fail()).text;
   await all.api.inject({ method: "POST", url: "/api/v1/auth/logout", headers: { authorization: `Bearer ${one}` } });
   const second = await createApi({
     backend: all.backend, token: TOKEN, listen: { host: "127.0.0.1", port: 0 }, system: all.system, logger: false,
@@ -231,8 +231,8 @@ test("what another site sends with a user's cookie is refused", async () => {
   const all = await face();
   await userWith(all, "anna", "admin@*");
   const row = all.backend.principals[0] ?? assert.fail();
-  const seals = new Seals(() => [TOKEN]);
-  const { cookie } = new Sessions(seals, new Logins(seals, all.system), false, all.system).begin(row);
+  const signers = new Signers(() => [TOKEN]);
+  const { cookie } = new Sessions(signers, new Logins(signers, all.system), false, all.system).begin(row);
   assert.equal((await all.api.inject({ url: "/api/v1/jobs", headers: { cookie } })).statusCode, 200);
   for (const { path } of all.api.routes.filter(({ method, permission }) => method === "POST" && permission !== "public")) {
     const answer = await all.api.inject({ method: "POST", url: path, headers: { cookie, "sec-fetch-site": "cross-site" } });

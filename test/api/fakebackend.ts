@@ -14,13 +14,13 @@ import type { BulkReply, Backend, Health, Member, OutputPart } from "../../src/a
 import { Bulk } from "../../src/jobs/bulk.ts";
 import type { RefusedJob } from "../../src/jobs/reply.ts";
 import { Groups } from "../../src/jobs/tables/groups.ts";
-import type { Halt } from "../../src/jobs/tables/groups.ts";
+import type { StoredHalt } from "../../src/jobs/tables/groups.ts";
 import type { Principal } from "../../src/jobs/tables/principals.ts";
 import type { DemandView } from "../../src/jobs/views/demand.ts";
 import { NodeRegistry } from "../../src/jobs/tables/nodes.ts";
 import { settingNames, Settings } from "../../src/jobs/tables/settings.ts";
 import { queuesIn } from "../../src/jobs/views/queues.ts";
-import { Vault } from "../../src/worker/vault.ts";
+import { Vault } from "../../src/worker/secrets/vault.ts";
 
 const NOW_MS = 1_700_000_000_000;
 
@@ -277,9 +277,9 @@ export class FakeBackend implements Backend {
     return { kind: "events", events, oldest: this.oldest, newest };
   }
 
-  private haltOf(node: string): Halt | undefined {
+  private haltOf(node: string): StoredHalt | undefined {
     const text = this.settings.get(settingNames.nodeHalt(node));
-    return text === "" ? undefined : (JSON.parse(text) as Halt);
+    return text === "" ? undefined : (JSON.parse(text) as StoredHalt);
   }
 
   readonly membership: MembershipRequest[] = [];
@@ -362,17 +362,17 @@ export class FakeBackend implements Backend {
     if (typeof url !== "string") throw new PawlError("unprocessable", "payload.url: is required", { field: "payload.url" });
   }
 
-  seal(namespace: string, name: string, value: string): string {
-    return this.vault.seal(namespace, name, value, new Uint8Array(12).fill(++this.sealed));
+  encrypt(namespace: string, name: string, value: string): string {
+    return this.vault.encrypt(namespace, name, value, new Uint8Array(12).fill(++this.sealed));
   }
 
-  resealed(namespace: string, name: string, sealed: string): string | undefined {
-    const value = this.vault.isNewest(sealed) ? undefined : this.vault.open(namespace, name, sealed);
-    return value === undefined ? undefined : this.seal(namespace, name, value);
+  reencrypted(namespace: string, name: string, sealed: string): string | undefined {
+    const value = this.vault.isNewest(sealed) ? undefined : this.vault.decrypt(namespace, name, sealed);
+    return value === undefined ? undefined : this.encrypt(namespace, name, value);
   }
 
-  canOpen(namespace: string, name: string, sealed: string): boolean {
-    return this.vault.open(namespace, name, sealed) !== undefined;
+  canDecrypt(namespace: string, name: string, sealed: string): boolean {
+    return this.vault.decrypt(namespace, name, sealed) !== undefined;
   }
 
   clusterKeys(): readonly string[] {

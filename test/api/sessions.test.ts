@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LightMyRequestResponse } from "fastify";
 import { Logins } from "../../src/api/access/logins.ts";
-import { Seals } from "../../src/api/access/seals.ts";
+import { Signers } from "../../src/api/access/signers.ts";
 import { createApi } from "../../src/api/server.ts";
 import type { Api } from "../../src/api/server.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { epochOf, HEIR_PREFIX } from "../../src/jobs/loginstate.ts";
+import { epochOf, RESTORED_PREFIX } from "../../src/jobs/loginstate.ts";
 import { limits } from "../../src/limits.ts";
 import { NOW_MS, TOKEN, face } from "./harness.ts";
 import type { Face } from "./harness.ts";
@@ -40,7 +40,7 @@ async function ciToken(api: Api, more = {}): Promise<Credential> {
 
 async function annasLogin({ api, backend, system }: Face): Promise<Credential> {
   await post(api, admin, "/users", { name: "anna", grants: ["viewer@reports"] });
-  return bearer(new Logins(new Seals(() => [TOKEN]), system).begin("terminal", backend.principals[0] ?? assert.fail()).text);
+  return bearer(new Logins(new Signers(() => [TOKEN]), system).begin("terminal", backend.principals[0] ?? assert.fail()).text);
 }
 
 test("a token's session has the token's rights, makes no tokens of its own, and expires with it", async () => {
@@ -103,11 +103,11 @@ test("while the admin token is replaced, each session belongs to the token that 
 test("neither a week-long cookie of an earlier version nor one signed with the cluster key is the admin", async () => {
   const { api, backend, system } = await face();
   await post(api, admin, "/cluster/key");
-  const seal = new Seals(() => [TOKEN]).first();
+  const seal = new Signers(() => [TOKEN]).first();
   const content = `${NOW_MS / 1_000 + 60}.${"a".repeat(22)}`;
-  const signedWith = (keys: readonly string[]): string => new Logins(new Seals(() => keys), system).begin("browser", { number: 0 }).text;
+  const signedWith = (keys: readonly string[]): string => new Logins(new Signers(() => keys), system).begin("browser", { number: 0 }).text;
   const values = [signedWith([TOKEN]), signedWith(backend.clusterKeys()), `${content}.${seal.sign(content)}`];
-  const cookies = values.map((value) => ({ cookie: `pawl-${seal.mark}=${value}` }));
+  const cookies = values.map((value) => ({ cookie: `pawl-${seal.keyId}=${value}` }));
   assert.deepEqual(await names(api, ...cookies), ["admin", undefined, undefined]);
 });
 
@@ -121,7 +121,7 @@ test("logins and password codes count only in the cluster that made them", async
     return [...(await names(api, ...credentials)), (await post(api, {}, "/auth/login", { code })).statusCode];
   };
   assert.deepEqual(await seenIn("founded"), ["anna", "admin", 422]);
-  for (const id of [`${HEIR_PREFIX}1`, ""]) assert.deepEqual(await seenIn(id), [undefined, undefined, 401]);
+  for (const id of [`${RESTORED_PREFIX}1`, ""]) assert.deepEqual(await seenIn(id), [undefined, undefined, 401]);
 });
 
 test("a node that hasn't caught up takes no change from a session, and confirms no logout that it can't read", async () => {

@@ -9,7 +9,7 @@ import { admin } from "../../src/api/access/callers.ts";
 import { WORKERS_PATH, WorkerSockets } from "../../src/api/workersockets.ts";
 import { realSystem } from "../../src/system.ts";
 import type { WorkerDoor } from "../../src/worker/remote/door.ts";
-import { Vault } from "../../src/worker/vault.ts";
+import { Vault } from "../../src/worker/secrets/vault.ts";
 
 test("a worker is told that members are to be upgraded, while there is no key of the cluster", () => {
   const vault = new Vault();

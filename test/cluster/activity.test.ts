@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Activity } from "../../src/cluster/answers/activity.ts";
+import { ActivityRing } from "../../src/cluster/answers/activity.ts";
 import { eventCode, eventTypes } from "../../src/jobs/tables/eventlog.ts";
 import { Groups } from "../../src/jobs/tables/groups.ts";
 import type { EventType } from "../../src/jobs/views.ts";
@@ -16,7 +16,7 @@ class Watched {
   readonly system = new FakeSystem();
   readonly counts = new Float64Array(eventTypes.length);
   readonly groups = new Groups();
-  readonly activity = new Activity(this.counts, this.system, () => this.system.nowMs, this.groups.spaces);
+  readonly activity = new ActivityRing(this.counts, this.system, () => this.system.nowMs, this.groups.spaces);
 
   constructor() {
     this.system.nowMs = 100 * DAY;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ForecastMaker } from "../../src/cluster/answers/forecast.ts";
-import type { Forecast } from "../../src/cluster/answers/forecast.ts";
+import type { ComputedForecast } from "../../src/cluster/answers/forecast.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { at, daily, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
@@ -12,7 +12,7 @@ import fc from "../support/fc.ts";
 const MINUTE = 60 * SECOND;
 const MINUTES = 600;
 
-function forecastOf({ state }: Machine): Forecast {
+function forecastOf({ state }: Machine): ComputedForecast {
   const maker = new ForecastMaker(state, NOON, MINUTES);
   while (!maker.step());
   return maker.result();

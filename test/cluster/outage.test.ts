@@ -12,7 +12,7 @@ import { SimulatedClock } from "../../src/testing/clock.ts";
 import { SimulatedCluster } from "../../src/testing/cluster.ts";
 import { failedWith, succeeded } from "../../src/worker/executor.ts";
 import type { Executor, RunContext, RunOutcome } from "../../src/worker/executor.ts";
-import { Vault } from "../../src/worker/vault.ts";
+import { Vault } from "../../src/worker/secrets/vault.ts";
 import { FollowUps } from "../../src/cluster/answers/followups.ts";
 import { HOUR, NOON, SECOND } from "../jobs/machine.ts";
 

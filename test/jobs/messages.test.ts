@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { News } from "../../src/jobs/about.ts";
 import type { PlanWriter } from "../../src/jobs/items.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
-import type { Alert } from "../../src/jobs/tables/alerts.ts";
+import type { AlertRow } from "../../src/jobs/tables/alerts.ts";
 import { aboutOf } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
 import { at, fieldsOf, HOUR, Machine, SECOND, spec } from "./machine.ts";
@@ -25,8 +25,8 @@ class Alerting {
     this.machine.create("page", spec(when, { overlap: "queue", retry: usualRetry, ...part }), 0);
   }
 
-  get alert(): Alert {
-    return this.machine.state.alerts.rows.get(this.machine.job("page")) as Alert;
+  get alert(): AlertRow {
+    return this.machine.state.alerts.rows.get(this.machine.job("page")) as AlertRow;
   }
 
   restartNode(): void {
@@ -160,7 +160,7 @@ test("version 2 leaves a failed message as a dead letter, and the upgrade sends 
   }
   machine.one({ kind: "mute", key: undefined, ref: machine.ref("page"), untilMs: machine.clockMs + SECOND });
   play.fail();
-  const stored = JSON.parse(JSON.stringify(play.alert)) as Alert;
+  const stored = JSON.parse(JSON.stringify(play.alert)) as AlertRow;
   assert.deepEqual(Object.keys(stored), ["events", "more", "sinceMs", "toldAtMs", "mutedUntilMs", "overdueSeenMs", "spec"]);
   assert.deepEqual([stored.events, machine.liveOf("page")], [[], []]);
   for (const to of [3, 3]) machine.entry([{ kind: "raiseVersion", to }]);

@@ -64,7 +64,7 @@ export const access: readonly Mutant[] = [
   }),
   mutant("H19d", "a session of the old admin token is signed with the new one", sessions, {
     file: "src/api/access/logins.ts",
-    find: "this.seals.withMark(mark) ?? ",
+    find: "this.signers.withKeyId(keyId) ?? ",
     put: "",
   }),
   mutant("H19d", "the admin's logout brings back the sessions that an earlier one had ended", sessions, {
@@ -74,7 +74,7 @@ export const access: readonly Mutant[] = [
   }),
   mutant("H19e", "a restored cluster accepts the logins of the old one", sessions, {
     file: "src/jobs/loginstate.ts",
-    find: "clusterId.startsWith(HEIR_PREFIX) ? clusterId : ",
+    find: "clusterId.startsWith(RESTORED_PREFIX) ? clusterId : ",
     put: "",
   }),
 ];

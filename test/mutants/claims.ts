@@ -60,7 +60,7 @@ export const claims: readonly Mutant[] = [
   }),
   mutant("H17g", "each run of a backlog claims at once", plays, {
     file,
-    find: "line.startedAtMs = line.lane.startedAtMs = this.nowMs;",
+    find: "line.startedAtMs = line.flow.startedAtMs = this.nowMs;",
     put: "",
   }),
   mutant("H17g", "what no node can run uses up turns", plays, {
@@ -73,7 +73,7 @@ export const claims: readonly Mutant[] = [
     find: "return other === undefined || ",
     put: "return true || ",
   }),
-  mutant("H17f", "lanes and claims disagree about who is older", plays, {
+  mutant("H17f", "flows and claims disagree about who is older", plays, {
     file: "src/planner/lines.ts",
     find: "this.waitingSinceMs(places.item[place] as number)",
     put: "state.memory.dueAtMs[places.item[place] as number] as number",

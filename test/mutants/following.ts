@@ -117,7 +117,7 @@ export const followers: readonly Mutant[] = [
   }),
   mutant("H18e", "a restarted replica stores an alert in another order", messages, {
     file: "src/jobs/tables/alerts.ts",
-    find: "encodeAlert(this.rows.get(job) as Alert)",
+    find: "encodeAlert(this.rows.get(job) as AlertRow)",
     put: "utf8Bytes(JSON.stringify(this.rows.get(job)))",
   }),
 ];

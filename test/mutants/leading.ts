@@ -101,11 +101,11 @@ export const leading: readonly Mutant[] = [
     put: "isUnsure(state, job) ? 0 : 0",
   }),
   mutant("H14", "a node passes on what an older leader does not know", "test/sim/versions.test.ts", {
-    file: "src/cluster/leading/versiongate.ts",
+    file: "src/cluster/leading/versioncheck.ts",
     find: 'return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, change);',
     put: "return this.state.version > 1 ? upgradePending(this.state.version, change) : undefined;",
   }, {
-    file: "src/cluster/leading/versiongate.ts",
+    file: "src/cluster/leading/versioncheck.ts",
     find: "return upgradePending(",
     put: "if (leader !== \"\") return undefined;\n    return upgradePending(",
   }),

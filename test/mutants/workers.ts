@@ -1,9 +1,9 @@
-// Owns: mutants of workers that are no members: their attachment, their gate, and what the log makes of both.
+// Owns: mutants of workers that are no members: their attachment, their member, and what the log makes of both.
 
 import { mutant } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
-const clusterGate = "test/cluster/gate.test.ts";
+const attachedWorkers = "test/cluster/attachedworkers.test.ts";
 const jobsAttach = "test/jobs/attach.test.ts";
 const dispatchAttaching = "test/dispatch/attaching.test.ts";
 const dispatchUnconfirmed = "test/dispatch/unconfirmed.test.ts";
@@ -56,7 +56,7 @@ export const attaching: readonly Mutant[] = [
     find: ' && state.classOfLive(slot).delivery !== "at_most_once"',
     put: "",
   }),
-  mutant("H6m", "a worker that was silent goes on with what was taken back", clusterGate, {
+  mutant("H6m", "a worker that was silent goes on with what was taken back", attachedWorkers, {
     file: "src/jobs/apply/applyitems.ts",
     find: "  if (outcome === resultOutcome.notStarted) {\n    state.watcher",
     put: "  if (outcome < 0) {\n    state.watcher",
@@ -66,18 +66,18 @@ export const attaching: readonly Mutant[] = [
     find: "    if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // (T6)\n",
     put: "",
   }),
-  mutant("H6f", "a result of the gate's own is sent for ever", clusterGate, {
-    file: "src/cluster/gate.ts",
+  mutant("H6f", "a result of the member's own is sent for ever", attachedWorkers, {
+    file: "src/cluster/attachedworkers.ts",
     find: "      ended: (token) => void this.ending.set(token, one),\n",
     put: "",
   }),
-  mutant("H6c", "what a worker brings along is void when its gate takes up a snapshot", clusterGate, {
+  mutant("H6c", "what a worker brings along is void when its member takes up a snapshot", attachedWorkers, {
     file: "src/worker/session.ts",
     find: "if (hadSession) this.voidRunning",
     put: "this.voidRunning",
   }),
-  mutant("H6e", "what a worker did for another cluster counts in this one", clusterGate, {
-    file: "src/cluster/gate.ts",
+  mutant("H6e", "what a worker did for another cluster counts in this one", attachedWorkers, {
+    file: "src/cluster/attachedworkers.ts",
     find: "told.cluster === undefined || told.cluster === state.clusterId ? told",
     put: "state.clusterId !== \"\" ? told",
   }),
@@ -96,7 +96,7 @@ export const attaching: readonly Mutant[] = [
     find: '        if (frame.refusal.code === "conflict" || frame.refusal.code === "invalid") this.letGo();\n',
     put: "",
   }),
-  mutant("H6a", "what a gate starts twice begins twice", workerAttachment, {
+  mutant("H6a", "what a member starts twice begins twice", workerAttachment, {
     file: "src/worker/remote/attachment.ts",
     find: "(i === 0 ? this.newest : (batch.tokens[i - 1] as number))",
     put: "(i === 0 ? 0 : (batch.tokens[i - 1] as number))",

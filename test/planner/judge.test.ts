@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import type { AuditRecord } from "../../src/jobs/auditrecord.ts";
+import type { StoredAuditRecord } from "../../src/jobs/auditrecord.ts";
 import type { PrincipalFields } from "../../src/jobs/tables/principals.ts";
 import { hashOf } from "../../src/jobs/tables/audit.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
@@ -56,9 +56,9 @@ class Cluster {
     return this.ask(by, { kind: "principal", name: row?.name ?? "", number, from: row?.index ?? 0, value: undefined });
   }
 
-  records(book: "access" | "work"): AuditRecord[] {
+  records(book: "access" | "work"): StoredAuditRecord[] {
     const { cold } = this.machine;
-    return cold.under(`${coldKeys.audits}${book}`).map((key) => JSON.parse(new TextDecoder().decode(cold.get(key))) as AuditRecord);
+    return cold.under(`${coldKeys.audits}${book}`).map((key) => JSON.parse(new TextDecoder().decode(cold.get(key))) as StoredAuditRecord);
   }
 }
 

@@ -13,7 +13,7 @@ import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { endExecution } from "../../src/jobs/apply/executions.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { endings } from "../../src/jobs/history.ts";
-import type { Operation, OperationFields } from "../../src/jobs/tables/operations.ts";
+import type { OperationFields, OperationRow } from "../../src/jobs/tables/operations.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import type { Change, DueTimesView } from "../../src/jobs/views.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
@@ -55,8 +55,8 @@ class Cluster {
     return this.change({ kind: "operate", ...asked });
   }
 
-  of(number: number): Operation {
-    return this.machine.state.operations.rows.get(number) as Operation;
+  of(number: number): OperationRow {
+    return this.machine.state.operations.rows.get(number) as OperationRow;
   }
 
   /** The next step, undefined while there is none. */
@@ -84,7 +84,7 @@ class Cluster {
     this.runner.settled(1);
   }
 
-  async finish(number: number): Promise<Operation> {
+  async finish(number: number): Promise<OperationRow> {
     for (let steps = 0; steps < 1_000 && this.of(number).endedAtMs === 0; steps++) this.apply((await this.step()) ?? []);
     return this.of(number);
   }

@@ -3,19 +3,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClassSpec } from "../../src/definition/spec.ts";
-import type { Queue } from "../../src/jobs/tables/groups.ts";
+import type { QueueRow } from "../../src/jobs/tables/groups.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
-import { Lane, Line, QueueShare } from "../../src/planner/line.ts";
+import { Flow, Line, QueueShare } from "../../src/planner/line.ts";
 import { Pools } from "../../src/planner/pools.ts";
 import { Reserved } from "../../src/planner/reserved.ts";
 import { at, NOON, plainClass, SECOND, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 
-const lane = new Lane(new QueueShare({} as Queue), 0, false);
+const flow = new Flow(new QueueShare({} as QueueRow), 0, false);
 
 function line(tags: readonly string[], resources?: ClassSpec["resources"]): Line {
   const needs: ClassSpec = { ...plainClass, placement: { tags, mode: "all" }, ...(resources && { resources }) };
-  return new Line(0, { spec: needs } as Line["shared"], needs, lane);
+  return new Line(0, { spec: needs } as Line["shared"], needs, flow);
 }
 
 class Sessions {

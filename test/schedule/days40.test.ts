@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { aroundHolidays, calendarDays } from "../../src/schedule/holidays.ts";
 import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
-import type { Schedule } from "../../src/schedule/schedule.ts";
+import type { DueTimes } from "../../src/schedule/schedule.ts";
 
 const DAY = 86_400_000;
 const FROM = Date.UTC(2026, 0, 1);
@@ -48,7 +48,7 @@ const FORMS: readonly (readonly [days: string, is: (day: Day) => boolean])[] = [
   ["31 NOV-FEB *", ({ date, month }) => date === 31 && [11, 12, 1, 2].includes(month)],
 ];
 
-function compare(schedule: Schedule, is: (day: Day) => boolean): void {
+function compare(schedule: DueTimes, is: (day: Day) => boolean): void {
   let days = 0;
   let nextMs = schedule.nextAfter(FROM - 1);
   for (let atMs = FROM; atMs < UNTIL; atMs += DAY) {

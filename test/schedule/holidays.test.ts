@@ -7,7 +7,7 @@ import { PawlError } from "../../src/base/errors.ts";
 import { aroundHolidays, calendarDays, holidayPolicies, requireDueTimes, weekdayNames } from "../../src/schedule/holidays.ts";
 import type { CalendarDays, HolidayPolicy, WeekdayName } from "../../src/schedule/holidays.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
-import type { Schedule, ScheduleSpec } from "../../src/schedule/schedule.ts";
+import type { DueTimes, ScheduleSpec } from "../../src/schedule/schedule.ts";
 import { changesOf, clockOf } from "./oracle.ts";
 import { expression, pick, seeded } from "./random.ts";
 import type { Random } from "./random.ts";
@@ -42,7 +42,7 @@ function moved(dueMs: number, plain: Plain, onHoliday: HolidayPolicy, clock: (se
   return atMs;
 }
 
-function listed(schedule: Schedule, fromMs: number, untilMs: number): number[] {
+function listed(schedule: DueTimes, fromMs: number, untilMs: number): number[] {
   const due: number[] = [];
   let next = schedule.nextAfter(fromMs - 1);
   while (next !== undefined && next < untilMs) {
@@ -73,7 +73,7 @@ function compare(random: Random, timezone: string, clock: (second: number) => nu
   const spec = randomSpec(random, timezone);
   const plain = randomDays(random, centreMs);
   const onHoliday = pick(random, holidayPolicies);
-  let schedule: Schedule;
+  let schedule: DueTimes;
   try {
     schedule = compileSchedule(spec);
   } catch (error) {
@@ -107,7 +107,7 @@ test("due times around holidays are those that a plain matcher finds, near chang
   assert.ok(found > 1000, `only ${found} due times`);
 });
 
-function daily(expression: string, timezone = "UTC"): Schedule {
+function daily(expression: string, timezone = "UTC"): DueTimes {
   return compileSchedule({ kind: "cron", expression, timezone, gap: "run_at_gap_end", overlap: "first" });
 }
 
@@ -125,11 +125,11 @@ test("a holiday is left out, or its run comes on the nearest working day", () =>
 });
 
 /** Counts what it is asked. */
-class Counted implements Schedule {
+class Counted implements DueTimes {
   asked = 0;
-  private readonly schedule: Schedule;
+  private readonly schedule: DueTimes;
 
-  constructor(schedule: Schedule) {
+  constructor(schedule: DueTimes) {
     this.schedule = schedule;
   }
 

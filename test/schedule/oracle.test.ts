@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { GapPolicy, OverlapPolicy } from "../../src/definition/spec.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { compileSchedule, type Schedule } from "../../src/schedule/schedule.ts";
+import { compileSchedule, type DueTimes } from "../../src/schedule/schedule.ts";
 import { sized } from "../support/depth.ts";
 import { changesOf, clockOf, dueIn, scan, type Scan } from "./oracle.ts";
 import { expression, pick, type Random, seeded } from "./random.ts";
@@ -25,7 +25,7 @@ const ZONES = [
 const GAPS: readonly GapPolicy[] = ["run_at_gap_end", "skip"];
 const OVERLAPS: readonly OverlapPolicy[] = ["first", "second", "both"];
 
-function listed(schedule: Schedule, from: number, until: number): number[] {
+function listed(schedule: DueTimes, from: number, until: number): number[] {
   const due: number[] = [];
   for (let next = schedule.nextAfter(from * 1000 - 1); next !== undefined && next < until * 1000; next = schedule.nextAfter(next)) {
     due.push(next / 1000);
@@ -43,7 +43,7 @@ function compare(random: Random, zone: string, seen: Scan, margin: number, secon
   const from = seen.from + margin;
   const until = seen.from + seen.walls.length * seen.step - margin;
   const expected = dueIn(text, seen, gap, overlap).filter((second) => second >= from && second < until);
-  let schedule: Schedule | undefined;
+  let schedule: DueTimes | undefined;
   try {
     schedule = compileSchedule({ kind: "cron", expression: text, timezone: zone, gap, overlap });
   } catch (error) {

@@ -6,7 +6,7 @@ import { CronExpressionParser } from "cron-parser";
 import fc from "../support/fc.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { limits } from "../../src/limits.ts";
-import { compileSchedule, countBetween, parseCron, type Schedule } from "../../src/schedule/schedule.ts";
+import { compileSchedule, countBetween, parseCron, type DueTimes } from "../../src/schedule/schedule.ts";
 import type { OverlapPolicy, ScheduleSpec } from "../../src/definition/spec.ts";
 import { localText, zoneOf } from "../../src/schedule/zone.ts";
 import { expression, pick, seeded } from "./random.ts";
@@ -14,12 +14,12 @@ import { expression, pick, seeded } from "./random.ts";
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const NOW = Date.parse("2026-11-21T12:34:56.789Z");
 
-function cron(text: string, timezone = "UTC"): Schedule {
+function cron(text: string, timezone = "UTC"): DueTimes {
   return compileSchedule(parseCron(text, timezone, "run_at_gap_end", "first"));
 }
 
 /** Undefined for the few expressions that never fire. */
-function tryCompile(text: string, timezone: string, overlap: OverlapPolicy): Schedule | undefined {
+function tryCompile(text: string, timezone: string, overlap: OverlapPolicy): DueTimes | undefined {
   try {
     return compileSchedule({ kind: "cron", expression: text, timezone, gap: "run_at_gap_end", overlap });
   } catch (error) {
@@ -78,7 +78,7 @@ describe("one-shots and intervals", () => {
 });
 
 describe("counting", () => {
-  function walked(schedule: Schedule, from: number, to: number, max: number): { count: number; lastMs: number } {
+  function walked(schedule: DueTimes, from: number, to: number, max: number): { count: number; lastMs: number } {
     const due: number[] = [];
     for (let next = schedule.nextAfter(from - 1) ?? Infinity; next <= to && due.length < max; next = schedule.nextAfter(next) ?? Infinity) {
       due.push(next);

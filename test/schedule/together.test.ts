@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
-import type { Schedule } from "../../src/schedule/schedule.ts";
+import type { DueTimes } from "../../src/schedule/schedule.ts";
 import type { AnySpec, DaysSpec } from "../../src/definition/spec.ts";
 
 const at = (text: string): number => Date.parse(text);
 
-function times(schedule: Schedule, after: string, count: number): string[] {
+function times(schedule: DueTimes, after: string, count: number): string[] {
   const told: string[] = [];
   for (let next = schedule.nextAfter(at(after)); next !== undefined && told.length < count; next = schedule.nextAfter(next)) {
     told.push(new Date(next).toISOString().slice(0, 16));
@@ -45,7 +45,7 @@ test("what several schedules name is one due time", () => {
 });
 
 describe("every so many days at a local time", () => {
-  const days = (everyDays: number, first: string, changes: Partial<DaysSpec> = {}): Schedule =>
+  const days = (everyDays: number, first: string, changes: Partial<DaysSpec> = {}): DueTimes =>
     compileSchedule({
       kind: "days", everyDays, anchorMs: at(`${first}Z`), timezone: "Europe/Berlin", gap: "run_at_gap_end", overlap: "first", ...changes,
     });

@@ -6,7 +6,7 @@ import { KEPT } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { endings, origins } from "../../src/jobs/history.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
-import type { Span } from "../../src/jobs/spans.ts";
+import type { DueSpan } from "../../src/jobs/spans.ts";
 import type { UpstreamSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
@@ -17,9 +17,9 @@ import type { Graph } from "./chaingraph.ts";
 import { counting } from "./followers.ts";
 import { demand } from "./oracle.ts";
 
-type Ended = Span & { readonly ordinal: number; readonly how: string };
+type Ended = DueSpan & { readonly ordinal: number; readonly how: string };
 type Input = UpstreamSpec & { unused: Ended[] };
-type Job = { readonly id: string; readonly inputs: readonly Input[]; done: number; last: Span; skippedFrom: number };
+type Job = { readonly id: string; readonly inputs: readonly Input[]; done: number; last: DueSpan; skippedFrom: number };
 
 export class ChainJudge {
   /** Runs of joins that were checked. */
@@ -28,7 +28,7 @@ export class ChainJudge {
   private readonly graph: Graph;
   /** By number; none of them is ever deleted. */
   private readonly jobs = new Map<number, Job>();
-  private readonly spans = new Map<number, Span>();
+  private readonly spans = new Map<number, DueSpan>();
   /** The execution numbers of the first job. */
   private readonly firstRuns: number[] = [];
 
@@ -77,7 +77,7 @@ export class ChainJudge {
     this.spans.set(sequence, span);
   }
 
-  private caused(job: Job, after: readonly (readonly [number, number])[]): Span {
+  private caused(job: Job, after: readonly (readonly [number, number])[]): DueSpan {
     const ready = this.readyRuns(job);
     const run = ready.at(-1) ?? -1;
     demand(ready.length > 0, "I17", `${job.id} runs although its upstream jobs have no run in common after ${job.done}`);
@@ -96,7 +96,7 @@ export class ChainJudge {
     job.skippedFrom = this.used(job, this.readyRuns(job)).from;
   }
 
-  private used(job: Job, ready: readonly number[]): Span {
+  private used(job: Job, ready: readonly number[]): DueSpan {
     const to = ready.at(-1) ?? 0;
     const isJoin = job.inputs.length > 1;
     // Execution numbers have gaps, so the span of a join may begin between two runs.
@@ -118,7 +118,7 @@ export class ChainJudge {
   private ended({ id }: Job, { sequence, ordinal, ending, origin }: HistoryRow): void {
     const span = this.spans.get(sequence);
     demand(span !== undefined, "I17", `nobody saw ${origins[origin]} run ${sequence} of ${id} begin`);
-    const end = { ...(span as Span), ordinal, how: endings[ending] as string };
+    const end = { ...(span as DueSpan), ordinal, how: endings[ending] as string };
     for (const job of this.jobs.values()) {
       const input = job.inputs.find(({ jobId }) => jobId === id);
       if (input !== undefined && counting[input.on].has(end.how)) this.keep(job, input, end);
@@ -151,10 +151,10 @@ export class ChainJudge {
   }
 }
 
-function byHand({ last, skippedFrom, done }: Job): Span {
+function byHand({ last, skippedFrom, done }: Job): DueSpan {
   return skippedFrom === 0 ? last : { from: skippedFrom, to: done };
 }
 
-function covers({ from, to }: Span, run: number): boolean {
+function covers({ from, to }: DueSpan, run: number): boolean {
   return from <= run && run <= to;
 }

@@ -4,9 +4,9 @@
 import { EventEmitter } from "node:events";
 import { WebSocket } from "ws";
 import { limits } from "../../src/limits.ts";
-import type { FromWorker, GateFrame, ToWorker } from "../../src/worker/remote/messages.ts";
+import type { FromWorker, MemberFrame, ToWorker } from "../../src/worker/remote/messages.ts";
 import type { Socket } from "../../src/worker/remote/line.ts";
-import { decodeWorkerFrame, encodeGateFrame } from "../../src/worker/remote/wire.ts";
+import { decodeWorkerFrame, encodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { SimNode } from "./node.ts";
 import type { Process, World } from "./world.ts";
 
@@ -53,7 +53,7 @@ export class Connection {
     this.servers = servers;
     this.id = 1 + Math.floor(world.random() * CONNECTIONS);
     this.socket = new SimSocket(this);
-    if (node.gate === undefined) this.toWorker(() => this.socket.fail("connect ECONNREFUSED"));
+    if (node.attached === undefined) this.toWorker(() => this.socket.fail("connect ECONNREFUSED"));
     else this.toServer(() => this.accept());
     world.at(limits.workerWelcomeMs, () => this.socket.readyState === 0 && this.socket.fail("Opening handshake has timed out"), worker);
   }
@@ -99,7 +99,7 @@ export class Connection {
   }
 
   private tell(message: FromWorker): void {
-    this.node.gate?.receive([message]);
+    this.node.attached?.receive([message]);
   }
 
   private gone(isOver: boolean): void {
@@ -126,8 +126,8 @@ export class Connection {
     if (message.kind === "refused") this.ended();
   }
 
-  private send(frame: GateFrame): void {
-    for (const bytes of encodeGateFrame(frame)) this.toWorker(() => this.socket.emit("message", Buffer.from(bytes)));
+  private send(frame: MemberFrame): void {
+    for (const bytes of encodeMemberFrame(frame)) this.toWorker(() => this.socket.emit("message", Buffer.from(bytes)));
   }
 }
 

@@ -141,7 +141,7 @@ export class SimFace {
       startAtMs: Float64Array.of(startAtMs),
       endAtMs: Float64Array.of(startAtMs === 0 ? 0 : this.wallMs()),
       ...(waitMs === 0 ? {} : { retryAtMs: Float64Array.of(waitMs) }),
-      errors: error === "" ? undefined : [error],
+      texts: error === "" ? undefined : [error],
     });
   }
 }

@@ -8,7 +8,7 @@ import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
-import type { Operation } from "../../src/jobs/tables/operations.ts";
+import type { OperationRow } from "../../src/jobs/tables/operations.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
@@ -74,7 +74,7 @@ export class ManyJobs {
     if (!definitionOf(this.state, job).jobId.startsWith(PREFIX)) return;
     const newest = [...this.state.operations.rows.values()].at(-1);
     demand(newest !== undefined, "I16", `job ${job} was ${type} by nobody`);
-    const { number } = newest as Operation;
+    const { number } = newest as OperationRow;
     const changed = this.changed.get(number) ?? new Set();
     demand(!changed.has(job), "I16", `operation ${number} changed job ${job} twice`);
     this.changed.set(number, changed.add(job));
@@ -90,7 +90,7 @@ export class ManyJobs {
     }
   }
 
-  private whole({ number, action, done, refused }: Operation): void {
+  private whole({ number, action, done, refused }: OperationRow): void {
     const { jobs } = this.state;
     const changed = this.changed.get(number)?.size ?? 0;
     const told = `operation ${number} tells of ${done} jobs and ${refused} refused, and changed ${changed}`;

@@ -4,7 +4,7 @@
 import { PawlError } from "../../src/base/errors.ts";
 import { assemble } from "../../src/cluster/assemble.ts";
 import type { Assembled } from "../../src/cluster/assemble.ts";
-import { Gate } from "../../src/cluster/gate.ts";
+import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
 import type { Pace } from "../../src/cluster/time/pace.ts";
 import type { FoundStored } from "../../src/cluster/recovery/stored.ts";
 import type { Voter } from "../../src/cluster/voter.ts";
@@ -125,7 +125,7 @@ export class SimNode {
   /** What it takes part with from its start on, and what it takes part with before its state is loaded. */
   voting: { readonly voter: Voter; readonly log: RaftLog; readonly appliedIndex: number } | undefined;
   private session: WorkerSession | undefined;
-  gate: Gate | undefined;
+  attached: AttachedWorkers | undefined;
   starting = false;
   heard: Heard[] = [];
   private wall = { stepMs: 0, driftRate: 0, sinceMs: 0 };
@@ -275,8 +275,8 @@ export class SimNode {
       if (!process.alive || !session) return;
       this.assembled = next;
       session.stateReplaced(next.replica.state);
-      this.gate?.stateReplaced(next.replica.state);
-      next.replica.start(session, this.gate);
+      this.attached?.stateReplaced(next.replica.state);
+      next.replica.start(session, this.attached);
     } catch (error) {
       if (process.alive) this.hooks.fatal(this, error as Error);
       return;
@@ -319,8 +319,8 @@ export class SimNode {
       stop: (batch) => face.stop(batch),
     });
     this.session = session;
-    this.gate = new Gate(system, () => this.assembled, (messages) => this.hooks.toWorkers?.(this, messages));
-    replica.start(session, this.gate);
+    this.attached = new AttachedWorkers(system, () => this.assembled, (messages) => this.hooks.toWorkers?.(this, messages));
+    replica.start(session, this.attached);
     this.hooks.opened(this);
   }
 
@@ -436,7 +436,7 @@ export class SimNode {
     this.assembled = undefined;
     this.voting = undefined;
     this.simFace = undefined;
-    this.gate = undefined;
+    this.attached = undefined;
     this.starting = false;
     this.held = [];
     this.disk.hung = "none";

@@ -4,7 +4,7 @@
 import { ownMax } from "../../src/definition/spec.ts";
 import { ignoring } from "../../src/jobs/state.ts";
 import type { State } from "../../src/jobs/state.ts";
-import type { Queue, Rate } from "../../src/jobs/tables/groups.ts";
+import type { QueueRow, Rate } from "../../src/jobs/tables/groups.ts";
 import { demand } from "./oracle.ts";
 import type { Turns } from "./turns.ts";
 
@@ -54,7 +54,7 @@ export class Places {
     this.isWithinRate(queue);
   }
 
-  private isWithinRate({ name, settings }: Queue): void {
+  private isWithinRate({ name, settings }: QueueRow): void {
     const rate = settings?.rate;
     if (rate === undefined) return void this.starts.delete(name);
     const known = this.starts.get(name);

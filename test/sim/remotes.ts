@@ -1,12 +1,12 @@
-// Owns: workers that are no members, beside a simulated cluster: the real Attachment and GateLine (src/worker/remote) on a simulated
+// Owns: workers that are no members, beside a simulated cluster: the real Attachment and MemberLine (src/worker/remote) on a simulated
 // process, clock and connection. What becomes of them is drawn here too: they are killed, paused, cut off, stopped in order and restarted
 // under the same name, also while another process still has it. What they start, the judge of the whole run sees.
 
 import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
-import { GateLine } from "../../src/worker/remote/line.ts";
+import { MemberLine } from "../../src/worker/remote/line.ts";
 import type { Socket } from "../../src/worker/remote/line.ts";
-import { decodeGateFrame } from "../../src/worker/remote/wire.ts";
+import { decodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { ToWorker } from "../../src/worker/remote/messages.ts";
 import { Connection } from "./connections.ts";
 import { SimFace } from "./face.ts";
@@ -52,7 +52,7 @@ class SimWorker {
   /** Its machine reaches nobody meanwhile, and nobody hears of that. */
   awayFromMs = 0;
   awayUntilMs = 0;
-  private readonly line: GateLine;
+  private readonly line: MemberLine;
   private readonly around: Around;
   private readonly dialled: Dialled;
 
@@ -65,10 +65,10 @@ class SimWorker {
     this.process = process;
     const system = world.systemOf(process, () => 0, seeded(Math.floor(world.random() * 2 ** 32)));
     const servers = nodes.slice(0, 2).map((node) => `http://${node.id}:2`);
-    this.line = new GateLine({ servers, token: () => "", ca: undefined, system, dial: (url) => this.dial(url) }, {
+    this.line = new MemberLine({ servers, token: () => "", ca: undefined, system, dial: (url) => this.dial(url) }, {
       connected: () => this.attachment.connected(),
       disconnected: () => this.attachment.disconnected(),
-      received: (data) => this.attachment.received(decodeGateFrame(data)),
+      received: (data) => this.attachment.received(decodeMemberFrame(data)),
       failed: (error) => {
         throw error;
       },
@@ -85,7 +85,7 @@ class SimWorker {
         around.note(`worker refused: ${refusal.code}`);
         this.line.refused(refusal);
       },
-      silent: () => this.line.leaveGate(),
+      silent: () => this.line.leaveMember(),
     });
     const report = (batch: Parameters<Attachment["results"]>[0]): void => this.attachment.results(batch);
     this.simFace = new SimFace(world, process, id, face, () => system.wallMs(), report, (seen) => around.started(seen), () => undefined);
@@ -239,7 +239,7 @@ export class Remotes {
     for (const worker of this.workers) worker.findMembers();
   }
 
-  /** What the gate of a node says. */
+  /** What the member of a node says. */
   pass(node: SimNode, messages: readonly ToWorker[]): void {
     for (const message of messages) {
       const connection = this.connections.get(message.connection);

@@ -4,7 +4,7 @@
 import { utf8Text } from "../../src/base/bytes.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { hashOf } from "../../src/jobs/tables/audit.ts";
-import type { AuditRecord, Book } from "../../src/jobs/auditrecord.ts";
+import type { Book, StoredAuditRecord } from "../../src/jobs/auditrecord.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { demand } from "./oracle.ts";
 
@@ -32,12 +32,12 @@ export class Tokens {
     }
   }
 
-  private fresh(book: Book): AuditRecord[] {
-    const found: AuditRecord[] = [];
+  private fresh(book: Book): StoredAuditRecord[] {
+    const found: StoredAuditRecord[] = [];
     for (const last = this.state.audit.last(book); this.seen[book] < last; ) {
       const stored = this.state.cold.get(coldKeys.audit(book, ++this.seen[book]));
       demand(stored !== undefined, "I14", `record ${this.seen[book]} of ${book} is missing`);
-      const record = JSON.parse(utf8Text(stored as Uint8Array)) as AuditRecord;
+      const record = JSON.parse(utf8Text(stored as Uint8Array)) as StoredAuditRecord;
       const isWhole = record.previous === this.last[book] && hashOf(record) === record.hash;
       demand(isWhole, "I14", `record ${record.number} of ${book} breaks the chain`);
       this.last[book] = record.hash;

@@ -1,10 +1,10 @@
-// The worker's end of its attachment, step by step: what it says to a new gate, what it begins, what it keeps, and whom it leaves.
+// The worker's end of its attachment, step by step: what it says to a new member, what it begins, what it keeps, and whom it leaves.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
-import type { GateFrame, Hello, WorkerFrame } from "../../src/worker/remote/messages.ts";
+import type { MemberFrame, WorkerFrame, WorkerHello } from "../../src/worker/remote/messages.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../../src/worker/types.ts";
 
 const offer = { types: [], namespaces: [], version: "1", cpuMilli: 0, memoryMib: 0 };
@@ -27,7 +27,7 @@ class Attached {
   });
 
   /** What it says first on a new connection. */
-  connect(clusterId = "c"): Hello {
+  connect(clusterId = "c"): WorkerHello {
     this.sent.length = 0;
     this.end.connected();
     const [first] = this.sent;
@@ -47,18 +47,18 @@ class Attached {
 
   result(token: number): void {
     const one = Float64Array.of(token);
-    const batch = { count: 1, sequences: one, tokens: one, outcomes: Uint8Array.of(0), startAtMs: one, endAtMs: one, errors: undefined };
+    const batch = { count: 1, sequences: one, tokens: one, outcomes: Uint8Array.of(0), startAtMs: one, endAtMs: one, texts: undefined };
     this.end.results(batch satisfies ResultBatch);
   }
 
-  receive(frame: GateFrame): void {
+  receive(frame: MemberFrame): void {
     this.end.received(frame);
   }
 }
 
-const heldTokens = ({ held }: Hello): number[] => held.map(({ token }) => token).sort((a, b) => a - b);
+const heldTokens = ({ held }: WorkerHello): number[] => held.map(({ token }) => token).sort((a, b) => a - b);
 
-test("each gate is told what runs, what has ended until it is in the log, and the newest that ever arrived", () => {
+test("each member is told what runs, what has ended until it is in the log, and the newest that ever arrived", () => {
   const worker = new Attached();
   assert.deepEqual([worker.connect().turn, worker.end.isAttached], [1, true]);
   worker.start(3, 4, 6);
@@ -87,13 +87,13 @@ test("nothing begins without a lease, which counts from the beat that was answer
   assert.equal(worker.started[1]?.notAfterMs, worker.nowMs - 5_000 + limits.leaseNodeMs);
   worker.receive({ kind: "lease", atMs: worker.nowMs + 60_000 });
   worker.start(3);
-  assert.equal(worker.started[2]?.notAfterMs, worker.nowMs + 9_000, "no longer than the gate says, whatever it says of the lease");
+  assert.equal(worker.started[2]?.notAfterMs, worker.nowMs + 9_000, "no longer than the member says, whatever it says of the lease");
 });
 
-test("a gate that says nothing, or repeats what it started, is left", () => {
+test("a member that says nothing, or repeats what it started, is left", () => {
   const worker = new Attached();
   worker.connect();
-  worker.nowMs += limits.workerGateSilenceMs;
+  worker.nowMs += limits.workerMemberSilenceMs;
   worker.end.beat();
   assert.equal(worker.silent, 0);
   worker.nowMs++;

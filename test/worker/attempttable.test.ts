@@ -36,7 +36,7 @@ function contentOf(table: FinishedAttempts): Map<number, Finished> {
     assert.equal(table.find(sequence), row);
     const [token, outcome] = [table.token[row] as number, table.outcome[row] as number];
     const [startAtMs, endAtMs, retryAtMs] = [table.startAtMs[row], table.endAtMs[row], table.retryAtMs[row]] as [number, number, number];
-    content.set(sequence, [token, outcome, startAtMs, endAtMs, retryAtMs, table.error(row)]);
+    content.set(sequence, [token, outcome, startAtMs, endAtMs, retryAtMs, table.text(row)]);
   }
   return content;
 }

@@ -6,7 +6,7 @@ import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import type { Progress } from "../../src/jobs/about.ts";
+import type { SavedProgress } from "../../src/jobs/about.ts";
 import { Checkpoints, checkpointText } from "../../src/worker/checkpoints.ts";
 import { handlerExecutor } from "../../src/worker/plugin.ts";
 import type { HandlerContext } from "../../src/worker/plugin.ts";
@@ -41,7 +41,7 @@ test("what cannot be saved now is sent again, what never can is told once", asyn
   const system = new TestSystem();
   const answers = [new PawlError("no_quorum", "no majority"), undefined, new PawlError("stale_token", "not the newest")];
   const [sent, told]: string[][] = [[], []];
-  const send = async ({ text, serial }: Progress): Promise<void> => {
+  const send = async ({ text, serial }: SavedProgress): Promise<void> => {
     sent.push(text);
     assert.equal(serial, sent.length);
     const answer = answers.shift();

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { OutputPart } from "../../src/api/backend.ts";
 import { alertForms } from "../../src/client/alertforms.ts";
-import type { News, NewsEvent } from "../../src/jobs/about.ts";
+import type { News, StoredNewsEvent } from "../../src/jobs/about.ts";
 import type { Answer } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { investigator } from "../../src/threads/investigation.ts";
@@ -17,7 +17,7 @@ import { tailOf } from "../../src/worker/tail.ts";
 import { HandMade, TestSystem, runnerWith, settled, startBatch, stopBatch } from "./fixtures.ts";
 
 const atMs = Date.UTC(2026, 11, 20, 2, 10);
-const failed: NewsEvent = { event: "failed", atMs, jobId: "load", executionId: "x-1", attempts: 2, text: "exit code 3" };
+const failed: StoredNewsEvent = { event: "failed", atMs, jobId: "load", executionId: "x-1", attempts: 2, text: "exit code 3" };
 const news: News = { events: [failed], more: 0 };
 const briefing: Briefing = {
   ...news, timeZone: "Europe/Berlin", dashboardUrl: "https://pawl.example.com",

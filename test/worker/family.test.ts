@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Families } from "../../src/worker/shell/family.ts";
 import type { Run } from "../../src/worker/shell/family.ts";
-import type { Marks, Process, ProcessTable } from "../../src/worker/shell/processes.ts";
+import type { RunIds, Process, ProcessTable } from "../../src/worker/shell/processes.ts";
 import { TestSystem } from "./fixtures.ts";
 
-type Row = { parent: number; session: number; startedAt?: number; marks?: Marks | "untold"; hasEnded?: boolean };
+type Row = { parent: number; session: number; startedAt?: number; ids?: RunIds | "untold"; hasEnded?: boolean };
 
 const INIT = 1;
 const SHELL = 50;
@@ -19,12 +19,12 @@ function machine(sought?: "everywhere") {
   const rows = new Map<number, Row>([
     [INIT, { parent: 0, session: 1, startedAt: 1 }],
     [SHELL, { parent: INIT, session: SHELL, startedAt: 5 }],
-    [process.pid, { parent: INIT, session: 60, startedAt: 10, marks: own }],
-    [100, { parent: process.pid, session: 100, startedAt: 1000, marks: own }],
+    [process.pid, { parent: INIT, session: 60, startedAt: 10, ids: own }],
+    [100, { parent: process.pid, session: 100, startedAt: 1000, ids: own }],
   ]);
   const read: number[] = [];
   const table: ProcessTable = {
-    tellsMarks: true,
+    tellsIds: true,
     list: () => [...rows.keys()],
     startOf: (pid) => String(rows.get(pid)?.startedAt ?? ""),
     read(pid): Process | undefined {
@@ -33,7 +33,7 @@ function machine(sought?: "everywhere") {
       if (row === undefined) return undefined;
       return { ...row, group: row.session, startedAt: String(row.startedAt ?? 2000), hasEnded: row.hasEnded ?? false };
     },
-    marksOf: (pid) => rows.get(pid)?.marks,
+    idsOf: (pid) => rows.get(pid)?.ids,
   };
   const system = new TestSystem();
   const families = new Families(table, system, sought);
@@ -42,23 +42,23 @@ function machine(sought?: "everywhere") {
   return { rows, read, table, system, look };
 }
 
-test("a process is a run's by its session, its parent, or as an orphan by its marks (F1)", () => {
+test("a process is a run's by its session, its parent, or as an orphan by its ids (F1)", () => {
   const { rows, look } = machine();
   rows.set(101, { parent: 100, session: 100 });
   rows.set(102, { parent: 101, session: 102 });
   rows.set(103, { parent: 102, session: 102 });
-  rows.set(104, { parent: INIT, session: 104, marks: own });
+  rows.set(104, { parent: INIT, session: 104, ids: own });
   rows.set(105, { parent: INIT, session: 100 });
   rows.set(90, { parent: 104, session: 90 });
   assert.deepEqual(look(), { isSure: true, pids: [100, 101, 102, 103, 104, 105, 90] });
 });
 
-test("nobody else's is taken for it: neither who copied the marks, nor another attempt, nor what it was started by (F1)", () => {
+test("nobody else's is taken for it: neither who copied the ids, nor another attempt, nor what it was started by (F1)", () => {
   const { rows, look } = machine();
-  rows.set(201, { parent: SHELL, session: SHELL, marks: own });
-  rows.set(202, { parent: INIT, session: 202, marks: { ...own, token: "128" } });
-  rows.set(203, { parent: INIT, session: 203, marks: { ...own, executionId: "space-11" } });
-  rows.set(204, { parent: INIT, session: 204, marks: own, startedAt: 999 });
+  rows.set(201, { parent: SHELL, session: SHELL, ids: own });
+  rows.set(202, { parent: INIT, session: 202, ids: { ...own, token: "128" } });
+  rows.set(203, { parent: INIT, session: 203, ids: { ...own, executionId: "space-11" } });
+  rows.set(204, { parent: INIT, session: 204, ids: own, startedAt: 999 });
   rows.set(205, { parent: process.pid, session: 60 });
   rows.set(206, { parent: INIT, session: 206 });
   assert.deepEqual(look(), { isSure: true, pids: [100] });
@@ -66,8 +66,8 @@ test("nobody else's is taken for it: neither who copied the marks, nor another a
 
 test("an earlier node's orphans may have any parent", () => {
   const { rows, look } = machine("everywhere");
-  rows.set(201, { parent: SHELL, session: 201, marks: own });
-  rows.set(202, { parent: SHELL, session: 202, marks: { ...own, token: "128" } });
+  rows.set(201, { parent: SHELL, session: 201, ids: own });
+  rows.set(202, { parent: SHELL, session: 202, ids: { ...own, token: "128" } });
   assert.deepEqual(look(), { isSure: true, pids: [100, 201] });
 });
 
@@ -92,21 +92,21 @@ test("what was its once stays its, whatever it leaves (F2)", () => {
 
 test("a look that may have missed a child is not sure; what never tells who it is does not hold it up for ever (F3)", () => {
   const { rows, table, system, look } = machine();
-  rows.set(101, { parent: INIT, session: 101, marks: "untold" });
+  rows.set(101, { parent: INIT, session: 101, ids: "untold" });
   assert.deepEqual(look(), { isSure: false, pids: [100] });
-  rows.set(101, { parent: INIT, session: 101, marks: own });
+  rows.set(101, { parent: INIT, session: 101, ids: own });
   assert.deepEqual(look(), { isSure: true, pids: [100, 101] });
 
   // It is on the list, has ended when it is looked at, and by then has left a child.
   const list = table.list.bind(table);
   let lists = 0;
   table.list = () => {
-    if (lists++ > 0) rows.set(103, { parent: INIT, session: 103, marks: own });
+    if (lists++ > 0) rows.set(103, { parent: INIT, session: 103, ids: own });
     return lists > 1 ? list() : [...list(), 102];
   };
   assert.deepEqual(look(), { isSure: true, pids: [100, 101, 103] });
 
-  rows.set(104, { parent: INIT, session: 104, marks: "untold" });
+  rows.set(104, { parent: INIT, session: 104, ids: "untold" });
   assert.equal(look().isSure, false);
   system.advance(500);
   assert.equal(look().isSure, true);
@@ -126,8 +126,8 @@ test("strangers are looked at once a second (F2)", () => {
 
 test("a child whose parent ended during the look is nobody's stranger: the next look finds whose it is (F3)", () => {
   const { rows, look } = machine();
-  rows.set(300, { parent: 299, session: 300, marks: own });
+  rows.set(300, { parent: 299, session: 300, ids: own });
   assert.deepEqual(look(), { isSure: false, pids: [100] });
-  rows.set(300, { parent: INIT, session: 300, marks: own });
+  rows.set(300, { parent: INIT, session: 300, ids: own });
   assert.deepEqual(look(), { isSure: true, pids: [100, 300] });
 });

@@ -10,10 +10,10 @@ import { specBytes } from "../../src/definition/stored.ts";
 import { realSystem } from "../../src/system.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { Runner } from "../../src/worker/runner.ts";
-import { Vault } from "../../src/worker/vault.ts";
+import { Vault } from "../../src/worker/secrets/vault.ts";
 import { DetailsWriter } from "../../src/worker/startdetails.ts";
 import { at, spec } from "../jobs/machine.ts";
-import { outcomes } from "../../src/worker/types.ts";
+import { resultOutcome } from "../../src/jobs/items.ts";
 
 type Waiting = { readonly atMs: number; readonly order: number; readonly run: () => void };
 
@@ -137,10 +137,10 @@ export function rowsOf(batch: ResultBatch): Row[] {
   return Array.from({ length: batch.count }, (_, i) => ({
     sequence: batch.sequences[i] as number,
     token: batch.tokens[i] as number,
-    outcome: outcomes[batch.outcomes[i] as number] as string,
+    outcome: (Object.keys(resultOutcome)[batch.outcomes[i] as number] as string).replace("notStarted", "not_started"),
     startAtMs: batch.startAtMs[i] as number,
     endAtMs: batch.endAtMs[i] as number,
-    error: batch.errors?.[i],
+    error: batch.texts?.[i],
   }));
 }
 

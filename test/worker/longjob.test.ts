@@ -10,7 +10,7 @@ import type { Handler } from "../../src/worker/plugin.ts";
 import { Runner } from "../../src/worker/runner.ts";
 import { WorkerSession } from "../../src/worker/session.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
-import { Vault } from "../../src/worker/vault.ts";
+import { Vault } from "../../src/worker/secrets/vault.ts";
 import { at, HOUR, Machine, SECOND, spec } from "../jobs/machine.ts";
 import { settled, silent, TestSystem } from "./fixtures.ts";
 

@@ -6,7 +6,7 @@ import type { LookupAddress } from "node:dns";
 import { limits } from "../../src/limits.ts";
 import { startNamesApart } from "../../src/worker/http/namehelper.ts";
 import type { Resolved } from "../../src/worker/http/namehelper.ts";
-import { Names } from "../../src/worker/http/names.ts";
+import { NameResolver } from "../../src/worker/http/names.ts";
 import { TestSystem } from "./fixtures.ts";
 
 const OWN_MAX = 2;
@@ -18,7 +18,7 @@ class Stage {
   readonly here = new Map<string, Resolved>();
   readonly apart: { readonly asked: Map<string, Resolved>; readonly ready: () => void; readonly ended: () => void; closed: boolean }[] = [];
   readonly answers: string[] = [];
-  readonly names = new Names({
+  readonly names = new NameResolver({
     system: this.system,
     ownMax: OWN_MAX,
     resolve: (name, _options, done) => void this.here.set(name, done),

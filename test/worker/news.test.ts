@@ -3,24 +3,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { alertForms } from "../../src/client/alertforms.ts";
-import type { News, NewsEvent } from "../../src/jobs/about.ts";
+import type { News, StoredNewsEvent } from "../../src/jobs/about.ts";
 import { limits } from "../../src/limits.ts";
 import { toldPayload } from "../../src/worker/http/telling.ts";
 import { newsForm, severityOf, textOf, titleOf } from "../../src/worker/news.ts";
 import { Template, wordsOf } from "../../src/worker/templates.ts";
 
 const atMs = Date.UTC(2026, 11, 20, 2, 10);
-const failed: NewsEvent = {
+const failed: StoredNewsEvent = {
   event: "failed", atMs, jobId: "load", executionId: "x-1", scheduledAtMs: atMs - 60_000, attempts: 3, text: "exit code 1",
 };
 
-function newsOf(event: Partial<NewsEvent>, more = 0): News {
+function newsOf(event: Partial<StoredNewsEvent>, more = 0): News {
   return { events: [{ ...failed, ...event }], more };
 }
 
 test("each event reads as a sentence", () => {
   const cluster = { jobId: undefined, executionId: undefined, scheduledAtMs: undefined, attempts: undefined };
-  const cases: [Partial<NewsEvent>, string, string][] = [
+  const cases: [Partial<StoredNewsEvent>, string, string][] = [
     [{}, "load failed", "load failed at 2026-12-20T02:10:00.000Z after 3 attempts: exit code 1"],
     [{ attempts: 1, text: "" }, "load failed", "load failed at 2026-12-20T02:10:00.000Z"],
     [{ event: "recovered", text: "" }, "load works again", "load works again at 2026-12-20T02:10:00.000Z"],

@@ -22,7 +22,7 @@ test("no-ops without payload complete within the call and leave as one batch of 
   assert.ok(batch);
   assert.deepEqual(rowsOf(batch).map(brief), ["1/11 completed", "2/12 completed", "3/13 completed", "4/14 completed"]);
   assert.equal(batch.sequences.buffer.byteLength, 4 * 8);
-  assert.equal(batch.errors, undefined);
+  assert.equal(batch.texts, undefined);
   assert.ok(rowsOf(batch).every(({ startAtMs, endAtMs }) => startAtMs === system.wallMs() && endAtMs === startAtMs));
 });
 

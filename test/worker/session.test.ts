@@ -102,7 +102,7 @@ class Pair {
     this.session.results({
       count: 1, sequences: Float64Array.of(live.sequence[slot] as number), tokens: Float64Array.of(live.token[slot] as number),
       outcomes: Uint8Array.of(resultOutcome[outcome]), startAtMs: Float64Array.of(endAtMs), endAtMs: Float64Array.of(endAtMs),
-      retryAtMs: Float64Array.of(retryAtMs), errors: undefined,
+      retryAtMs: Float64Array.of(retryAtMs), texts: undefined,
     }, this.nowMs);
   }
 }

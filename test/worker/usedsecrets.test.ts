@@ -6,14 +6,14 @@ import { toldPayload } from "../../src/worker/http/telling.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { commandOf } from "../../src/worker/shell/command.ts";
 import { checkReferences } from "../../src/worker/secrets/references.ts";
-import { Vault } from "../../src/worker/vault.ts";
+import { Vault } from "../../src/worker/secrets/vault.ts";
 import type { Executor, RunOutcome } from "../../src/worker/executor.ts";
 import { runnerWith, settled, startBatch } from "./fixtures.ts";
 
 const VALUE = "sk_live_12345678";
 const vault = new Vault();
 vault.take(["k".repeat(43)]);
-const sealed = vault.seal("default", "stripe", VALUE, new Uint8Array(12));
+const sealed = vault.encrypt("default", "stripe", VALUE, new Uint8Array(12));
 
 /** Reads its environment as a shell job does, and tells all of it. */
 function telling(tell: (value: string) => RunOutcome | Promise<RunOutcome>): Executor {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Mask, MaskedOutput } from "../../src/worker/secrets/mask.ts";
-import { Vault } from "../../src/worker/vault.ts";
+import { Vault } from "../../src/worker/secrets/vault.ts";
 import fc from "../support/fc.ts";
 
 const keys = ["A", "B"].map((letter) => letter.repeat(43));
@@ -17,16 +17,16 @@ function vaultOf(...own: readonly string[]): Vault {
 
 test("what is sealed opens for its own name and key only, also after the key was replaced", () => {
   const [old = "", fresh = ""] = keys;
-  const sealed = vaultOf(old).seal("reports", "stripe", "sk_live_ä", nonce);
+  const sealed = vaultOf(old).encrypt("reports", "stripe", "sk_live_ä", nonce);
   assert.ok(!sealed.includes("sk_live"));
-  assert.equal(vaultOf(old).open("reports", "stripe", sealed), "sk_live_ä");
-  assert.equal(vaultOf(fresh, old).open("reports", "stripe", sealed), "sk_live_ä");
-  assert.equal(vaultOf(fresh).open("reports", "stripe", sealed), undefined);
-  assert.equal(vaultOf(old).open("reports", "other", sealed), undefined);
-  assert.equal(vaultOf(old).open("default", "stripe", sealed), undefined);
+  assert.equal(vaultOf(old).decrypt("reports", "stripe", sealed), "sk_live_ä");
+  assert.equal(vaultOf(fresh, old).decrypt("reports", "stripe", sealed), "sk_live_ä");
+  assert.equal(vaultOf(fresh).decrypt("reports", "stripe", sealed), undefined);
+  assert.equal(vaultOf(old).decrypt("reports", "other", sealed), undefined);
+  assert.equal(vaultOf(old).decrypt("default", "stripe", sealed), undefined);
   const changed = sealed.slice(0, 40) + (sealed[40] === "x" ? "y" : "x") + sealed.slice(41);
-  assert.equal(vaultOf(old).open("reports", "stripe", changed), undefined);
-  assert.throws(() => vaultOf().seal("a", "b", "12345678", nonce), { code: "upgrade_pending" });
+  assert.equal(vaultOf(old).decrypt("reports", "stripe", changed), undefined);
+  assert.throws(() => vaultOf().encrypt("a", "b", "12345678", nonce), { code: "upgrade_pending" });
 });
 
 const VALUE = 'p4ss/wörd+"x" 1';

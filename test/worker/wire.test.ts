@@ -1,12 +1,12 @@
-// What workers and their gates write to each other: it comes back as it was, whatever it is, and what does not read is refused by name.
+// What workers and their members write to each other: it comes back as it was, whatever it is, and what does not read is refused by name.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import { outcomes as endings } from "../../src/worker/types.ts";
+import { resultOutcome } from "../../src/jobs/items.ts";
 import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
-import type { GateFrame, WorkerFrame } from "../../src/worker/remote/messages.ts";
-import { decodeGateFrame, decodeWorkerFrame, encodeGateFrame, encodeWorkerFrame } from "../../src/worker/remote/wire.ts";
+import type { MemberFrame, WorkerFrame } from "../../src/worker/remote/messages.ts";
+import { decodeMemberFrame, decodeWorkerFrame, encodeMemberFrame, encodeWorkerFrame } from "../../src/worker/remote/wire.ts";
 import fc from "../support/fc.ts";
 
 const sequence = fc.integer({ min: 1, max: 2 ** 48 - 1 });
@@ -17,12 +17,12 @@ const text = fc.string({ maxLength: 30 });
 const held = fc.array(fc.record({ sequence, token }), { maxLength: 5 });
 
 const results: fc.Arbitrary<ResultBatch> = fc.array(
-  fc.tuple(sequence, token, fc.nat({ max: endings.length - 1 }), timeMs, timeMs, timeMs, text), { maxLength: 20 },
+  fc.tuple(sequence, token, fc.nat({ max: resultOutcome.notStarted }), timeMs, timeMs, timeMs, text), { maxLength: 20 },
 ).map((rows) => {
   const column = (at: 0 | 1 | 3 | 4 | 5): Float64Array => Float64Array.from(rows, (row) => row[at]);
   const [sequences, tokens, startAtMs, endAtMs, retryAtMs] = [column(0), column(1), column(3), column(4), column(5)];
-  const [outcomes, errors] = [Uint8Array.from(rows, (row) => row[2]), rows.map((row) => row[6])];
-  return { count: rows.length, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, errors };
+  const [outcomes, texts] = [Uint8Array.from(rows, (row) => row[2]), rows.map((row) => row[6])];
+  return { count: rows.length, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts };
 });
 
 type Numbers = [sequence: number, token: number, attempt: number, dueMs: number, past: number, timeoutMs: number];
@@ -66,7 +66,7 @@ const ofWorker: fc.Arbitrary<WorkerFrame> = fc.oneof(
   fc.record({ kind: fc.constant("save" as const), id: token, executionId: text, token, text }),
   fc.constant({ kind: "bye" } as const),
 );
-const ofGate: fc.Arbitrary<GateFrame> = fc.oneof(
+const ofMember: fc.Arbitrary<MemberFrame> = fc.oneof(
   fc.record({ kind: fc.constant("welcome" as const), clusterId: text, servers: fc.array(text) }),
   fc.record({ kind: fc.constant("lease" as const), atMs: timeMs }),
   fc.record({ kind: fc.constant("start" as const), batch: starts }),
@@ -77,14 +77,14 @@ const ofGate: fc.Arbitrary<GateFrame> = fc.oneof(
 
 test("what either end writes, the other one reads", () => {
   fc.assert(fc.property(ofWorker, (frame) => assert.deepEqual(decodeWorkerFrame(encodeWorkerFrame(frame)), structuredClone(frame))));
-  fc.assert(fc.property(ofGate, (frame) => assert.deepEqual(encodeGateFrame(frame).map(decodeGateFrame), [structuredClone(frame)])));
+  fc.assert(fc.property(ofMember, (frame) => assert.deepEqual(encodeMemberFrame(frame).map(decodeMemberFrame), [structuredClone(frame)])));
 });
 
 test("many starts are cut into frames, in their order", () => {
   const rows = Array.from({ length: 9 }, (_, i): Start => [i + 1, i + 10, 1, 2, 0, 3, new Uint8Array(90_000).fill(i)]);
   const batch = batchOf(rows);
-  const read = encodeGateFrame({ kind: "start", batch }).map((data) => decodeGateFrame(data));
-  const batches = read.map((frame) => (frame as Extract<GateFrame, { kind: "start" }>).batch);
+  const read = encodeMemberFrame({ kind: "start", batch }).map((data) => decodeMemberFrame(data));
+  const batches = read.map((frame) => (frame as Extract<MemberFrame, { kind: "start" }>).batch);
   assert.ok(batches.length > 1 && batches.every(({ count }) => count > 0));
   assert.deepEqual(batches.flatMap(({ tokens }) => [...tokens]), [...batch.tokens]);
   assert.deepEqual(Buffer.concat(batches.map(({ details }) => details.bytes)), Buffer.from(batch.details.bytes));
@@ -100,16 +100,16 @@ test("what does not read is refused, and nothing else happens", () => {
   };
   const cut = (data: Uint8Array, at: number): Uint8Array => data.subarray(0, at % (data.length + 1));
   fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (data) => {
-    for (const read of [decodeWorkerFrame, decodeGateFrame]) isRefused(() => read(data));
+    for (const read of [decodeWorkerFrame, decodeMemberFrame]) isRefused(() => read(data));
   }));
   fc.assert(fc.property(ofWorker, fc.nat(), (frame, at) => isRefused(() => decodeWorkerFrame(cut(encodeWorkerFrame(frame), at)))));
-  fc.assert(fc.property(ofGate, fc.nat(), (frame, at) => {
-    isRefused(() => decodeGateFrame(cut(encodeGateFrame(frame)[0] as Uint8Array, at)));
+  fc.assert(fc.property(ofMember, fc.nat(), (frame, at) => {
+    isRefused(() => decodeMemberFrame(cut(encodeMemberFrame(frame)[0] as Uint8Array, at)));
   }));
   const one = Float64Array.of(1);
-  const failed = { count: 1, sequences: one, tokens: one, outcomes: Uint8Array.of(1), startAtMs: one, endAtMs: one, errors: ["it failed"] };
+  const failed = { count: 1, sequences: one, tokens: one, outcomes: Uint8Array.of(1), startAtMs: one, endAtMs: one, texts: ["it failed"] };
   assert.throws(() => decodeWorkerFrame(encodeWorkerFrame({ kind: "results", batch: failed }).slice(0, -1)), { code: "invalid" });
-  for (const read of [decodeWorkerFrame, decodeGateFrame]) {
+  for (const read of [decodeWorkerFrame, decodeMemberFrame]) {
     for (const data of [[], [0], [99], [1], [20, 0]]) assert.throws(() => read(Uint8Array.from(data)), { code: "invalid" });
   }
 });

@@ -16,7 +16,7 @@ import { signInRoutes } from "../signin.ts";
 import { auditRoutes } from "./auditroutes.ts";
 import { BackOff } from "./backoff.ts";
 import { Callers, need, nobody } from "./callers.ts";
-import type { Caller, CallersOptions } from "./callers.ts";
+import type { CallersOptions, Requester } from "./callers.ts";
 import { HeldAnswers } from "./held.ts";
 import { LogIn } from "./loginroute.ts";
 import { Passwords } from "./passwords.ts";
@@ -31,12 +31,12 @@ export type Access = Asker & {
   /** How many credentials were refused, for /metrics. */
   metrics(): string;
   /** Throws unauthorized. */
-  identify(request: FastifyRequest): Caller;
-  ofHeaders(headers: IncomingHttpHeaders, address: string): Caller;
+  identify(request: FastifyRequest): Requester;
+  ofHeaders(headers: IncomingHttpHeaders, address: string): Requester;
   /** `end` is called when a connection's credential counts no more. */
-  holdOpen(connection: EventEmitter, headers: IncomingHttpHeaders, caller: Caller, end: () => void): void;
+  holdOpen(connection: EventEmitter, headers: IncomingHttpHeaders, caller: Requester, end: () => void): void;
   /** Throws forbidden or overloaded. */
-  admit(request: FastifyRequest, caller: Caller, route: Route | undefined, isChange: boolean): void;
+  admit(request: FastifyRequest, caller: Requester, route: Route | undefined, isChange: boolean): void;
   close(): void;
 };
 
@@ -77,7 +77,7 @@ class Doors {
   private readonly callers: Callers;
   private readonly isRotating: boolean;
   private readonly rates: Rates;
-  private readonly known = new WeakMap<FastifyRequest, Caller>();
+  private readonly known = new WeakMap<FastifyRequest, Requester>();
 
   constructor(callers: Callers, system: System, isRotating: boolean) {
     this.callers = callers;
@@ -86,7 +86,7 @@ class Doors {
     this.held = new HeldAnswers(system);
   }
 
-  admit(request: FastifyRequest, caller: Caller, route: Route | undefined, isChange: boolean): void {
+  admit(request: FastifyRequest, caller: Requester, route: Route | undefined, isChange: boolean): void {
     const { "sec-fetch-site": site, origin, "idempotency-key": key } = request.headers;
     if ((site !== undefined || origin !== undefined) && (caller.isBrowser || isChange)) {
       refuseCrossSite({ site: [site].flat()[0], origin, host: request.host });
@@ -101,7 +101,7 @@ class Doors {
     this.known.set(request, caller);
   }
 
-  of(request: FastifyRequest): Caller {
+  of(request: FastifyRequest): Requester {
     return this.known.get(request) ?? nobody;
   }
 
@@ -111,7 +111,7 @@ class Doors {
     if (caller !== undefined) this.holdOpen(stream, request.headers, caller, () => stream.destroy());
   }
 
-  holdOpen(connection: EventEmitter, headers: IncomingHttpHeaders, caller: Caller, end: () => void): void {
+  holdOpen(connection: EventEmitter, headers: IncomingHttpHeaders, caller: Requester, end: () => void): void {
     // The token of an API that was given one for good never ends.
     if (caller.number === 0 && !caller.isBrowser && !this.isRotating) return;
     this.held.hold(connection, caller.scope, () => this.callers.find(headers)?.scope, end);
@@ -133,6 +133,6 @@ export function discreet(route: Route): Route {
 }
 
 /** (D1) */
-function checkRoute({ permission, reach }: Route, caller: Caller): void {
+function checkRoute({ permission, reach }: Route, caller: Requester): void {
   if (permission !== "public" && permission !== "signed-in") need(caller, permission, reach === "cluster" ? "*" : undefined);
 }

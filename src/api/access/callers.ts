@@ -18,11 +18,11 @@ import { fits, tokenIdIn } from "./credentials.ts";
 import { Logins, adminLogoutsIn, countsFor } from "./logins.ts";
 import type { Login } from "./logins.ts";
 import { People } from "./people.ts";
-import type { Known } from "./people.ts";
+import type { KnownPrincipal } from "./people.ts";
 import type { Refusals } from "./refusals.ts";
-import { Seals } from "./seals.ts";
+import { Signers } from "./signers.ts";
 
-export type Caller = {
+export type Requester = {
   readonly name: string;
   /** 0 for the admin. */
   readonly number: number;
@@ -42,10 +42,10 @@ export type Caller = {
 export type Credential = Pick<IncomingHttpHeaders, "authorization" | "cookie">;
 export type NamedSession = Session & { readonly name: string };
 
-export const admin: Caller = { name: "admin", number: 0, rights: everything, scope: "", isBrowser: false };
+export const admin: Requester = { name: "admin", number: 0, rights: everything, scope: "", isBrowser: false };
 
 /** Of routes that need no credential. What it would ask of the core is refused there. */
-export const nobody: Caller = { name: "", number: -1, rights: new Rights([]), scope: "-", isBrowser: false };
+export const nobody: Requester = { name: "", number: -1, rights: new Rights([]), scope: "-", isBrowser: false };
 
 export type CallersOptions = {
   readonly backend: Backend;
@@ -58,7 +58,7 @@ export type CallersOptions = {
 export class Callers {
   readonly people: People;
   readonly sessions: Sessions;
-  private readonly adminSeals: Seals;
+  private readonly adminSigners: Signers;
   private readonly adminPositionOf: (token: string) => number;
   private readonly options: CallersOptions;
 
@@ -66,23 +66,23 @@ export class Callers {
     this.options = options;
     this.people = new People(options.backend);
     const { backend, hasTls, system, tokens } = options;
-    const sealsOf = (keys: () => readonly string[]): Seals => new Seals(() => keys().map((key) => key + backend.loginState().epoch));
+    const signersOf = (keys: () => readonly string[]): Signers => new Signers(() => keys().map((key) => key + backend.loginState().epoch));
     // Right after the start of a new cluster it has no key yet.
-    const logins = new Logins(sealsOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]), system);
-    this.adminSeals = sealsOf(tokens);
-    this.sessions = new Sessions(this.adminSeals, logins, hasTls, system);
+    const logins = new Logins(signersOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]), system);
+    this.adminSigners = signersOf(tokens);
+    this.sessions = new Sessions(this.adminSigners, logins, hasTls, system);
     this.adminPositionOf = adminTokens(tokens);
   }
 
   /** Undefined when nothing good was sent. */
-  find({ authorization, cookie }: Credential): Caller | undefined {
+  find({ authorization, cookie }: Credential): Requester | undefined {
     const token = bearerOf(authorization);
     if (authorization === undefined) return this.ofCookie(cookie);
     return token === undefined ? undefined : this.ofToken(token);
   }
 
   /** Throws unauthorized, or unavailable (W3). */
-  of(headers: IncomingHttpHeaders, address: string): Caller {
+  of(headers: IncomingHttpHeaders, address: string): Requester {
     const caller = this.find(headers);
     if (caller !== undefined) return caller;
     const { authorization, cookie } = headers;
@@ -112,11 +112,11 @@ export class Callers {
     const holder = this.people.of(number)?.row ?? { number, ...adminLogoutsIn(this.options.backend.loginState()) };
     // A browser can only share its own session: else it could renew itself for ever.
     if (caller.isBrowser) return { name, ...this.sessions.begin(holder, login) };
-    const mark = login?.mark ?? this.adminSeals.all()[this.adminPositionOf(bearerOf(credential.authorization) ?? "")]?.mark;
-    return { name, ...this.sessions.begin(holder, { parentId: login?.id, mark, expiresAtMs }) };
+    const keyId = login?.keyId ?? this.adminSigners.all()[this.adminPositionOf(bearerOf(credential.authorization) ?? "")]?.keyId;
+    return { name, ...this.sessions.begin(holder, { parentId: login?.id, keyId, expiresAtMs }) };
   }
 
-  private ofToken(token: string): Caller | undefined {
+  private ofToken(token: string): Requester | undefined {
     if (this.isAdmin(token)) return admin;
     const login = this.sessions.logins.read("terminal", token);
     if (login !== undefined) return this.ofLogin(login, false);
@@ -127,22 +127,22 @@ export class Callers {
     return known && { ...callerOf(known), expiresAtMs: row.expiresAtMs, isBrowser: false };
   }
 
-  private ofCookie(cookie: string | undefined): Caller | undefined {
+  private ofCookie(cookie: string | undefined): Requester | undefined {
     return this.sessions.of(cookie).map((login) => this.ofLogin(login, true)).find((caller) => caller !== undefined);
   }
 
-  private ofLogin(login: Login, isBrowser: boolean): Caller | undefined {
+  private ofLogin(login: Login, isBrowser: boolean): Requester | undefined {
     const own = { expiresAtMs: login.expiresAtMs, isBrowser, login };
     const known = this.people.of(login.number);
     if (known?.row.kind !== "user" && !isBrowser) return undefined;
     if (known !== undefined) return countsFor(known.row, login) ? { ...callerOf(known), ...own } : undefined;
     // The cluster's key makes nobody the admin.
-    const isAdmin = login.number === 0 && this.adminSeals.withMark(login.mark) !== undefined;
+    const isAdmin = login.number === 0 && this.adminSigners.withKeyId(login.keyId) !== undefined;
     return isAdmin && countsFor(adminLogoutsIn(this.options.backend.loginState()), login) ? { ...admin, ...own } : undefined;
   }
 }
 
-function callerOf({ row, owner, rights, scope }: Known): Pick<Caller, "name" | "number" | "via" | "rights" | "scope" | "rate"> {
+function callerOf({ row, owner, rights, scope }: KnownPrincipal): Pick<Requester, "name" | "number" | "via" | "rights" | "scope" | "rate"> {
   const via = row.kind === "user" ? "login" : `token ${row.name}`;
   return { name: (owner ?? row).name, number: row.number, via, rights, scope, rate: row.rate };
 }
@@ -152,7 +152,7 @@ function unknown(why: string): HttpRefusal {
 }
 
 /** Throws forbidden when somebody lacks a permission: in all namespaces with "*", anywhere at all with undefined. */
-export function need({ name, rights }: Caller, permission: Permission, namespace: string | undefined): void {
+export function need({ name, rights }: Requester, permission: Permission, namespace: string | undefined): void {
   if (namespace === undefined ? rights.mayAnywhere(permission) : rights.may(permission, namespace)) return;
   const where = namespace === undefined ? "" : namespace === "*" ? " for all namespaces" : ` in ${namespace}`;
   throw new PawlError("forbidden", `${name} lacks ${permission}${where}`);

@@ -13,13 +13,13 @@ import type { Callers, NamedSession } from "./callers.ts";
 import { fits, isCode } from "./credentials.ts";
 import type { LoginBody } from "./forms.ts";
 import type { Passwords } from "./passwords.ts";
-import type { Refusals, Why } from "./refusals.ts";
+import type { LoginRefusal, Refusals } from "./refusals.ts";
 import { change, fieldsOf, fresh, vouched } from "./rowchange.ts";
-import type { Rows } from "./rowchange.ts";
+import type { PrincipalRows } from "./rowchange.ts";
 import type { SignInCodes } from "./signincodes.ts";
 
 export type LoginParts = {
-  readonly rows: Rows;
+  readonly rows: PrincipalRows;
   readonly callers: Callers;
   readonly codes: SignInCodes;
   readonly passwords: Passwords;
@@ -28,7 +28,7 @@ export type LoginParts = {
   readonly system: System;
 };
 
-const WRONG: Readonly<Record<Exclude<Why, "too_many"> | "link", string>> = {
+const WRONG: Readonly<Record<Exclude<LoginRefusal, "too_many"> | "link", string>> = {
   token: "this token is not known here",
   code: "this code was used already, or is too old: whoever made the user gets a new one with `pawl user code`",
   link: "this link was used already, or is too old: `pawl dashboard` prints a new one",
@@ -127,7 +127,7 @@ export class LogIn {
     }
   }
 
-  private wrong(why: Exclude<Why, "too_many">, address: string, told = WRONG[why]): never {
+  private wrong(why: Exclude<LoginRefusal, "too_many">, address: string, told = WRONG[why]): never {
     this.parts.refusals.count(why, address);
     throw new HttpRefusal(401, "unauthorized", "Not logged in", told);
   }

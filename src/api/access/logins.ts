@@ -8,7 +8,7 @@ import type { LoginState } from "../../jobs/loginstate.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import type { Seals } from "./seals.ts";
+import type { Signers } from "./signers.ts";
 
 const SECOND_MS = 1_000;
 const PREFIX = "pawl_s_";
@@ -23,31 +23,31 @@ export type Login = {
   /** The login on a command line from which this session was made. */
   readonly parentId: string | undefined;
   /** Of the key that signed it. */
-  readonly mark: string;
+  readonly keyId: string;
   readonly expiresAtMs: number;
 };
 
 /** Which logins of a user, a token or the admin have ended. */
 export type Logouts = Pick<Principal, "loginsFrom" | "endedLogins">;
-export type Holder = Logouts & Pick<Principal, "number">;
+export type LoginHolder = Logouts & Pick<Principal, "number">;
 /** What a session takes over from the credential that it is made from (L3). */
-export type Inherited = { readonly [Field in "id" | "parentId" | "mark" | "expiresAtMs"]?: Login[Field] | undefined };
+export type Inherited = { readonly [Field in "id" | "parentId" | "keyId" | "expiresAtMs"]?: Login[Field] | undefined };
 
 export class Logins {
-  private readonly seals: Seals;
+  private readonly signers: Signers;
   private readonly system: Pick<System, "wallMs">;
 
-  constructor(seals: Seals, system: Pick<System, "wallMs">) {
-    this.seals = seals;
+  constructor(signers: Signers, system: Pick<System, "wallMs">) {
+    this.signers = signers;
     this.system = system;
   }
 
-  begin(kind: LoginKind, holder: Holder, inherited: Inherited = {}): { readonly text: string; readonly expiresAtMs: number } {
-    const { id = randomBytes(12).toString("base64url"), parentId, mark, expiresAtMs = Infinity } = inherited;
+  begin(kind: LoginKind, holder: LoginHolder, inherited: Inherited = {}): { readonly text: string; readonly expiresAtMs: number } {
+    const { id = randomBytes(12).toString("base64url"), parentId, keyId, expiresAtMs = Infinity } = inherited;
     const validMs = kind === "browser" ? limits.browserLoginMs : limits.loginMs;
     const seconds = Math.floor(Math.min(this.system.wallMs() + validMs, expiresAtMs) / SECOND_MS);
     const content = [kind, holder.number, holder.loginsFrom ?? 0, seconds, id, parentId ?? []].flat().join(".");
-    const text = `${content}.${(this.seals.withMark(mark) ?? this.seals.first()).sign(content)}`;
+    const text = `${content}.${(this.signers.withKeyId(keyId) ?? this.signers.first()).sign(content)}`;
     return { text: kind === "terminal" ? PREFIX + text : text, expiresAtMs: seconds * SECOND_MS };
   }
 
@@ -56,10 +56,10 @@ export class Logins {
     if (kind === "terminal" && !given.startsWith(PREFIX)) return undefined;
     const [, content = "", of, number, serial, seconds, id = "", parentId, signature = ""] =
       LOGIN.exec(kind === "terminal" ? given.slice(PREFIX.length) : given) ?? [];
-    const seal = of === kind ? this.seals.signerOf(content, signature) : undefined;
+    const signer = of === kind ? this.signers.signerOf(content, signature) : undefined;
     const expiresAtMs = Number(seconds) * SECOND_MS;
-    if (seal === undefined || expiresAtMs <= this.system.wallMs()) return undefined;
-    return { number: Number(number), serial: Number(serial), id, parentId, mark: seal.mark, expiresAtMs };
+    if (signer === undefined || expiresAtMs <= this.system.wallMs()) return undefined;
+    return { number: Number(number), serial: Number(serial), id, parentId, keyId: signer.keyId, expiresAtMs };
   }
 }
 

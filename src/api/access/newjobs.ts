@@ -5,12 +5,12 @@ import { PawlError } from "../../base/errors.ts";
 import { runsPrograms } from "../../jobs/access.ts";
 import type { JobPatch, JobSpec } from "../../definition/spec.ts";
 import { need } from "./callers.ts";
-import type { Caller } from "./callers.ts";
+import type { Requester } from "./callers.ts";
 
 const DEFAULT = "default";
 
 /** The job in the only namespace in which its maker may write, else in `default`. Throws unprocessable where he has to say which. */
-export function placed<Body extends { readonly namespace?: string | undefined }>(body: Body, { rights }: Caller): Body {
+export function placed<Body extends { readonly namespace?: string | undefined }>(body: Body, { rights }: Requester): Body {
   if (body.namespace !== undefined) return body;
   const where = rights.where("jobs:write");
   if (where === undefined || where.has(DEFAULT) || where.size === 0) return body;
@@ -21,14 +21,14 @@ export function placed<Body extends { readonly namespace?: string | undefined }>
 }
 
 /** An alert that names no namespace is about all of them, or about its own if the caller can't see all. */
-export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, namespace: string, { rights }: Caller): Spec {
+export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, namespace: string, { rights }: Requester): Spec {
   const { schedule } = spec;
   if (schedule?.kind !== "alert" || schedule.match.namespace !== undefined || rights.may("jobs:read", "*")) return spec;
   return { ...spec, schedule: { ...schedule, match: { ...schedule.match, namespace } } };
 }
 
 /** Throws forbidden. */
-export function checkMayMake(caller: Caller, { namespace, class: { jobType }, schedule }: JobSpec): void {
+export function checkMayMake(caller: Requester, { namespace, class: { jobType }, schedule }: JobSpec): void {
   need(caller, "jobs:write", namespace);
   if (runsPrograms(jobType)) need(caller, "shell:write", namespace);
   if (schedule.kind !== "alert") return;

@@ -12,7 +12,7 @@ import { PawlError } from "../../base/errors.ts";
 import { startThread } from "../../base/packed.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
-import type { HashAnswer, HashPace, HashRequest } from "./passwordthread.ts";
+import type { HashAnswer, HashPriority, HashRequest } from "./passwordthread.ts";
 
 const COST = [32_768, 8, 3] as const;
 const SALT_BYTES = 16;
@@ -28,7 +28,7 @@ type Waiting = {
 };
 
 export class Passwords {
-  private readonly workers = new Map<HashPace, Worker>();
+  private readonly workers = new Map<HashPriority, Worker>();
   private readonly waiting = new Map<number, Waiting>();
   private lastId = 0;
   /** Those for which nothing was left over, until the thread that waits for that has caught up. */
@@ -61,9 +61,9 @@ export class Passwords {
       throw new PawlError("overloaded", "too many log in at this node at once; try again in a moment");
     }
     const id = ++this.lastId;
-    const pace = this.waiting.size === 0 || known !== undefined || this.starved.size > 0 ? "soon" : "left_over";
+    const priority = this.waiting.size === 0 || known !== undefined || this.starved.size > 0 ? "soon" : "left_over";
     return new Promise((resolve, reject) => {
-      const ask = (at: HashPace): Waiting => {
+      const ask = (at: HashPriority): Waiting => {
         const by = this.workers.get(at) ?? this.start(at);
         const waiting = { by, resolve, reject };
         this.waiting.set(id, waiting);
@@ -71,8 +71,8 @@ export class Passwords {
         by.postMessage({ id, password, salt, cost, known } satisfies HashRequest);
         return waiting;
       };
-      const asked = ask(pace);
-      if (pace === "soon") return;
+      const asked = ask(priority);
+      if (priority === "soon") return;
       asked.patience = this.system.after(limits.passwordPatienceMs, () => {
         this.starved.add(id);
         ask("soon");
@@ -81,19 +81,19 @@ export class Passwords {
   }
 
   /** With the first login: most nodes never see one. */
-  private start(pace: HashPace): Worker {
-    const worker = startThread("api/access/passwordthread", pace);
-    this.workers.set(pace, worker);
+  private start(priority: HashPriority): Worker {
+    const worker = startThread("api/access/passwordthread", priority);
+    this.workers.set(priority, worker);
     worker.on("message", ({ id, hash }: HashAnswer) => {
       const asked = this.waiting.get(id);
       asked?.patience?.cancel();
       asked?.resolve(hash);
       this.waiting.delete(id);
-      if (pace === "left_over") this.starved.delete(id);
+      if (priority === "left_over") this.starved.delete(id);
       if (this.waitingFor(worker).length === 0) worker.unref();
     });
-    worker.on("error", (cause) => this.gone(pace, worker, cause));
-    worker.on("exit", () => this.gone(pace, worker, undefined));
+    worker.on("error", (cause) => this.gone(priority, worker, cause));
+    worker.on("exit", () => this.gone(priority, worker, undefined));
     return worker;
   }
 
@@ -101,9 +101,9 @@ export class Passwords {
     return [...this.waiting].filter(([, { by }]) => by === worker);
   }
 
-  private gone(pace: HashPace, worker: Worker, cause: unknown): void {
-    if (this.workers.get(pace) === worker) this.workers.delete(pace);
-    if (pace === "left_over") this.starved.clear();
+  private gone(priority: HashPriority, worker: Worker, cause: unknown): void {
+    if (this.workers.get(priority) === worker) this.workers.delete(priority);
+    if (priority === "left_over") this.starved.clear();
     for (const [id, { reject, patience }] of this.waitingFor(worker)) {
       patience?.cancel();
       this.waiting.delete(id);

@@ -17,7 +17,7 @@ export type HashRequest = {
   readonly known?: readonly string[] | undefined;
 };
 /** "left_over": with the processor time that nothing else on the machine wants. */
-export type HashPace = "soon" | "left_over";
+export type HashPriority = "soon" | "left_over";
 /** Without a hash: it is too easy (P1). */
 export type HashAnswer = { readonly id: number; readonly hash: string | undefined };
 
@@ -30,7 +30,7 @@ const GUESSES_MIN = 1e6;
 
 // On Linux that is the priority of this thread alone, and each may lower its own.
 if (process.platform === "linux") setPriority(0, NICE);
-if (process.platform === "linux" && (workerData as HashPace) === "left_over") giveWay();
+if (process.platform === "linux" && (workerData as HashPriority) === "left_over") giveWay();
 
 /**
  * A low priority alone means a smaller share: a thread that wakes up may still have to wait until this one's turn is over. In the system's

@@ -6,13 +6,15 @@ import type { Principal } from "../../jobs/tables/principals.ts";
 import type { Backend } from "../backend.ts";
 
 /** Somebody and what he may do now; `scope` is the same text for the same rights. */
-export type Known = { readonly row: Principal; readonly owner: Principal | undefined; readonly rights: Rights; readonly scope: string };
+export type KnownPrincipal = {
+  readonly row: Principal; readonly owner: Principal | undefined; readonly rights: Rights; readonly scope: string;
+};
 
 /** Of a user's own token that may do all that he may: what both allow together is his. */
 export const ALL_OF_HIS: readonly string[] = ["admin@*"];
 
 /** What somebody may do, as it is told to people. */
-export function grantsOf({ row, owner }: Pick<Known, "row" | "owner">): readonly string[] {
+export function grantsOf({ row, owner }: Pick<KnownPrincipal, "row" | "owner">): readonly string[] {
   return owner !== undefined && row.grants.join() === ALL_OF_HIS.join() ? owner.grants : row.grants;
 }
 
@@ -22,7 +24,7 @@ export class People {
   private rows = new Map<number, Principal>();
   private byId = new Map<string, Principal>();
   private byName = new Map<string, Principal>();
-  private readonly known = new Map<number, Known>();
+  private readonly known = new Map<number, KnownPrincipal>();
 
   constructor(backend: Backend) {
     backend.watchPrincipals((rows) => {
@@ -47,7 +49,7 @@ export class People {
   }
 
   /** Undefined when there is no such one any more, or nobody whose token it was. */
-  of(number: number): Known | undefined {
+  of(number: number): KnownPrincipal | undefined {
     const present = this.known.get(number);
     if (present !== undefined) return present;
     const row = this.rows.get(number);

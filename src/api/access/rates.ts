@@ -4,7 +4,7 @@
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { HttpRefusal, problems } from "../problem.ts";
-import type { Caller } from "./callers.ts";
+import type { Requester } from "./callers.ts";
 
 const SECOND_MS = 1_000;
 
@@ -18,7 +18,7 @@ export class Rates {
   }
 
   /** Throws overloaded when a request comes too early. */
-  take({ name, number, rate }: Pick<Caller, "name" | "number" | "rate">): void {
+  take({ name, number, rate }: Pick<Requester, "name" | "number" | "rate">): void {
     if (rate === undefined) return;
     const nowMs = this.system.monotonicMs();
     const costMs = SECOND_MS / rate;

@@ -5,12 +5,12 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
 const whys = ["token", "password", "code", "too_many"] as const;
-export type Why = (typeof whys)[number];
+export type LoginRefusal = (typeof whys)[number];
 
 const MINUTE_MS = 60_000;
 
 export class Refusals {
-  private readonly counts = new Map<Why, number>(whys.map((why) => [why, 0]));
+  private readonly counts = new Map<LoginRefusal, number>(whys.map((why) => [why, 0]));
   private readonly system: Pick<System, "monotonicMs">;
   private readonly warn: (fields: object, message: string) => void;
   private minute = 0;
@@ -21,7 +21,7 @@ export class Refusals {
     this.warn = warn;
   }
 
-  count(why: Why, address: string): void {
+  count(why: LoginRefusal, address: string): void {
     this.counts.set(why, (this.counts.get(why) ?? 0) + 1);
     const minute = Math.floor(this.system.monotonicMs() / MINUTE_MS);
     if (minute !== this.minute) this.told.clear();

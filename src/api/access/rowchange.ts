@@ -21,16 +21,16 @@ export function vouched(name: string, { from, route }: ChangeOrigin, via: string
   return { principal: name, from, route, via };
 }
 
-export type Rows = { readonly backend: Backend; readonly people: People };
+export type PrincipalRows = { readonly backend: Backend; readonly people: People };
 
-export async function make({ backend }: Rows, value: PrincipalFields, origin: ChangeOrigin): Promise<void> {
+export async function make({ backend }: PrincipalRows, value: PrincipalFields, origin: ChangeOrigin): Promise<void> {
   await backend.change({ kind: "principal", name: value.name, number: 0, from: 0, value }, origin);
   await fresh(backend);
 }
 
 /** As often as others change it too. `next` answers what is to become of it, nothing to take it away; it throws to refuse. */
 export async function change(
-  { backend, people }: Rows, name: string, next: (row: Principal) => PrincipalFields | undefined, origin: ChangeOrigin,
+  { backend, people }: PrincipalRows, name: string, next: (row: Principal) => PrincipalFields | undefined, origin: ChangeOrigin,
 ): Promise<void> {
   await merged(backend, origin, () => {
     const row = people.named(name);

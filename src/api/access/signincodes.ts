@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { HttpRefusal, problems } from "../problem.ts";
-import type { Caller, Credential } from "./callers.ts";
+import type { Credential, Requester } from "./callers.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -22,7 +22,7 @@ export class SignInCodes {
   }
 
   /** Throws overloaded when the caller has made too many. */
-  make({ name, number }: Caller, credential: Credential, validMs: number): { readonly code: string; readonly expiresAtMs: number } {
+  make({ name, number }: Requester, credential: Credential, validMs: number): { readonly code: string; readonly expiresAtMs: number } {
     const nowMs = this.system.wallMs();
     const recent = [...this.codes.values()].filter(({ maker, madeAtMs }) => maker === name && madeAtMs > nowMs - HOUR_MS);
     if (number !== 0 && recent.length >= limits.signInCodesPerHourMax) {

@@ -12,16 +12,16 @@ import { PREFIX, route } from "../registry.ts";
 import type { Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import { need } from "./callers.ts";
-import type { Caller } from "./callers.ts";
+import type { Requester } from "./callers.ts";
 import { newToken } from "./credentials.ts";
 import * as forms from "./forms.ts";
 import type { NewTokenBody } from "./forms.ts";
 import { ALL_OF_HIS, grantsOf } from "./people.ts";
 import { change, fresh, make, unknownName, vouched } from "./rowchange.ts";
-import type { Rows } from "./rowchange.ts";
+import type { PrincipalRows } from "./rowchange.ts";
 import { byName, changeable, checkGrants, grantsSeen, sees } from "./userroutes.ts";
 
-export function tokenRoutes(rows: Rows, system: System): readonly Route[] {
+export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route[] {
   const path = `${PREFIX}/tokens`;
   const own = { permission: "signed-in", reach: "list", query: noQuery } as const;
   const { people } = rows;
@@ -69,12 +69,12 @@ export function tokenRoutes(rows: Rows, system: System): readonly Route[] {
   ];
 }
 
-function isOf({ owner }: Principal, { number }: Caller): boolean {
+function isOf({ owner }: Principal, { number }: Requester): boolean {
   return owner !== undefined && owner === number;
 }
 
 /** Whose it is, and what it may do. */
-function placeOf({ own, name, grants }: NewTokenBody, caller: Caller): Pick<Principal, "name" | "grants" | "owner"> {
+function placeOf({ own, name, grants }: NewTokenBody, caller: Requester): Pick<Principal, "name" | "grants" | "owner"> {
   if (own !== true) {
     need(caller, "access:admin", undefined);
     if (grants !== undefined && grants.length > 0) return { name, grants };
@@ -92,7 +92,7 @@ function validFor(text: string | undefined): number {
   throw new PawlError("unprocessable", `expires: must be at most ${formatDuration(limits.tokenMaxMs)}`, { field: "expires" });
 }
 
-function presentToken({ people }: Rows, row: Principal, caller: Caller): Json {
+function presentToken({ people }: PrincipalRows, row: Principal, caller: Requester): Json {
   const owner = people.of(row.number)?.owner;
   const grants = grantsOf({ row, owner });
   return {

@@ -12,16 +12,16 @@ import type { Json } from "../present.ts";
 import { PREFIX, route } from "../registry.ts";
 import type { Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
-import type { Caller } from "./callers.ts";
+import type { Requester } from "./callers.ts";
 import { newCode } from "./credentials.ts";
 import * as forms from "./forms.ts";
 import { change, fieldsOf, fresh, make, unknownName } from "./rowchange.ts";
-import type { Rows } from "./rowchange.ts";
+import type { PrincipalRows } from "./rowchange.ts";
 
 const own = { permission: "access:admin", reach: "list", query: noQuery } as const;
 const written = { ...own, change: true, audit: "command" } as const;
 
-export function userRoutes(rows: Rows, system: System): readonly Route[] {
+export function userRoutes(rows: PrincipalRows, system: System): readonly Route[] {
   const path = `${PREFIX}/users`;
   const one = `${path}/{user}`;
   return [
@@ -76,7 +76,7 @@ export function userRoutes(rows: Rows, system: System): readonly Route[] {
 }
 
 /** What somebody else does to a user's logins. */
-function loginsOf(rows: Rows, system: System, one: string): readonly Route[] {
+function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Route[] {
   return [
     route({
       ...written, method: "POST", path: `${one}/code`, answers: { 201: forms.userCode },
@@ -110,7 +110,7 @@ function withRate(fields: PrincipalFields, rate: number | null | undefined): Pri
 }
 
 /** Under a key that was used before the first answer counts, and its code is known to whoever got that. */
-function toldCode({ people }: Rows, name: string, code: string, hash: string): Json {
+function toldCode({ people }: PrincipalRows, name: string, code: string, hash: string): Json {
   const kept = people.named(name)?.code;
   return { name, code: kept?.hash === hash ? code : null, expires_at: formatInstant(kept?.expiresAtMs ?? 0) };
 }
@@ -128,11 +128,11 @@ export function byName(a: Principal, b: Principal): number {
 }
 
 /** (U1) */
-export function grantsSeen({ rights }: Caller, { grants }: Pick<Principal, "grants">): readonly string[] {
+export function grantsSeen({ rights }: Requester, { grants }: Pick<Principal, "grants">): readonly string[] {
   return grants.filter((text) => rights.may("access:admin", grantIn(text)?.namespace ?? "*"));
 }
 
-export function sees(caller: Caller, row: Principal): boolean {
+export function sees(caller: Requester, row: Principal): boolean {
   return caller.rights.may("access:admin", "*") || grantsSeen(caller, row).length > 0;
 }
 
@@ -142,20 +142,20 @@ function user(row: Principal): Principal {
   throw unknownName(row.name);
 }
 
-function seen({ people }: Rows, caller: Caller, name: string): Principal {
+function seen({ people }: PrincipalRows, caller: Requester, name: string): Principal {
   const row = people.named(name);
   if (row?.kind === "user" && sees(caller, row)) return row;
   throw unknownName(name);
 }
 
 /** (U1) */
-export function changeable(row: Principal, caller: Caller): Principal {
+export function changeable(row: Principal, caller: Requester): Principal {
   if (!sees(caller, row)) throw unknownName(row.name);
   if (row.grants.every((grant) => caller.rights.mayGrant(grant))) return row;
   throw new PawlError("forbidden", `${row.name} may do what ${caller.name} cannot grant: ask who is admin of all namespaces`);
 }
 
-function presentUser(row: Principal, caller: Caller): Json {
+function presentUser(row: Principal, caller: Requester): Json {
   return {
     name: row.name, grants: grantsSeen(caller, row), rate: row.rate ?? null, made_at: formatInstant(row.madeAtMs), made_by: row.madeBy,
     has_password: row.password !== undefined, code_expires_at: row.code === undefined ? null : formatInstant(row.code.expiresAtMs),

@@ -7,7 +7,7 @@ import { hashText } from "../../base/checksum.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
-import type { Schedule, ScheduleSpec } from "../../schedule/schedule.ts";
+import type { DueTimes, ScheduleSpec } from "../../schedule/schedule.ts";
 import { howItWas, presentOf } from "./before.ts";
 import type { Then } from "./before.ts";
 import { runNow, withBlockers } from "./blockers.ts";
@@ -122,7 +122,7 @@ function ofUntimed({ jobId, spec: { schedule } }: JobView): Cause {
   return { code: "not_due", text, next };
 }
 
-function notDue(facts: Facts, { schedule: spec, isKnown }: Then, schedule: Schedule, moment: Moment): Cause {
+function notDue(facts: Facts, { schedule: spec, isKnown }: Then, schedule: DueTimes, moment: Moment): Cause {
   const { job, clock, nowMs } = facts;
   const nearly = nearlyDue(facts, spec as ScheduleSpec, moment);
   if (nearly !== undefined) return nearly;

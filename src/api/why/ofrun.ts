@@ -1,6 +1,6 @@
 // Owns: what the record of a due time says, or its execution that has not ended, in words.
 
-import type { ExecutionStatus, ExecutionView, WaitingFor } from "../../jobs/views.ts";
+import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import { limits } from "../../limits.ts";
 import { SEE_NODES, asWait, queueOf, stepFor } from "./blockers.ts";
@@ -41,7 +41,7 @@ function told(facts: Facts, run: ExecutionView): Told {
     case "queued":
       return ofWait(facts, run.waitingFor, run.scheduledAtMs);
     default:
-      return unrun(facts, run);
+      return missedOrSkipped(facts, run);
   }
 }
 
@@ -57,7 +57,7 @@ function lengthOf({ startAtMs = 0, endAtMs = startAtMs }: ExecutionView): number
 }
 
 /** What became no execution, and what nobody knows the end of. */
-function unrun({ job, beside, clock }: Facts, { status, reason = "", executionId, rangeCount = 1 }: ExecutionView): Told {
+function missedOrSkipped({ job, beside, clock }: Facts, { status, reason = "", executionId, rangeCount = 1 }: ExecutionView): Told {
   const id = job.jobId;
   const again = `\`pawl job trigger ${id}\` runs it now`;
   const others = ["", "", " So was another due time beside it."][rangeCount] ?? ` So were ${rangeCount - 1} other due times around it.`;
@@ -89,7 +89,7 @@ function unrun({ job, beside, clock }: Facts, { status, reason = "", executionId
 }
 
 const wanted = { success: "succeeds", failure: "fails", completion: "ends" } as const;
-const outcomes: Readonly<Partial<Record<ExecutionStatus, string>>> = {
+const outcomes: Readonly<Partial<Record<ExecutionViewStatus, string>>> = {
   completed: "succeeded", failed: "failed", unknown: "ended with an unknown outcome", cancelled: "was cancelled", missed: "was missed",
   skipped: "was skipped",
 };

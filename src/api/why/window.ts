@@ -2,7 +2,7 @@
 // executions that it may make.
 
 import { countBetween } from "../../schedule/schedule.ts";
-import type { Schedule } from "../../schedule/schedule.ts";
+import type { DueTimes } from "../../schedule/schedule.ts";
 import type { AnySpec } from "../../definition/spec.ts";
 import type { Cause, Facts } from "./facts.ts";
 
@@ -20,7 +20,7 @@ export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: num
 }
 
 /** Of a job that has ended with its schedule; undefined where the schedule has no end. */
-export function ofEnded({ job, clock }: Facts, schedule: Schedule | undefined): Cause | undefined {
+export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): Cause | undefined {
   const { jobId, lastScheduledAtMs, spec: { schedule: spec } } = job;
   if (spec.kind !== "any") return undefined;
   const { endMs, runsMax } = spec;
@@ -36,7 +36,7 @@ export function ofEnded({ job, clock }: Facts, schedule: Schedule | undefined): 
 }
 
 /** Of a due time that comes when the schedule has made all executions that it may make; undefined where there are enough of them. */
-export function ofUsedUp({ job, clock, nowMs }: Facts, schedule: Schedule, dueAtMs: number): Cause | undefined {
+export function ofUsedUp({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAtMs: number): Cause | undefined {
   const { jobId, nextDueAtMs, lastScheduledAtMs = 0, runsMade = 0, spec: { schedule: spec } } = job;
   if (spec.kind !== "any" || spec.runsMax === undefined) return undefined;
   const left = spec.runsMax - runsMade;

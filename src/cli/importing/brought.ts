@@ -3,15 +3,15 @@
 import type { NewJob } from "../../client/index.ts";
 
 /** Where something stands in a file, with the text that people know it by. */
-export type Origin = { readonly line: number; readonly text: string };
+export type SourceLine = { readonly line: number; readonly text: string };
 
-export type BroughtJob = Origin & { readonly job: NewJob };
-export type Refused = Origin & { readonly reason: string };
+export type BroughtJob = SourceLine & { readonly job: NewJob };
+export type RefusedEntry = SourceLine & { readonly reason: string };
 
 export type Brought = {
   readonly jobs: readonly BroughtJob[];
   /** What was to run and does not. */
-  readonly refused: readonly Refused[];
+  readonly refused: readonly RefusedEntry[];
   /** What works otherwise than before: told once, no failure. */
   readonly notes: readonly string[];
 };

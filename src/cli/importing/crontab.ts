@@ -5,8 +5,8 @@
 // (T2) Each line that would run something is a job or is refused with its reason; none is passed over.
 
 import { limits } from "../../limits.ts";
-import type { Brought, BroughtJob, Origin, Refused } from "./brought.ts";
-import { Names } from "./names.ts";
+import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "./brought.ts";
+import { UniqueNames } from "./names.ts";
 
 export type CrontabOptions = {
   /** Of the machine whose crontab it is. */
@@ -50,10 +50,10 @@ function hasUsers(text: string): boolean {
 
 class Reader {
   private readonly jobs: BroughtJob[] = [];
-  private readonly refused: Refused[] = [];
+  private readonly refused: RefusedEntry[] = [];
   private readonly notes: string[] = [];
   private readonly users = new Map<string, number>();
-  private readonly names: Names;
+  private readonly names: UniqueNames;
   private readonly variables = new Map<string, string>();
   private shell = "/bin/sh";
   private timezone: string;
@@ -64,10 +64,10 @@ class Reader {
   constructor({ timezone, userColumn, prefix }: CrontabOptions) {
     this.timezone = timezone;
     this.userColumn = userColumn === true;
-    this.names = new Names(prefix);
+    this.names = new UniqueNames(prefix);
   }
 
-  read(origin: Origin): void {
+  read(origin: SourceLine): void {
     const { text } = origin;
     if (text.startsWith("#")) return this.comment(text.replace(/^#+\s*/, ""));
     const setting = SETTING.exec(text);
@@ -91,7 +91,7 @@ class Reader {
     else this.remark.push(text);
   }
 
-  private setting({ line, text }: Origin, name: string, value: string): void {
+  private setting({ line, text }: SourceLine, name: string, value: string): void {
     const told = (why: string): void => void this.notes.push(`line ${line}: ${text}: ${why}`);
     if (name === "SHELL") this.shell = value;
     else if (name === "CRON_TZ") this.timezone = value;
@@ -102,7 +102,7 @@ class Reader {
     else if (!ofCron.has(name)) this.variables.set(name, value);
   }
 
-  private entry(origin: Origin): void {
+  private entry(origin: SourceLine): void {
     const found = ENTRY.exec(origin.text);
     if (found === null) return this.refuse(origin, reasonOf(origin.text));
     const [, time = "", rest = ""] = found;
@@ -132,7 +132,7 @@ class Reader {
     });
   }
 
-  private refuse(origin: Origin, reason: string): void {
+  private refuse(origin: SourceLine, reason: string): void {
     this.refused.push({ ...origin, reason });
   }
 

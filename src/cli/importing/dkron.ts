@@ -6,13 +6,13 @@ import { limits } from "../../limits.ts";
 import { isoOfTyped } from "../durations.ts";
 import { present, recordIn, textIn } from "./fields.ts";
 import type { Fields } from "./fields.ts";
-import type { Read } from "./kubernetes.ts";
+import type { CronJobReading } from "./kubernetes.ts";
 
 export function isDkron(value: Fields): boolean {
   return typeof value["schedule"] === "string" && typeof value["executor"] === "string" && !("job_type" in value);
 }
 
-export function dkronJobOf(value: Fields): Read {
+export function dkronJobOf(value: Fields): CronJobReading {
   const [name = "", time = "", executor] = [textIn(value, "name"), textIn(value, "schedule"), textIn(value, "executor")];
   const config = recordIn(value, "executor_config");
   const parent = textIn(value, "parent_job") ?? "";

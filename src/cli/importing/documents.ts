@@ -6,19 +6,19 @@ import type { Document, Node, YAMLError } from "yaml";
 import { PawlError } from "../../base/errors.ts";
 import type { NewJob } from "../../client/index.ts";
 import { upstreamsFirst } from "../../client/upstreamsfirst.ts";
-import type { Brought, BroughtJob, Origin, Refused } from "./brought.ts";
+import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "./brought.ts";
 import { dkronJobOf, isDkron } from "./dkron.ts";
 import { isRecord, listIn, recordIn, textIn } from "./fields.ts";
 import { foreignValue } from "./foreign.ts";
 import { cronJobOf, isCronJob } from "./kubernetes.ts";
-import type { Read } from "./kubernetes.ts";
+import type { CronJobReading } from "./kubernetes.ts";
 
 type Found = { readonly line: number; readonly value: unknown };
 
 /** JSON is read as YAML too, whose parser knows the line of each part. */
 export function readDocuments(text: string, name: string): Brought {
   const jobs: BroughtJob[] = [];
-  const refused: Refused[] = [];
+  const refused: RefusedEntry[] = [];
   const notes: string[] = [];
   for (const { line, value } of valuesIn(text, name)) {
     const origin = { line, text: labelOf(value) };
@@ -34,7 +34,7 @@ function upstreamsOf({ job }: BroughtJob): string[] {
   return listIn({ ...job }, "depends_on").map((each) => textIn(recordIn(each), "job_id") ?? "");
 }
 
-function readValue(value: unknown, { line }: Origin): Read {
+function readValue(value: unknown, { line }: SourceLine): CronJobReading {
   try {
     if (!isRecord(value)) return { reason: "it is no job: a job is a set of fields like job_type and schedule" };
     if (isCronJob(value)) return cronJobOf(value);

@@ -1,4 +1,4 @@
-// Owns: the names of formats that are not read, each with what to do instead. Told by marks that no job of Pawl has.
+// Owns: the names of formats that are not read, each with what to do instead. Recognized by features that no job of Pawl has.
 
 import { PawlError } from "../../base/errors.ts";
 import { isRecord } from "./fields.ts";
@@ -18,7 +18,7 @@ export function foreignValue(value: Fields): string | undefined {
   return undefined;
 }
 
-/** Marks of texts, with what they are. */
+/** Patterns of texts, with what they are. */
 const texts: readonly (readonly [RegExp, string])[] = [
   [/^\s*```/, "a piece of Markdown (remove the lines with ```)"],
   [/^\s*(?:\/\/|\/\*)/, "JSON with comments (remove them)"],
@@ -32,13 +32,13 @@ const texts: readonly (readonly [RegExp, string])[] = [
 /** A table: several columns, as many in the second line, and no line of another form. */
 function columnsOf(text: string): number {
   const [head = "", row = ""] = text.split("\n").filter((line) => line.trim() !== "");
-  const counts = [",", ";", "\t"].map((mark) => [head, row].map((line) => line.replace(/"[^"]*"/g, "").split(mark).length));
+  const counts = [",", ";", "\t"].map((separator) => [head, row].map((line) => line.replace(/"[^"]*"/g, "").split(separator).length));
   return Math.max(...counts.map(([first = 1, second = first]) => (first > 2 && Math.abs(first - second) <= 1 ? first : 1)));
 }
 
 /** Refuses a text that is no list of jobs by the name of its format. */
 export function refuseForeign(text: string, name: string): never {
-  const known = texts.find(([mark]) => mark.test(text))?.[1];
+  const known = texts.find(([pattern]) => pattern.test(text))?.[1];
   const columns = columnsOf(text);
   const what = known ?? (columns > 2 ? `a table with ${columns} columns (CSV)` : undefined);
   if (what !== undefined) throw new PawlError("config", `${name} is ${what}, which import does not read; ${INSTEAD}`);

@@ -137,7 +137,7 @@ function lengthOf(event: Event, first: number): number {
 }
 
 function plainText(value: string): string {
-  return value.replace(/\\([nN;,\\])/g, (_, mark: string) => (mark.toLowerCase() === "n" ? " " : mark)).trim();
+  return value.replace(/\\([nN;,\\])/g, (_, char: string) => (char.toLowerCase() === "n" ? " " : char)).trim();
 }
 
 function refused(at: number, why: string): PawlError {

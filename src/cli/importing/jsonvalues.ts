@@ -131,8 +131,8 @@ export function isOnePerLine(start: string): boolean {
   if (!first.startsWith("{") || !first.endsWith("}")) return false;
   const brackets = first.replace(/"(?:[^"\\]|\\.)*"?/g, "").replace(/[^{}[\]]/g, "");
   let depth = 0;
-  return Array.from(brackets).every((mark, at) => {
-    depth += mark === "{" || mark === "[" ? 1 : -1;
+  return Array.from(brackets).every((bracket, at) => {
+    depth += bracket === "{" || bracket === "[" ? 1 : -1;
     return depth > 0 || at === brackets.length - 1;
   }) && depth === 0;
 }

@@ -7,7 +7,7 @@ import { isRecord, listIn, present, recordIn, textIn } from "./fields.ts";
 import type { Fields } from "./fields.ts";
 
 /** Or the reason why it is none. */
-export type Read = { readonly job: NewJob; readonly note?: string } | { readonly reason: string };
+export type CronJobReading = { readonly job: NewJob; readonly note?: string } | { readonly reason: string };
 
 const overlaps: Readonly<Record<string, string>> = { Allow: "allow", Forbid: "skip", Replace: "cancel_running" };
 const BACKOFF_LIMIT_DEFAULT = 6;
@@ -17,7 +17,7 @@ export function isCronJob(value: Fields): boolean {
   return value["kind"] === "CronJob" && typeof value["apiVersion"] === "string";
 }
 
-export function cronJobOf(value: Fields): Read {
+export function cronJobOf(value: Fields): CronJobReading {
   const [metadata, spec, job] = [recordIn(value, "metadata"), recordIn(value, "spec"), recordIn(value, "spec", "jobTemplate", "spec")];
   const pod = recordIn(job, "template", "spec");
   const [container, ...others] = listIn(pod, "containers");

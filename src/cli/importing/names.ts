@@ -11,7 +11,7 @@ const wrappers: ReadonlySet<string> = new Set([
   "python", "python2", "python3", "php", "perl", "ruby", "node", "java", "root",
 ]);
 
-export class Names {
+export class UniqueNames {
   private readonly taken = new Map<string, number>();
   private readonly prefix: string;
 

@@ -11,7 +11,7 @@ import { CalendarsThere } from "./calendarsthere.ts";
 import { differences, wholeJob } from "./compare.ts";
 import { lookAtEach } from "./existing.ts";
 import type { Source } from "./source.ts";
-import type { Tally } from "./tally.ts";
+import type { ImportTally } from "./tally.ts";
 import { specOf, timesOf } from "./times.ts";
 import type { Times } from "./times.ts";
 
@@ -28,7 +28,7 @@ type Seen = Times & {
 
 const RUNS_CHARS = 100;
 
-export async function rehearse(source: Source, tally: Tally, flags: GlobalOptions, context: Context): Promise<void> {
+export async function rehearse(source: Source, tally: ImportTally, flags: GlobalOptions, context: Context): Promise<void> {
   const client = clientOf(flags, tally, context);
   const nowMs = context.io.system.wallMs();
   const calendars = client && new CalendarsThere(client, nowMs);
@@ -57,7 +57,7 @@ export async function rehearse(source: Source, tally: Tally, flags: GlobalOption
 }
 
 /** Without a server the jobs are only read here. */
-function clientOf(flags: GlobalOptions, tally: Tally, context: Context): Client | undefined {
+function clientOf(flags: GlobalOptions, tally: ImportTally, context: Context): Client | undefined {
   try {
     return context.connect(flags);
   } catch (error) {
@@ -86,7 +86,7 @@ async function* partsOf(source: Source): AsyncGenerator<readonly Line[], void, u
 }
 
 async function refusedOf(
-  lines: readonly Line[], client: Client | undefined, calendars: CalendarsThere | undefined, nowMs: number, tally: Tally,
+  lines: readonly Line[], client: Client | undefined, calendars: CalendarsThere | undefined, nowMs: number, tally: ImportTally,
 ): Promise<RefusedLine[]> {
   const refused = (await refusedThere(lines, client, tally)) ?? refusedHere(lines, nowMs);
   const failed = new Set(refused.map(({ line }) => line));
@@ -94,7 +94,7 @@ async function refusedOf(
 }
 
 /** Undefined without a server that can try a list. */
-async function refusedThere(lines: readonly Line[], client: Client | undefined, tally: Tally): Promise<RefusedLine[] | undefined> {
+async function refusedThere(lines: readonly Line[], client: Client | undefined, tally: ImportTally): Promise<RefusedLine[] | undefined> {
   if (client === undefined) return undefined;
   const text = async function* (): AsyncGenerator<Uint8Array, void, undefined> {
     yield utf8Bytes(lines.map((line) => `${line.text}\n`).join(""));

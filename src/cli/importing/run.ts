@@ -11,7 +11,7 @@ import type { Words } from "../progress.ts";
 import type { OnExisting, Settled } from "./existing.ts";
 import { sourceOf } from "./source.ts";
 import type { Source } from "./source.ts";
-import { Tally } from "./tally.ts";
+import { ImportTally } from "./tally.ts";
 
 export type ImportFlags = GlobalOptions & {
   readonly key?: string;
@@ -35,7 +35,7 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   const timezone = flags.tz ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
   const options = { timezone, userColumn: flags.userColumn, prefix: flags.prefix ?? "" };
   const source = await sourceOf(file, flags.crontab === true, options, context);
-  const tally = new Tally(source, from);
+  const tally = new ImportTally(source, from);
   if (flags.tz === undefined && "brought" in source && source.isCrontab) {
     tally.note(`its times are those of ${timezone}, the zone of this machine; --tz names another one`);
   }
@@ -71,7 +71,7 @@ function stepsOf(source: Source, { jobs }: Client, options: ImportOptions): Asyn
 }
 
 /** Jobs that exist are looked at before a step counts as done. */
-async function take(step: ImportProgress, tally: Tally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
+async function take(step: ImportProgress, tally: ImportTally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
   const existing = step.errors.filter(({ code }) => code === "exists");
   const settled = existing.length === 0 ? [] : await settleAll(existing, flags, client, io.system.wallMs());
   tally.add(step, step.errors.filter(({ code }) => code !== "exists"), settled);
@@ -87,7 +87,7 @@ async function settleAll(
 }
 
 /** A bar and what is left where the size is known, else what is done. */
-function wordsOf(tally: Tally, source: Source): Words {
+function wordsOf(tally: ImportTally, source: Source): Words {
   const bytes = "listed" in source ? source.listed.bytes : undefined;
   return (lines, perSecond) => {
     const { cursor, refused } = tally;
@@ -105,7 +105,7 @@ function typed(word: string): string {
 }
 
 /** Whatever stopped it, with the command that goes on. */
-function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: Tally): unknown {
+function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: ImportTally): unknown {
   if (!(error instanceof PawlError)) return error;
   const given = [
     [flags.key, "--key"], [flags.crontab, "--crontab"], [flags.tz, "--tz"], [flags.userColumn, "--user-column"],

@@ -20,9 +20,9 @@ type Pieces = AsyncIterable<Uint8Array>;
 type Form = "lines" | "values" | "crontab" | "document" | "unknown";
 
 /** Jobs in the words of the API, on lines of which `lineOf` knows where they stood. `bytes`: of the whole text, where that is known. */
-export type Listed = { readonly text: Pieces; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
+export type ListedSource = { readonly text: Pieces; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
 
-export type Source = { readonly listed: Listed } | { readonly brought: Brought; readonly isCrontab: boolean };
+export type Source = { readonly listed: ListedSource } | { readonly brought: Brought; readonly isCrontab: boolean };
 
 const PIECE_BYTES = 1024 * 1024;
 const LOOK_BYTES = 64 * 1024;
@@ -60,7 +60,7 @@ function formOf(start: string, file: string): Form {
   return /^(?:---|- |[{[]|[\w.-]+:(?:\s|$))/.test(lines.replace(/^(?:#.*)?\n/gm, "")) ? "document" : "unknown";
 }
 
-function listedOf(form: "lines" | "values", text: Pieces, name: string, bytes: number | undefined): Listed {
+function listedOf(form: "lines" | "values", text: Pieces, name: string, bytes: number | undefined): ListedSource {
   if (form === "lines") return { text, bytes, lineOf: (line) => line };
   const values = new JsonValues(name);
   return { text: valuesOf(text, values), bytes, lineOf: (line) => values.lines[line - 1] ?? line };

@@ -13,7 +13,7 @@ type Told = Pick<RefusedLine, "line" | "code" | "message" | "field" | "text">;
 
 const TEXT_CHARS = 120;
 
-export class Tally {
+export class ImportTally {
   /** Everything up to this line is done or refused, with so many bytes. */
   cursor: number;
   bytes = 0;

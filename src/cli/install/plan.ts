@@ -13,8 +13,10 @@ import { systemdForm } from "./systemd.ts";
 export const kinds = ["systemd", "openrc", "docker", "kubernetes"] as const;
 export type Kind = (typeof kinds)[number];
 
-export type Step = { readonly what: string; run(): void };
-export type Plan = { readonly form: Form; readonly steps: readonly Step[]; readonly left: readonly string[]; readonly needsRoot: boolean };
+export type InstallStep = { readonly what: string; run(): void };
+export type Plan = {
+  readonly form: Form; readonly steps: readonly InstallStep[]; readonly left: readonly string[]; readonly needsRoot: boolean;
+};
 
 const USUAL = "/usr/local/bin/pawl";
 /** Where a service of another user cannot look, or what is gone with the next start of the machine. */
@@ -44,7 +46,7 @@ export function planOf(kind: Kind, machine: Machine): Plan {
   return { form, steps, left, needsRoot: isService };
 }
 
-function programSteps(machine: Machine): readonly Step[] {
+function programSteps(machine: Machine): readonly InstallStep[] {
   const { argv, isPacked } = machine.program;
   const odd = argv.find((path) => !/^[\w./+@-]+$/.test(path) || (!isPacked && HIDDEN.test(path)));
   if (odd !== undefined) {
@@ -55,9 +57,9 @@ function programSteps(machine: Machine): readonly Step[] {
   return [{ what: `copy this program to ${USUAL}`, run: () => machine.copyProgram(USUAL) }];
 }
 
-function ownSteps(machine: Machine): readonly Step[] {
+function ownSteps(machine: Machine): readonly InstallStep[] {
   const { settings, token, user } = places;
-  const steps: Step[] = [];
+  const steps: InstallStep[] = [];
   if (!machine.hasUser(user)) {
     for (const argv of userCommands(machine)) steps.push({ what: `run ${argv.join(" ")}`, run: () => machine.run(argv) });
   }

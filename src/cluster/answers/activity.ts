@@ -20,7 +20,7 @@ const MINUTES = 8 * 1_440;
 
 const codes = activityKinds.map((kind) => eventCode[`execution.${kind}`]);
 
-export class Activity {
+export class ActivityRing {
   private readonly counts: Float64Array;
   private readonly spaces: ReadonlyMap<string, Space>;
   private readonly bySpace: SpaceActivity;

@@ -1,7 +1,7 @@
 // Owns: a page of the audit log, newest first. Records are rows by their numbers (jobs/tables/audit.ts).
 
 import { utf8Text } from "../../base/bytes.ts";
-import type { AuditRecord, Book } from "../../jobs/auditrecord.ts";
+import type { Book, StoredAuditRecord } from "../../jobs/auditrecord.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import type { Page, Query } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -12,13 +12,13 @@ type Asked = Extract<Query, { kind: "audit" }>;
 /** A page may be short, even empty, before the end: its cursor goes on. */
 export async function auditPage(
   cold: ColdPages, lastOf: (book: Book) => number, { book, limit, cursor, principal, fromMs = 0, toMs = Infinity, namespaces }: Asked,
-): Promise<Page<AuditRecord>> {
+): Promise<Page<StoredAuditRecord>> {
   const below = cursor === undefined ? lastOf(book) + 1 : Number(cursor) || 0;
   const from = Math.max(1, below - limits.pageMax);
   const range = { gte: coldKeys.audit(book, from), lt: coldKeys.audit(book, below), limit: limits.pageMax };
   const rows = below <= 1 ? [] : await cold.page(range);
-  const records = rows.map(([, value]) => JSON.parse(utf8Text(value)) as AuditRecord).reverse();
-  const fits = ({ at, principal: by, namespace = "*" }: AuditRecord): boolean => {
+  const records = rows.map(([, value]) => JSON.parse(utf8Text(value)) as StoredAuditRecord).reverse();
+  const fits = ({ at, principal: by, namespace = "*" }: StoredAuditRecord): boolean => {
     if (namespaces?.includes(namespace) === false) return false;
     const atMs = Date.parse(at);
     return atMs >= fromMs && atMs < toMs && (principal === undefined || by === principal);

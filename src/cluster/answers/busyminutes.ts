@@ -5,7 +5,7 @@ import { withDays } from "../../planner/calendared.ts";
 import { scheduleOnce } from "../../schedule/schedule.ts";
 import type { State } from "../../jobs/state.ts";
 import type { BusyMinute } from "../../jobs/views.ts";
-import type { Forecast } from "./forecast.ts";
+import type { ComputedForecast } from "./forecast.ts";
 import type { Slices } from "./slices.ts";
 
 const MINUTE_MS = 60_000;
@@ -16,12 +16,12 @@ const STEP_GROUPS = 16;
 
 export class BusyMinutes {
   private readonly state: State;
-  private readonly forecast: Forecast;
+  private readonly forecast: ComputedForecast;
   /** Undefined for a job that is gone. */
   private readonly nameOf: (job: number) => string | undefined;
   private readonly found = new Map<number, BusyMinute["jobs"]>();
 
-  constructor(state: State, forecast: Forecast, nameOf: (job: number) => string | undefined) {
+  constructor(state: State, forecast: ComputedForecast, nameOf: (job: number) => string | undefined) {
     this.state = state;
     this.forecast = forecast;
     this.nameOf = nameOf;
@@ -47,7 +47,7 @@ export class BusyMinutes {
     const step = (): boolean => {
       const until = Math.min(looked + STEP_GROUPS, largest.length);
       for (; looked < until && due.length < JOBS_TOLD; looked++) {
-        const { ref, job, count } = largest[looked] as Forecast["largest"][number];
+        const { ref, job, count } = largest[looked] as ComputedForecast["largest"][number];
         const gapMs = this.gapOf(ref, atMs);
         const jobId = gapMs === undefined ? undefined : this.nameOf(job);
         if (jobId !== undefined) due.push({ jobId, count, ...(gapMs !== 0 && { gapMs }) });

@@ -3,7 +3,7 @@
 
 import { calendarIn, isStopped } from "../../jobs/refresh.ts";
 import type { State } from "../../jobs/state.ts";
-import type { Calendar } from "../../jobs/tables/calendars.ts";
+import type { CalendarRow } from "../../jobs/tables/calendars.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { Answer } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -13,7 +13,7 @@ type Answered = Extract<Answer, { kind: "calendars" }>["calendars"];
 export function calendarsOf(state: State, name: string | undefined): Answered {
   const { calendars, clockMs } = state;
   const stopped = stoppedIn(state);
-  const shown = (calendar: Calendar): Answered[number] => {
+  const shown = (calendar: CalendarRow): Answered[number] => {
     const jobs = stopped.get(calendar.name) ?? [];
     return {
       ...calendar, days: calendar.dates.length, isRefreshing: calendars.refreshes.has(calendar.name), stoppedCount: jobs.length,

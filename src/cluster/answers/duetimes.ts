@@ -14,7 +14,7 @@ import type { DueTimesAsked, DueTimesView } from "../../jobs/manyjobs.ts";
 import { limits } from "../../limits.ts";
 import { withDays } from "../../planner/calendared.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
-import type { Schedule } from "../../schedule/schedule.ts";
+import type { DueTimes } from "../../schedule/schedule.ts";
 import type { Slices } from "./slices.ts";
 import type { HistoryReader } from "./stores.ts";
 
@@ -67,7 +67,7 @@ async function whatRan(
 
 /** The oldest ones, and how many there are, as far as they are counted. */
 async function missing(
-  schedule: Schedule, slices: Slices, fromMs: number, toMs: number, ran: ReadonlySet<number>,
+  schedule: DueTimes, slices: Slices, fromMs: number, toMs: number, ran: ReadonlySet<number>,
 ): Promise<Pick<DueTimesView, "times" | "count" | "isMore">> {
   const times: number[] = [];
   let count = 0;

@@ -9,23 +9,23 @@ import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../../jobs/state.ts";
 import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { presentSpec } from "../../jobs/views/show.ts";
-import type { Alert } from "../../jobs/tables/alerts.ts";
+import type { AlertRow } from "../../jobs/tables/alerts.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
-import type { AlertView, DeadLetterFilter, DeadLetterView, FailureView, Page } from "../../jobs/views.ts";
+import type { AlertView, DeadLetterQuery, DeadLetterView, FailureView, Page } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { Rested } from "./rested.ts";
-import type { Found } from "./rested.ts";
+import type { TimedValue } from "./rested.ts";
 import type { Read, Slices } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
 /** `namespaces`: those that the reader may see, if not all. */
-type SeenFilter = DeadLetterFilter & { readonly namespaces?: readonly string[] | undefined };
+type SeenFilter = DeadLetterQuery & { readonly namespaces?: readonly string[] | undefined };
 type Group = { readonly error: string; count: number; newestAtMs: number; readonly jobs: string[] };
 
 export class FollowUps {
@@ -49,7 +49,7 @@ export class FollowUps {
   }
 
   /** By namespace: one look at all of them serves all who ask. */
-  private async count(): Promise<Found<ReadonlyMap<string, number>>> {
+  private async count(): Promise<TimedValue<ReadonlyMap<string, number>>> {
     const counts = new Map<string, number>();
     const read = this.slices.begin();
     const count = ({ namespace }: DeadLetterView): boolean => counts.set(namespace, (counts.get(namespace) ?? 0) + 1).size > 0;
@@ -130,7 +130,7 @@ export class FollowUps {
     return rows.map(([job, alert]) => this.showAlert(job, alert)).sort((a, b) => (a.jobId < b.jobId ? -1 : 1));
   }
 
-  private showAlert(job: number, alert: Alert): AlertView {
+  private showAlert(job: number, alert: AlertRow): AlertView {
     const { events, more, toldAtMs, mutedUntilMs, dropped } = alert;
     const { state } = this;
     const definition = definitionOf(state, job);

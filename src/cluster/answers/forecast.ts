@@ -6,7 +6,7 @@
 
 import { withDays } from "../../planner/calendared.ts";
 import { scheduleOnce } from "../../schedule/schedule.ts";
-import type { Schedule } from "../../schedule/schedule.ts";
+import type { DueTimes } from "../../schedule/schedule.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import type { SharedSchedule } from "../../definition/stored.ts";
 import type { State } from "../../jobs/state.ts";
@@ -27,16 +27,16 @@ const STEP_GROUPS = 128;
 const LARGEST = 256;
 
 /** Jobs that are due together, by their cron expression: one of them, as an example, and how many there are. */
-export type Group = { readonly ref: number; readonly job: number; readonly count: number };
+export type ScheduleGroup = { readonly ref: number; readonly job: number; readonly count: number };
 
 /** Due times by minute from `fromMs` on. */
-export type Forecast = {
+export type ComputedForecast = {
   readonly fromMs: number;
   readonly perMinute: Float64Array;
   /** False where some schedules were left out, because there are too many due times to play them all. */
   readonly isWhole: boolean;
   /** The largest groups, largest first, for telling what makes a minute busy. */
-  readonly largest: readonly Group[];
+  readonly largest: readonly ScheduleGroup[];
 };
 
 export class ForecastMaker {
@@ -61,8 +61,8 @@ export class ForecastMaker {
   /** Cron expressions by how many jobs have them, in steps of about an eighth. */
   private readonly sizes: number[][] = [];
   private sized = 0;
-  private largest: readonly Group[] = [];
-  private playing: { readonly schedule: Schedule; readonly count: number; readonly jitterMs: number; afterMs: number } | undefined;
+  private largest: readonly ScheduleGroup[] = [];
+  private playing: { readonly schedule: DueTimes; readonly count: number; readonly jitterMs: number; afterMs: number } | undefined;
   private played = 0;
   private stage: "rows" | "intervals" | "sizes" | "crons" = "rows";
 
@@ -89,7 +89,7 @@ export class ForecastMaker {
     return false;
   }
 
-  result(): Forecast {
+  result(): ComputedForecast {
     const isWhole = this.sizes.length === 0 && this.playing === undefined;
     return { fromMs: this.fromMs, perMinute: this.perMinute, isWhole, largest: this.largest };
   }
@@ -191,7 +191,7 @@ export class ForecastMaker {
     this.stage = "crons";
   }
 
-  private largestGroups(): Group[] {
+  private largestGroups(): ScheduleGroup[] {
     const refs: number[] = [];
     for (let size = this.sizes.length - 1; size >= 0 && refs.length < LARGEST; size--) {
       refs.push(...(this.sizes[size] ?? []).slice(0, LARGEST - refs.length));

@@ -16,12 +16,12 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { BusyMinutes } from "./busyminutes.ts";
 import { ForecastMaker } from "./forecast.ts";
-import type { Forecast } from "./forecast.ts";
+import type { ComputedForecast } from "./forecast.ts";
 import type { Slices } from "./slices.ts";
 
 const MINUTE_MS = 60_000;
 
-type Made = { readonly forecast: Forecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };
+type Made = { readonly forecast: ComputedForecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };
 /** Of which jobs: those in these namespaces, in this queue, and for machines with such tags. */
 type Of = {
   readonly names: readonly string[] | undefined;

@@ -23,16 +23,16 @@ export class FoundNames {
     this.parts = parts;
   }
 
-  by({ prefix = "", label }: JobFilter): Found {
+  by({ prefix = "", label }: JobFilter): FoundJobs {
     const key = JSON.stringify([prefix, label?.key, label?.value]);
     const empty = this.empty.get(key) ?? new Uint32Array(this.parts.defined.length);
     this.empty.add(key, empty);
-    return new Found(key, this.parts, empty, this.noted);
+    return new FoundJobs(key, this.parts, empty, this.noted);
   }
 }
 
 /** What one search found, by all who made it. */
-export class Found {
+export class FoundJobs {
   private readonly key: string;
   private readonly parts: TableParts;
   /** By part in which there is none: how often definitions were written there when that was found, plus one. */

@@ -12,7 +12,7 @@ import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobStatus } from "../../jobs/views/show.ts";
 import { awaitedRunOf, unmetIn, upstreamsOf } from "../../jobs/views/upstreams.ts";
 import type { GraphNode, GraphView } from "../../jobs/views/chainviews.ts";
-import type { ExecutionStatus } from "../../jobs/views.ts";
+import type { ExecutionViewStatus } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Read } from "./slices.ts";
 
@@ -28,7 +28,7 @@ function nodeOf(state: State, jobId: string): GraphNode | undefined {
   const job = findJob(state, jobId);
   if (job === 0) {
     const ended = findEnded(state, jobId);
-    const status = ended?.status as ExecutionStatus | undefined;
+    const status = ended?.status as ExecutionViewStatus | undefined;
     return status && { jobId, status, lastStatus: status, runningCount: 0 };
   }
   const lastStatus = endings[state.jobs.lastEnding(job)];

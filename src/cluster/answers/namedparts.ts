@@ -23,7 +23,7 @@ const SHIFTS = [0, 9, 19] as const;
 type Filter = Uint32Array;
 
 /** Texts that a job must have, as hashes. */
-export type Marks = readonly number[];
+export type NameHashes = readonly number[];
 
 export class NamedParts {
   private readonly parts: TableParts;
@@ -43,8 +43,8 @@ export class NamedParts {
   }
 
   /** (N1) */
-  mayHave(part: number, marks: Marks): boolean {
-    return !this.isKnown(part) || hasAll(this.filters[part] as Filter, marks);
+  mayHave(part: number, hashes: NameHashes): boolean {
+    return !this.isKnown(part) || hasAll(this.filters[part] as Filter, hashes);
   }
 
   begin(part: number): Learning {
@@ -71,7 +71,7 @@ export class NamedParts {
 /** Learns the names of one part, of which every job must be added before it is finished. */
 export class Learning {
   private readonly keep: (filter: Filter) => void;
-  private readonly marks = new Set<number>();
+  private readonly hashes = new Set<number>();
   private idBefore = "";
 
   constructor(keep: (filter: Filter) => void) {
@@ -82,22 +82,22 @@ export class Learning {
     const { jobId } = definition;
     // Ids that stand together often begin alike.
     const isNew = (length: number): boolean => length <= jobId.length && !this.idBefore.startsWith(jobId.slice(0, length));
-    for (const length of LENGTHS) if (isNew(length)) this.marks.add(hashText(jobId.slice(0, length)));
+    for (const length of LENGTHS) if (isNew(length)) this.hashes.add(hashText(jobId.slice(0, length)));
     this.idBefore = jobId;
     if (!mayHaveLabels(definition)) return;
     for (const [key, value] of Object.entries(specOf(definition).labels)) {
-      this.marks.add(labelMark(key, undefined));
-      this.marks.add(labelMark(key, value));
+      this.hashes.add(labelHash(key, undefined));
+      this.hashes.add(labelHash(key, value));
     }
   }
 
   finish(): void {
     let bits = 32;
-    while (bits < this.marks.size * BITS_EACH && bits < BITS_MAX) bits *= 2;
+    while (bits < this.hashes.size * BITS_EACH && bits < BITS_MAX) bits *= 2;
     const filter = new Uint32Array(bits >>> 5);
-    for (const mark of this.marks) {
+    for (const hash of this.hashes) {
       for (const shift of SHIFTS) {
-        const bit = (mark >>> shift) & (bits - 1);
+        const bit = (hash >>> shift) & (bits - 1);
         filter[bit >>> 5] = (filter[bit >>> 5] as number) | (1 << (bit & 31));
       }
     }
@@ -106,9 +106,9 @@ export class Learning {
 }
 
 /** What the filter of a part must have for a job of it to have this beginning and this label. */
-export function marksOf({ prefix = "", label }: JobFilter): Marks {
-  const marks = LENGTHS.filter((length) => length <= prefix.length).map((length) => hashText(prefix.slice(0, length)));
-  return label === undefined ? marks : [...marks, labelMark(label.key, label.value)];
+export function hashesOf({ prefix = "", label }: JobFilter): NameHashes {
+  const hashes = LENGTHS.filter((length) => length <= prefix.length).map((length) => hashText(prefix.slice(0, length)));
+  return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
 }
 
 /** Whether a job may have labels, without reading its whole spec: one that has none says nothing of them. */
@@ -117,15 +117,15 @@ export function mayHaveLabels({ specJson }: Definition): boolean {
 }
 
 /** No id has a space in it, so it is never taken for the beginning of one. */
-function labelMark(key: string, value: string | undefined): number {
+function labelHash(key: string, value: string | undefined): number {
   return hashText(value === undefined ? ` ${key}` : ` ${key}=${value}`);
 }
 
-function hasAll(filter: Filter, marks: Marks): boolean {
+function hasAll(filter: Filter, hashes: NameHashes): boolean {
   const mask = filter.length * 32 - 1;
-  for (const mark of marks) {
+  for (const hash of hashes) {
     for (const shift of SHIFTS) {
-      const bit = (mark >>> shift) & mask;
+      const bit = (hash >>> shift) & mask;
       if (((filter[bit >>> 5] as number) & (1 << (bit & 31))) === 0) return false;
     }
   }

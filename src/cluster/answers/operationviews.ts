@@ -1,7 +1,7 @@
 // Owns: operations on many jobs as they are shown, newest first, and how much is left of each.
 
 import type { State } from "../../jobs/state.ts";
-import type { Operation } from "../../jobs/tables/operations.ts";
+import type { OperationRow } from "../../jobs/tables/operations.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 
@@ -14,7 +14,7 @@ export function operationViews(state: State, number: number | undefined): Operat
   return shown.sort((a, b) => b.number - a.number).map((operation) => ({ ...operation, left: leftOf(state, operation) }));
 }
 
-function leftOf(state: State, { endedAtMs, action, backfill, at, end }: Operation): number {
+function leftOf(state: State, { endedAtMs, action, backfill, at, end }: OperationRow): number {
   if (endedAtMs !== 0) return 0;
   if (backfill !== undefined) return backfill.count - Number(at);
   if (action === "redrive") return state.deadLetters;

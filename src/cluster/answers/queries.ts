@@ -31,7 +31,7 @@ import { ExecutionList } from "./executionlist.ts";
 import { secretPage } from "./secretpage.ts";
 import { auditPage } from "./auditpage.ts";
 import { Attempts } from "./attempts.ts";
-import { Activity } from "./activity.ts";
+import { ActivityRing } from "./activity.ts";
 import { FollowUps } from "./followups.ts";
 import { jobGraph } from "./jobgraph.ts";
 import { Forecasts } from "./forecasts.ts";
@@ -56,7 +56,7 @@ export class Queries {
   private readonly owners: Owners;
   readonly forecasts: Forecasts;
   readonly demands: Demands;
-  readonly activity: Activity;
+  readonly activity: ActivityRing;
   private readonly jobs: JobList;
   private readonly executions: ExecutionList;
   private readonly recent: RecentRuns;
@@ -70,7 +70,7 @@ export class Queries {
     this.history = history;
     this.slices = new Slices(system);
     this.owners = new Owners(state, cold);
-    this.activity = new Activity(state.events.counts, system, () => state.clockMs, state.groups.spaces);
+    this.activity = new ActivityRing(state.events.counts, system, () => state.clockMs, state.groups.spaces);
     this.forecasts = new Forecasts(state, this.slices, system, (job) => this.owners.now(job));
     this.demands = new Demands(state, this.forecasts, system);
     this.spaceCounts = new SpaceCounts(state, this.slices, system);

@@ -1,11 +1,11 @@
 // Owns: signs of life of work that another node answers for: passed on to that node, and to this node's face.
-// (B2) What runs at a worker that is no member is known by its gate: all members are told.
+// (B2) What runs at a worker that is no member is known by its member: all members are told.
 // (B1) Nobody waits for an answer: a link that is there carries it, else whoever sent it hears so and asks another node.
 
 import { PawlError } from "../../base/errors.ts";
 import { sendable } from "../port.ts";
 import type { CoreToFace, FaceToCore } from "../port.ts";
-import type { Transport } from "../transport.ts";
+import type { PeerTransport } from "../transport.ts";
 
 const BEAT = "beat";
 
@@ -27,7 +27,7 @@ type Known = {
 
 /** How passBeat() reaches a node (B2). */
 export function reaching(
-  { transport, post }: { readonly transport: Transport; post(message: CoreToFace): void }, replica: Known | undefined,
+  { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void }, replica: Known | undefined,
 ): (to: string, message: readonly unknown[]) => boolean {
   return (to, message) => {
     if (replica?.state.nodes.find(to)?.worker === undefined) return transport.send(to, "control", message);

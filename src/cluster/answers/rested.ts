@@ -3,16 +3,16 @@
 
 import type { System } from "../../system.ts";
 
-export type Found<T> = { readonly value: T; readonly spentMs: number };
+export type TimedValue<T> = { readonly value: T; readonly spentMs: number };
 
 export class Rested<T> {
   private readonly system: Pick<System, "monotonicMs">;
   private readonly rest: number;
-  private readonly find: () => Promise<Found<T>>;
+  private readonly find: () => Promise<TimedValue<T>>;
   private found: { readonly value: T; readonly untilMs: number } | undefined;
   private finding: Promise<T> | undefined;
 
-  constructor(system: Pick<System, "monotonicMs">, rest: number, find: () => Promise<Found<T>>) {
+  constructor(system: Pick<System, "monotonicMs">, rest: number, find: () => Promise<TimedValue<T>>) {
     this.system = system;
     this.rest = rest;
     this.find = find;

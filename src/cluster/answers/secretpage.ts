@@ -1,4 +1,4 @@
-// Owns: a page of the secrets that there are, by namespace and name. What is sealed in them is for the faces of nodes, and for no answer.
+// Owns: a page of the secrets that there are, by namespace and name. Their ciphertext is for the faces of nodes, and for no answer.
 
 import { utf8Text } from "../../base/bytes.ts";
 import type { StoredSecret } from "../../jobs/apply/applyaccess.ts";

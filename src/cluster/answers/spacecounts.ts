@@ -8,7 +8,7 @@ import { JobScan } from "../../jobs/views/jobscan.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { Rested } from "./rested.ts";
-import type { Found } from "./rested.ts";
+import type { TimedValue } from "./rested.ts";
 import type { Slices, Step } from "./slices.ts";
 
 /** Of one step: rows that are passed over, and rows that are counted. */
@@ -53,7 +53,7 @@ export class SpaceCounts {
     return sum;
   }
 
-  private async count(): Promise<Found<ReadonlyMap<string, SpaceCount>>> {
+  private async count(): Promise<TimedValue<ReadonlyMap<string, SpaceCount>>> {
     const counts = new Map<string, SpaceCount>();
     let spentMs = 0;
     const steps = [this.classes(counts), this.live(counts), this.failing("failed", counts), this.failing("unknown", counts)];

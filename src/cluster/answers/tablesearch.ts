@@ -12,16 +12,16 @@ import { PART_ROWS, partOf } from "../../jobs/tables/tableparts.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../jobs/views.ts";
-import type { Found, FoundNames } from "./foundnames.ts";
-import { marksOf, mayHaveLabels } from "./namedparts.ts";
-import type { Learning, Marks, NamedParts } from "./namedparts.ts";
+import type { FoundJobs, FoundNames } from "./foundnames.ts";
+import { hashesOf, mayHaveLabels } from "./namedparts.ts";
+import type { Learning, NameHashes, NamedParts } from "./namedparts.ts";
 
 /** Rows of the table, and parts of it, that one step passes over. */
 const STEP_ROWS = 32_768;
 const STEP_PARTS = 1_024;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
-type Wanted = { readonly prefix: string; readonly label: JobFilter["label"]; readonly marks: Marks; readonly found: Found };
+type Wanted = { readonly prefix: string; readonly label: JobFilter["label"]; readonly hashes: NameHashes; readonly found: FoundJobs };
 
 export class TableSearch {
   private readonly state: State;
@@ -38,7 +38,7 @@ export class TableSearch {
     this.state = state;
     this.names = names;
     this.scan = new JobScan(state, filter);
-    this.wanted = isNamed ? { prefix, label, marks: marksOf(filter), found: found.by(filter) } : undefined;
+    this.wanted = isNamed ? { prefix, label, hashes: hashesOf(filter), found: found.by(filter) } : undefined;
     this.at = this.scan.mayFind ? from : this.end;
     this.learning = this.wanted && names.goOn(this.at);
   }
@@ -98,9 +98,9 @@ export class TableSearch {
   }
 
   /** Whether the rest of a part has rows that fit otherwise, and may be named so. */
-  private mayHave({ marks, found }: Wanted, until: number): boolean {
+  private mayHave({ hashes, found }: Wanted, until: number): boolean {
     const part = partOf(this.at);
-    if (!this.names.mayHave(part, marks)) {
+    if (!this.names.mayHave(part, hashes)) {
       found.none(part);
       return false;
     }

@@ -101,10 +101,10 @@ function waits(out: Exposition, { state, leadership }: Assembled["replica"]): vo
 }
 
 /** Workers that are no members. How many there are is told by the leader, so that sums over nodes are right. */
-function workers(out: Exposition, { state, leadership, gate, workers: { counts } }: Assembled["replica"], wallMs: number): void {
+function workers(out: Exposition, { state, leadership, attached, workers: { counts } }: Assembled["replica"], wallMs: number): void {
   const { givenBack, refused } = counts;
   out
-    .gauge("pawl_gate_workers", "Workers that are attached to this node.", gate?.count ?? 0)
+    .gauge("pawl_gate_workers", "Workers that are attached to this node.", attached?.count ?? 0)
     .counter("pawl_given_back_total", "Attempts that were given back, to run again without using up a try; told by the leader.", givenBack)
     .labelled(
       "pawl_results_refused_total", "counter", "Results of attempts that are not the newest, or of others; told by the leader.",

@@ -3,7 +3,7 @@
 // (K1) A key is in force when its fingerprint is in the state. It is put there once every member has said that the key is on its disk: who
 //      leads later, joins or starts again finds somebody who has it.
 // (K2) Several may offer a key at the same time: the log takes one, since each names the fingerprint that it replaces.
-// (K3) One that was replaced is kept until nothing is sealed with it any more; a member that asks for a key is told those as well.
+// (K3) One that was replaced is kept until nothing is encrypted with it any more; a member that asks for a key is told those as well.
 // (K4) A new key is drawn when there is none, and when every member says that it lacks the one in force, as after a restore without it.
 
 import { digest } from "../../base/checksum.ts";
@@ -169,7 +169,7 @@ export class ClusterKey {
     this.order(keeper, { fingerprint: fingerprintOf(key) }, from, (error) => offer.done?.(error));
   }
 
-  /** Done when this node has applied it, so that its face seals with the new key from then on. */
+  /** Done when this node has applied it, so that its face encrypts with the new key from then on. */
   private order(keeper: Keeper, value: InForce, from: string, done: Done): void {
     keeper.submit({ kind: "set", name: settingNames.key, value, what: "secrets", from }, undefined, 0, (outcome) => {
       this.offered = undefined;

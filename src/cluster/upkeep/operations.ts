@@ -18,11 +18,11 @@ import type { Letter } from "../../jobs/operationitems.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
-import type { DeadLetter } from "../../jobs/tables/deadletters.ts";
+import type { DeadLetterRow } from "../../jobs/tables/deadletters.ts";
 import { definitionOf, DefinitionWalk } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import type { Operation, OperationFields } from "../../jobs/tables/operations.ts";
+import type { OperationFields, OperationRow } from "../../jobs/tables/operations.ts";
 import type { JobFilter } from "../../jobs/views.ts";
 import { isSelected } from "../../jobs/views/manychanges.ts";
 import { jobStatus } from "../../jobs/views/show.ts";
@@ -134,7 +134,7 @@ export class OperationRunner {
   }
 
   /** The next in turn that does not wait (P1). */
-  private nextOne(nowMs: number): Operation | undefined {
+  private nextOne(nowMs: number): OperationRow | undefined {
     const going = [...this.state.operations.rows.values()].filter(({ number, endedAtMs }) => {
       return endedAtMs === 0 && (this.waits.get(number) ?? 0) <= nowMs;
     });
@@ -183,7 +183,7 @@ export class OperationRunner {
     }
   }
 
-  private lotOf(operation: Operation, nowMs: number, clockMs: number): Lot | undefined {
+  private lotOf(operation: OperationRow, nowMs: number, clockMs: number): Lot | undefined {
     const { number, by, action, backfill, isDry } = operation;
     const rights = by.number === 0 ? everything : this.state.principals.rightsOf(by.number);
     if (rights === undefined) {
@@ -199,18 +199,18 @@ export class OperationRunner {
     return this.tableLot(operation, judge, nowMs, clockMs);
   }
 
-  private wait({ number }: Operation, nowMs: number): undefined {
+  private wait({ number }: OperationRow, nowMs: number): undefined {
     this.waits.set(number, nowMs + limits.operationWaitMs);
   }
 
   /** A tenth of a second's jobs where there is a rate. */
-  private mostOf({ action, isDry, rate = Number.POSITIVE_INFINITY }: Operation): number {
+  private mostOf({ action, isDry, rate = Number.POSITIVE_INFINITY }: OperationRow): number {
     const most = isDry === true ? limits.countedPerStepMax : perStep[action];
     return Math.min(most, Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
   }
 
   /** Goes on looking for the jobs of the next step; undefined while they are few and have not been looked for long. */
-  private tableLot(operation: Operation, judge: Judge, nowMs: number, clockMs: number): Lot | undefined {
+  private tableLot(operation: OperationRow, judge: Judge, nowMs: number, clockMs: number): Lot | undefined {
     const { number, at } = operation;
     const isSame = this.gathered?.number === number && this.gathered.at === at && this.gathered.since === judge.since;
     const fresh = { number, at, since: judge.since, next: Number(at), runs: new RunWriter(), jobs: [], sinceMs: nowMs };
@@ -230,7 +230,7 @@ export class OperationRunner {
 
   /** Returns whether the end was reached. */
   private gather(
-    gathered: Gathered, operation: Operation, rights: Rights, most: number, untilMs: number, clockMs: number,
+    gathered: Gathered, operation: OperationRow, rights: Rights, most: number, untilMs: number, clockMs: number,
   ): boolean {
     const { state } = this;
     const { runs, jobs } = gathered;
@@ -256,9 +256,9 @@ export class OperationRunner {
   }
 
   /** As many as may live beside those that do. */
-  private backfillLot(operation: Operation, judge: Judge, nowMs: number): Lot | undefined {
+  private backfillLot(operation: OperationRow, judge: Judge, nowMs: number): Lot | undefined {
     const { number, at, backfill } = operation;
-    const { job, generation, most, count } = backfill as NonNullable<Operation["backfill"]>;
+    const { job, generation, most, count } = backfill as NonNullable<OperationRow["backfill"]>;
     const { jobs } = this.state;
     const isThere = jobs.pool.has(job) && jobs.generation[job] === generation && !jobs.has(job, jobFlags.deleted);
     const free = isThere ? Math.min(most - backfilling(this.state, job), count - Number(at), this.mostOf(operation)) : 0;
@@ -268,7 +268,7 @@ export class OperationRunner {
   }
 
   /** Failures are rows of the database, by id: those of jobs that have ended are there as well. */
-  private readLetters(operation: Operation, judge: Judge): undefined {
+  private readLetters(operation: OperationRow, judge: Judge): undefined {
     const { number, at } = operation;
     const limit = Math.min(this.mostOf(operation), limits.cancelledPerStepMax);
     this.isReading = true;
@@ -283,7 +283,7 @@ export class OperationRunner {
   }
 
   private letterLot(
-    operation: Operation, judge: Judge, rows: readonly (readonly [string, Uint8Array])[], isLast: boolean,
+    operation: OperationRow, judge: Judge, rows: readonly (readonly [string, Uint8Array])[], isLast: boolean,
   ): Lot {
     const { number, at } = operation;
     const finder = new Finder(this.state, operation, judge.rights);
@@ -308,13 +308,13 @@ function restOf(tookMs: number): number {
 class Finder {
   readonly filter: JobFilter;
   private readonly state: State;
-  private readonly operation: Operation;
+  private readonly operation: OperationRow;
   private readonly rights: Rights;
   private readonly walk: DefinitionWalk;
   private readonly moreLabels: readonly { readonly key: string; readonly value: string }[];
   private readonly allowed = new Map<string, boolean>();
 
-  constructor(state: State, operation: Operation, rights: Rights) {
+  constructor(state: State, operation: OperationRow, rights: Rights) {
     const { namespace, labels = {}, prefix, status, queue, jobType } = operation.select;
     const [label, ...moreLabels] = Object.entries(labels).map(([key, value]) => ({ key, value }));
     const seen = rights.where("jobs:read");
@@ -361,7 +361,7 @@ class Finder {
   }
 
   /** What is to be done about a failure; undefined when it is not selected. */
-  letter(jobId: string, { sequence, ending }: DeadLetter): Letter | undefined {
+  letter(jobId: string, { sequence, ending }: DeadLetterRow): Letter | undefined {
     const { state, filter, operation } = this;
     const job = findJob(state, jobId);
     const ended = job === 0 ? findEnded(state, jobId) : undefined;

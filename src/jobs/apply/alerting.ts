@@ -3,9 +3,9 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import type { NewsEvent } from "../about.ts";
+import type { StoredNewsEvent } from "../about.ts";
 import type { State } from "../state.ts";
-import type { Alert } from "../tables/alerts.ts";
+import type { AlertRow } from "../tables/alerts.ts";
 import type { Trouble } from "../tables/settings.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { setAnew } from "../unsure.ts";
@@ -16,7 +16,7 @@ export function applyNotice(state: State, body: ByteReader): void {
   const fromMs = body.f64();
   const untilMs = body.f64();
   const more = body.u32();
-  const events = JSON.parse(body.string()) as NewsEvent[];
+  const events = JSON.parse(body.string()) as StoredNewsEvent[];
   const alert = state.alerts.rows.get(job);
   if (alert === undefined || alert.overdueSeenMs !== fromMs) return;
   state.alerts.set(job, { ...alert, overdueSeenMs: untilMs });
@@ -24,10 +24,10 @@ export function applyNotice(state: State, body: ByteReader): void {
 }
 
 /** Gives events to an alert that asks for them. One that is muted or paused drops them. */
-export function tellAlert(state: State, job: number, events: readonly NewsEvent[], more = 0): void {
+export function tellAlert(state: State, job: number, events: readonly StoredNewsEvent[], more = 0): void {
   if (!isHeard(state, job)) return countDropped(state, job, events.length + more);
   for (const event of events) state.alerts.add(job, event, state.clockMs);
-  const now = state.alerts.rows.get(job) as Alert;
+  const now = state.alerts.rows.get(job) as AlertRow;
   if (more > 0) state.alerts.set(job, { ...now, more: now.more + more });
 }
 
@@ -55,7 +55,7 @@ function isHeard({ alerts, jobs, clockMs }: State, job: number): boolean {
 export function scheduleAlerts(state: State): void {
   const { jobs, alerts, clockMs } = state;
   for (const job of alerts.keep()) {
-    const alert = alerts.rows.get(job) as Alert;
+    const alert = alerts.rows.get(job) as AlertRow;
     const dueMs = jobs.dueAtMs[job] as number;
     // What is due is not put off.
     if (alert.sinceMs === 0 || jobs.has(job, jobFlags.paused) || (dueMs !== 0 && dueMs <= clockMs)) continue;
@@ -66,7 +66,7 @@ export function scheduleAlerts(state: State): void {
   }
 }
 
-function dueAt({ spec, sinceMs, toldAtMs, resendAtMs }: Alert, nowMs: number): number {
+function dueAt({ spec, sinceMs, toldAtMs, resendAtMs }: AlertRow, nowMs: number): number {
   const quietMs = Math.min(nowMs + limits.alertQuietMs, sinceMs + limits.alertQuietMaxMs);
   return Math.max(quietMs, resendAtMs ?? toldAtMs + spec.everyMs);
 }

@@ -43,12 +43,12 @@ function isRepeated(state: State, inner: Uint8Array): boolean {
 /** What is kept of a secret. */
 export type StoredSecret = { readonly revision: number; readonly atMs: number; readonly by: string; readonly sealed: string };
 
-/** A node may not know yet that the cluster's key was replaced. What is sealed names its key by what the fingerprint begins with. */
-function isByKeyInForce({ settings }: State, sealed: string): boolean {
+/** A node may not know yet that the cluster's key was replaced. A ciphertext names its key by what the fingerprint begins with. */
+function isByKeyInForce({ settings }: State, ciphertext: string): boolean {
   const text = settings.get(settingNames.key);
-  if (text === "" || sealed === "") return true;
-  const [, mark = ""] = sealed.split(".");
-  return mark !== "" && (JSON.parse(text) as { readonly fingerprint: string }).fingerprint.startsWith(mark);
+  if (text === "" || ciphertext === "") return true;
+  const [, keyId = ""] = ciphertext.split(".");
+  return keyId !== "" && (JSON.parse(text) as { readonly fingerprint: string }).fingerprint.startsWith(keyId);
 }
 
 export function applySecret(state: State, body: ByteReader, index: number): Reply {

@@ -12,7 +12,7 @@ import { noEnd } from "../spans.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
-import type { DeadLetter } from "../tables/deadletters.ts";
+import type { DeadLetterRow } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { findJob } from "./applychanges.ts";
@@ -23,7 +23,7 @@ import { takeNow, wasPutBack } from "./messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 
 /** The dead letter that somebody decides about, or why there is none. */
-function decided(state: State, jobId: string, sequence: number): DeadLetter | Reply {
+function decided(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined) {
     const known = findJob(state, jobId) !== 0 || findEnded(state, jobId) !== undefined;
@@ -89,11 +89,11 @@ function settle(state: State, job: number, jobId: string): void {
   dropDeadLetter(state, jobId);
 }
 
-function keyOf({ sequence, ordinal }: DeadLetter): string {
+function keyOf({ sequence, ordinal }: DeadLetterRow): string {
   return sequence === 0 ? coldKeys.aboutRecord(ordinal) : coldKeys.about(sequence);
 }
 
-function aboutOf(state: State, letter: DeadLetter): About | undefined {
+function aboutOf(state: State, letter: DeadLetterRow): About | undefined {
   const stored = state.cold.get(keyOf(letter));
   return stored && decodeAbout(stored);
 }

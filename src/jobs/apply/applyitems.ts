@@ -165,8 +165,8 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   const { outcome } = item;
   const cancelling = state.live.state[slot] === liveState.cancelling;
   if (outcome === resultOutcome.completed) {
-    const isKept = item.error !== "" && state.version > 1;
-    if (isKept) keepResult(state, item.sequence, item.error);
+    const isKept = item.text !== "" && state.version > 1;
+    if (isKept) keepResult(state, item.sequence, item.text);
     state.links.keptOf = isKept ? item.sequence : 0;
     return endExecution(state, slot, ending.completed, item.endAtMs, "", item.startAtMs);
   }
@@ -178,9 +178,9 @@ function settle(state: State, slot: number, item: ResultCursor): void {
     return endExecution(state, slot, ending.cancelled, item.endAtMs || state.clockMs, "cancelled", item.startAtMs);
   }
   if (outcome === resultOutcome.notStarted) {
-    return state.version === 1 ? requeueExecution(state, slot) : requeueExecution(state, slot, item.retryAtMs, item.error);
+    return state.version === 1 ? requeueExecution(state, slot) : requeueExecution(state, slot, item.retryAtMs, item.text);
   }
-  const error = item.error || (outcome === resultOutcome.timeout ? "timeout" : "failed");
+  const error = item.text || (outcome === resultOutcome.timeout ? "timeout" : "failed");
   if (!cancelling && item.retryAtMs > 0 && mayRetry(state, slot)) {
     state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");
     return retryExecution(state, slot, item.retryAtMs, error);

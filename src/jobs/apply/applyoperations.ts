@@ -12,7 +12,7 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { BackfillOf, Operation, OperationFields, RefusedChange } from "../tables/operations.ts";
+import type { BackfillOf, OperationFields, OperationRow, RefusedChange } from "../tables/operations.ts";
 import type { JobRef } from "../command.ts";
 import { lettersIn, runsIn } from "../operationitems.ts";
 import type { JobRun } from "../operationitems.ts";
@@ -67,7 +67,7 @@ export function applyFinish(state: State, body: ByteReader, index: number): Repl
   return { kind: "done", status: "cancelled", jobId: String(number), sequence: undefined, index };
 }
 
-function end(state: State, operation: Operation): void {
+function end(state: State, operation: OperationRow): void {
   state.operations.put({ ...operation, endedAtMs: state.clockMs });
   if (operation.backfill) state.cold.del(coldKeys.backfill(operation.number));
 }
@@ -94,7 +94,7 @@ export function applyStep(state: State, body: ByteReader, index: number): void {
 /** What one step does, and what came of it. */
 class Step {
   private readonly state: State;
-  private readonly operation: Operation;
+  private readonly operation: OperationRow;
   private readonly index: number;
   private readonly refusals: RefusedChange[] = [];
   private done = 0;
@@ -103,7 +103,7 @@ class Step {
   private stoppedAt: string | undefined;
   private reason: string | undefined;
 
-  constructor(state: State, operation: Operation, index: number) {
+  constructor(state: State, operation: OperationRow, index: number) {
     this.state = state;
     this.operation = operation;
     this.index = index;

@@ -4,7 +4,7 @@
 import { decodeAbout, encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
 import { unnumbered } from "../spans.ts";
-import type { Span } from "../spans.ts";
+import type { DueSpan } from "../spans.ts";
 import { countingEnds } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -47,7 +47,7 @@ function firstOf(state: State, job: number): string {
 }
 
 /** What a run of this job is for, or was. */
-export function spanOf(state: State, job: number, sequence: number): Span {
+export function spanOf(state: State, job: number, sequence: number): DueSpan {
   const { links, jobs, live, cold } = state;
   if (state.version < 3) return unnumbered;
   const isInMemory = sequence > links.unnotedSequence && live.find(sequence) !== 0 && jobs.has(job, jobFlags.followed);

@@ -17,7 +17,7 @@ import type { EndRef } from "../about.ts";
 import { endings } from "../history.ts";
 import { isStopped } from "../refresh.ts";
 import { merged, unnumbered, withEnd } from "../spans.ts";
-import type { End, Span } from "../spans.ts";
+import type { DueSpan, End } from "../spans.ts";
 import type { State } from "../state.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
 import { noEnds } from "../tables/linkrows.ts";
@@ -84,7 +84,7 @@ function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): 
  * What a run is for that somebody asks for. `repeated`: the run that is redriven, or the job's newest one. A first job begins a new
  * count, unless it is over: those after it that only needed it to end will not run again.
  */
-export function spansByHand(state: State, job: number, repeated: number, isRedrive: boolean): readonly [Span] | undefined {
+export function spansByHand(state: State, job: number, repeated: number, isRedrive: boolean): readonly [DueSpan] | undefined {
   const chain = chainOf(state, job);
   if (chain?.first && isRedrive && repeated !== 0) return [spanOf(state, job, repeated)];
   if (chain?.first) return [chain.skippedFrom === 0 ? chain.last : { from: chain.skippedFrom, to: chain.done }];

@@ -9,7 +9,7 @@ import type { News } from "../about.ts";
 import { endings } from "../history.ts";
 import { messageOf } from "../patience.ts";
 import type { State } from "../state.ts";
-import type { Alert } from "../tables/alerts.ts";
+import type { AlertRow } from "../tables/alerts.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -36,7 +36,7 @@ export function noteMessage(state: State, job: number): void {
 
 function noteDelivered({ alerts, record, clockMs }: State, job: number, news: News, error: string | undefined): void {
   if (error === undefined && clockMs - record.scheduledAtMs < limits.alertLateMs) return;
-  const alert = alerts.rows.get(job) as Alert;
+  const alert = alerts.rows.get(job) as AlertRow;
   const sinceMs = news.events[0]?.atMs ?? clockMs;
   const waitedMs = Math.max(0, clockMs - sinceMs);
   alerts.late++;
@@ -53,7 +53,7 @@ export function noteUnsent(state: State, job: number, news: News | undefined, ho
 /** The older the events, the longer the next message waits, so that one that always fails backs off. */
 function putBack({ alerts, jobs, clockMs }: State, job: number, news: News, error: string): void {
   if (jobs.has(job, jobFlags.paused)) return alerts.drop(job, countOf(news));
-  const { toldAtMs, spec } = alerts.rows.get(job) as Alert;
+  const { toldAtMs, spec } = alerts.rows.get(job) as AlertRow;
   const waitMs = Math.min(clockMs - (news.events[0]?.atMs ?? clockMs), limits.alertResendMaxMs);
   alerts.putBack(job, news, error, clockMs, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));
 }

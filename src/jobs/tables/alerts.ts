@@ -6,14 +6,14 @@
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { countOf } from "../about.ts";
-import type { News, NewsEvent, Undelivered } from "../about.ts";
+import type { News, StoredNewsEvent, Undelivered } from "../about.ts";
 import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../../definition/spec.ts";
 import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
 
-export type Alert = {
+export type AlertRow = {
   readonly spec: AlertSpec;
-  readonly events: readonly NewsEvent[];
+  readonly events: readonly StoredNewsEvent[];
   readonly more: number;
   /** When the first of these came; 0 while there is none. */
   readonly sinceMs: number;
@@ -45,7 +45,7 @@ export class Alerts {
   late = 0;
   dropped = 0;
   /** By the number of the alert's job. */
-  readonly rows = new Map<number, Alert>();
+  readonly rows = new Map<number, AlertRow>();
   private readonly cold: ColdRows;
   private readonly changed = new Set<number>();
 
@@ -66,7 +66,7 @@ export class Alerts {
     this.set(job, { ...(before ?? fresh), spec });
   }
 
-  set(job: number, alert: Alert): void {
+  set(job: number, alert: AlertRow): void {
     this.rows.set(job, alert);
     this.changed.add(job);
   }
@@ -78,8 +78,8 @@ export class Alerts {
   }
 
   /** One more event to tell (N1). */
-  add(job: number, event: NewsEvent, nowMs: number): void {
-    const alert = this.rows.get(job) as Alert;
+  add(job: number, event: StoredNewsEvent, nowMs: number): void {
+    const alert = this.rows.get(job) as AlertRow;
     const sinceMs = alert.sinceMs === 0 ? nowMs : alert.sinceMs;
     const isWhole = alert.events.length < limits.alertEventsMax;
     this.set(job, isWhole ? { ...alert, sinceMs, events: [...alert.events, event] } : { ...alert, sinceMs, more: alert.more + 1 });
@@ -96,7 +96,7 @@ export class Alerts {
 
   /** The events of a message that wasn't delivered wait again, oldest first (N1). */
   putBack(job: number, news: News, error: string, nowMs: number, resendAtMs: number): void {
-    const alert = this.rows.get(job) as Alert;
+    const alert = this.rows.get(job) as AlertRow;
     const events = [...news.events, ...alert.events].sort((a, b) => a.atMs - b.atMs).slice(0, limits.alertEventsMax);
     const more = countOf(news) + countOf(alert) - events.length;
     const undelivered = { count: countOf(news) + (alert.undelivered?.count ?? 0), error };
@@ -134,18 +134,18 @@ export class Alerts {
     if (this.changed.size === 0) return [];
     const changed = [...this.changed].sort((a, b) => a - b);
     this.changed.clear();
-    for (const job of changed) this.cold.put(coldKeys.alert(job), encodeAlert(this.rows.get(job) as Alert));
+    for (const job of changed) this.cold.put(coldKeys.alert(job), encodeAlert(this.rows.get(job) as AlertRow));
     return changed;
   }
 
   /** Load: a row as it was stored. */
   restore(job: number, value: Uint8Array): void {
-    this.rows.set(job, JSON.parse(utf8Text(value)) as Alert);
+    this.rows.set(job, JSON.parse(utf8Text(value)) as AlertRow);
   }
 }
 
 /** Optional fields go last and in a fixed order: their order in memory depends on when the row was loaded, and replicas compare bytes. */
-function encodeAlert({ undelivered, resendAtMs, late, dropped, ...always }: Alert): Uint8Array {
+function encodeAlert({ undelivered, resendAtMs, late, dropped, ...always }: AlertRow): Uint8Array {
   return utf8Bytes(JSON.stringify({ ...always, undelivered, resendAtMs, late, dropped }));
 }
 

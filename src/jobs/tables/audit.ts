@@ -10,7 +10,7 @@ import { digest } from "../../base/checksum.ts";
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import { books } from "../auditrecord.ts";
-import type { AuditEvent, AuditRecord, Book } from "../auditrecord.ts";
+import type { AuditEvent, Book, StoredAuditRecord } from "../auditrecord.ts";
 import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
 
@@ -20,7 +20,7 @@ type Sum = { seen: number; first: AuditEvent | undefined; more: number; last: st
 const MINUTE_MS = 60_000;
 const NOTHING_BEFORE = "";
 
-export function hashOf(record: AuditRecord): string {
+export function hashOf(record: StoredAuditRecord): string {
   return digest(JSON.stringify({ ...record, hash: undefined }));
 }
 

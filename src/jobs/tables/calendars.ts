@@ -11,12 +11,12 @@ import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
 
 /** `date` like 2026-12-25. */
-export type Holiday = { readonly date: string; readonly name?: string | undefined };
+export type CalendarDate = { readonly date: string; readonly name?: string | undefined };
 
 /** What callers set of one: dates in their order, each once; days of the week as "SAT". */
-export type CalendarFields = { readonly dates: readonly Holiday[]; readonly weekend: readonly string[] };
+export type CalendarFields = { readonly dates: readonly CalendarDate[]; readonly weekend: readonly string[] };
 
-export type Calendar = CalendarFields & {
+export type CalendarRow = CalendarFields & {
   readonly name: string;
   /** Log index and time of its newest change. */
   readonly index: number;
@@ -30,7 +30,7 @@ export type Refresh = { readonly name: string; readonly index: number; readonly 
 const none: ReadonlySet<number> = new Set();
 
 export class Calendars {
-  readonly rows = new Map<string, Calendar>();
+  readonly rows = new Map<string, CalendarRow>();
   readonly refreshes = new Map<string, Refresh>();
   /** References of the schedules that name each (C2). */
   private readonly schedules = new Map<string, Set<number>>();
@@ -42,7 +42,7 @@ export class Calendars {
     this.cold = cold;
   }
 
-  put(calendar: Calendar): void {
+  put(calendar: CalendarRow): void {
     this.rows.set(calendar.name, calendar);
     this.cold.put(coldKeys.calendar(calendar.name), utf8Bytes(JSON.stringify(calendar)));
   }
@@ -84,7 +84,7 @@ export class Calendars {
 
   /** Load: rows as they were stored. */
   restore(value: Uint8Array): void {
-    const calendar = JSON.parse(utf8Text(value)) as Calendar;
+    const calendar = JSON.parse(utf8Text(value)) as CalendarRow;
     this.rows.set(calendar.name, calendar);
   }
 

@@ -1,12 +1,12 @@
 // Owns: the policies that many jobs share, as firing needs them: parsed once for all jobs with the same text.
 
 import type { ClassSpec } from "../../definition/spec.ts";
-import type { ConcurrencyKey, Groups, Queue, Space } from "./groups.ts";
+import type { ConcurrencyKey, Groups, QueueRow, Space } from "./groups.ts";
 
 export type ShardClass = {
   readonly spec: ClassSpec;
   readonly lane: number;
-  readonly queue: Queue;
+  readonly queue: QueueRow;
   readonly key: ConcurrencyKey | undefined;
   readonly space: Space;
   /** Whether no more than ownMax() of a job run, however they came to be: who asks for such a limit wants it of triggers too. */

@@ -7,7 +7,7 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
 
-export type DeadLetter = {
+export type DeadLetterRow = {
   /** 0 where nobody knows whether there was an execution. */
   readonly sequence: number;
   readonly ordinal: number;
@@ -23,17 +23,17 @@ export type DeadLetter = {
   readonly sinceMs: number;
 };
 
-export function decodeDeadLetter(value: Uint8Array): DeadLetter {
-  return JSON.parse(utf8Text(value)) as DeadLetter;
+export function decodeDeadLetter(value: Uint8Array): DeadLetterRow {
+  return JSON.parse(utf8Text(value)) as DeadLetterRow;
 }
 
-export function findDeadLetter(state: State, jobId: string): DeadLetter | undefined {
+export function findDeadLetter(state: State, jobId: string): DeadLetterRow | undefined {
   const stored = state.cold.get(coldKeys.deadLetter(jobId));
   return stored && decodeDeadLetter(stored);
 }
 
 /** `isNew`: there is none of the job yet. */
-export function putDeadLetter(state: State, jobId: string, letter: DeadLetter, isNew: boolean): void {
+export function putDeadLetter(state: State, jobId: string, letter: DeadLetterRow, isNew: boolean): void {
   state.cold.put(coldKeys.deadLetter(jobId), utf8Bytes(JSON.stringify(letter)));
   if (isNew) state.deadLetters++;
 }

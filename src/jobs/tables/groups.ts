@@ -20,15 +20,15 @@ export type QueueSettings = {
 };
 
 /** Somebody has stopped new starts: of a queue, at a node, or everywhere. */
-export type Halt = { readonly reason: string; readonly by: string; readonly atMs: number };
+export type StoredHalt = { readonly reason: string; readonly by: string; readonly atMs: number };
 
-export class Queue {
+export class QueueRow {
   readonly name: string;
   running = 0;
   /** Since this process has known it. */
   starts = 0;
   settings: QueueSettings | undefined;
-  halt: Halt | undefined;
+  halt: StoredHalt | undefined;
   /** With a rate: when the next start is due if all come as evenly as it says (GCRA). */
   freeAtMs = 0;
   /** Classes that have it. */
@@ -92,7 +92,7 @@ export type NamespaceView = { readonly name: string; readonly jobs: number; read
 
 export class Groups {
   readonly spaces = new Map<string, Space>();
-  readonly queues = new Map<string, Queue>();
+  readonly queues = new Map<string, QueueRow>();
   readonly keys = new Map<string, ConcurrencyKey>();
 
   /** Namespaces that may not have as many jobs as they like. */
@@ -122,10 +122,10 @@ export class Groups {
     return views.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  queue(name: string): Queue {
+  queue(name: string): QueueRow {
     const known = this.queues.get(name);
     if (known) return known;
-    const made = new Queue(name);
+    const made = new QueueRow(name);
     this.queues.set(name, made);
     return made;
   }
@@ -137,7 +137,7 @@ export class Groups {
     this.forget(queue);
   }
 
-  halt(name: string, halt: Halt | undefined): void {
+  halt(name: string, halt: StoredHalt | undefined): void {
     const queue = this.queue(name);
     queue.halt = halt;
     this.forget(queue);
@@ -147,12 +147,12 @@ export class Groups {
     for (const queue of this.queues.values()) queue.keepRate(nowMs);
   }
 
-  private forget({ name, classes, settings, halt }: Queue): void {
+  private forget({ name, classes, settings, halt }: QueueRow): void {
     if (classes === 0 && settings === undefined && halt === undefined) this.queues.delete(name);
   }
 
   /** For a class that begins to be in it. */
-  queueOf({ queue = DEFAULT_QUEUE }: ClassSpec): Queue {
+  queueOf({ queue = DEFAULT_QUEUE }: ClassSpec): QueueRow {
     const found = this.queue(queue);
     found.classes++;
     return found;
@@ -168,7 +168,7 @@ export class Groups {
   }
 
   /** A class is gone that had these. */
-  drop(queue: Queue, key: ConcurrencyKey | undefined): void {
+  drop(queue: QueueRow, key: ConcurrencyKey | undefined): void {
     queue.classes--;
     this.forget(queue);
     if (key !== undefined && --key.classes === 0) this.keys.delete(key.name);

@@ -2,7 +2,7 @@
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { unnumbered } from "../spans.ts";
-import type { End, Span } from "../spans.ts";
+import type { DueSpan, End } from "../spans.ts";
 
 /** One job that another one runs after. */
 export type Edge = {
@@ -23,13 +23,13 @@ export type Chain = {
   /** The newest run of the first job that it has used ends for. */
   done: number;
   /** What its newest run was for. */
-  last: Span;
+  last: DueSpan;
   /** The oldest run that it has skipped since then; 0 for none. */
   skippedFrom: number;
 };
 
 /** A job that runs after others. Those from before version 3 get their `chain` when it is first needed. */
-export type Follower = { readonly edges: readonly Edge[]; chain: Chain | undefined };
+export type FollowerRow = { readonly edges: readonly Edge[]; chain: Chain | undefined };
 
 /** How far the followers of a job know of its ends: the first of them is being told, from the follower with this number on. */
 export type Telling = { from: number; readonly ends: End[]; isStored: boolean };
@@ -40,7 +40,7 @@ const PLAIN = 1;
 const NUMBERED = 2;
 const scratch = new ByteWriter(1_024);
 
-export function encodeFollower({ edges, chain }: Follower): Uint8Array {
+export function encodeFollower({ edges, chain }: FollowerRow): Uint8Array {
   scratch.u8(chain === undefined ? PLAIN : NUMBERED);
   if (chain !== undefined) {
     scratch.string(chain.first);
@@ -60,7 +60,7 @@ export function encodeFollower({ edges, chain }: Follower): Uint8Array {
   return scratch.copy();
 }
 
-export function decodeFollower(value: Uint8Array): Follower {
+export function decodeFollower(value: Uint8Array): FollowerRow {
   const input = new ByteReader(value);
   const form = input.u8();
   const chain = form === PLAIN ? undefined : readChain(input);
@@ -110,6 +110,6 @@ function readChain(input: ByteReader): Chain {
   return { first: input.string(), asks: input.u8(), done: input.u48(), last: readSpan(input), skippedFrom: input.u48() };
 }
 
-function readSpan(input: ByteReader): Span {
+function readSpan(input: ByteReader): DueSpan {
   return { from: input.u48(), to: input.u48() };
 }

@@ -7,26 +7,26 @@
 
 import { BugError } from "../../base/errors.ts";
 import { commonSpan, endFor, merged, noEnd } from "../spans.ts";
-import type { End, Span } from "../spans.ts";
+import type { DueSpan, End } from "../spans.ts";
 import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
 import { decodeFollower, decodeTelling, encodeFollower, encodeTelling, noEnds } from "./linkrows.ts";
-import type { Chain, Edge, Follower, Telling } from "./linkrows.ts";
+import type { Chain, Edge, FollowerRow, Telling } from "./linkrows.ts";
 import { SortedNumbers } from "./sortednumbers.ts";
 
 const nobody = new SortedNumbers();
-const unlinked: Follower = { edges: [], chain: undefined };
+const unlinked: FollowerRow = { edges: [], chain: undefined };
 
 /** The ends that a run uses, and what it is for; no span where the job is a first job. */
-export type Used = { readonly ends: readonly End[]; readonly span: Span | undefined };
+export type Used = { readonly ends: readonly End[]; readonly span: DueSpan | undefined };
 
-export class Links {
+export class LinkTable {
   private readonly cold: ColdRows;
-  private readonly rows = new Map<number, Follower>();
+  private readonly rows = new Map<number, FollowerRow>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, Telling>();
   /** What live executions of followed jobs are for, as their `about` rows say. Complete after `unnotedSequence`. Not state. */
-  readonly spans = new Map<number, Span>();
+  readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
   count = 0;
   /** Unused ends beyond the first of each edge. */
@@ -46,7 +46,7 @@ export class Links {
     return this.rows.get(job)?.edges ?? [];
   }
 
-  followerOf(job: number): Follower | undefined {
+  followerOf(job: number): FollowerRow | undefined {
     return this.rows.get(job);
   }
 
@@ -81,13 +81,13 @@ export class Links {
     return edges.length > 1 && edges.every(({ upstream }) => upstream === 0) && !this.isReleased(job);
   }
 
-  add(job: number, follower: Follower): void {
+  add(job: number, follower: FollowerRow): void {
     this.hold(job, follower);
     this.cold.add(coldKeys.after(job), encodeFollower(follower));
   }
 
   setChain(job: number, chain: Chain): void {
-    (this.rows.get(job) as Follower).chain = chain;
+    (this.rows.get(job) as FollowerRow).chain = chain;
     this.keep(job);
   }
 
@@ -176,7 +176,7 @@ export class Links {
     this.tellings.set(job, decodeTelling(value));
   }
 
-  private hold(job: number, follower: Follower): void {
+  private hold(job: number, follower: FollowerRow): void {
     this.rows.set(job, follower);
     this.count += follower.edges.length;
     for (const { upstream, ends } of follower.edges) {
@@ -198,22 +198,22 @@ export class Links {
   }
 }
 
-export function isJoin({ edges, chain }: Follower): boolean {
+export function isJoin({ edges, chain }: FollowerRow): boolean {
   return edges.length > 1 && Boolean(chain?.first);
 }
 
-export function isReady(follower: Follower): boolean {
+export function isReady(follower: FollowerRow): boolean {
   const { edges } = follower;
   return edges.length > 0 && edges.every(({ ends }) => ends.length > 0) && (!isJoin(follower) || readySpan(follower) !== undefined);
 }
 
-function readySpan({ edges, chain }: Follower): Span | undefined {
+function readySpan({ edges, chain }: FollowerRow): DueSpan | undefined {
   const done = chain?.done ?? 0;
   return commonSpan(edges.map(({ ends }) => ends), done === 0 ? 0 : done + 1);
 }
 
 /** Returns the span with what was skipped before it. */
-function advance(chain: Chain, { from, to }: Span, isRun: boolean): Span {
+function advance(chain: Chain, { from, to }: DueSpan, isRun: boolean): DueSpan {
   const span = { from: chain.skippedFrom === 0 ? from : Math.min(from, chain.skippedFrom), to };
   chain.done = Math.max(chain.done, to);
   chain.skippedFrom = isRun ? 0 : span.from;

@@ -7,7 +7,7 @@
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import type { WorkerOffer } from "../attach.ts";
 import type { ResourcesSpec } from "../../definition/spec.ts";
-import type { Halt } from "./groups.ts";
+import type { StoredHalt } from "./groups.ts";
 
 /** What a node has for jobs that say what they need, and which types it runs: any, while it has not said. */
 export type NodeOffer = ResourcesSpec & { readonly types?: readonly string[] | undefined };
@@ -39,7 +39,7 @@ export type NodeRow = {
   cpuMilli: number;
   memoryMib: number;
   /** As the settings say. */
-  halt: Halt | undefined;
+  halt: StoredHalt | undefined;
   offer: NodeOffer | undefined;
   worker: WorkerRow | undefined;
   readonly rules: NodeRules;

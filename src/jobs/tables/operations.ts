@@ -10,7 +10,7 @@ import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
 
 export const bulkActions = ["pause", "resume", "cancel", "trigger", "redrive"] as const;
-export type BulkAction = (typeof bulkActions)[number];
+export type OperationAction = (typeof bulkActions)[number];
 
 /** All that is named must fit; nothing named is every job. */
 export type Selection = {
@@ -37,7 +37,7 @@ export type BackfillOf = {
 };
 
 export type OperationFields = {
-  readonly action: BulkAction | "backfill";
+  readonly action: OperationAction | "backfill";
   readonly select: Selection;
   /** Jobs a second; undefined for as fast as it goes beside everything else. */
   readonly rate?: number | undefined;
@@ -53,7 +53,7 @@ export type OperationFields = {
   readonly at: string;
 };
 
-export type Operation = OperationFields & {
+export type OperationRow = OperationFields & {
   readonly number: number;
   /** Of the entry that began it: jobs that were made later are none of its. */
   readonly index: number;
@@ -69,7 +69,7 @@ export type Operation = OperationFields & {
 };
 
 export class Operations {
-  readonly rows = new Map<number, Operation>();
+  readonly rows = new Map<number, OperationRow>();
   /** How many have not ended. */
   running = 0;
   /** Jobs that were changed, and refused, in entries that this process applied. Not state. */
@@ -86,12 +86,12 @@ export class Operations {
     return Math.max(index, ...[...this.rows.keys()].map((number) => number + 1));
   }
 
-  put(operation: Operation): void {
+  put(operation: OperationRow): void {
     this.lay(operation);
     this.cold.put(coldKeys.operation(operation.number), utf8Bytes(JSON.stringify(operation)));
   }
 
-  private lay(operation: Operation): void {
+  private lay(operation: OperationRow): void {
     const before = this.rows.get(operation.number);
     this.running += Number(operation.endedAtMs === 0) - Number(before?.endedAtMs === 0);
     this.rows.set(operation.number, operation);
@@ -112,10 +112,10 @@ export class Operations {
 
   /** Load: a row as it was stored. */
   restore(value: Uint8Array): void {
-    this.lay(JSON.parse(utf8Text(value)) as Operation);
+    this.lay(JSON.parse(utf8Text(value)) as OperationRow);
   }
 }
 
-function hasPaused({ action, isDry, done }: Operation): boolean {
+function hasPaused({ action, isDry, done }: OperationRow): boolean {
   return (action === "pause" || action === "resume") && isDry !== true && done > 0;
 }

@@ -5,7 +5,7 @@
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import type { Groups, Halt, QueueSettings } from "./groups.ts";
+import type { Groups, QueueSettings, StoredHalt } from "./groups.ts";
 import type { NodeOffer, NodeRegistry } from "./nodes.ts";
 
 export const settingNames = {
@@ -33,7 +33,7 @@ export type Trouble = { readonly name: string; readonly text: string };
 
 export class Settings {
   /** Of the whole cluster. */
-  halt: Halt | undefined;
+  halt: StoredHalt | undefined;
   /** When the cluster last went on. */
   resumedAtMs = 0;
   private readonly texts = new Map<string, string>();
@@ -102,7 +102,7 @@ export class Settings {
     if (sort === "namespace") this.groups.limit(of, (value as { readonly jobs?: number } | undefined)?.jobs ?? Number.POSITIVE_INFINITY);
     if (sort === "queue") this.groups.set(of, value as QueueSettings | undefined);
     const resumedAtMs = resumedIn(value);
-    const halt = resumedAtMs === 0 ? (value as Halt | undefined) : undefined;
+    const halt = resumedAtMs === 0 ? (value as StoredHalt | undefined) : undefined;
     if (sort === "halt") {
       this.groups.halt(of, halt);
       if (resumedAtMs === 0) this.resumed.delete(of);
@@ -110,7 +110,7 @@ export class Settings {
     }
     if (name === settingNames.halt) Object.assign(this, { halt, resumedAtMs });
     const node = this.nodes.find(of);
-    if (node !== undefined && sort === "drain") node.halt = value as Halt | undefined;
+    if (node !== undefined && sort === "drain") node.halt = value as StoredHalt | undefined;
     if (node !== undefined && sort === "offer") node.offer = value as NodeOffer | undefined;
   }
 

@@ -37,7 +37,7 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   return JSON.stringify({ news, upstream: after && upstreamRuns(state, definition, after, recordOf), secrets, checkpoint });
 }
 
-/** The secrets that a payload refers to, sealed as they are now; a name without one is left out. */
+/** The secrets that a payload refers to, encrypted as they are now; a name without one is left out. */
 function secretsFor(state: State, { specJson }: Definition): Record<string, string> | undefined {
   if (state.secrets === 0 || !utf8Text(specJson).includes('"$secret"')) return undefined;
   const { namespace, payload } = specFrom(specJson);

@@ -1,10 +1,10 @@
 // Owns: the shapes in which jobs that run after each other are shown. Part of views.ts.
 
 import type { CountingEnd } from "../../definition/spec.ts";
-import type { ExecutionStatus, JobStatus } from "./statuses.ts";
+import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
 
 /** The run of the chain's first job that a join has some ends for, but not all. The job is named if it is in the same namespace. */
-export type AwaitedRun = { readonly executionId: string; readonly jobId: string | undefined };
+export type AwaitedRunView = { readonly executionId: string; readonly jobId: string | undefined };
 
 /** One that a job runs after. `isMet`: it has an unused end that counts, for the awaited run if any. `status`: how it ended last. */
 export type UpstreamView = {
@@ -13,16 +13,16 @@ export type UpstreamView = {
   readonly isMet: boolean;
   /** It won't run again unless somebody asks. */
   readonly isOver: boolean;
-  readonly status?: ExecutionStatus | undefined;
+  readonly status?: ExecutionViewStatus | undefined;
 };
 
 export type GraphNode = {
   readonly jobId: string;
-  readonly status: JobStatus | ExecutionStatus;
+  readonly status: JobViewStatus | ExecutionViewStatus;
   /** How its newest execution ended. */
-  readonly lastStatus?: ExecutionStatus | undefined;
+  readonly lastStatus?: ExecutionViewStatus | undefined;
   readonly runningCount: number;
-  readonly awaitedRun?: AwaitedRun | undefined;
+  readonly awaitedRun?: AwaitedRunView | undefined;
 };
 
 /** `more`: jobs that belong to it and are not shown. */

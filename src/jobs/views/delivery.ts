@@ -7,7 +7,7 @@ import { lastErrorOf } from "../apply/messages.ts";
 import type { AlertView } from "../followups.ts";
 import { messageOf } from "../patience.ts";
 import type { State } from "../state.ts";
-import type { Alert } from "../tables/alerts.ts";
+import type { AlertRow } from "../tables/alerts.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -16,7 +16,7 @@ import { executionWaitsFor, jobWaitsFor, rightNodes } from "./waiting.ts";
 type Delivery = Pick<AlertView, "error" | "undelivered" | "late">;
 type Message = { readonly slot: number; readonly news: News };
 
-export function deliveryOf(state: State, job: number, alert: Alert): Delivery {
+export function deliveryOf(state: State, job: number, alert: AlertRow): Delivery {
   const messages = liveMessages(state, job);
   const unsent = [...messages.map(({ news }) => news), ...(alert.events.length === 0 ? [] : [alert])];
   const error = attemptError(state, messages) ?? alert.undelivered?.error ?? letterError(state, job) ?? obstacle(state, job, messages);

@@ -9,7 +9,7 @@ import type { NodeRow } from "../tables/nodes.ts";
 export type Wanted = { readonly tags: readonly string[]; readonly types?: readonly string[] | undefined };
 
 /** So many wait for a slot or a node, and ask for these tags. */
-export type Need = {
+export type WorkerNeed = {
   readonly tags: readonly string[];
   readonly mode: "any" | "all";
   readonly jobType: string;
@@ -30,14 +30,14 @@ export type DemandView = {
 };
 
 /** Whether jobs ask for tags and are content with these; where none are named, whether they ask for none. */
-export function isWanted({ tags, mode, jobType }: Omit<Need, "count">, wanted: Wanted): boolean {
+export function isWanted({ tags, mode, jobType }: Omit<WorkerNeed, "count">, wanted: Wanted): boolean {
   if (wanted.types !== undefined && !wanted.types.includes(jobType)) return false;
   if (tags.length === 0 || wanted.tags.length === 0) return tags.length === wanted.tags.length;
   const has = (tag: string): boolean => wanted.tags.includes(tag);
   return mode === "all" ? tags.every(has) : tags.some(has);
 }
 
-export function needOf({ placement: { tags, mode }, jobType }: ClassSpec): Omit<Need, "count"> {
+export function needOf({ placement: { tags, mode }, jobType }: ClassSpec): Omit<WorkerNeed, "count"> {
   return { tags, mode, jobType };
 }
 

@@ -6,7 +6,7 @@ import type { Turn } from "../past.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
-import type { Operation, Selection } from "../tables/operations.ts";
+import type { OperationRow, Selection } from "../tables/operations.ts";
 
 type Named = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
 
@@ -24,7 +24,7 @@ export function turnsByMany({ operations, principals, clockMs }: State, job: num
   return turns.sort((a, b) => a.atMs - b.atMs);
 }
 
-function hasReached({ isDry, done, index, at, select, action }: Operation, job: number, { jobId, uid, spec }: Named): boolean {
+function hasReached({ isDry, done, index, at, select, action }: OperationRow, job: number, { jobId, uid, spec }: Named): boolean {
   if (isDry === true || done === 0 || uid > index || job >= Number(at)) return false;
   const { status } = select;
   // (M1)

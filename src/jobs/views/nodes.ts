@@ -3,18 +3,18 @@
 
 import { limits } from "../../limits.ts";
 import type { ResourcesSpec } from "../../definition/spec.ts";
-import type { Halt } from "../tables/groups.ts";
+import type { StoredHalt } from "../tables/groups.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 
 /** "draining": it is given nothing new until it is resumed; "leaving": it ends what it runs, and goes. */
 export const nodeStates = ["up", "draining", "leaving", "down"] as const;
-export type NodeState = (typeof nodeStates)[number];
+export type NodeViewState = (typeof nodeStates)[number];
 
 export type NodeView = {
   readonly nodeId: string;
   /** Absent for a member, as in tests. */
   readonly kind?: "member" | "worker" | undefined;
-  readonly state: NodeState;
+  readonly state: NodeViewState;
   readonly session: number;
   readonly slots: number;
   readonly running: number;
@@ -23,14 +23,14 @@ export type NodeView = {
   readonly types?: readonly string[] | undefined;
   readonly version?: string | undefined;
   /** It is given nothing new. */
-  readonly halt?: Halt | undefined;
+  readonly halt?: StoredHalt | undefined;
   /** What it has for jobs that say what they need; undefined while it has not told. And what those have that run there. */
   readonly offer?: ResourcesSpec | undefined;
   readonly reserved?: ResourcesSpec | undefined;
 };
 
 /** `leaving`: those of which the leader has heard that they leave: nothing else tells it. */
-export function nodeState({ id, session, halt }: NodeRow, leaving: readonly string[] = []): NodeState {
+export function nodeState({ id, session, halt }: NodeRow, leaving: readonly string[] = []): NodeViewState {
   if (session === 0) return "down";
   if (leaving.includes(id)) return "leaving";
   return halt === undefined ? "up" : "draining";

@@ -3,7 +3,7 @@
 
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
-import { Queue } from "../tables/groups.ts";
+import { QueueRow } from "../tables/groups.ts";
 import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../views.ts";
 
 /** `waits`: undefined when nobody knows them. `seen`: the queues that are told, and how many run in each; all of them without it. */
@@ -15,11 +15,11 @@ export function queuesIn(
   const { queues } = state.groups;
   const known = seen === undefined ? [...new Set([DEFAULT_QUEUE, ...queues.keys()])] : [...seen.keys()];
   const wanted = name === undefined ? known.filter((each) => each > cursor).sort() : known.filter((each) => each === name);
-  const items = wanted.slice(0, limit).map((each) => show(queues.get(each) ?? new Queue(each), waits, seen?.get(each)));
+  const items = wanted.slice(0, limit).map((each) => show(queues.get(each) ?? new QueueRow(each), waits, seen?.get(each)));
   return wanted.length > limit ? { items, cursor: wanted[limit - 1] } : { items };
 }
 
-function show({ name, settings, halt, ...all }: Queue, waits: Waits | undefined, running = all.running): QueueView {
+function show({ name, settings, halt, ...all }: QueueRow, waits: Waits | undefined, running = all.running): QueueView {
   const own = waits && Object.hasOwn(waits.queues, name) ? waits.queues[name] : undefined;
   const waiting = waits && Math.round(own?.count ?? 0);
   // Nothing waits for nothing; of what waits an older leader tells no reasons.

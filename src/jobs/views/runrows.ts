@@ -5,7 +5,7 @@ import { executionId } from "../../base/token.ts";
 import { endings } from "../history.ts";
 import type { HistoryRow } from "../history.ts";
 import { liveStateNames } from "../tables/livetable.ts";
-import type { ExecutionStatus, RecentRun, RunRows } from "../views.ts";
+import type { ExecutionViewStatus, RecentRun, RunRows } from "../views.ts";
 
 /** Of each: its number, its scheduled time, its status, how long it took or -1. */
 export const RUN_NUMBERS = 4;
@@ -27,7 +27,7 @@ export function runsOf({ idSpace, numbers }: RunRows): RecentRun[] {
     runs.push({
       executionId: sequence === 0 ? "" : executionId(idSpace, sequence),
       scheduledAtMs: numbers[at + 1] as number,
-      status: (endings[status] ?? liveStateNames[status - endings.length]) as ExecutionStatus,
+      status: (endings[status] ?? liveStateNames[status - endings.length]) as ExecutionViewStatus,
       tookMs: tookMs < 0 ? undefined : tookMs,
     });
   }

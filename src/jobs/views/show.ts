@@ -15,14 +15,14 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { liveState, liveStateNames } from "../tables/livetable.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
-import type { ExecutionStatus, ExecutionView, JobStatus, JobView } from "../views.ts";
+import type { ExecutionView, ExecutionViewStatus, JobView, JobViewStatus } from "../views.ts";
 import { executionWaitsFor } from "./waiting.ts";
 
 /** Status of a job in the table: of a one-shot with a live execution, that execution's; of one that may only be redriven, its end's. */
-export function jobStatus(state: State, job: number): JobStatus | ExecutionStatus {
+export function jobStatus(state: State, job: number): JobViewStatus | ExecutionViewStatus {
   const { jobs, live } = state;
   const newest = jobs.liveHead[job] as number;
-  if (jobs.has(job, jobFlags.oneShot) && newest !== 0) return liveStateNames[live.state[newest] as number] as ExecutionStatus;
+  if (jobs.has(job, jobFlags.oneShot) && newest !== 0) return liveStateNames[live.state[newest] as number] as ExecutionViewStatus;
   if (jobs.has(job, jobFlags.held)) return endings[jobs.lastEnding(job)] ?? "completed";
   if (jobs.has(job, jobFlags.paused)) return "paused";
   return jobs.has(job, jobFlags.follows) ? "waiting" : "scheduled";
@@ -65,7 +65,7 @@ export function showEnded(state: State, stored: Uint8Array, last: HistoryRow | u
     createdAtMs: definition.createdAtMs,
     past: definition.past,
     spec: specOf(definition),
-    status: ended.status as JobStatus | ExecutionStatus,
+    status: ended.status as JobViewStatus | ExecutionViewStatus,
     nextDueAtMs: undefined,
     lastScheduledAtMs: present(ended.lastScheduledAtMs),
     revision: ended.revision,
@@ -78,7 +78,7 @@ export function showEnded(state: State, stored: Uint8Array, last: HistoryRow | u
 export function showLive(state: State, slot: number, jobId: string): ExecutionView {
   const { live } = state;
   const token = live.token[slot] as number;
-  const status = liveStateNames[live.state[slot] as number] as ExecutionStatus;
+  const status = liveStateNames[live.state[slot] as number] as ExecutionViewStatus;
   const note = state.cold.get(coldKeys.note(live.sequence[slot] as number));
   const started = state.occupies(slot);
   return {
@@ -101,7 +101,7 @@ export function showLive(state: State, slot: number, jobId: string): ExecutionVi
 }
 
 export function showRecord(state: State, row: HistoryRow, jobId: string): ExecutionView {
-  const status = endings[row.ending] as ExecutionStatus;
+  const status = endings[row.ending] as ExecutionViewStatus;
   const note = row.note === "" ? undefined : row.note;
   const isRange = row.sequence === 0;
   return {

@@ -13,8 +13,8 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { Edge } from "../tables/linkrows.ts";
-import type { ExecutionStatus, WaitingFor } from "../views.ts";
-import type { AwaitedRun, UpstreamView } from "./chainviews.ts";
+import type { ExecutionViewStatus, WaitingFor } from "../views.ts";
+import type { AwaitedRunView, UpstreamView } from "./chainviews.ts";
 
 /** `job`: 0 of one that has ended. */
 export function upstreamsOf(state: State, job: number, { schedule }: JobSpec): UpstreamView[] | undefined {
@@ -30,7 +30,7 @@ export function upstreamsOf(state: State, job: number, { schedule }: JobSpec): U
   });
 }
 
-function lastStatusOf(state: State, job: number, jobId: string): ExecutionStatus | undefined {
+function lastStatusOf(state: State, job: number, jobId: string): ExecutionViewStatus | undefined {
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
   return endings[ended === undefined ? state.jobs.lastEnding(job) : lastEndingOf(ended)];
 }
@@ -58,7 +58,7 @@ function awaitedNumber({ links }: State, job: number): number {
   return Math.max(...links.edgesOf(job).map(({ ends }) => ends.at(-1)?.to ?? 0));
 }
 
-export function awaitedRunOf(state: State, job: number): AwaitedRun | undefined {
+export function awaitedRunOf(state: State, job: number): AwaitedRunView | undefined {
   const run = awaitedNumber(state, job);
   if (run === 0) return undefined;
   const first = state.links.followerOf(job)?.chain?.first ?? "";

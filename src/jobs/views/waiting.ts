@@ -9,7 +9,7 @@ import { ownMax } from "../../definition/spec.ts";
 import type { ClassSpec, PlacementSpec, ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import type { ShardClass } from "../tables/classes.ts";
-import type { Halt } from "../tables/groups.ts";
+import type { StoredHalt } from "../tables/groups.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
@@ -99,7 +99,7 @@ function obstacleText({ settings: { halt } }: State, { queue, key, spec }: Shard
 }
 
 /** "paused by alice: backup". */
-export function haltText(word: string, halt: Halt | undefined): string {
+export function haltText(word: string, halt: StoredHalt | undefined): string {
   if (halt === undefined) return word;
   return `${word} by ${halt.by}${halt.reason === "" ? "" : `: ${halt.reason}`}`;
 }

@@ -2,13 +2,13 @@
 // (A1) What a container wrote is not believed: a size is held against its bound before anything is read.
 
 import { limits } from "../../limits.ts";
-import type { Written } from "../written.ts";
+import type { WrittenText } from "../written.ts";
 
 /** Without a text it is a folder. */
-export type Entry = { readonly name: string; readonly mode: number; readonly text?: string };
+export type ArchiveEntry = { readonly name: string; readonly mode: number; readonly text?: string };
 
 /** The first file of an archive; `changed` differs once it was written to again. */
-export type Found = { readonly written: Written; readonly changed: string };
+export type ArchivedFile = { readonly written: WrittenText; readonly changed: string };
 
 const BLOCK = 512;
 /** Where the fields of a header begin, and their lengths. */
@@ -21,7 +21,7 @@ const FOLDER = "5";
 /** These have something to say of the entry behind them. */
 const ADDITIONS: ReadonlySet<string> = new Set(["x", "g", "L", "K"]);
 
-export function archiveOf(entries: readonly Entry[]): Buffer {
+export function archiveOf(entries: readonly ArchiveEntry[]): Buffer {
   const blocks = entries.flatMap(({ name, mode, text }) => {
     const content = Buffer.from(text ?? "");
     return [headerOf(name, mode, text === undefined ? FOLDER : FILE, content.length), content, Buffer.alloc(padding(content.length))];
@@ -50,7 +50,7 @@ function padding(size: number): number {
 }
 
 /** `archive` may end behind what is read of it. Undefined when there is nothing in it. */
-export function firstFileIn(archive: Buffer): Found | undefined {
+export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
   let longSize: string | undefined;
   for (let at = 0; at + BLOCK <= archive.length;) {
     const field = (name: keyof typeof fields): string => {
@@ -73,7 +73,7 @@ export function firstFileIn(archive: Buffer): Found | undefined {
 }
 
 /** (A1) */
-function textAt(archive: Buffer, at: number, type: string, size: number): Written {
+function textAt(archive: Buffer, at: number, type: string, size: number): WrittenText {
   if (type !== FILE) return { problem: "is no file" };
   if (!(size <= limits.responseMaxBytes)) return { problem: `has ${size} bytes` };
   if (at + size > archive.length) return { problem: "cannot be read to its end" };

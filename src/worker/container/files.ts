@@ -6,9 +6,9 @@ import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
 import { resultOmitted } from "../kept.ts";
 import type { OwnFiles } from "../shell/environment.ts";
-import { Progress, resultIn, textOfCheckpoint } from "../written.ts";
+import { ProgressSaver, resultIn, textOfCheckpoint } from "../written.ts";
 import { archiveOf, firstFileIn } from "./archive.ts";
-import type { Found } from "./archive.ts";
+import type { ArchivedFile } from "./archive.ts";
 import { EngineError } from "./engine.ts";
 import type { Engine } from "./engine.ts";
 import { reasonOf } from "./failures.ts";
@@ -26,7 +26,7 @@ export class ContainerFiles {
   private readonly engine: Engine;
   private readonly container: string;
   private readonly context: RunContext;
-  private readonly progress: Progress;
+  private readonly progress: ProgressSaver;
   private seen: string | undefined;
   private looking: Promise<void> = Promise.resolve();
 
@@ -34,7 +34,7 @@ export class ContainerFiles {
     this.engine = engine;
     this.container = container;
     this.context = context;
-    this.progress = new Progress(context);
+    this.progress = new ProgressSaver(context);
   }
 
   /** Before the container starts. */
@@ -78,7 +78,7 @@ export class ContainerFiles {
   }
 
   /** Undefined when there is none. */
-  private async read(path: string): Promise<Found | undefined> {
+  private async read(path: string): Promise<ArchivedFile | undefined> {
     try {
       const maxBytes = 2 * limits.responseMaxBytes; // with what an archive says besides
       return firstFileIn(await this.engine.beginningOf(`/containers/${this.container}/archive`, { query: { path } }, maxBytes));
@@ -89,6 +89,6 @@ export class ContainerFiles {
   }
 }
 
-function stampOf(found: Found | undefined): string {
+function stampOf(found: ArchivedFile | undefined): string {
   return JSON.stringify(found);
 }

@@ -6,7 +6,7 @@ import type { OutputSink } from "../executor.ts";
 const HEAD_BYTES = 8;
 const STDERR = 2;
 
-export class Frames {
+export class OutputDemuxer {
   private readonly output: OutputSink;
   private readonly head = Buffer.alloc(HEAD_BYTES);
   private headBytes = 0;

@@ -13,9 +13,9 @@ import type { Environment } from "../shell/environment.ts";
 import { placeIn } from "../templates.ts";
 
 export type Mount = { readonly source: string; readonly target: string; readonly isReadOnly: boolean };
-export type Login = { readonly user: string; readonly password: string };
+export type RegistryLogin = { readonly user: string; readonly password: string };
 
-export type Order = {
+export type ContainerOrder = {
   readonly image: string;
   /** That of the image when undefined. */
   readonly command: readonly string[] | undefined;
@@ -24,7 +24,7 @@ export type Order = {
   readonly memoryMib: number | undefined;
   readonly cpu: number | undefined;
   /** Undefined for one that is only checked. */
-  readonly login: Login | undefined;
+  readonly login: RegistryLogin | undefined;
 };
 
 const PART = "[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*";
@@ -38,7 +38,7 @@ export function checkOrder(payload: unknown, isAlert = false): void {
   if (isAlert) refuseTold(payload);
 }
 
-export function parseOrder(payload: unknown, secretOf?: SecretOf): Order {
+export function parseOrder(payload: unknown, secretOf?: SecretOf): ContainerOrder {
   const { image, command, env = {}, mounts = [], memory_mb, cpu, registry } = payloadFields(payload, "container");
   if (image === undefined) throw unprocessable("payload.image", "name the image to run, like ghcr.io/acme/resize:3");
   return {
@@ -108,7 +108,7 @@ function numberIn(value: unknown, field: string, low: number, high: number, step
 }
 
 /** A password is never in a payload itself. */
-function parseLogin(value: unknown, secretOf: SecretOf | undefined): Login | undefined {
+function parseLogin(value: unknown, secretOf: SecretOf | undefined): RegistryLogin | undefined {
   const field = "payload.registry";
   if (typeof value !== "object") throw unprocessable(field, 'expected a secret with user:password, like {"$secret": "ghcr"}');
   const text = textOf(revealed(value, field, secretOf ?? uncheckedSecret), field);

@@ -1,5 +1,5 @@
 // Owns: whose a container is, as its labels say, and removing those that nobody watches any more (H6h).
-// (W1) Only what is surely left behind is removed: what has the mark of this data directory, which one process has at a time, before that
+// (W1) Only what is surely left behind is removed: what has the id of this data directory, which one process has at a time, before that
 //      process starts anything; and what a process made that was seen from here and has ended. Others share the engine.
 
 import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
@@ -16,16 +16,16 @@ const OWNER = "pawl.owner";
 const MAKER = "pawl.process";
 const EXECUTION = "pawl.execution";
 
-export function randomMark(system: System): string {
+export function randomId(system: System): string {
   return Math.floor(system.random() * 2 ** 48).toString(16).padStart(12, "0");
 }
 
-/** The mark of a data directory is drawn once and stays in it. */
+/** The id of a data directory is drawn once and stays in it. */
 export function ownerIn(dataDir: string, system: System): Owner {
   const file = join(dataDir, "containers");
   // A full disk may have left the file empty.
   const isDrawn = existsSync(file) && statSync(file).size > 0;
-  if (!isDrawn) writeFileSync(file, randomMark(system) + randomMark(system), { mode: 0o600, flush: true });
+  if (!isDrawn) writeFileSync(file, randomId(system) + randomId(system), { mode: 0o600, flush: true });
   return { id: readFileSync(file, "utf8").trim(), maker: makerOf(process.pid) ?? "" };
 }
 
@@ -61,7 +61,7 @@ type Listed = { readonly Id: string; readonly Labels: Labels | null };
 
 /**
  * To be called before `own` starts anything. Returns the executions whose containers were removed. `mayBeCopy`: the directory may be a
- * copy of one that a running node uses, with the same mark.
+ * copy of one that a running node uses, with the same id.
  */
 export async function removeLeft(engine: Engine, own: Owner, mayBeCopy = false): Promise<string[]> {
   const filters = JSON.stringify({ label: [OWNER] });

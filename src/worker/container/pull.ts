@@ -4,10 +4,10 @@
 import type { RunContext } from "../executor.ts";
 import type { Engine } from "./engine.ts";
 import { EngineError, linesOf } from "./engine.ts";
-import type { Login } from "./order.ts";
+import type { RegistryLogin } from "./order.ts";
 
 /** Resolves when it is there. Throws EngineError; ends at once when the attempt does. */
-export async function pull(engine: Engine, image: string, login: Login | undefined, context: RunContext): Promise<void> {
+export async function pull(engine: Engine, image: string, login: RegistryLogin | undefined, context: RunContext): Promise<void> {
   context.output.write("log", `info pulling ${image}\n`);
   const { name, tag } = partsOf(image);
   const headers = login === undefined ? undefined : { "x-registry-auth": loginText(login, name) };
@@ -30,7 +30,7 @@ export function partsOf(image: string): { readonly name: string; readonly tag: s
 }
 
 /** For the registry that the image is named after; without one that is Docker's own. */
-function loginText({ user, password }: Login, name: string): string {
+function loginText({ user, password }: RegistryLogin, name: string): string {
   const [host = ""] = name.split("/");
   const isHost = name.includes("/") && (/[.:]/.test(host) || host === "localhost");
   const login = { username: user, password, serveraddress: isHost ? host : "https://index.docker.io/v1/" };

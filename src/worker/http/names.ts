@@ -36,13 +36,13 @@ type Apart = { names: NamesApart | undefined; isReady: boolean; hanging: number 
 const OWN_MAX = 4;
 const POOL_THREADS_DEFAULT = 4;
 
-export function systemNames(system: System): Names {
+export function systemNames(system: System): NameResolver {
   const threads = Number(process.env["UV_THREADPOOL_SIZE"]) || POOL_THREADS_DEFAULT;
   const ownMax = Math.min(OWN_MAX, Math.floor((threads + 1) / 2));
-  return new Names({ system, resolve: dns.lookup, ownMax, startApart: startNamesApart });
+  return new NameResolver({ system, resolve: dns.lookup, ownMax, startApart: startNamesApart });
 }
 
-export class Names {
+export class NameResolver {
   private readonly options: NamesOptions;
   private readonly pending = new Map<string, Lookup>();
   /** Not begun yet, oldest first; some may be given up already. */

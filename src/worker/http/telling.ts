@@ -6,13 +6,13 @@ import type { Service } from "../../base/alertservices.ts";
 import { limits } from "../../limits.ts";
 import type { Briefing } from "../briefing.ts";
 import { detailedText, discordStyle, plainStyle, slackStyle } from "../details.ts";
-import type { Style } from "../details.ts";
+import type { TextStyle } from "../details.ts";
 import { isJson } from "../request.ts";
 import { cutTo, messageForm } from "../news.ts";
 import { Template, wordsOf } from "../templates.ts";
-import type { Words } from "../templates.ts";
+import type { TemplateValues } from "../templates.ts";
 
-const styles: Readonly<Record<Service, Style>> = { slack: slackStyle, teams: plainStyle, discord: discordStyle, pagerduty: plainStyle };
+const styles: Readonly<Record<Service, TextStyle>> = { slack: slackStyle, teams: plainStyle, discord: discordStyle, pagerduty: plainStyle };
 
 /** The payload of the job with its places filled; without a body of its own it sends all that there is to tell. */
 export function toldPayload(payload: unknown, news: Briefing, executionId: string): unknown {
@@ -33,7 +33,7 @@ export function toldPayload(payload: unknown, news: Briefing, executionId: strin
  * A body that Pawl wrote for a service gets the details in place of the short text. A user's own body for Discord may put the text in a
  * code block, where escapes would show, so only its links are broken up.
  */
-function wordsFor(url: string, body: unknown, news: Briefing, words: Words): Words {
+function wordsFor(url: string, body: unknown, news: Briefing, words: TemplateValues): TemplateValues {
   const key = (body as { readonly routing_key?: unknown } | null | undefined)?.routing_key;
   const service = (Object.keys(styles) as Service[]).find((name) => isDeepStrictEqual(body, serviceBodies[name](key)));
   if (service !== undefined) return { ...words, text: detailedText(news, styles[service]) };

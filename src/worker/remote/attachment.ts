@@ -1,10 +1,10 @@
 // Owns: the worker's end of its attachment to the cluster: its lease, what it runs, and results until they are in the log. The connection
-// itself is line.ts's, the other end cluster/gate.ts's. Pure but for the clock that it is handed: simulated workers use it too.
-// (T1) It obeys only the connection of its last hello, from the moment it says it: what an earlier gate still sends starts nothing.
+// itself is line.ts's, the other end cluster/attachedworkers.ts's. Pure but for the clock that it is handed: simulated workers use it too.
+// (T1) It obeys only the connection of its last hello, from the moment it says it: what an earlier member still sends starts nothing.
 // (T2) Its lease counts from when it sent the beat that was answered, by its own clock: it lapses before the leader's does. Without one
 //      nothing begins; what runs goes on (H6, H7).
-// (T3) What it runs, and each result that the cluster has not taken down, is told to every new gate.
-// (T4) A gate that says nothing, or what cannot be, is left for another one.
+// (T3) What it runs, and each result that the cluster has not taken down, is told to every new member.
+// (T4) A member that says nothing, or what cannot be, is left for another one.
 // (T5) What is not its own any more it ends: all, when somebody else has its name, or when it comes to another cluster, which counts from
 //      the beginning.
 // (T6) Where its work is to be left alone for long, it says at once what has reached it: the rest is not (dispatch/unconfirmed.ts).
@@ -12,7 +12,7 @@
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
-import type { GateFrame, Hello, Refusal, WorkerFrame } from "./messages.ts";
+import type { AttachRefusal, MemberFrame, WorkerFrame, WorkerHello } from "./messages.ts";
 
 export type AttachmentIo = {
   /** On the present connection. */
@@ -21,8 +21,8 @@ export type AttachmentIo = {
   stop(batch: StopBatch): void;
   /** It belongs to this cluster now, whose members are these. */
   welcomed(clusterId: string, servers: readonly string[]): void;
-  refused(refusal: Refusal): void;
-  /** The gate is silent: another one is to be asked (T4). */
+  refused(refusal: AttachRefusal): void;
+  /** The member is silent: another one is to be asked (T4). */
   silent(): void;
 };
 
@@ -32,12 +32,12 @@ type Ended = {
   readonly startAtMs: number;
   readonly endAtMs: number;
   readonly retryAtMs: number;
-  readonly error: string | undefined;
+  readonly text: string | undefined;
 };
 
 export class Attachment {
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
-  private readonly about: Omit<Hello, "turn" | "newest" | "held">;
+  private readonly about: Omit<WorkerHello, "turn" | "newest" | "held">;
   private readonly io: AttachmentIo;
   /** Tokens by the numbers of their executions, and results by token. */
   private readonly running = new Map<number, number>();
@@ -51,7 +51,7 @@ export class Attachment {
   private heardAtMs = 0;
   private leaving = false;
 
-  constructor(about: Omit<Hello, "turn" | "newest" | "held">, system: Pick<System, "monotonicMs" | "wallMs">, io: AttachmentIo) {
+  constructor(about: Omit<WorkerHello, "turn" | "newest" | "held">, system: Pick<System, "monotonicMs" | "wallMs">, io: AttachmentIo) {
     this.about = about;
     this.system = system;
     this.io = io;
@@ -91,7 +91,7 @@ export class Attachment {
   beat(): void {
     if (!this.isConnected) return;
     const nowMs = this.system.monotonicMs();
-    if (nowMs - this.heardAtMs > (this.isWelcome ? limits.workerGateSilenceMs : limits.workerWelcomeMs)) return this.io.silent(); // (T4)
+    if (nowMs - this.heardAtMs > (this.isWelcome ? limits.workerMemberSilenceMs : limits.workerWelcomeMs)) return this.io.silent(); // (T4)
     this.io.send({ kind: "beat", atMs: nowMs, wallMs: this.system.wallMs(), leaving: this.leaving, newest: this.newest });
   }
 
@@ -101,7 +101,7 @@ export class Attachment {
     this.beat();
   }
 
-  received(frame: GateFrame): void {
+  received(frame: MemberFrame): void {
     switch (frame.kind) {
       case "welcome":
         this.isWelcome = true;
@@ -162,7 +162,7 @@ export class Attachment {
       this.running.delete(sequence);
       this.ended.set(token, {
         sequence, outcome: batch.outcomes[i] as number, startAtMs: batch.startAtMs[i] as number, endAtMs: batch.endAtMs[i] as number,
-        retryAtMs: batch.retryAtMs?.[i] ?? 0, error: batch.errors?.[i],
+        retryAtMs: batch.retryAtMs?.[i] ?? 0, text: batch.texts?.[i],
       });
     }
     if (this.isConnected) this.io.send({ kind: "results", batch });
@@ -179,6 +179,6 @@ function batchOf(rows: readonly (readonly [token: number, row: Ended])[]): Resul
     startAtMs: column(({ startAtMs }) => startAtMs),
     endAtMs: column(({ endAtMs }) => endAtMs),
     retryAtMs: column(({ retryAtMs }) => retryAtMs),
-    errors: rows.map(([, { error }]) => error),
+    texts: rows.map(([, { text }]) => text),
   };
 }

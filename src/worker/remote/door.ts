@@ -1,6 +1,6 @@
 // Owns: what the connections of workers need of the node behind them, as api/workersockets.ts is handed it.
 
-import type { Progress } from "../../jobs/about.ts";
+import type { SavedProgress } from "../../jobs/about.ts";
 import type { Investigate } from "../briefing.ts";
 import type { OutputSink } from "../executor.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
@@ -11,9 +11,9 @@ export interface WorkerDoor {
   tell(messages: readonly FromWorker[]): void;
   /** `take` hears what is for workers, `heard` that somebody says an attempt is alive. */
   listen(take: (messages: readonly ToWorker[]) => void, heard: (executionId: string, token: number) => void): void;
-  openSecret(namespace: string, name: string, sealed: string): string | undefined;
+  openSecret(namespace: string, name: string, ciphertext: string): string | undefined;
   /** Resolves when a majority has it. */
-  save(executionId: string, token: number, progress: Progress): Promise<void>;
+  save(executionId: string, token: number, progress: SavedProgress): Promise<void>;
   output(executionId: string, attempt: number): OutputSink;
   readonly investigate: Investigate;
 }

@@ -8,7 +8,7 @@ import type { ClientOptions } from "ws";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
-import type { Refusal, WorkerFrame } from "./messages.ts";
+import type { AttachRefusal, WorkerFrame } from "./messages.ts";
 import { encodeWorkerFrame } from "./wire.ts";
 
 export type LineOptions = {
@@ -53,7 +53,7 @@ export interface LineUser {
 const WARNINGS_MAX = 16;
 const PATH = "/api/v1/workers/connect";
 
-export class GateLine {
+export class MemberLine {
   private readonly options: LineOptions;
   private readonly user: LineUser;
   private told: readonly string[] = [];
@@ -88,7 +88,7 @@ export class GateLine {
     let socket: Socket;
     try {
       socket = dial(new URL(PATH, server.replace(/^http/, "ws")), {
-        headers: { authorization: `Bearer ${this.options.token()}` }, perMessageDeflate: false, maxPayload: limits.gateFrameMaxBytes,
+        headers: { authorization: `Bearer ${this.options.token()}` }, perMessageDeflate: false, maxPayload: limits.memberFrameMaxBytes,
         handshakeTimeout: limits.workerWelcomeMs, ...(ca === undefined ? {} : { ca }),
       });
     } catch (error) {
@@ -136,7 +136,7 @@ export class GateLine {
   }
 
   /** (L2) */
-  refused({ code, text }: Refusal): void {
+  refused({ code, text }: AttachRefusal): void {
     if (code === "invalid") {
       void this.close();
       return this.user.failed(new PawlError(code, text));
@@ -150,7 +150,7 @@ export class GateLine {
   }
 
   /** To another member, now. */
-  leaveGate(why = "it says nothing any more"): void {
+  leaveMember(why = "it says nothing any more"): void {
     const { socket } = this;
     this.socket = undefined;
     socket?.terminate();

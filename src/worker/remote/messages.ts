@@ -1,21 +1,21 @@
-// Owns: what a worker that is no member, its gate and the core behind that gate say to each other. How it looks on the connection is
-// wire.ts's, when it is said cluster/gate.ts's and attachment.ts's.
+// Owns: what a remote worker, the member it is attached to, and that member's core say to each other. How it looks on the connection is
+// wire.ts's, when it is said cluster/attachedworkers.ts's and attachment.ts's.
 
 import type { ErrorCode } from "../../base/errors.ts";
-import type { Progress } from "../../jobs/about.ts";
+import type { SavedProgress } from "../../jobs/about.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
 import type { Findings } from "../briefing.ts";
 import type { OutputStream } from "../executor.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 
 /** What a worker says of itself when it attaches itself; `held`: what runs there, and what has ended and is not in the log yet. */
-export type Hello = Omit<AttachFields, "connection" | "replaces"> & {
+export type WorkerHello = Omit<AttachFields, "connection" | "replaces"> & {
   /** To which it was attached before: what it holds is of that one. */
   readonly cluster?: string | undefined;
 };
 
 /** Why a worker may not attach itself. */
-export type Refusal = {
+export type AttachRefusal = {
   /** conflict: its name is that of somebody else, who has its work too. */
   readonly code: "conflict" | "capacity" | "upgrade_pending" | "overloaded" | "invalid";
   readonly text: string;
@@ -26,7 +26,7 @@ export type Refusal = {
 type Of<T> = { readonly connection: number } & T;
 
 export type FromWorker =
-  | Of<{ readonly kind: "hello"; readonly hello: Hello }>
+  | Of<{ readonly kind: "hello"; readonly hello: WorkerHello }>
   | Of<Beat>
   | Of<{ readonly kind: "results"; readonly batch: ResultBatch }>
   /** `isOver`: the process ends now; else only the connection has ended. */
@@ -39,7 +39,7 @@ export type Beat = {
 
 export type ToWorker =
   | Of<{ readonly kind: "welcome"; readonly clusterId: string }>
-  | Of<{ readonly kind: "refused"; readonly refusal: Refusal }>
+  | Of<{ readonly kind: "refused"; readonly refusal: AttachRefusal }>
   | Of<Lease>
   | Of<{ readonly kind: "start"; readonly batch: StartBatch }>
   | Of<{ readonly kind: "stop"; readonly batch: StopBatch }>
@@ -53,12 +53,12 @@ type Forget = { readonly kind: "forget"; readonly tokens: readonly number[] };
 // What the connection carries.
 
 export type WorkerFrame =
-  | { readonly kind: "hello"; readonly hello: Hello }
+  | { readonly kind: "hello"; readonly hello: WorkerHello }
   | Beat
   | { readonly kind: "results"; readonly batch: ResultBatch }
   | OutputFrame
   /** How far an attempt has got; answered by "saved" with the same id. */
-  | ({ readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number } & Progress)
+  | ({ readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number } & SavedProgress)
   /** For an alert that runs here; answered by "findings" with the same id. A member that doesn't offer it would refuse the worker. */
   | { readonly kind: "investigate"; readonly id: number; readonly executionId: string; readonly withinMs: number }
   /** The process ends now. */
@@ -72,10 +72,10 @@ export type OutputFrame = {
   readonly data: Uint8Array;
 };
 
-export type GateFrame =
+export type MemberFrame =
   /** `servers`: the API addresses of all members. `investigates`: it takes "investigate". */
   | { readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[]; readonly investigates?: true }
-  | { readonly kind: "refused"; readonly refusal: Refusal }
+  | { readonly kind: "refused"; readonly refusal: AttachRefusal }
   | Lease
   /** Its notAfterMs is how many milliseconds are left. */
   | { readonly kind: "start"; readonly batch: StartBatch }

@@ -2,14 +2,14 @@
 
 import type { ErrorCode } from "../../base/errors.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
-import type { GateFrame, Hello, OutputFrame, WorkerFrame } from "./messages.ts";
+import type { MemberFrame, OutputFrame, WorkerFrame, WorkerHello } from "./messages.ts";
 
 export type ThreadOptions = {
   readonly servers: readonly string[];
   readonly token: string;
   readonly tokenFile: string | undefined;
   readonly ca: string | undefined;
-  readonly about: Omit<Hello, "birth" | "turn" | "newest" | "held">;
+  readonly about: Omit<WorkerHello, "birth" | "turn" | "newest" | "held">;
 };
 
 export type ToThread =
@@ -26,7 +26,7 @@ export type FromThread =
   | { readonly kind: "attached"; readonly clusterId: string }
   | { readonly kind: "start"; readonly batch: StartBatch }
   | { readonly kind: "stop"; readonly batch: StopBatch }
-  | Extract<GateFrame, { kind: "saved" | "heard" | "findings" }>
+  | Extract<MemberFrame, { kind: "saved" | "heard" | "findings" }>
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }
   | { readonly kind: "failed"; readonly code: ErrorCode; readonly message: string }

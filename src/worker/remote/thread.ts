@@ -7,11 +7,11 @@ import { tokenInFile } from "../../config/admin-token.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
 import { Attachment } from "./attachment.ts";
-import { GateLine } from "./line.ts";
-import type { GateFrame } from "./messages.ts";
+import { MemberLine } from "./line.ts";
+import type { MemberFrame } from "./messages.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./port.ts";
 import { UnheardOutputs } from "./unheard.ts";
-import { decodeGateFrame } from "./wire.ts";
+import { decodeMemberFrame } from "./wire.ts";
 
 const { servers, token, tokenFile, ca, about } = workerData as ThreadOptions;
 const post = (message: FromThread): void => parentPort?.postMessage(message);
@@ -20,7 +20,7 @@ const BIRTHS = 2 ** 48 - 1;
 /** Whether the present member has offered to find out about failed runs. */
 let investigates = false;
 
-const line = new GateLine({
+const line = new MemberLine({
   servers, ca, system: realSystem, token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)),
 }, {
   connected: () => attachment.connected(),
@@ -52,16 +52,16 @@ const attachment = new Attachment({ ...about, birth: 1 + Math.floor(realSystem.r
     post({ kind: "attached", clusterId });
   },
   refused: (refusal) => line.refused(refusal),
-  silent: () => line.leaveGate(),
+  silent: () => line.leaveMember(),
 });
 
-/** A gate that cannot be understood is left for another one: that must not end the program in which this worker runs. */
-function readable(data: Uint8Array): GateFrame | undefined {
+/** A member that cannot be understood is left for another one: that must not end the program in which this worker runs. */
+function readable(data: Uint8Array): MemberFrame | undefined {
   try {
-    return decodeGateFrame(data);
+    return decodeMemberFrame(data);
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
-    line.leaveGate(error.message);
+    line.leaveMember(error.message);
     return undefined;
   }
 }

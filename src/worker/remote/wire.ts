@@ -1,4 +1,4 @@
-// Owns: how a worker and its gate write down what they say: a byte for its kind, then JSON, or columns where there may be thousands a
+// Owns: how a worker and its member write down what they say: a byte for its kind, then JSON, or columns where there may be thousands a
 // second.
 // (R1) What does not read is refused whole: neither end trusts the other.
 // (R2) Starts are cut into frames that a slow line carries without holding up a lease for long.
@@ -8,7 +8,7 @@ import { PawlError } from "../../base/errors.ts";
 import { ResultCursor, ResultWriter, resultsAreWhole } from "../../jobs/items.ts";
 import { outputStreams } from "../executor.ts";
 import type { ResultBatch, StartBatch } from "../types.ts";
-import type { GateFrame, WorkerFrame } from "./messages.ts";
+import type { MemberFrame, WorkerFrame } from "./messages.ts";
 
 const kinds = {
   hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6, investigate: 7,
@@ -65,7 +65,7 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
 }
 
 /** In several frames where there is much to start (R2). */
-export function encodeGateFrame(frame: GateFrame): Uint8Array[] {
+export function encodeMemberFrame(frame: MemberFrame): Uint8Array[] {
   if (frame.kind === "start") return startFrames(frame.batch);
   const out = new ByteWriter(64);
   out.u8(kinds[frame.kind]);
@@ -75,7 +75,7 @@ export function encodeGateFrame(frame: GateFrame): Uint8Array[] {
   return [out.take()];
 }
 
-export function decodeGateFrame(data: Uint8Array): GateFrame {
+export function decodeMemberFrame(data: Uint8Array): MemberFrame {
   return readable(() => {
     const input = new ByteReader(data);
     const kind = names.get(input.u8());
@@ -92,7 +92,7 @@ export function decodeGateFrame(data: Uint8Array): GateFrame {
       case "saved":
       case "heard":
       case "findings":
-        return { ...(JSON.parse(input.string()) as GateFrame), kind } as GateFrame;
+        return { ...(JSON.parse(input.string()) as MemberFrame), kind } as MemberFrame;
       default:
         throw unreadable();
     }
@@ -118,11 +118,11 @@ function finite(value: number): number {
   return value;
 }
 
-function resultItems({ count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, errors }: ResultBatch): Uint8Array {
+function resultItems({ count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts }: ResultBatch): Uint8Array {
   const writer = new ResultWriter();
   for (let i = 0; i < count; i++) {
     const [sequence, token, outcome] = [sequences[i] as number, tokens[i] as number, outcomes[i] as number];
-    writer.add(sequence, token, outcome, startAtMs[i] as number, endAtMs[i] as number, retryAtMs?.[i] ?? 0, errors?.[i] ?? "");
+    writer.add(sequence, token, outcome, startAtMs[i] as number, endAtMs[i] as number, retryAtMs?.[i] ?? 0, texts?.[i] ?? "");
   }
   return writer.take();
 }
@@ -132,14 +132,14 @@ function resultsIn(items: Uint8Array): ResultBatch {
   const rows: [number, number, number, number, number, number, string][] = [];
   const item = new ResultCursor(items);
   while (item.next()) {
-    const { sequence, token, outcome, startAtMs, endAtMs, retryAtMs, error } = item;
+    const { sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text } = item;
     for (const time of [token, startAtMs, endAtMs, retryAtMs]) if (finite(time) < 0) throw unreadable();
-    rows.push([sequence, token, outcome, startAtMs, endAtMs, retryAtMs, error]);
+    rows.push([sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text]);
   }
   const column = (at: 0 | 1 | 3 | 4 | 5): Float64Array => Float64Array.from(rows, (row) => row[at]);
   const [sequences, tokens, startAtMs, endAtMs, retryAtMs] = [column(0), column(1), column(3), column(4), column(5)];
   const outcomes = Uint8Array.from(rows, (row) => row[2]);
-  return { count: rows.length, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, errors: rows.map((row) => row[6]) };
+  return { count: rows.length, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts: rows.map((row) => row[6]) };
 }
 
 /** Each frame has the batch's head, then some of its starts. */

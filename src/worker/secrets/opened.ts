@@ -2,11 +2,11 @@
 
 import type { OutputSink, RunOutcome } from "../executor.ts";
 import { unprocessable } from "../payload.ts";
-import type { Vault } from "../vault.ts";
+import type { Vault } from "./vault.ts";
 import { Mask, MaskedOutput } from "./mask.ts";
 import type { SecretOf } from "./references.ts";
 
-export type SealedSecrets = { readonly namespace: string; readonly sealed: Readonly<Record<string, string>> };
+export type EncryptedSecrets = { readonly namespace: string; readonly sealed: Readonly<Record<string, string>> };
 
 export class OpenedSecrets {
   readonly output: MaskedOutput;
@@ -15,10 +15,10 @@ export class OpenedSecrets {
   private readonly values = new Map<string, string>();
   private readonly unreadable = new Set<string>();
 
-  constructor({ namespace, sealed }: SealedSecrets, vault: Pick<Vault, "open">, output: OutputSink) {
+  constructor({ namespace, sealed }: EncryptedSecrets, vault: Pick<Vault, "decrypt">, output: OutputSink) {
     this.namespace = namespace;
     for (const [name, text] of Object.entries(sealed)) {
-      const value = vault.open(namespace, name, text);
+      const value = vault.decrypt(namespace, name, text);
       if (value === undefined) this.unreadable.add(name);
       else this.values.set(name, value);
     }

@@ -1,6 +1,6 @@
 // Owns: control groups (version 2 of Linux), one for each run of a command, where this process may make them. Nothing leaves one by
 // itself, and all of it ends in one step. Where there are none, family.ts finds what it can.
-// (C1) Whether there are any is tried once, with a real process. What fails later fails quietly: processes are then found by their marks.
+// (C1) A real process tests once whether there are any. Later failures are silent: processes are then found by their environment.
 
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
@@ -103,7 +103,7 @@ function ownGroup(): string | undefined {
   try {
     const inside = /^0::(.*)$/m.exec(fs.readFileSync("/proc/self/cgroup", "utf8"))?.[1];
     const mounts = fs.readFileSync("/proc/self/mountinfo", "utf8").split("\n").map((line) => line.split(" "));
-    // number, parent, device, root, where, options, tags..., "-", type
+    // number, parent, device, root, where, options, ids..., "-", type
     const mount = mounts.find((fields) => fields[fields.indexOf("-") + 1] === "cgroup2");
     if (inside === undefined || mount === undefined) return undefined;
     const [, , , root = "/", where = ""] = mount;

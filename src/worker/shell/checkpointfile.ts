@@ -5,14 +5,14 @@ import fs from "node:fs";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { RunContext } from "../executor.ts";
-import { Progress, textOfCheckpoint } from "../written.ts";
-import type { Account } from "./gate.ts";
+import { ProgressSaver, textOfCheckpoint } from "../written.ts";
+import type { Account } from "../../base/children.ts";
 import { readOwnFile } from "./ownfile.ts";
 
 export class CheckpointFile {
   readonly name: string;
   private readonly checkpoint: string | undefined;
-  private readonly progress: Progress;
+  private readonly progress: ProgressSaver;
   private readonly system: System;
   private readonly account: Account | undefined;
   private timer: Timer | undefined;
@@ -22,7 +22,7 @@ export class CheckpointFile {
   constructor(name: string, context: Pick<RunContext, "save" | "output" | "checkpoint">, system: System, account: Account | undefined) {
     this.name = name;
     this.checkpoint = context.checkpoint;
-    this.progress = new Progress(context);
+    this.progress = new ProgressSaver(context);
     this.system = system;
     this.account = account;
   }

@@ -31,7 +31,7 @@ export class Families {
   private readonly system: System;
   private readonly sought: "here" | "everywhere";
   private readonly bySession = new Map<number, Run>();
-  private readonly byMarks = new Map<string, Run>();
+  private readonly byIds = new Map<string, Run>();
   /** By number, with the start time, as numbers are given out anew. */
   private readonly members = new Map<number, { readonly run: Run; readonly startedAt: string }>();
   private readonly strangers = new Set<number>();
@@ -54,12 +54,12 @@ export class Families {
 
   add(run: Run): void {
     if (run.session !== undefined) this.bySession.set(run.session, run);
-    this.byMarks.set(marksText(run), run);
+    this.byIds.set(idsText(run), run);
   }
 
   remove(run: Run): void {
     if (run.session !== undefined) this.bySession.delete(run.session);
-    this.byMarks.delete(marksText(run));
+    this.byIds.delete(idsText(run));
   }
 
   /** The processes of a run that lived at the last look. */
@@ -84,7 +84,7 @@ export class Families {
     for (const pid of members.keys()) if (!listed.has(pid)) members.delete(pid);
     const isWhole = nowMs >= this.againAtMs;
     if (isWhole) this.forget(listed);
-    this.oldestAt = Math.min(...[...this.byMarks.values()].map(({ startedAt }) => Number(startedAt)));
+    this.oldestAt = Math.min(...[...this.byIds.values()].map(({ startedAt }) => Number(startedAt)));
     for (const pid of listed) {
       const run = members.get(pid)?.run;
       if (!strangers.has(pid) && (run === undefined || isWhole || runs.has(run))) this.judge(pid);
@@ -128,8 +128,8 @@ export class Families {
       // A parent that is nobody's says so; one that ended a moment ago leaves its child to another, which tells more.
       return seen.parent === 0 || this.strangers.has(seen.parent) ? undefined : "untold";
     }
-    const marks = seen.hasEnded ? "untold" : this.table.marksOf(pid);
-    return typeof marks === "object" ? this.byMarks.get(marksText(marks)) : marks;
+    const ids = seen.hasEnded ? "untold" : this.table.idsOf(pid);
+    return typeof ids === "object" ? this.byIds.get(idsText(ids)) : ids;
   }
 
   /** A first process with another start time has begun a session of its own, under a number that was free again. */
@@ -153,6 +153,6 @@ export class Families {
   }
 }
 
-function marksText({ executionId, token }: { readonly executionId: string; readonly token: string }): string {
+function idsText({ executionId, token }: { readonly executionId: string; readonly token: string }): string {
   return `${executionId} ${token}`;
 }

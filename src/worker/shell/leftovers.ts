@@ -1,6 +1,6 @@
 // Owns: ending what an earlier process of this node left running, by what its journal says (H6h).
 // (L1) Only what is surely ours is killed. The session that a record names is, while its first process has the recorded start time or, that
-//      gone, a member carries the recorded marks in its environment. A number that was given to strangers meanwhile is left alone.
+//      gone, a member carries the recorded ids in its environment. A number that was given to strangers meanwhile is left alone.
 
 import path from "node:path";
 import type { System } from "../../system.ts";
@@ -40,8 +40,8 @@ export function killLeftovers(journal: Journal, table: ProcessTable, system: Sys
 /** What is known of a recorded command now (L1). `members` are the processes of the session that has its number. */
 function runOf(record: CommandRecord, members: readonly number[], table: ProcessTable): Endable {
   const { group, executionId, startedAt } = record;
-  const tokens = members.map((pid) => table.marksOf(pid)).flatMap((marks) => {
-    return typeof marks === "object" && marks.executionId === executionId ? [marks.token] : [];
+  const tokens = members.map((pid) => table.idsOf(pid)).flatMap((ids) => {
+    return typeof ids === "object" && ids.executionId === executionId ? [ids.token] : [];
   });
   const token = record.token === "" ? (tokens[0] ?? "") : record.token;
   const first = table.read(group);

@@ -4,12 +4,12 @@
 
 import fs from "node:fs";
 import { limits } from "../../limits.ts";
-import type { Written } from "../written.ts";
+import type { WrittenText } from "../written.ts";
 
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 
 /** Its text, or what is wrong with it. Throws what the system says, as when it is not there. */
-export function readOwnFile(file: string, owner: number | undefined): Written {
+export function readOwnFile(file: string, owner: number | undefined): WrittenText {
   const fd = fs.openSync(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
     const stat = fs.fstatSync(fd);

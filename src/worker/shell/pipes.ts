@@ -8,7 +8,7 @@ import net from "node:net";
 import os from "node:os";
 import path from "node:path";
 import { PawlError } from "../../base/errors.ts";
-import type { Account } from "./gate.ts";
+import type { Account } from "../../base/children.ts";
 
 export type OutputPipe = {
   /** For the command; to be closed here once that has started. */

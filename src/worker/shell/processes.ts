@@ -17,11 +17,11 @@ export type Process = {
 };
 
 /** What Pawl puts into the environment of a command, and what its children inherit. */
-export type Marks = { readonly executionId: string; readonly token: string };
+export type RunIds = { readonly executionId: string; readonly token: string };
 
 export interface ProcessTable {
-  /** False where marks are never told, and a look takes long. */
-  readonly tellsMarks: boolean;
+  /** False where ids are never told, and a look takes long. */
+  readonly tellsIds: boolean;
   /** The numbers of all processes, as they are now. */
   list(): readonly number[];
   /** Start time of a process, without a look at the others; "" when there is none. */
@@ -29,7 +29,7 @@ export interface ProcessTable {
   /** Undefined when there is no such process any more. */
   read(pid: number): Process | undefined;
   /** "untold" while the process is about to become another program: what it carries is told a moment later. */
-  marksOf(pid: number): Marks | undefined | "untold";
+  idsOf(pid: number): RunIds | undefined | "untold";
 }
 
 export function processTable(platform: NodeJS.Platform = process.platform): ProcessTable {
@@ -43,7 +43,7 @@ const EXECUTION = "\0PAWL_EXECUTION_ID=";
 const TOKEN = "\0PAWL_FENCING_TOKEN=";
 
 const procTable: ProcessTable = {
-  tellsMarks: true,
+  tellsIds: true,
   list: () => fs.readdirSync("/proc").map(Number).filter((pid) => pid > 0),
   startOf: (pid) => procTable.read(pid)?.startedAt ?? "",
   read(pid) {
@@ -57,7 +57,7 @@ const procTable: ProcessTable = {
       hasEnded: /[ZX]/.test(fields[field.state] ?? "") && Number(fields[field.threads]) <= 1,
     };
   },
-  marksOf(pid) {
+  idsOf(pid) {
     const environ = (): string => textOf(`/proc/${pid}/environ`);
     // Between two programs a process has neither environment nor arguments.
     const text = environ() || (textOf(`/proc/${pid}/cmdline`) && `\0${environ()}`);
@@ -100,7 +100,7 @@ export function textOf(file: string): string {
 
 /** Without /proc: what `ps` tells. */
 class PsTable implements ProcessTable {
-  readonly tellsMarks = false;
+  readonly tellsIds = false;
   private rows = new Map<number, Process>();
 
   list(): readonly number[] {
@@ -123,7 +123,7 @@ class PsTable implements ProcessTable {
     return this.rows.get(pid);
   }
 
-  marksOf(): undefined {
+  idsOf(): undefined {
     return undefined;
   }
 }

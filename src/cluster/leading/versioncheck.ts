@@ -14,7 +14,7 @@ import type { JobSpec } from "../../definition/spec.ts";
 import type { Change } from "../../jobs/views.ts";
 import type { Order } from "./proposals.ts";
 
-export class VersionGate {
+export class VersionCheck {
   private readonly state: Pick<State, "clusterId" | "version">;
   private readonly capabilitiesOf: (id: string) => Capabilities | undefined;
 

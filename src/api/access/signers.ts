@@ -3,51 +3,51 @@
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 
-export type Seal = {
+export type Signer = {
   /** Of its key, so that two clusters on one host do not take each other's cookies. */
-  readonly mark: string;
+  readonly keyId: string;
   sign(text: string): string;
 };
 
-const MARK_CHARS = 12;
+const KEY_ID_CHARS = 12;
 
-export class Seals {
+export class Signers {
   private readonly keys: () => readonly string[];
   private of = "";
-  private made: readonly Seal[] = [];
+  private made: readonly Signer[] = [];
 
   constructor(keys: () => readonly string[]) {
     this.keys = keys;
   }
 
   /** Those that are taken; new ones are signed by the first. */
-  all(): readonly Seal[] {
+  all(): readonly Signer[] {
     const keys = this.keys();
     const text = keys.join("\n");
-    if (text !== this.of) this.made = keys.map(sealOf);
+    if (text !== this.of) this.made = keys.map(signerOf);
     this.of = text;
     return this.made;
   }
 
-  first(): Seal {
-    return this.all()[0] as Seal;
+  first(): Signer {
+    return this.all()[0] as Signer;
   }
 
-  withMark(mark: string | undefined): Seal | undefined {
-    return this.all().find((seal) => seal.mark === mark);
+  withKeyId(keyId: string | undefined): Signer | undefined {
+    return this.all().find((signer) => signer.keyId === keyId);
   }
 
-  signerOf(text: string, signature: string): Seal | undefined {
-    return this.all().find((seal) => {
-      const expected = Buffer.from(seal.sign(text));
+  signerOf(text: string, signature: string): Signer | undefined {
+    return this.all().find((signer) => {
+      const expected = Buffer.from(signer.sign(text));
       const given = Buffer.from(signature);
       return given.length === expected.length && timingSafeEqual(given, expected);
     });
   }
 }
 
-function sealOf(secret: string): Seal {
+function signerOf(secret: string): Signer {
   const key = createHmac("sha256", secret).update("pawl browser session 1").digest();
   const sign = (text: string): string => createHmac("sha256", key).update(text).digest("base64url");
-  return { mark: sign("name").slice(0, MARK_CHARS), sign };
+  return { keyId: sign("name").slice(0, KEY_ID_CHARS), sign };
 }

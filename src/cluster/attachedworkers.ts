@@ -1,11 +1,11 @@
-// Owns: the workers that are attached to this node, which is their gate: for each a session, as the node has one for itself. What a worker
-// and its gate say to each other is worker/remote/messages.ts's, what a session does worker/session.ts's.
-// (G1) Nothing here has to outlive the node: what a worker runs, and what it has finished, it tells the next gate itself, and all else are
+// Owns: the workers that are attached to this node: for each a session, as the node has one for itself. What a worker
+// and its member say to each other is worker/remote/messages.ts's, what a session does worker/session.ts's.
+// (G1) Nothing here has to outlive the node: what a worker runs, and what it has finished, it tells the next member, and all else are
 //      rows of the state.
-// (G2) Only a sign of life of the worker renews its lease, which counts from when it was sent: neither a gate that stood still, nor one
+// (G2) Only a sign of life of the worker renews its lease, which counts from when it was sent: neither a member that stood still, nor one
 //      that is cut off from the majority, keeps a worker alive.
 // (G3) A connection has one session at a time, and what is started in it reaches the worker in the order of the tokens.
-// (G4) What the workers of a gate say to the leader in one turn leaves as one message, and so does what it answers.
+// (G4) What the workers of a member say to the leader in one turn leaves as one message, and so does what it answers.
 // (G5) What a worker did for another cluster, whose numbers mean nothing here, is none of this one's.
 
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
@@ -15,12 +15,12 @@ import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { WorkerSession } from "../worker/session.ts";
 import type { SessionMessage } from "../worker/session.ts";
-import type { Beat, FromWorker, Hello, ToWorker } from "../worker/remote/messages.ts";
+import type { Beat, FromWorker, ToWorker, WorkerHello } from "../worker/remote/messages.ts";
 
 export type FromWorkers = readonly (readonly [worker: string, message: WorkerMessage])[];
 export type ToWorkers = readonly (readonly [worker: string, message: LeaderMessage | Refused])[];
 
-/** What is behind this node's gate; there is nothing while a snapshot takes its place. */
+/** The replica that the workers are attached to; there is nothing while a snapshot takes its place. */
 type Behind = {
   readonly replica: { readonly state: State; readonly workers: { toLeader(messages: FromWorkers): void } };
   readonly history: { record(ordinal: number): HistoryRow | undefined };
@@ -31,7 +31,7 @@ const BEATS_MAX = 16;
 
 class Attached {
   readonly connection: number;
-  readonly hello: Hello;
+  readonly hello: WorkerHello;
   readonly session: WorkerSession;
   heardAtMs: number;
   wallMs = 0;
@@ -42,7 +42,7 @@ class Attached {
   newest: number;
   confirmed: number;
 
-  constructor(connection: number, hello: Hello, session: WorkerSession, nowMs: number) {
+  constructor(connection: number, hello: WorkerHello, session: WorkerSession, nowMs: number) {
     this.connection = connection;
     this.hello = hello;
     this.session = session;
@@ -52,7 +52,7 @@ class Attached {
   }
 }
 
-export class Gate {
+export class AttachedWorkers {
   private readonly system: Pick<System, "monotonicMs" | "soon">;
   private readonly behind: () => Behind | undefined;
   private readonly deliver: (messages: readonly ToWorker[]) => void;
@@ -89,7 +89,7 @@ export class Gate {
     }
   }
 
-  private attach(connection: number, told: Hello): void {
+  private attach(connection: number, told: WorkerHello): void {
     const state = this.behind()?.replica.state;
     // Who is not answered asks another member.
     if (state === undefined || (state.clusterId === "" && told.cluster !== undefined)) return;

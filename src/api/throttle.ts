@@ -3,7 +3,7 @@
 import { PawlError } from "../base/errors.ts";
 import type { System } from "../system.ts";
 
-export class Paces {
+export class Throttle {
   private readonly system: System;
   private readonly everyMs: number;
   private readonly most: number;

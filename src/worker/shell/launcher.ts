@@ -3,24 +3,22 @@
 
 import fs from "node:fs";
 import type { SpawnOptions } from "node:child_process";
+import type { Account } from "../../base/children.ts";
 import { entryOf } from "./cgroups.ts";
 import type { ShellCommand } from "./command.ts";
 
-/** A system user other than that of this process. */
-export type Account = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
-
-type Gate = { readonly argv: readonly string[]; readonly options: Pick<SpawnOptions, "cwd" | "uid" | "gid"> };
+type Launcher = { readonly argv: readonly string[]; readonly options: Pick<SpawnOptions, "cwd" | "uid" | "gid"> };
 
 /** Enters its control group, waits for one line on descriptor 3, closes it and becomes the command: same process, same start time (S1). */
-const GATE = '{ echo 0 >"$1"; } 2>/dev/null; shift; read -r go <&3 || exit 125; exec 3<&-; exec "$@"';
-const GATE_OF_OTHERS = 'read -r go <&3 || exit 125; exec 3<&-; cd -- "$1" || exit 126; shift; exec "$@"';
+const LAUNCHER = '{ echo 0 >"$1"; } 2>/dev/null; shift; read -r go <&3 || exit 125; exec 3<&-; exec "$@"';
+const LAUNCHER_OF_OTHERS = 'read -r go <&3 || exit 125; exec 3<&-; cd -- "$1" || exit 126; shift; exec "$@"';
 const NO_CGROUP = "/dev/null";
 
-export function gateFor({ argv, cwd }: ShellCommand, cgroup: string | undefined, account: Account | undefined): Gate {
+export function launcherFor({ argv, cwd }: ShellCommand, cgroup: string | undefined, account: Account | undefined): Launcher {
   if (account === undefined) {
-    return { argv: ["-c", GATE, "sh", cgroup === undefined ? NO_CGROUP : entryOf(cgroup), ...argv], options: { cwd } };
+    return { argv: ["-c", LAUNCHER, "sh", cgroup === undefined ? NO_CGROUP : entryOf(cgroup), ...argv], options: { cwd } };
   }
-  return { argv: ["-c", GATE_OF_OTHERS, "sh", cwd, ...argv], options: { cwd: "/", uid: account.uid, gid: account.gid } };
+  return { argv: ["-c", LAUNCHER_OF_OTHERS, "sh", cwd, ...argv], options: { cwd: "/", uid: account.uid, gid: account.gid } };
 }
 
 /**

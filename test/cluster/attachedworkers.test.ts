@@ -1,0 +1,162 @@
+// Attached workers beside the state: what a worker brings along, what never began, and that nothing of it is forgotten or kept for
+// longer than the log needs it.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
+import type { FromWorkers } from "../../src/cluster/attachedworkers.ts";
+import { watching } from "../../src/cluster/watching.ts";
+import type { HeldAttempt } from "../../src/jobs/attach.ts";
+import { ResultCursor } from "../../src/jobs/items.ts";
+import { limits } from "../../src/limits.ts";
+import type { ToWorker, WorkerHello } from "../../src/worker/remote/messages.ts";
+import { at, HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
+
+const offer = { types: ["noop"], namespaces: [], version: "1", cpuMilli: 0, memoryMib: 0 };
+const about = { node: "w", birth: 7, newest: 0, slots: 4, tags: [], offer, lostAfterMs: 15_000 };
+
+class Member {
+  readonly machine = new Machine();
+  nowMs = 1_000;
+  /** Taken since the last look. */
+  toLeader: FromWorkers[number][1][] = [];
+  toWorker: ToWorker[] = [];
+  private soon: (() => void)[] = [];
+  readonly attached: AttachedWorkers;
+
+  constructor() {
+    const { state } = this.machine;
+    const workers = { toLeader: (messages: FromWorkers) => void this.toLeader.push(...messages.map(([, message]) => message)) };
+    const system = { monotonicMs: () => this.nowMs, soon: (run: () => void) => void this.soon.push(run) };
+    const history = { record: () => undefined };
+    this.attached = new AttachedWorkers(system, () => ({ replica: { state, workers }, history }),
+      (messages) => void this.toWorker.push(...messages));
+    const listeners = { session: undefined, attached: this.attached, leadership: undefined };
+    state.watcher = watching(listeners, () => this.nowMs, () => undefined);
+    this.machine.entry([
+      { kind: "bootstrap", clusterId: "here", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 }, { kind: "raiseVersion", to: 2 },
+    ]);
+  }
+
+  settle(): void {
+    for (const run of this.soon.splice(0)) run();
+  }
+
+  hello(connection: number, hello: Partial<WorkerHello> = {}): void {
+    this.attached.receive([{ kind: "hello", connection, hello: { ...about, turn: connection, held: [], ...hello } }]);
+    this.settle();
+  }
+
+  /** What the member asks for is applied, as a leader would have it. */
+  attach(): void {
+    const asked = this.toLeader.findLast((message) => message.kind === "attach");
+    assert.ok(asked?.kind === "attach");
+    const { known: _, ...fields } = asked;
+    this.machine.entry([{ ...fields, replaces: this.session }]);
+    this.settle();
+  }
+
+  get session(): number {
+    return this.machine.state.nodes.find("w")?.session ?? 0;
+  }
+
+  beat(connection: number, newest = 0): void {
+    this.attached.receive([{ kind: "beat", connection, atMs: 50, wallMs: NOON, leaving: false, newest }]);
+    this.settle();
+  }
+
+  /** Started at the worker, whose lease is good or not. */
+  run(jobId: string, hasLease = true): HeldAttempt {
+    const reply = { kind: "beat_reply", term: 1, session: this.session, sentAtMs: this.nowMs, alive: true } as const;
+    if (hasLease) this.attached.fromLeader([["w", reply]]);
+    this.machine.create(jobId, spec(at(NOON)), NOON);
+    this.machine.fire(jobId, 0, this.session);
+    this.attached.entryApplied(this.nowMs, Number.POSITIVE_INFINITY);
+    this.settle();
+    const { live } = this.machine.state;
+    const slot = this.machine.only(jobId);
+    return { sequence: live.sequence[slot] as number, token: live.token[slot] as number };
+  }
+
+  /** Tokens whose results were sent. */
+  results(): number[] {
+    const tokens: number[] = [];
+    for (const message of this.toLeader.splice(0)) {
+      if (message.kind !== "results") continue;
+      const item = new ResultCursor(message.items);
+      while (item.next()) tokens.push(item.token);
+    }
+    return tokens;
+  }
+
+  told(kind: ToWorker["kind"]): ToWorker[] {
+    return this.toWorker.splice(0).filter((message) => message.kind === kind);
+  }
+}
+
+function attached(): Member {
+  const member = new Member();
+  member.hello(1);
+  member.attach();
+  member.beat(1);
+  return member;
+}
+
+test("a start that the member cannot pass on is reported until the log has it, and no longer", () => {
+  const member = attached();
+  const { token } = member.run("job", false);
+  assert.deepEqual([member.results(), member.told("start")], [[token], []]);
+  member.nowMs += limits.resultResendMs;
+  member.beat(1);
+  assert.deepEqual(member.results(), [token]);
+  member.machine.result(member.machine.only("job"), "notStarted");
+  member.nowMs += limits.resultResendMs;
+  member.beat(1);
+  assert.deepEqual(member.results(), []);
+});
+
+test("what a worker brings along goes on, though the member takes up a snapshot before it is attached; what is void then, it stops", () => {
+  const member = attached();
+  const held = member.run("job");
+  member.toWorker = [];
+  member.hello(2, { newest: held.token, held: [held, { sequence: held.sequence, token: 0 }, { sequence: 99, token: 1 }] });
+  member.attached.stateReplaced(member.machine.state);
+  member.settle();
+  assert.deepEqual(member.told("stop"), []);
+  member.beat(2);
+  member.attach();
+  assert.equal(member.machine.stateOf(member.machine.only("job")), "running");
+  assert.deepEqual(member.told("stop"), [{ kind: "stop", connection: 2, batch: { sequences: [99], tokens: [1], reason: "void" } }]);
+});
+
+test("a worker that was silent says what reached it, and ends what was taken back meanwhile", () => {
+  const member = attached();
+  const { sequence, token } = member.run("job");
+  member.toLeader = [];
+  member.nowMs += limits.workerBeatMs;
+  member.beat(1, token);
+  assert.deepEqual(member.toLeader.map((message) => message.kind === "beat" && message.newest), [token]);
+  member.toWorker = [];
+  member.machine.result(member.machine.only("job"), "notStarted");
+  member.settle();
+  const batch = { sequences: [sequence], tokens: [token], reason: "void" };
+  assert.deepEqual(member.told("stop"), [{ kind: "stop", connection: 1, batch }]);
+});
+
+test("what a worker did for another cluster is none of this one's", () => {
+  const member = new Member();
+  member.hello(1, { cluster: "there", newest: 500, held: [{ sequence: 1, token: 1 }] });
+  member.hello(2, { cluster: "here", newest: 500 });
+  assert.deepEqual(member.toLeader.map((asked) => asked.kind === "attach" && [asked.newest, asked.held]), [[0, []], [500, []]]);
+});
+
+test("a process that ends has its session ended, also while it asks for another one", () => {
+  const member = attached();
+  const { session } = member;
+  member.nowMs += HOUR;
+  member.beat(1);
+  member.toLeader = [];
+  member.attached.receive([{ kind: "gone", connection: 1, isOver: true }]);
+  member.settle();
+  assert.deepEqual(member.toLeader, [{ kind: "bye", session }]);
+});
