@@ -11,6 +11,7 @@ import { play } from "./calls/play.ts";
 import { corrected } from "./corrected.ts";
 import { assertKept } from "./kept.ts";
 import { recorded, versions } from "./versions.ts";
+import type { Version } from "./versions.ts";
 
 type Answers = Readonly<Record<string, unknown>>;
 const DATA_CALL = /^data of /;
@@ -37,21 +38,21 @@ test("every call is answered as released versions did, or with more", async (t) 
   assert.deepEqual(unknown, [], "corrected.ts names calls that there are");
 });
 
-test("every route, command and function of the client is called", () => {
-  for (const version of versions) {
-    const calls = Object.keys(recorded(version, "answers") as Answers);
-    const named = (prefix: string): string[] => calls.filter((call) => call.startsWith(prefix)).map((call) => call.slice(prefix.length));
-    const routes = named("GET /api/v1/openapi.json: ").map((route) => new RegExp(`^${route.replaceAll(/\{\w+\}/g, "[^/]+")}($|[:? ])`));
-    const leaves = calls.filter((call) => call.endsWith(" --help")).map((call) => call.slice(0, -"--help".length));
-    const commands = leaves.filter((path) => path !== "pawl " && !leaves.some((other) => other !== path && other.startsWith(path)));
-    const parts = Object.entries((recorded(version, "answers") as Record<string, object>)["createClient()"] ?? {});
-    const functions = parts.flatMap(([name, inner]) =>
-      (typeof inner === "string" ? [name] : Object.keys(inner).map((each) => `${name}.${each}`)));
-    assert.ok(routes.length >= 30 && commands.length > 30 && functions.length > 25);
-    assert.deepEqual(routes.filter((route) => !calls.some((call) => route.test(call))), []);
-    assert.deepEqual(commands.filter((path) => !calls.some((call) => `${call} `.startsWith(path) && !call.endsWith("--help"))), []);
-    assert.deepEqual(functions.filter((name) => name !== "close" && !calls.some((call) => call.startsWith(`client.${name}`))), []);
-  }
+// Of what later versions added, the script records only the names.
+test("every route, command and client function of version 1 is called", () => {
+  const [version] = versions as [Version];
+  const calls = Object.keys(recorded(version, "answers") as Answers);
+  const named = (prefix: string): string[] => calls.filter((call) => call.startsWith(prefix)).map((call) => call.slice(prefix.length));
+  const routes = named("GET /api/v1/openapi.json: ").map((route) => new RegExp(`^${route.replaceAll(/\{\w+\}/g, "[^/]+")}($|[:? ])`));
+  const leaves = calls.filter((call) => call.endsWith(" --help")).map((call) => call.slice(0, -"--help".length));
+  const commands = leaves.filter((path) => path !== "pawl " && !leaves.some((other) => other !== path && other.startsWith(path)));
+  const parts = Object.entries((recorded(version, "answers") as Record<string, object>)["createClient()"] ?? {});
+  const functions = parts.flatMap(([name, inner]) =>
+    (typeof inner === "string" ? [name] : Object.keys(inner).map((each) => `${name}.${each}`)));
+  assert.ok(routes.length >= 30 && commands.length > 30 && functions.length > 25);
+  assert.deepEqual(routes.filter((route) => !calls.some((call) => route.test(call))), []);
+  assert.deepEqual(commands.filter((path) => !calls.some((call) => `${call} `.startsWith(path) && !call.endsWith("--help"))), []);
+  assert.deepEqual(functions.filter((name) => name !== "close" && !calls.some((call) => call.startsWith(`client.${name}`))), []);
 });
 
 test("programs of released versions are compiled with the types of today", () => {

@@ -8,9 +8,11 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { root, temporaryFolder } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
+import type { Credentials } from "./fill2.ts";
 import { assertKept } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, unpack } from "./opened.ts";
 import type { Row, Rows, Seen } from "./seen.ts";
+import { recordsOn, resume } from "./seen2.ts";
 import { folderOf, recorded, versions } from "./versions.ts";
 import type { Version } from "./versions.ts";
 
@@ -18,10 +20,18 @@ const definition = [
   "job_type", "schedule", "priority", "namespace", "description", "labels", "overlap", "delivery", "timeout", "retry", "misfire",
   "placement", "payload", "revision",
 ];
+/** An answer may have more fields than it had, but a job that had none of these must not get one. */
+const sinceSecond = [
+  "heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert",
+];
 
 type Recorded = {
   readonly alone: Seen & { readonly tokens: Readonly<Record<string, string | null>>; readonly repeated: unknown; readonly next: unknown };
   readonly member: Seen & { readonly told: unknown };
+  /** From version 2 on. */
+  readonly credentials?: Readonly<Record<string, Credentials>>;
+  readonly records?: unknown;
+  readonly resumed?: unknown;
 };
 
 async function nodeOn(t: TestContext, version: Version, id: string): Promise<DatedNode> {
@@ -40,8 +50,9 @@ function chosen(rows: Rows, choose: (row: Row) => Row | undefined): Rows {
 }
 
 /** What no time changes: how jobs are defined, and what had ended. */
-function timeless({ jobs, executions }: Seen): object {
-  const defined = chosen(jobs, (row) => Object.fromEntries(definition.map((name) => [name, row[name]])));
+function timeless({ number }: Version, { jobs, executions }: Seen): object {
+  const fields = number > 1 ? [...definition, ...sinceSecond] : definition;
+  const defined = chosen(jobs, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
   return { jobs: defined, executions: chosen(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
 }
 
@@ -56,7 +67,7 @@ test("the manual names the commit of each version", () => {
 });
 
 for (const version of versions) {
-  const { alone, member } = recorded(version, "data") as Recorded;
+  const { alone, member, credentials, records, resumed } = recorded(version, "data") as Recorded;
 
   test(`data of ${version.commit} open whole, and what ran goes on`, async (t) => {
     const node = await nodeOn(t, version, ids.alone);
@@ -65,10 +76,15 @@ for (const version of versions) {
     assertKept(version, "data of a node", kept, { ...lasting, repeated });
     const running = Object.keys(seen.executions).filter((id) => seen.executions[id]?.["status"] === "running");
     assert.ok(running.length > 1 && running.every((id) => tokenOf(seen, id) > BigInt(tokens[id] ?? 0)), "with higher tokens");
+    if (credentials !== undefined) {
+      assertKept(version, "data of a node, its records", records, await recordsOn(node));
+      assertKept(version, "data of a node, resumed", resumed, await resume(node, credentials));
+    }
 
     await node.end("SIGKILL");
     const later = await openLater(node);
-    assertKept(version, "data of a node, years later", { ...timeless(alone), next }, { ...timeless(later.seen), next: later.next });
+    const stillThere = { ...timeless(version, later.seen), next: later.next };
+    assertKept(version, "data of a node, years later", { ...timeless(version, alone), next }, stillThere);
   });
 
   test(`what a member of three has from ${version.commit} goes on by force`, async (t) => {

@@ -1,19 +1,20 @@
 // Owns: what a data directory of a released version holds: each kind of job, of execution and of record, written by that version itself in
 // three runs of its node. The night is one on which the clocks of Berlin go back: 02:30 comes at 00:30 and at 01:30 UTC.
 
-import assert from "node:assert/strict";
 import { Ledger } from "../support/ledger.ts";
 import { until } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
+import { fillAge } from "./fill2.ts";
+import type { Age, Credentials } from "./fill2.ts";
+import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
+import type { Version } from "./versions.ts";
 
 const on = (time: string): number => Date.parse(`2026-10-25T${time}Z`);
 /** Nothing is due between this and the next ten minutes' mark. */
 export const reopenedAtMs = on("01:33:00");
 
-const HOUR_MS = 3_600_000;
 /** More than share one stored definition. */
 const LISTED = 20;
-const WAIT_MAX_MS = 60_000;
 /** A list as `pawl job import` sends it, with one line that is wrong. */
 const list = Array.from({ length: LISTED }, (_, at) =>
   JSON.stringify({ job_id: `listed-${at}`, job_type: "noop", schedule_time: "2096-01-01T00:00:00Z", payload: { data: { line: at } } }),
@@ -25,11 +26,6 @@ export const keyed = [
   { path: "/api/v1/jobs/full/trigger", key: "trigger-1", body: undefined },
   { path: "/api/v1/jobs/batch", key: "list-1", body: list },
 ] as const;
-
-const later = { schedule_time: "2096-02-29T12:00:00+01:00" };
-const now = { schedule_time: "2026-10-25T00:00:00Z" };
-const long = { duration_ms: HOUR_MS };
-const tenMinutes = { every: "PT10M", anchor: "2026-10-24T00:00:00Z" };
 
 function firstJobs(url: string): readonly object[] {
   return [
@@ -69,35 +65,10 @@ function firstJobs(url: string): readonly object[] {
   ];
 }
 
-class Filler {
-  readonly node: DatedNode;
-
-  constructor(node: DatedNode) {
-    this.node = node;
-  }
-
-  async send(method: string, path: string, body?: unknown, key?: string): Promise<void> {
-    const headers: Record<string, string> = key === undefined ? {} : { "idempotency-key": key };
-    const answer = await this.node.ask({ method, path: `/api/v1${path}`, body, headers });
-    assert.ok(answer.status < 300, `${method} ${path}: ${JSON.stringify(answer.body)}`);
-  }
-
-  /** Until each job has so many executions that are so: one where no number is given. */
-  async see(wanted: Readonly<Record<string, string>>): Promise<void> {
-    for (const [id, words] of Object.entries(wanted)) {
-      const [status, count = "1"] = words.split(" ");
-      await until(`${id} is ${words}`, WAIT_MAX_MS, async () => {
-        const { body } = await this.node.ask({ method: "GET", path: `/api/v1/jobs/${id}/executions?status=${status}` });
-        return (body as readonly unknown[]).length >= Number(count);
-      });
-    }
-  }
-}
-
 async function firstRun(filler: Filler): Promise<void> {
   const target = await Ledger.listen("127.0.0.1");
   for (const job of firstJobs(target.url())) await filler.send("POST", "/jobs", job);
-  for (const { path, key, body } of keyed) await filler.send("POST", path.replace("/api/v1", ""), body, key);
+  for (const { path, key, body } of keyed) await filler.send("POST", path.replace("/api/v1", ""), body, { "idempotency-key": key });
   for (let at = 1; at <= 4; at++) await filler.send("PUT", "/jobs/changed", { description: `change ${at}`, priority: "low" });
   await filler.send("POST", "/jobs/paused-later/pause");
   await filler.send("POST", "/jobs/resumed/resume");
@@ -122,7 +93,6 @@ async function secondRun(filler: Filler): Promise<void> {
 
 /** What is only in the log: no checkpoint is made so soon. */
 async function thirdRun(filler: Filler): Promise<void> {
-  await filler.see({ full: "completed 3" });
   const stubborn = { command: "trap '' TERM; sleep 4" };
   await filler.send("POST", "/jobs", { job_id: "cancelling", job_type: "shell", ...now, payload: stubborn });
   await filler.send("POST", "/jobs", { job_id: "newest", job_type: "noop", ...now, payload: long, retry: { max_attempts: 1 } });
@@ -131,20 +101,26 @@ async function thirdRun(filler: Filler): Promise<void> {
   await filler.send("DELETE", "/jobs/cancelling?running=cancel");
 }
 
+export type Filled<T> = { readonly seen: T; readonly credentials: Partial<Record<Age, Credentials>> };
+
 /** Leaves the data as a killed node leaves them. `look` is called right before that. */
-export async function fillAlone<T>(node: DatedNode, look: (node: DatedNode) => Promise<T>): Promise<T> {
+export async function fillAlone<T>(node: DatedNode, version: Version, look: (node: DatedNode) => Promise<T>): Promise<Filled<T>> {
   const filler = new Filler(node);
+  const credentials: Partial<Record<Age, Credentials>> = {};
   await node.start(on("00:29:40"));
   await firstRun(filler);
+  if (version.number > 1) credentials.early = await fillAge(filler, "early");
   await node.end("SIGKILL");
   await node.start(on("01:15:00"));
   await secondRun(filler);
   await node.end("SIGTERM");
   await node.start(on("01:29:50"));
+  await filler.see({ full: "completed 3" });
+  if (version.number > 1) credentials.late = await fillAge(filler, "late");
   await thirdRun(filler);
   const seen = await look(node);
   await node.end("SIGKILL");
-  return seen;
+  return { seen, credentials };
 }
 
 /** Three members, of which the first leads when all are killed. */

@@ -38,8 +38,9 @@ function shown(value: unknown): string {
 }
 
 /** Fails unless `now` is what the commit answered, or more, corrections included. */
-export function assertKept({ commit }: Version, call: string, was: unknown, now: unknown, rows: readonly Corrected[] = corrected): void {
-  const own = rows.filter((row) => row.call === call);
+export function assertKept(version: Version, call: string, was: unknown, now: unknown, rows: readonly Corrected[] = corrected): void {
+  const { number, commit } = version;
+  const own = rows.filter((row) => row.call === call && (row.version ?? number) === number);
   const found = differences(own.reduce((answer, row) => replaced(answer, row.at, row.now), was), now);
   if (found.length === 0) return;
   const line = ({ at, was, now: is }: Difference): string => `  ${at.join(" > ") || "all of it"}: was ${shown(was)}, now ${shown(is)}`;

@@ -1,4 +1,5 @@
-// Makes the folder of a released version: its data, and what it answered. Whichever is there already stays.
+// Makes the folder of a released version: its data, what it answered, and for version 2 its definitions.
+// Whichever is there already stays.
 //   node test/released/make.ts NUMBER [CHECKOUT]
 // NUMBER is a row of versions.ts. CHECKOUT is a built one of its commit; without it one is made, built and removed again.
 
@@ -16,6 +17,7 @@ import { fillAlone, fillTogether } from "./fill.ts";
 import { assertKept } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, pack, unpack } from "./opened.ts";
 import { seenOn } from "./seen.ts";
+import { recordsOn, resume } from "./seen2.ts";
 import { folderOf, versions } from "./versions.ts";
 import type { Version } from "./versions.ts";
 
@@ -32,9 +34,9 @@ function checkOut({ commit }: Version, folder: string): string {
   return build;
 }
 
-async function makeData(build: string, folder: string, target: string): Promise<void> {
+async function makeData(version: Version, build: string, folder: string, target: string): Promise<void> {
   const [alone] = (await DatedNode.cluster(build, folder, [ids.alone], LOOPBACK)) as [DatedNode];
-  const before = await fillAlone(alone, seenOn);
+  const { seen: before, credentials } = await fillAlone(alone, version, seenOn);
   const together = await DatedNode.cluster(build, folder, [ids.member, "b", "c"]);
   await fillTogether(together, seenOn);
   const file = join(target, "data.tar.gz");
@@ -44,15 +46,16 @@ async function makeData(build: string, folder: string, target: string): Promise<
   unpack(file, again);
   const [first] = (await DatedNode.cluster(build, again, [ids.alone])) as [DatedNode];
   const opened = await openAlone(first);
+  const second = version.number > 1 ? { credentials, records: await recordsOn(first), resumed: await resume(first, credentials) } : {};
   await first.end("SIGKILL");
   const { next } = await openLater(first);
   await first.end("SIGKILL");
-  const [second] = (await DatedNode.cluster(build, again, [ids.member])) as [DatedNode];
-  const recovered = await openMember(second, build);
-  await second.end("SIGKILL");
+  const [member] = (await DatedNode.cluster(build, again, [ids.member])) as [DatedNode];
+  const recovered = await openMember(member, build);
+  await member.end("SIGKILL");
   const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
   const ofAlone = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  write(target, "data", { alone: ofAlone, member: { told: recovered.told, ...recovered.lasting } });
+  write(target, "data", { alone: ofAlone, ...second, member: { told: recovered.told, ...recovered.lasting } });
 }
 
 /** Twice: what differs between both is no answer to rely on, and calls/normal.ts is to leave it out. */
@@ -61,7 +64,7 @@ async function makeAnswers(version: Version, build: string, folder: string, targ
   for (const each of [first, second]) mkdirSync(each);
   const answers = await play(await releasedBuild(build), first);
   const again = await play(await releasedBuild(build), second);
-  for (const [call, answer] of Object.entries(answers)) assertKept(version, call, answer, again[call], []);
+  assertKept(version, "the second play", answers, again, []);
   write(target, "answers", answers);
 }
 
@@ -93,7 +96,7 @@ try {
   mkdirSync(target, { recursive: true });
   const build = given ?? checkOut(version, folder);
   if (missing.includes("definitions")) await makeDefinitions(build, target);
-  if (missing.includes("data")) await makeData(build, folder, target);
+  if (missing.includes("data")) await makeData(version, build, folder, target);
   if (missing.includes("answers")) await makeAnswers(version, build, folder, target);
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -9,9 +9,9 @@ export type Rows = Readonly<Record<string, Row>>;
 export type Seen = { readonly jobs: Rows; readonly executions: Rows; readonly cluster: Row };
 
 /** Longer than a node needs to open its data and to be asked. */
-const OPENING_MS = 400_000;
+export const OPENING_MS = 400_000;
 
-async function rows(node: DatedNode, path: string): Promise<readonly Row[]> {
+export async function rows(node: DatedNode, path: string): Promise<readonly Row[]> {
   const found: Row[] = [];
   for (let next: string | undefined = path; next !== undefined; ) {
     const { body, headers } = await node.ask({ method: "GET", path: next });

@@ -2,6 +2,7 @@
 
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { replaced } from "../kept.ts";
 import type { World } from "./world.ts";
 
 type Row = {
@@ -9,6 +10,8 @@ type Row = {
   readonly argv: readonly string[];
   readonly input?: string;
   readonly after?: readonly string[];
+  /** A field of the output that differs from run to run. */
+  readonly varying?: string;
   /** Instead of PAWL_SERVER and PAWL_TOKEN. */
   readonly env?: Readonly<Record<string, string>>;
 };
@@ -34,7 +37,7 @@ const ofJobs: readonly Row[] = [
   },
   { argv: words("job get c-full") },
   { argv: words("job add --id c-once --at 2026-12-24T18:00:00+01:00 --type noop --payload {\"data\":1}") },
-  { argv: words("job add --id c-later --in 1h30m --type noop") },
+  { argv: words("job add --id c-later --in 1h30m --type noop"), varying: "next_run" },
   { argv: words("job add --id c-soon -- echo hello") },
   { argv: words("job add --id c-file --file -"), input: jobFile },
   { argv: words("job add --id c-file2 --file {folder}/made/job.json") },
@@ -114,7 +117,7 @@ export async function callCommands(world: World): Promise<void> {
 
 async function callRows(world: World, rows: readonly Row[]): Promise<void> {
   const seen = new Set<string>();
-  for (const { argv, input = "", after, env } of rows) {
+  for (const { argv, input = "", after, env, varying } of rows) {
     for (const jobId of after ?? []) await world.ended(jobId);
     const at = argv.includes("--") ? argv.indexOf("--") : argv.length;
     const args = await Promise.all(argv.toSpliced(at, 0, "--json").map((word) => world.filled(word)));
@@ -122,7 +125,8 @@ async function callRows(world: World, rows: readonly Row[]): Promise<void> {
     const { code, stdout, stderr } = await world.build.run(args, { env: env ? Object.fromEntries(variables) : world.env, input });
     const line = [...Object.entries(env ?? {}).map((pair) => pair.join("=")), "pawl", ...argv].join(" ");
     const complaint = stderr.trim().split("\n").at(-1) ?? "";
-    world.keep(seen.has(line) ? `${line} (again)` : line, { code, stdout: jsonIn(stdout), stderr: jsonIn(complaint) });
+    const output = varying === undefined ? jsonIn(stdout) : replaced(jsonIn(stdout), [varying], undefined);
+    world.keep(seen.has(line) ? `${line} (again)` : line, { code, stdout: output, stderr: jsonIn(complaint) });
     seen.add(line);
   }
 }

@@ -1,0 +1,37 @@
+// Owns: sending changes to a node that must accept them, and waiting for their executions.
+
+import assert from "node:assert/strict";
+import { until } from "../support/processes.ts";
+import type { DatedNode } from "./dated.ts";
+
+export const WAIT_MAX_MS = 60_000;
+export const later = { schedule_time: "2096-02-29T12:00:00+01:00" };
+export const now = { schedule_time: "2026-10-25T00:00:00Z" };
+export const long = { duration_ms: 3_600_000 };
+export const tenMinutes = { every: "PT10M", anchor: "2026-10-24T00:00:00Z" };
+
+export class Filler {
+  readonly node: DatedNode;
+
+  constructor(node: DatedNode) {
+    this.node = node;
+  }
+
+  /** Returns the body of the answer. */
+  async send<T = unknown>(method: string, path: string, body?: unknown, headers: Readonly<Record<string, string>> = {}): Promise<T> {
+    const answer = await this.node.ask({ method, path: `/api/v1${path}`, body, headers });
+    assert.ok(answer.status < 300, `${method} ${path}: ${JSON.stringify(answer.body)}`);
+    return answer.body as T;
+  }
+
+  /** Waits until each job has executions with a status: "failed" is one, "failed 2" are two. */
+  async see(wanted: Readonly<Record<string, string>>): Promise<void> {
+    for (const [id, words] of Object.entries(wanted)) {
+      const [status, count = "1"] = words.split(" ");
+      await until(`${id} is ${words}`, WAIT_MAX_MS, async () => {
+        const { body } = await this.node.ask({ method: "GET", path: `/api/v1/jobs/${id}/executions?status=${status}` });
+        return (body as readonly unknown[]).length >= Number(count);
+      });
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// Owns: what a node makes of the data of fill2.ts: the records that it lists, and how the unfinished work in them goes on.
+
+import { until } from "../support/processes.ts";
+import { normal } from "./calls/normal.ts";
+import type { DatedNode } from "./dated.ts";
+import { reopenedAtMs } from "./fill.ts";
+import { PASSWORD } from "./fill2.ts";
+import type { Credentials } from "./fill2.ts";
+import { Filler, WAIT_MAX_MS } from "./filler.ts";
+import { OPENING_MS, rows } from "./seen.ts";
+import type { Row, Rows } from "./seen.ts";
+
+/** Each list with the fields that name one of its rows. */
+const lists = {
+  queues: ["name"], namespaces: ["name"], secrets: ["namespace", "name"], calendars: ["name"], users: ["name"], tokens: ["name"],
+  alerts: ["job_id"], "dead-letters": ["job_id"], operations: ["operation_id"], "audit?book=access": ["number"],
+  "audit?book=work": ["number"],
+};
+const singles = ["calendars/holidays", "calendars/early", "calendars/late"];
+
+export async function recordsOn(node: DatedNode): Promise<Row> {
+  const records: Record<string, unknown> = {};
+  for (const [path, names] of Object.entries(lists)) {
+    const found = await rows(node, `/api/v1/${path}`);
+    records[path] = Object.fromEntries(found.map((row) => [names.map((name) => row[name]).join(" "), row]));
+  }
+  // What runs and waits in a queue is counted anew after a start.
+  const queues = Object.entries(records["queues"] as Rows);
+  records["queues"] = Object.fromEntries(queues.map(([name, { weight, max_concurrent, rate_limit, paused }]) =>
+    [name, { weight, max_concurrent, rate_limit, paused }]));
+  // An alert's error is a text for people.
+  const alerts = Object.entries(records["alerts"] as Rows);
+  records["alerts"] = Object.fromEntries(alerts.map(([id, alert]) => [id, { ...alert, error: alert["error"] && "<error>" }]));
+  for (const path of singles) records[path] = await new Filler(node).send("GET", `/${path}`);
+  return records;
+}
+
+/** Logs in with what the released commit handed out. */
+async function admitted(node: DatedNode, age: string, { tokens, code }: Credentials): Promise<Row> {
+  const answers: Record<string, unknown> = {};
+  for (const [kind, token] of Object.entries(tokens)) {
+    const { status, body } = await node.ask({ method: "GET", path: "/api/v1/auth/me", headers: { authorization: `Bearer ${token}` } });
+    const { name, grants, via, expires_at: expiresAt } = body as Row;
+    answers[kind] = { status, name, grants, via, expires_at: expiresAt };
+  }
+  // The early code has expired.
+  for (const [kind, by] of Object.entries({ password: { name: `${age}-anna` }, code: { code } })) {
+    answers[kind] = (await node.ask({ method: "POST", path: "/api/v1/auth/login", body: { ...by, password: PASSWORD } })).status;
+  }
+  return answers;
+}
+
+async function finished(filler: Filler, age: string): Promise<Row> {
+  await filler.send("POST", `/queues/${age}-held/resume`);
+  await filler.send("POST", `/dead-letters/${age}-dead/redrive`);
+  const answers: Record<string, unknown> = {};
+  for (const name of ["saving", "secret", "diamond", "join", "alert", "dead"]) {
+    await filler.see({ [`${age}-${name}`]: "completed" });
+    const executions = await filler.send<readonly Row[]>("GET", `/jobs/${age}-${name}/executions`);
+    const { result } = await filler.send<Row>("GET", `/executions/${String(executions[0]?.["execution_id"])}`);
+    answers[name] = { statuses: executions.map(({ status }) => status), result };
+  }
+  await filler.see({ [`${age}-backfilled`]: "completed 3" });
+  const backfilled = await filler.send<readonly Row[]>("GET", `/jobs/${age}-backfilled/executions`);
+  return { ...answers, backfilled: backfilled.map((row) => row["scheduled_at"]) };
+}
+
+/** Resumes the paused queues and waits for the work in them. Returns the results, and whom the node lets in. */
+export async function resume(node: DatedNode, credentials: Readonly<Record<string, Credentials>>): Promise<unknown> {
+  const filler = new Filler(node);
+  const answers: Record<string, unknown> = {};
+  for (const [age, given] of Object.entries(credentials)) {
+    answers[age] = { ...(await admitted(node, age, given)), ...(await finished(filler, age)) };
+  }
+  await until("the backfills are done", WAIT_MAX_MS, async () =>
+    (await filler.send<readonly Row[]>("GET", "/operations")).every(({ status }) => status !== "running"));
+  return normal(answers, { names: [], fromMs: reopenedAtMs, toMs: reopenedAtMs + OPENING_MS });
+}
