@@ -7,7 +7,9 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 /** Fastest first. */
-const rooms = ["config", "dashboard", "base", "raft", "net", "worker", "planner", "jobs", "schedule", "cli", "storage", "cluster", "api"];
+const rooms = [
+  "config", "definition", "dashboard", "base", "raft", "net", "worker", "planner", "jobs", "schedule", "cli", "storage", "cluster", "api",
+];
 /** One looks at the threads of its process, and one starts a cluster. */
 const alone = ["api/passwords.", "dashboard/pages."];
 /** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */

@@ -117,7 +117,7 @@ const attempt = Type.Object({
 
 const newsEvent = Type.Object({
   event: Type.Enum([...newsKinds]), at: instant, job_id: Type.Optional(text), execution_id: Type.Optional(text),
-  scheduled_at: Type.Optional(instant), attempts: Type.Optional(count), text,
+  scheduled_at: Type.Optional(instant), attempts: Type.Optional(count), text, owner: Type.Optional(text),
 });
 const undeliveredBefore = Type.Object(
   { count, error: text }, { description: "How many of these events an earlier message failed to deliver, and why" },

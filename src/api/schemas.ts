@@ -243,6 +243,7 @@ export const jobsQuery = input({
   job_ids: optional(Type.String({ pattern: `^${JOB_ID_CHARS}(,${JOB_ID_CHARS}){0,${limits.listedIdsMax - 1}}$`, description: IDS })),
   prefix: optional(Type.String({ pattern: `^${JOB_ID_CHARS}$`, description: "What job ids begin with" })),
   label: optional(Type.String({ pattern: `^${LABEL_KEY_CHARS}(=.{0,${limits.labelValueMaxChars}})?$`, description: LABEL })),
+  owner: optional(Type.Unsafe<string>({ ...shapeOf("owner"), minLength: 1, description: "Their owner, exactly" })),
   start_time: optional(Type.String({ maxLength: 128, description: "An instant: from it on; or from/to, either of which may be empty" })),
   recent: optional(Type.Integer({ minimum: 1, maximum: limits.recentMax, description: RECENT })),
   payload: optional(Type.Boolean({ description: `With their payloads, at most ${limits.payloadPageMax} on a page` })),

@@ -12,11 +12,12 @@ import type { Paint } from "./output.ts";
 export type TableView = { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] };
 
 export function jobTable(jobs: readonly ListedJob[], paint: Paint): TableView {
+  const hasOwners = jobs.some(({ owner }) => owner);
   const rows = jobs.map((job) => [
     plain(job.job_id), plain(job.job_type), wordOf(job, paint), scheduleText(job),
-    shortInstant(job.next_run), shortInstant(job.last_run), plain(job.running),
+    shortInstant(job.next_run), shortInstant(job.last_run), plain(job.running), ...(hasOwners ? [plain(job.owner)] : []),
   ]);
-  return { head: ["JOB", "TYPE", "STATUS", "SCHEDULE", "NEXT RUN", "LAST RUN", "RUNNING"], rows };
+  return { head: ["JOB", "TYPE", "STATUS", "SCHEDULE", "NEXT RUN", "LAST RUN", "RUNNING", ...(hasOwners ? ["OWNER"] : [])], rows };
 }
 
 export function executionTable(executions: readonly Execution[], paint: Paint): TableView {

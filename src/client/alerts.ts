@@ -15,6 +15,7 @@ export type NewsEvent = {
   event: AlertEvent | "test";
   at: string;
   job_id?: string;
+  owner?: string;
   execution_id?: string;
   scheduled_at?: string;
   attempts?: number;

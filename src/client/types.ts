@@ -332,6 +332,7 @@ export type JobFilter = {
   prefix?: string;
   /** A label that they have: "team=a", or "team" for any value. */
   label?: string;
+  owner?: string;
   /** An instant: from it on; or "from/to". */
   start_time?: string;
   /** Per page, not in all. */

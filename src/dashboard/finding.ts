@@ -23,13 +23,14 @@ const HELD_EVERY_MS = 60_000;
 const SEARCHED = /^[\w.:-]{0,128}$/;
 const due: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
 
-function queryOf({ status, last, type, label, queue, due: within }: Filters): URLSearchParams {
+function queryOf({ status, last, type, label, queue, owner, due: within }: Filters): URLSearchParams {
   const query = new URLSearchParams();
   if (status !== "") query.set("status", status);
   if (last !== "") query.set("last_status", last);
   if (type !== "") query.set("job_type", type);
   if (label !== "") query.set("label", label);
   if (queue !== "") query.set("queue", queue);
+  if (owner !== "") query.set("owner", owner);
   const nowMs = Date.now();
   if (due[within] !== undefined)
     query.set("start_time", `${new Date(nowMs).toISOString()}/${new Date(nowMs + due[within]).toISOString()}`);

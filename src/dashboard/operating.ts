@@ -12,6 +12,7 @@ export type Filters = {
   readonly label: string;
   readonly queue: string;
   readonly due: string;
+  readonly owner: string;
 };
 export type Selection = {
   readonly labels?: Readonly<Record<string, string>>;
@@ -22,10 +23,10 @@ export type Selection = {
 };
 export type ManyAction = "pause" | "resume" | "cancel" | "trigger";
 
-/** Undefined where an operation cannot select what the filters do: by the last run, by the next one, by a label of any value. */
-export function selectionOf({ search, status, last, type, label, queue, due }: Filters): Selection | undefined {
+/** Undefined where an operation cannot select what the filters do: by the last run, the next one, the owner, or a label of any value. */
+export function selectionOf({ search, status, last, type, label, queue, due, owner }: Filters): Selection | undefined {
   const [, name = "", value = ""] = /^([^=]+)=(.*)$/s.exec(label) ?? [];
-  if (last !== "" || due !== "" || (label !== "" && name === "")) return undefined;
+  if (last !== "" || due !== "" || owner !== "" || (label !== "" && name === "")) return undefined;
   return {
     ...(label === "" ? {} : { labels: { [name]: value } }),
     ...(search === "" ? {} : { prefix: search }),

@@ -133,4 +133,8 @@ export const propertyRows = {
     schema: { description: "What an execution gives back is kept, for those that run after it" },
     flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it", see: "chains.md#hand-on-results",
   },
+  owner: {
+    key: "owner", kind: "text", schema: { maxLength: 128, description: "Whom to ask about the job" }, optional: true, since: 3,
+    flag: "--owner <text>", help: "whom to ask about it; shown in lists and alerts",
+  },
 } as const satisfies Rows;

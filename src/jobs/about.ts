@@ -49,6 +49,7 @@ export type StoredNewsEvent = {
   readonly atMs: number;
   /** Absent where it is about the cluster. */
   readonly jobId?: string | undefined;
+  readonly owner?: string | undefined;
   readonly executionId?: string | undefined;
   readonly scheduledAtMs?: number | undefined;
   readonly attempts?: number | undefined;

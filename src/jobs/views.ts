@@ -188,6 +188,7 @@ export type JobFilter = {
   readonly prefix?: string | undefined;
   /** A label that they have; without a value whatever it says. */
   readonly label?: { readonly key: string; readonly value: string | undefined } | undefined;
+  readonly owner?: string | undefined;
   /** Jobs whose next (or, ended, last) scheduled time lies in [startFromMs, startToMs). */
   readonly startFromMs?: number | undefined;
   readonly startToMs?: number | undefined;

@@ -72,9 +72,11 @@ function eventOf(state: State, { job, slot, dueAtMs }: Late, { spec }: AlertRow,
   if (!isThere || !jobs.pool.has(job) || jobs.has(job, jobFlags.deleted) || state.alerts.rows.has(job)) return undefined;
   const definition = definitionOf(state, job);
   const { jobId } = definition;
-  if (!matches(spec.match, { jobId, spec: specOf(definition) })) return undefined;
+  const subject = { jobId, spec: specOf(definition) };
+  if (!matches(spec.match, subject)) return undefined;
+  const { owner } = subject.spec;
   const waits = slot === 0 ? jobWaitsFor(state, job) : executionWaitsFor(state, slot);
   const text = waits?.text ?? (slot !== 0 && state.occupies(slot) ? "still runs" : "has not started");
   const id = slot === 0 ? {} : { executionId: executionId(state.idSpace, live.sequence[slot] as number) };
-  return { event: "overdue", atMs: nowMs, jobId, ...id, scheduledAtMs: dueAtMs, text };
+  return { event: "overdue", atMs: nowMs, jobId, ...id, scheduledAtMs: dueAtMs, text, ...(owner && { owner }) };
 }

@@ -83,7 +83,8 @@ export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => strin
   const isOfDue = event.event === "missed" || event.event === "overdue";
   const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
   const tries = event.event === "failed" && attempts > 1 ? ` after ${attempts} attempts` : "";
-  return `${headOf(event)}${at}${tries}${jobId === undefined || error === "" ? "" : `: ${error}`}`;
+  const owner = event.owner === undefined ? "" : ` (owner: ${plain(event.owner)})`;
+  return `${headOf(event)}${at}${tries}${owner}${jobId === undefined || error === "" ? "" : `: ${error}`}`;
 }
 
 function plain(text: string): string {
@@ -130,11 +131,12 @@ function runForm({ event, executionId }: StoredNewsEvent, news: Briefing): objec
   };
 }
 
-function eventForm({ event, atMs, jobId, executionId, scheduledAtMs, attempts, text }: StoredNewsEvent): object {
+function eventForm({ event, atMs, jobId, owner, executionId, scheduledAtMs, attempts, text }: StoredNewsEvent): object {
   return {
     event,
     at: formatInstant(atMs),
     ...(jobId !== undefined && { job_id: jobId }),
+    ...(owner !== undefined && { owner }),
     ...(executionId !== undefined && { execution_id: executionId }),
     ...(scheduledAtMs !== undefined && { scheduled_at: formatInstant(scheduledAtMs) }),
     ...(attempts !== undefined && { attempts }),

@@ -145,3 +145,17 @@ test("a search reads no definitions of parts that an earlier one has read, until
   machine.create("web-69-too", labelled(undefined), NOON + HOUR);
   assert.ok((await readsOf(wanted, 11)) > 100, "until a job is made there");
 });
+
+test("a search by owner finds that owner's jobs, also where an earlier search has learned the names", async () => {
+  const machine = filled();
+  const owned = {
+    a: { owner: "data" }, b: { owner: "data", labels: { team: "b" } }, c: { owner: "web" }, d: { payload: { owner: "data" } },
+  };
+  for (const [jobId, fields] of Object.entries(owned)) machine.create(jobId, spec(everySecond, once, fields), NOON + HOUR);
+  const queries = queriesOf(machine);
+  const idsBy = async (filter: JobFilter): Promise<string> => (await found(queries, filter)).map(({ jobId }) => jobId).join();
+  assert.equal(await idsBy({ prefix: "none" }), "");
+  assert.deepEqual([await idsBy({ owner: "data" }), await idsBy({ owner: "web" }), await idsBy({ owner: "dat" })], ["a,b", "c", ""]);
+  assert.equal(await idsBy({ owner: "data", label: { key: "team", value: undefined } }), "b");
+  assert.equal(await idsBy({ owner: "data", jobIds: ["a", "c"] }), "a");
+});

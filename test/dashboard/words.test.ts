@@ -91,7 +91,7 @@ test("characters that nobody sees are named, and colours of terminals left out",
   ]);
 });
 
-const none = { search: "", status: "", last: "", type: "", label: "", queue: "", due: "" };
+const none = { search: "", status: "", last: "", type: "", label: "", queue: "", due: "", owner: "" };
 
 test("what a list of jobs is filtered by is one operation, as a request, a command and in words, or none", () => {
   const rows = [
@@ -136,4 +136,8 @@ test("an operation is told while it goes on, and at its end with what was refuse
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z"), [going, done, refused]);
   assert.deepEqual(shownAt("2026-11-21T12:00:00Z"), [going, refused]);
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z", ["7@2026-11-21T09:00:00.000Z"]), [going]);
+});
+
+test("an operation can't select by owner, so it is never offered for a list that is filtered by one", () => {
+  assert.equal(selectionOf({ ...none, type: "http", owner: "data" }), undefined);
 });

@@ -149,7 +149,8 @@ test("the limits that one request can break are refused as the manual says", asy
 });
 
 test("the fields of a job are those that the API takes", () => {
-  const named = firstCells(pageAt("docs/job-fields.md")).flatMap((cell) => cell.split(/, | or /)).filter((cell) => cell !== "field");
+  const named = firstCells(pageAt("docs/job-fields.md")).flatMap((cell) => cell.replace(/\.\w+/, "").split(/, | or /))
+    .filter((cell, at, all) => cell !== "field" && all.indexOf(cell) === at);
   assert.deepEqual(named.filter((name) => !/^-+$/.test(name)).sort(), Object.keys(newJob.properties).sort());
 });
 

@@ -7,6 +7,11 @@ import type { ErrorCode } from "../../src/base/errors.ts";
 import { exitCodeMeanings } from "../../src/cli/exitcodes.ts";
 import { allKeys } from "../../src/config/keys.ts";
 import { flagOf, variableOf } from "../../src/config/place.ts";
+import { formatDuration } from "../../src/base/time.ts";
+import { showValue } from "../../src/definition/convert.ts";
+import { allFields, leavesOf, shownFields } from "../../src/definition/table.ts";
+import type { Field } from "../../src/definition/table.ts";
+import { limits } from "../../src/limits.ts";
 import { mutants } from "../mutants/list.ts";
 import { timelines } from "../mutants/rules.ts";
 import { families } from "../support/exposition.ts";
@@ -50,6 +55,25 @@ function metrics(): string {
   return table(["metric", "", ""], rows);
 }
 
+const shownFirst = [...new Set([...shownFields, ...allFields])];
+
+function fieldRow(field: Field): string[] {
+  const { path, flag, help, see, optional, otherwise } = field;
+  const shown = showValue(field, field.default);
+  const isNone = field.kind !== "boolean" && (optional || !field.default || typeof shown === "object");
+  const initial = otherwise ?? (isNone ? "none" : code(String(shown)));
+  return [code(path), flag ? code(flag.replace(/ .*/, "")) : "", valuesOf(field), initial, `${help}${see ? ` ([more](${see}))` : ""}`];
+}
+
+function valuesOf({ kind, words, schema = {}, minMs = 0 }: Field): string {
+  const { minimum, maximum, maxLength, description } = schema;
+  if (words !== undefined) return words.map(code).join(", ");
+  if (kind === "duration") return `${code(formatDuration(minMs))} to ${limits.timeoutMaxMs / 86_400_000} days`;
+  if (kind === "text") return maxLength ? `up to ${maxLength} characters` : String(description).replace(". _ -", "`.`, `_`, `-`");
+  if (maximum !== undefined) return `${minimum} to ${maximum.toLocaleString("en-US")}`;
+  return kind === "boolean" ? "`true`, `false`" : kind === "tags" ? "a list of texts" : "an object of texts";
+}
+
 const tables: Readonly<Record<string, () => string>> = {
   ...Object.fromEntries(ofRules),
   settings: () => {
@@ -57,6 +81,7 @@ const tables: Readonly<Record<string, () => string>> = {
     return table(["key", "flag", "variable", ""], rows);
   },
   metrics,
+  "job fields": () => table(["field", "flag", "values", "default", ""], leavesOf(shownFirst).map(fieldRow)),
   limits: () => {
     const rows = bounds.map(({ what, limit, beyond }) => [what, valueOf(limit), typeof beyond === "string" ? code(beyond) : beyond.text]);
     return table(["", "at most", "beyond it"], rows);

@@ -22,6 +22,7 @@ type ListOptions = GlobalOptions & LimitOptions & { readonly status?: string; re
   readonly queue?: string;
   readonly namespace?: string;
   readonly label?: string;
+  readonly owner?: string;
 };
 
 export function addJob(program: Command, context: Context): void {
@@ -96,6 +97,7 @@ function addList(job: Command, context: Context): void {
     .option("--namespace <name>", "only jobs of this namespace")
     .option("--prefix <text>", "only jobs whose id begins with it")
     .option("--label <key=value>", "only jobs with this label; without a value, with any")
+    .option("--owner <text>", "only jobs with exactly this owner")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
       const limit = limitOf(options);
@@ -118,7 +120,7 @@ async function* wholeList(jobs: Client["jobs"], filter: JobFilter): AsyncGenerat
 }
 
 /** What to filter by. Which words there are is known to the server, which refuses others by name. */
-function filterOf({ status, lastStatus, type, queue, namespace, prefix, label }: ListOptions): JobFilter {
-  const given = { status, last_status: lastStatus, job_type: type || undefined, queue, namespace, prefix, label };
+function filterOf({ status, lastStatus, type, queue, namespace, prefix, label, owner }: ListOptions): JobFilter {
+  const given = { status, last_status: lastStatus, job_type: type || undefined, queue, namespace, prefix, label, owner };
   return Object.fromEntries(Object.entries(given).filter(([, text]) => text !== undefined)) as JobFilter;
 }

@@ -23,8 +23,8 @@ export class FoundNames {
     this.parts = parts;
   }
 
-  by({ prefix = "", label }: JobFilter): FoundJobs {
-    const key = JSON.stringify([prefix, label?.key, label?.value]);
+  by({ prefix = "", label, owner }: JobFilter): FoundJobs {
+    const key = JSON.stringify([prefix, label?.key, label?.value, owner]);
     const empty = this.empty.get(key) ?? new Uint32Array(this.parts.defined.length);
     this.empty.add(key, empty);
     return new FoundJobs(key, this.parts, empty, this.noted);

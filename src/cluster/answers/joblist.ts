@@ -17,14 +17,13 @@ import { showEnded, showJob } from "../../jobs/views/show.ts";
 import { awaitedRunOf, upstreamsOf } from "../../jobs/views/upstreams.ts";
 import { blockersOf, jobWaitsFor } from "../../jobs/views/waiting.ts";
 import type { State } from "../../jobs/state.ts";
-import type { JobSpec } from "../../definition/spec.ts";
 import type { JobFilter, JobView, Page } from "../../jobs/views.ts";
 import { cursorOf } from "./cursor.ts";
 import { FoundNames } from "./foundnames.ts";
-import { mayHaveLabels, NamedParts } from "./namedparts.ts";
+import { mayHaveTraits, NamedParts } from "./namedparts.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import type { Read } from "./slices.ts";
-import { hasLabel, TableSearch } from "./tablesearch.ts";
+import { asksForTraits, hasTraits, TableSearch } from "./tablesearch.ts";
 
 /** Rows of ended jobs that one answer looks through for those that fit. */
 const LOOKED_ROWS = 512;
@@ -94,8 +93,7 @@ export class JobList {
     const job = findJob(this.state, jobId);
     if (job !== 0) {
       const view = scan.mayFind && scan.next(job, job + 1) === job ? this.show(job) : undefined;
-      const isLabelled = (spec: JobSpec): boolean => filter.label === undefined || hasLabel(spec.labels, filter.label);
-      return view && isIn(view, filter) && isLabelled(view.spec) ? view : undefined;
+      return view && isIn(view, filter) && hasTraits(view.spec, filter) ? view : undefined;
     }
     const ended = mayHaveEnded(filter) ? this.state.cold.get(coldKeys.ended(jobId)) : undefined;
     const view = ended && this.showEnded(ended);
@@ -138,7 +136,7 @@ export class JobList {
       await read.run(() => {
         const [key, value] = rows[looked++] as [string, Uint8Array];
         const stored = !listed ? value : this.state.cold.get(coldKeys.ended(key.slice(prefix.length)));
-        const view = stored && mayHaveLabel(stored, filter) ? this.showEnded(stored) : undefined;
+        const view = stored && mayFit(stored, filter) ? this.showEnded(stored) : undefined;
         if (view && endedFits(view, filter)) items.push(view);
         return items.length >= limit || looked === rows.length;
       });
@@ -153,14 +151,14 @@ function mayHaveEnded({ status, lastStatus }: JobFilter): boolean {
 }
 
 /** Whether rows of the wanted status may not fit all the same. */
-function isSelective({ status, jobType, queue, namespaces, label, startFromMs, startToMs }: JobFilter, listed: boolean): boolean {
-  const others = [jobType, queue, namespaces, label, startFromMs, startToMs];
+function isSelective({ status, jobType, queue, namespaces, label, owner, startFromMs, startToMs }: JobFilter, listed: boolean): boolean {
+  const others = [jobType, queue, namespaces, label, owner, startFromMs, startToMs];
   return others.some((given) => given !== undefined) || (status !== undefined && !listed);
 }
 
 /** Told by its definition alone: to show a job takes a record of the history too. */
-function mayHaveLabel(stored: Uint8Array, { label }: JobFilter): boolean {
-  return label === undefined || mayHaveLabels(decodeDefinition(decodeEnded(stored).definition));
+function mayFit(stored: Uint8Array, filter: JobFilter): boolean {
+  return !asksForTraits(filter) || mayHaveTraits(decodeDefinition(decodeEnded(stored).definition));
 }
 
 function isIn({ spec }: JobView, { namespaces }: JobFilter): boolean {
@@ -169,8 +167,8 @@ function isIn({ spec }: JobView, { namespaces }: JobFilter): boolean {
 
 function endedFits(view: JobView, filter: JobFilter): boolean {
   if (!isIn(view, filter)) return false;
-  const { status, jobType, queue, label, startFromMs = 0, startToMs = Number.POSITIVE_INFINITY } = filter;
-  if (label !== undefined && !hasLabel(view.spec.labels, label)) return false;
+  const { status, jobType, queue, startFromMs = 0, startToMs = Number.POSITIVE_INFINITY } = filter;
+  if (!hasTraits(view.spec, filter)) return false;
   if (status !== undefined && view.status !== status) return false;
   if (jobType !== undefined && view.spec.class.jobType !== jobType) return false;
   if (queue !== undefined && (view.spec.class.queue ?? DEFAULT_QUEUE) !== queue) return false;

@@ -11,7 +11,9 @@ import type { Definition } from "../../jobs/definition.ts";
 import type { TableParts } from "../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../jobs/views.ts";
 
-const LABELS_KEY = Buffer.from('"labels":{');
+const TRAIT_KEYS = [Buffer.from('"labels":{'), Buffer.from('"owner":"')];
+/** The owner is learned like a label with this name, which no label can have. */
+const OWNER = "@owner";
 /** Beginnings of ids that are told apart. */
 const LENGTHS = [1, 2, 3, 4, 6, 8, 12, 16] as const;
 const BITS_EACH = 12;
@@ -84,8 +86,9 @@ export class Learning {
     const isNew = (length: number): boolean => length <= jobId.length && !this.idBefore.startsWith(jobId.slice(0, length));
     for (const length of LENGTHS) if (isNew(length)) this.hashes.add(hashText(jobId.slice(0, length)));
     this.idBefore = jobId;
-    if (!mayHaveLabels(definition)) return;
-    for (const [key, value] of Object.entries(specOf(definition).labels)) {
+    if (!mayHaveTraits(definition)) return;
+    const { labels, owner } = specOf(definition);
+    for (const [key, value] of Object.entries(owner ? { ...labels, [OWNER]: owner } : labels)) {
       this.hashes.add(labelHash(key, undefined));
       this.hashes.add(labelHash(key, value));
     }
@@ -106,14 +109,16 @@ export class Learning {
 }
 
 /** What the filter of a part must have for a job of it to have this beginning and this label. */
-export function hashesOf({ prefix = "", label }: JobFilter): NameHashes {
+export function hashesOf({ prefix = "", label, owner }: JobFilter): NameHashes {
   const hashes = LENGTHS.filter((length) => length <= prefix.length).map((length) => hashText(prefix.slice(0, length)));
+  if (owner !== undefined) hashes.push(labelHash(OWNER, owner));
   return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
 }
 
-/** Whether a job may have labels, without reading its whole spec: one that has none says nothing of them. */
-export function mayHaveLabels({ specJson }: Definition): boolean {
-  return Buffer.from(specJson.buffer, specJson.byteOffset, specJson.byteLength).includes(LABELS_KEY);
+/** Whether a job may have labels or an owner, without reading its whole spec: one that has none says nothing of them. */
+export function mayHaveTraits({ specJson }: Definition): boolean {
+  const text = Buffer.from(specJson.buffer, specJson.byteOffset, specJson.byteLength);
+  return TRAIT_KEYS.some((key) => text.includes(key));
 }
 
 /** No id has a space in it, so it is never taken for the beginning of one. */

@@ -13,7 +13,7 @@ import { JobScan } from "../../jobs/views/jobscan.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../jobs/views.ts";
 import type { FoundJobs, FoundNames } from "./foundnames.ts";
-import { hashesOf, mayHaveLabels } from "./namedparts.ts";
+import { hashesOf, mayHaveTraits } from "./namedparts.ts";
 import type { Learning, NameHashes, NamedParts } from "./namedparts.ts";
 
 /** Rows of the table, and parts of it, that one step passes over. */
@@ -21,7 +21,7 @@ const STEP_ROWS = 32_768;
 const STEP_PARTS = 1_024;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
-type Wanted = { readonly prefix: string; readonly label: JobFilter["label"]; readonly hashes: NameHashes; readonly found: FoundJobs };
+type Wanted = { readonly prefix: string; readonly filter: JobFilter; readonly hashes: NameHashes; readonly found: FoundJobs };
 
 export class TableSearch {
   private readonly state: State;
@@ -33,12 +33,12 @@ export class TableSearch {
   private learning: Learning | undefined;
 
   constructor(state: State, names: NamedParts, found: FoundNames, filter: JobFilter, from: number) {
-    const { prefix = "", label } = filter;
-    const isNamed = prefix !== "" || label !== undefined;
+    const { prefix = "" } = filter;
+    const isNamed = prefix !== "" || asksForTraits(filter);
     this.state = state;
     this.names = names;
     this.scan = new JobScan(state, filter);
-    this.wanted = isNamed ? { prefix, label, hashes: hashesOf(filter), found: found.by(filter) } : undefined;
+    this.wanted = isNamed ? { prefix, filter, hashes: hashesOf(filter), found: found.by(filter) } : undefined;
     this.at = this.scan.mayFind ? from : this.end;
     this.learning = this.wanted && names.goOn(this.at);
   }
@@ -152,11 +152,17 @@ function partEnd(job: number, end: number): number {
   return Math.min((partOf(job) + 1) * PART_ROWS, end);
 }
 
-function isNamedSo(definition: Definition, { prefix, label }: Wanted): boolean {
+function isNamedSo(definition: Definition, { prefix, filter }: Wanted): boolean {
   if (!definition.jobId.startsWith(prefix)) return false;
-  return label === undefined || (mayHaveLabels(definition) && hasLabel(specOf(definition).labels, label));
+  return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(specOf(definition), filter));
 }
 
-export function hasLabel(labels: JobView["spec"]["labels"], { key, value }: NonNullable<JobFilter["label"]>): boolean {
-  return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
+/** A job's labels and its owner, which only its definition knows. */
+export function asksForTraits({ label, owner }: JobFilter): boolean {
+  return label !== undefined || owner !== undefined;
+}
+
+export function hasTraits({ labels, owner }: JobView["spec"], { label, owner: wanted }: JobFilter): boolean {
+  if (wanted !== undefined && owner !== wanted) return false;
+  return label === undefined || (Object.hasOwn(labels, label.key) && (label.value === undefined || labels[label.key] === label.value));
 }

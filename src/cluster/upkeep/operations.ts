@@ -35,7 +35,7 @@ import type { System } from "../../system.ts";
 import { FoundNames } from "../answers/foundnames.ts";
 import { NamedParts } from "../answers/namedparts.ts";
 import type { ColdPages } from "../answers/stores.ts";
-import { hasLabel, TableSearch } from "../answers/tablesearch.ts";
+import { hasTraits, TableSearch } from "../answers/tablesearch.ts";
 
 /** Found for the next step; `jobs` are those whose due times may have passed by then. */
 type Lot = { readonly command: Extract<Command, { kind: "step" | "finish" }>; readonly jobs: readonly number[]; readonly count: number };
@@ -344,8 +344,8 @@ class Finder {
 
   private hasLabels(definition: Definition): boolean {
     if (this.moreLabels.length === 0) return true;
-    const { labels } = specOf(definition);
-    return this.moreLabels.every((label) => hasLabel(labels, label));
+    const spec = specOf(definition);
+    return this.moreLabels.every((label) => hasTraits(spec, { label }));
   }
 
   mayChange(job: number): boolean {

@@ -45,7 +45,7 @@ const idOf = ({ job_id: id }: ListedJob): string => id;
 export function Jobs() {
   const { query } = place.value;
   const [search = "", status = "", last = "", type = "", label = "", queue = "", due = ""] = FILTERS.map((name) => query.get(name) ?? "");
-  const filters = { search, status, last, type, label, queue, due };
+  const filters = { search, status, last, type, label, queue, due, owner: query.get("owner") ?? "" };
   const key = JSON.stringify(filters);
   const { jobs, next, turn, error, more, again } = useJobs(filters);
   // Only a list that is there as a whole has an order of its own.
@@ -136,6 +136,7 @@ function toFirst(event: Event): void {
 }
 
 function Filters({ filters, jobs }: { readonly filters: Filters; readonly jobs: readonly ListedJob[] }) {
+  const owners = [...new Set(jobs.flatMap((job) => job.owner ?? []))].sort().slice(0, LABELS_MAX);
   const labels = new Set(jobs.flatMap((job) => Object.entries(job.labels).map(([name, value]) => `${name}=${value}`)));
   const types = new Set(["http", "shell", "container", "noop", ...jobs.map((job) => job.job_type)]);
   return (
@@ -153,6 +154,7 @@ function Filters({ filters, jobs }: { readonly filters: Filters; readonly jobs: 
       <Filter label="Type" name="type" value={filters.type} words={[...types]} />
       <Filter label="Label" name="label" value={filters.label} words={[...labels].sort().slice(0, LABELS_MAX)} />
       {filters.queue === "" ? null : <Filter label="Queue" name="queue" value={filters.queue} words={[]} />}
+      {owners.length === 0 && !filters.owner ? null : <Filter label="Owner" name="owner" value={filters.owner} words={owners} />}
       <Filter label="Next run" name="due" value={filters.due} words={DUE} any="any time" />
       <a class="button first" href={to(["new"])}>
         New job <kbd>n</kbd>
@@ -239,9 +241,9 @@ function Table({ jobs, by, gone, picked, pick }: TableProps) {
 }
 
 function Row({ job, isGone, picked, pick }: Picking & { readonly job: ListedJob; readonly isGone: boolean }) {
-  const { job_id: id, description, error, start_time: start, next_run: next, recent = [] } = job;
+  const { job_id: id, description, owner, error, start_time: start, next_run: next, recent = [] } = job;
   const wait = isHeldUp(job) ? job.waiting_for : undefined;
-  const told = wait === undefined ? (error ?? description) : waitText(wait);
+  const told = wait === undefined ? (error ?? [description, owner && `Owner: ${owner}`].filter(Boolean).join(" · ")) : waitText(wait);
   const took = tookMs(job, nowMs.value);
   const flip = (): void =>
     pick((was) => {

@@ -80,6 +80,7 @@ export function About({ job }: { readonly job: Definition }) {
     ["Where", whereWords(job)],
     ["Priority", job.priority],
     ["Namespace", job.namespace],
+    ["Owner", job.owner === undefined ? "none" : <a href={to(["jobs"], { owner: job.owner })}>{job.owner}</a>],
     [
       "Labels",
       Object.keys(labels).length === 0

@@ -51,6 +51,13 @@ export function Form({ fields, set, isNew = false }: FormProps) {
             value={textIn(fields, "description")}
             set={(text) => change({ description: text })}
           />
+          <Text
+            label="Owner"
+            field="owner"
+            hint="whom to ask"
+            value={textIn(fields, "owner")}
+            set={(text) => change({ owner: text || undefined })}
+          />
         </Section>
         <Section title="When">
           <When fields={fields} change={change} isNew={isNew} />

@@ -70,8 +70,9 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const subject = { jobId, spec: specOf(definition) };
   const { sequence, scheduledAtMs, attempts, note: text } = record;
   const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence), attempts };
+  const { owner } = subject.spec;
   for (const [alert, { spec }] of alerts.rows) {
     if (!spec.on.includes(event) || !matches(spec.match, subject)) continue;
-    tellAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, scheduledAtMs, text }]);
+    tellAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, scheduledAtMs, text, ...(owner && { owner }) }]);
   }
 }

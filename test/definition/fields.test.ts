@@ -1,0 +1,49 @@
+// What every row of the table of fields must keep to, tried on `owner` from flag to stored form and back.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { mergedChange } from "../../src/api/mergechange.ts";
+import { jobPatchOf, jobSpecOf } from "../../src/api/parse.ts";
+import type { JobChangeBody, NewJobBody } from "../../src/api/schemas.ts";
+import { typedValues } from "../../src/cli/fieldflags.ts";
+import { showFields } from "../../src/definition/convert.ts";
+import { patched } from "../../src/definition/spec.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
+import { specBytes, specFrom, specText } from "../../src/definition/stored.ts";
+import { allFields, leavesOf } from "../../src/definition/table.ts";
+import { upgradePending } from "../../src/jobs/versions.ts";
+import { lineOf, newsForm } from "../../src/worker/news.ts";
+
+const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };
+const made = (fields: object): JobSpec => jobSpecOf({ job_type: "noop", schedule: { every: "PT1S" }, ...fields } as NewJobBody, known, 0);
+const patchOf = (change: JobChangeBody) => jobPatchOf(mergedChange(change, undefined), known, 0, "a", undefined);
+
+test("a field that version 1 lacked is optional and names its version, and every field has a line of help", () => {
+  const first = "priority overlap misfire retry timeout delivery placement namespace description labels paused".split(" ");
+  const later = allFields.filter(({ name }) => !first.includes(name));
+  assert.deepEqual(later.filter(({ optional, since = 1 }) => !optional || since < 2), []);
+  assert.deepEqual(leavesOf(allFields).filter(({ help }) => !help), []);
+});
+
+test("an owner is stored, shown, kept by other changes, and leaves no trace once it is removed", () => {
+  const spec = specFrom(specBytes(made(typedValues({ owner: "Zoë <zoe@example.com>" }))));
+  assert.equal(showFields(patched(spec, patchOf({ description: "x" }))).owner, "Zoë <zoe@example.com>");
+  for (const owner of [null, ""]) {
+    const changed = patched(spec, patchOf({ owner }));
+    assert.deepEqual([specText(changed), "owner" in showFields(changed)], [specText(made({})), false]);
+  }
+});
+
+test("an owner is refused while an older member would drop it, but removing one is not", () => {
+  const refusals = (version: number): unknown[] => [
+    upgradePending(version, { kind: "create", jobId: "a", spec: made({ owner: "data" }) })?.field,
+    ...["data", null].map((owner) => upgradePending(version, { kind: "update", jobId: "a", patch: patchOf({ owner }) })?.field),
+  ];
+  assert.deepEqual([refusals(2), refusals(3)], [["owner", "owner", undefined], [undefined, undefined, undefined]]);
+});
+
+test("an alert names the owner, on one line", () => {
+  const event = { event: "failed", atMs: 0, jobId: "a", owner: "data\nteam", text: "exit 1" } as const;
+  assert.equal(lineOf(event, () => "noon"), "a failed at noon (owner: data team): exit 1");
+  assert.equal((newsForm({ events: [event], more: 0 }).events[0] as { owner?: string }).owner, "data\nteam");
+});
