@@ -36,7 +36,9 @@ test("the tables of the manual that are made of the code are as they must be, an
 });
 
 test("each decision has a number of its own, and those that are cited exist", () => {
-  const names = readdirSync(join(root, "docs/decisions")).sort();
+  const names = readdirSync(join(root, "docs/decisions")).filter((name) => name !== "README.md").sort();
+  const list = readFileSync(join(root, "docs/decisions/README.md"), "utf8");
+  assert.deepEqual(names.filter((name) => !list.includes(`(${name})`)), [], "add them to the list by topic");
   const numbers = names.map((name) => name.slice(0, 4));
   assert.deepEqual(numbers.filter((number, at) => numbers.indexOf(number) !== at), [], "take the next free number");
   for (const name of names) {

@@ -1,5 +1,5 @@
 // Owns: serving the dashboard: the files of its build, read once, and the headers that hold a browser to them.
-// (B1) A page runs only what this server sends, and can speak to nobody else: text that users wrote cannot become more than text.
+// - A page runs only what this server sends, and can speak to nobody else: text that users wrote cannot become more than text.
 // (B2) Files whose names hold a hash of their content never change; the page itself is asked for anew each time.
 
 import { extname } from "node:path";

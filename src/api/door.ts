@@ -1,5 +1,5 @@
 // Owns: what a node answers while the rest of it is being loaded: that it lives, and that it starts. server.ts takes its place.
-// (B1) It gives way to every real reason why a node cannot start: where it cannot listen it is not there, and the API will say why.
+// - It gives way to every real reason why a node cannot start: where it cannot listen it is not there, and the API will say why.
 
 import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";

@@ -2,7 +2,7 @@
 
 import Type from "typebox";
 import type { TOptional, TSchema, TUnsafe } from "typebox";
-import type { Kind } from "../definition/row.ts";
+import type { FieldKind } from "../definition/row.ts";
 import { inputFields, shownFields } from "../definition/table.ts";
 import type { ChangeableFields, Field, NewFields, ShownFields } from "../definition/table.ts";
 import { limits } from "../limits.ts";
@@ -29,7 +29,7 @@ const number: Shaper = ({ schema }) => Type.Number(schema);
 const count: Shaper = () => Type.Integer({ minimum: 0 });
 
 /** Of each kind: its shape in a request, and in an answer. Answers have no bounds, since a later release may widen them. */
-const shapers: Readonly<Record<Kind, readonly [Shaper, Shaper]>> = {
+const shapers: Readonly<Record<FieldKind, readonly [Shaper, Shaper]>> = {
   word: [({ words = [] }) => Type.Enum([...words]), () => text],
   text: [({ schema }) => Type.String(schema), () => text],
   boolean: [({ schema }) => Type.Boolean(schema), () => Type.Boolean()],

@@ -1,7 +1,7 @@
 // Owns: output of an execution as it comes, as server-sent events: `output` by piece, `end` with the status once it has ended.
 // Output lies on the node that runs the attempt, which is asked again and again for all that it keeps: any release answers that.
-// (F1) Who reads slowly is asked for nothing new, and the more output there is the seldomer it is asked for.
-// (F2) The status is read before the output: what an execution that has ended wrote is whole.
+// - Who reads slowly is asked for nothing new, and the more output there is the seldomer it is asked for.
+// - The status is read before the output: what an execution that has ended wrote is whole.
 // (F3) The node of the attempt before is asked too when another one goes on: its last words say why it failed.
 
 import { Readable } from "node:stream";

@@ -141,17 +141,9 @@ async function submit(backend: Backend, system: System, { body, origin, caller }
   } catch (refusal) {
     return { ...(await firstAnswer(backend, origin, refusal)), status: 201 };
   }
-  const { body: done, headers } = await changed(backend, { kind: "create", jobId, spec }, origin).catch(ofField);
+  const { body: done, headers } = await changed(backend, { kind: "create", jobId, spec }, origin);
   const schedule = await calendared(backend, spec.schedule);
   return { status: 201, headers: { ...headers, ...nextRun(jobId, { ...spec, schedule }, system.wallMs()) }, body: done };
-}
-
-/** What only the cluster knows of a field: whether the jobs are there that a job is to run after, and its calendar. */
-function ofField(error: unknown): never {
-  if (!(error instanceof PawlError) || error.field !== undefined) throw error;
-  const field = ["depends_on", "schedule.calendar"].find((name) => error.message.startsWith(`${name}: `));
-  if (field === undefined) throw error;
-  throw new PawlError(error.code, error.message, { field, outcome: error.outcome, cause: error });
 }
 
 /**

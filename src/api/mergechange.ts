@@ -3,7 +3,7 @@
 // business.
 // (M1) An object that names all its fields means itself, whatever the job has. So does another kind of schedule, but for what goes for all
 //      kinds that repeat.
-// (M2) In labels and payload the names are the caller's own: what is left out of them is meant to go, and they are replaced whole.
+// - In labels and payload the names are the caller's own: what is left out of them is meant to go, and they are replaced whole.
 
 import { parseDuration } from "../base/time.ts";
 import { hasZone } from "../schedule/schedule.ts";

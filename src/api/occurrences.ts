@@ -1,5 +1,5 @@
 // Owns: the due times of one job around now: past ones as the history has them, coming ones as its schedule says.
-// (O1) Runs by hand are no due times. They take room on the pages that are looked through, of which there are a few at most.
+// - Runs by hand are no due times. They take room on the pages that are looked through, of which there are a few at most.
 
 import { hashText } from "../base/checksum.ts";
 import { PawlError } from "../base/errors.ts";

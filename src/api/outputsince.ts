@@ -1,6 +1,6 @@
 // Owns: what is new in a stream of output since it was looked at last. What is kept of a stream is its beginning and its end, with a line
 // between them that says how many bytes were left out (src/worker/outputs.ts).
-// (N1) A character whose last bytes are still to come is told when they are there.
+// - A character whose last bytes are still to come is told when they are there.
 
 import type { OutputPart } from "./backend.ts";
 

@@ -1,6 +1,6 @@
 // Owns: the routes by which work says how far it has got, and that it is alive: for targets of http jobs, and whatever else does the work
 // of an attempt elsewhere. What runs in a node's own process has context.save() and context.heartbeat().
-// (P1) Only the newest attempt is heard: an older one is told so, and stops.
+// - Only the newest attempt is heard: an older one is told so, and stops.
 // (P2) Nobody is told to stop by a node that is behind: what it does not know yet is asked of the leader.
 
 import { PawlError } from "../base/errors.ts";

@@ -1,9 +1,9 @@
 // Owns: answers that many callers get together. Who sends `Cache-Control: max-age=<seconds>` says how old an answer may be, as pages that
 // look again and again do: then one answer serves all who ask the same at about the same time, and the core is asked once.
-// (S1) Who does not say so always gets an answer of its own.
+// - Who does not say so always gets an answer of its own.
 // (S2) Only rows of the table that say that they are shared: what they answer depends on the URL and on what the caller may see. So only
 //      the same caller with the same rights gets an answer again. Token and permission are checked before (registry.ts, A12).
-// (S3) They are bounded by their bytes, all together: a page of jobs with their last runs has some hundred kilobytes, and costs most.
+// - They are bounded by their bytes, all together: a page of jobs with their last runs has some hundred kilobytes, and costs most.
 
 import { Kept } from "../base/kept.ts";
 import { limits } from "../limits.ts";

@@ -1,6 +1,6 @@
 // Owns: the schedule of a job between the words of the API and its spec. Cron texts and zones are read by src/schedule; what makes a job
 // due besides time is following.ts's.
-// (A17) What is told of a schedule is taken back as the same one: also the numbers that stand where an H was written.
+// - What is told of a schedule is taken back as the same one: also the numbers that stand where an H was written.
 
 import { hashText } from "../base/checksum.ts";
 import { PawlError } from "../base/errors.ts";

@@ -1,7 +1,7 @@
 // Owns: what a thread does soon, one thing after the other: as much of it in one turn of the loop as fits into a few milliseconds, one
 // thing at least. How long one thing may take is its own business.
-// (Q1) They run in the order in which they were asked for; what one of them asks for runs in a later turn.
-// (Q2) One that throws does not keep the others from running.
+// - They run in the order in which they were asked for; what one of them asks for runs in a later turn.
+// - One that throws does not keep the others from running.
 
 export class FairQueue {
   private readonly waiting: (() => void)[] = [];

@@ -1,5 +1,5 @@
 // Owns: addresses of mail as people write them: ops@example.com, or with a name: Ops <ops@example.com>. Pure.
-// (M1) What is accepted can end neither a header nor a command of SMTP: no control characters, no angle brackets within.
+// - What is accepted can end neither a header nor a command of SMTP: no control characters, no angle brackets within.
 
 export type MailAddress = { readonly name: string; readonly address: string };
 

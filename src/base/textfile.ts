@@ -1,6 +1,6 @@
 // Owns: the text of files as people save them: with a byte-order mark, as UTF-16 (PowerShell, Notepad), with lines that end in CRLF. What
 // the text means is the reader's business.
-// (T1) Nothing is guessed: an encoding that cannot be told for certain is refused with its name, or with the ones that it may be.
+// - Nothing is guessed: an encoding that cannot be told for certain is refused with its name, or with the ones that it may be.
 
 import { isUtf8 } from "node:buffer";
 import { lenientText } from "./bytes.ts";

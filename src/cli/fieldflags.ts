@@ -2,7 +2,7 @@
 
 import { Option } from "commander";
 import { PawlError } from "../base/errors.ts";
-import type { Kind } from "../definition/row.ts";
+import type { FieldKind } from "../definition/row.ts";
 import { leavesOf, typedFields } from "../definition/table.ts";
 import type { Field, FieldValues } from "../definition/table.ts";
 import { isoOfTyped } from "./durations.ts";
@@ -10,7 +10,7 @@ import { defined, pairs } from "./jobwork.ts";
 import type { JobBody } from "./jobwork.ts";
 
 const MIB_PER_GIB = 1_024;
-const hints: Readonly<Partial<Record<Kind, string>>> = {
+const hints: Readonly<Partial<Record<FieldKind, string>>> = {
   tags: ", separated by commas", labels: "; repeat it for several", mebibytes: "; 2g works too",
 };
 

@@ -1,5 +1,5 @@
 // Owns: many jobs by their ids: how many go into one request, and several requests at once. How one is sent is client.ts's business.
-// (F1) A server that is older and knows no lists by ids is asked for one job after the other.
+// - A server that is older and knows no lists by ids is asked for one job after the other.
 
 import { atOnce } from "../base/atonce.ts";
 import { PawlError } from "../base/errors.ts";

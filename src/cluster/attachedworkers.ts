@@ -1,10 +1,10 @@
 // Owns: the workers that are attached to this node: for each a session, as the node has one for itself. What a worker
 // and its member say to each other is worker/remote/messages.ts's, what a session does worker/session.ts's.
-// (G1) Nothing here has to outlive the node: what a worker runs, and what it has finished, it tells the next member, and all else are
-//      rows of the state.
+// - Nothing here has to outlive the node: what a worker runs, and what it has finished, it tells the next member, and all else are
+//   rows of the state.
 // (G2) Only a sign of life of the worker renews its lease, which counts from when it was sent: neither a member that stood still, nor one
 //      that is cut off from the majority, keeps a worker alive.
-// (G3) A connection has one session at a time, and what is started in it reaches the worker in the order of the tokens.
+// - A connection has one session at a time, and what is started in it reaches the worker in the order of the tokens.
 // (G4) What the workers of a member say to the leader in one turn leaves as one message, and so does what it answers.
 // (G5) What a worker did for another cluster, whose numbers mean nothing here, is none of this one's.
 

@@ -137,7 +137,9 @@ function outcomeOf(value: unknown): ChangeReply | PawlError {
   const { reply, failed } = value as { reply?: ChangeReply; failed?: Failed };
   if (reply) return reply;
   if (!failed) throw new PawlError("invalid", "an answer without outcome");
-  return new PawlError(failed.code, failed.message, { outcome: failed.outcome, field: failed.field });
+  // Leaders of version 2 name these fields only in the message.
+  const field = failed.field ?? /^(depends_on|schedule\.calendar): /.exec(failed.message)?.[1];
+  return new PawlError(failed.code, failed.message, { outcome: failed.outcome, field });
 }
 
 function parsed(value: unknown): unknown {

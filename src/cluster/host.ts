@@ -19,9 +19,7 @@ import type { Assembled, AssembleOptions } from "./assemble.ts";
 import { AttachedWorkers } from "./attachedworkers.ts";
 import { Backups } from "./snapshots/backups.ts";
 import { LeaderWaits } from "./answers/leaderwaits.ts";
-import { within } from "./answers/sight.ts";
-import { passBeat, reaching, takeBeat } from "./answers/remotebeats.ts";
-import { RemoteLogs } from "./answers/remotelogs.ts";
+import { passBeat, reaching, RemoteLogs, takeBeat } from "./answers/remotework.ts";
 import { clusterView } from "./members/clusterview.ts";
 import { FaceFeed } from "./members/facefeed.ts";
 import { peersOf, Whereabouts } from "./members/whereabouts.ts";
@@ -457,10 +455,9 @@ export class Host {
     });
   }
 
-  private async answerTo(asked: Query, core: Assembled): Promise<Answer> {
+  private async answerTo(query: Query, core: Assembled): Promise<Answer> {
     const { options, certificateOf } = this.parts;
     const versionOf = (id: string): string | undefined => (id === options.node ? options.version : this.peers.identityOf(id)?.version);
-    const query = within(core.replica.state, asked);
     if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf);
     const known = { clusterId: this.clusterId, versionOf, certificateOf, figures: await figuresFor(query, core, this.waits) };
     const { isRemoved } = this.peers;

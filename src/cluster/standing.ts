@@ -7,14 +7,16 @@ import { queuesIn, waitsOfSome } from "../jobs/views/queues.ts";
 import type { LeaderWaits } from "./answers/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
 import { figuresOf, lateIn, slotsIn } from "./figures/standing.ts";
+import { within } from "./answers/sight.ts";
 import type { Counted } from "./figures/standing.ts";
 
 type Core = Counted & { readonly queries: Queries };
 type Leader = Pick<LeaderWaits, "now" | "forTeams">;
 type Asked<Kind> = Extract<Query, { readonly kind: Kind }>;
 
-export async function figuresFor({ namespaces: names }: Asked<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
+export async function figuresFor(query: Asked<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
   const { replica: { state }, queries: { spaceCounts, followUps } } = core;
+  const { namespaces: names } = within(state, query);
   if (names === undefined) return figuresOf(core);
   const { jobs, running, queued, retrying, failing } = await spaceCounts.of(names);
   const waits = waitsOfSome(await leader.forTeams(), names);
@@ -57,7 +59,7 @@ export async function answerFor(
 /** Of some namespaces: the queues in which their jobs are, and those that are named like one of them. */
 export async function queuesFor(query: Asked<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
   const { replica: { state }, queries: { spaceCounts } } = core;
-  const { namespaces: names } = query;
+  const { namespaces: names } = within(state, query);
   if (names === undefined) return queuesIn(state, await leader.now(), query);
   const { queues: running } = await spaceCounts.of(names);
   for (const name of names) if (state.groups.queues.has(name) && !running.has(name)) running.set(name, 0);

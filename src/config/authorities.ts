@@ -1,5 +1,5 @@
 // Owns: reading a file of certificates that a setting names: whoever they belong to is believed by what the setting is about.
-// (A1) What is returned is PEM, and each certificate in it can be read.
+// - What is returned is PEM, and each certificate in it can be read.
 
 import type { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";

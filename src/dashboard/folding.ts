@@ -1,6 +1,6 @@
 // Owns: which jobs of a graph share a box. Pure.
-// (D6) However many jobs there are, no more boxes are drawn than a person can follow: of those that hang together in the same way the first
-//      stands for all, and so does one for all that are too far away.
+// - However many jobs there are, no more boxes are drawn than a person can follow: of those that hang together in the same way the first
+//   stands for all, and so does one for all that are too far away.
 
 import { neighbours, sidesFrom } from "./ranking.ts";
 import type { Side } from "./ranking.ts";

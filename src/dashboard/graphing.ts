@@ -1,5 +1,5 @@
 // Owns: the picture of jobs that run after each other: where their boxes and lines are. Pure.
-// (D7) Where a job stands depends on its neighbours, and on who had failed when the picture was made: later states move nothing.
+// - Where a job stands depends on its neighbours, and on who had failed when the picture was made: later states move nothing.
 
 import { boxesIn } from "./folding.ts";
 import type { Folded, Room } from "./folding.ts";

@@ -3,7 +3,7 @@
 // `job_type`, `payload`, `schedule`, `depends_on` and `alert`. New rows go at the end of their table: its order is the stored order.
 
 import { limits } from "../limits.ts";
-import type { Rows } from "./row.ts";
+import type { FieldRows } from "./row.ts";
 
 export const QUEUE_NAME = "^(?!\\.{1,2}$)[A-Za-z0-9._-]{1,63}$";
 export const NAMESPACE = "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$";
@@ -114,7 +114,7 @@ export const policyRows = {
     key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
     flag: "--heartbeat-timeout <duration>", help: "an attempt that is silent for this long fails", see: "running.md#work-that-takes-hours",
   },
-} as const satisfies Rows;
+} as const satisfies FieldRows;
 
 /** What is stored with each job. */
 export const propertyRows = {
@@ -137,4 +137,4 @@ export const propertyRows = {
     key: "owner", kind: "text", schema: { maxLength: 128, description: "Whom to ask about the job" }, optional: true, since: 3,
     flag: "--owner <text>", help: "whom to ask about it; shown in lists and alerts",
   },
-} as const satisfies Rows;
+} as const satisfies FieldRows;

@@ -15,15 +15,15 @@ type Forms = {
   labels: [Readonly<Record<string, string>>, Readonly<Record<string, string>>];
 };
 
-export type Kind = keyof Forms | "word" | "group";
+export type FieldKind = keyof Forms | "word" | "group";
 
 export type FieldRow = {
   /** Its name inside and in the stored form. */
   readonly key: string;
-  readonly kind: Kind;
+  readonly kind: FieldKind;
   readonly words?: readonly string[];
   /** The fields of a group. A change may name just some of them. */
-  readonly parts?: Rows;
+  readonly parts?: FieldRows;
   /** Bounds and description, as JSON Schema. */
   readonly schema?: Readonly<Record<string, string | number>>;
   readonly minMs?: number;
@@ -49,7 +49,7 @@ export type FieldRow = {
 };
 
 /** By the name in the API. */
-export type Rows = Readonly<Record<string, FieldRow>>;
+export type FieldRows = Readonly<Record<string, FieldRow>>;
 
 type Plain<Row, Side extends 0 | 1> = Row extends { words: readonly (infer Word)[] }
   ? Word
@@ -57,9 +57,9 @@ type Plain<Row, Side extends 0 | 1> = Row extends { words: readonly (infer Word)
 type Flat<T> = { [Name in keyof T]: T[Name] } & {};
 type Optional = { optional: true };
 
-type Value<Row> = Row extends { parts: infer Parts extends Rows } ? Values<Parts> : Plain<Row, 1>;
+type Value<Row> = Row extends { parts: infer Parts extends FieldRows } ? Values<Parts> : Plain<Row, 1>;
 /** The fields as they are held inside. */
-export type Values<T extends Rows> = Flat<
+export type Values<T extends FieldRows> = Flat<
   { readonly [Name in keyof T as T[Name] extends Optional ? never : T[Name]["key"]]: Value<T[Name]> } &
   { readonly [Name in keyof T as T[Name] extends Optional ? T[Name]["key"] : never]?: Value<T[Name]> | undefined }
 >;
@@ -69,7 +69,7 @@ type Input<Row> = Row extends { parts: infer Parts } ? Inputs<Parts> : Plain<Row
 export type Inputs<T> = Flat<{ -readonly [Name in keyof T]?: Input<T[Name]> }>;
 
 /** The fields as answers show them. */
-export type Outputs<T> = Flat<
+export type Shown<T> = Flat<
   { -readonly [Name in keyof T as T[Name] extends Optional ? never : Name]: Required<Input<T[Name]>> } &
   { -readonly [Name in keyof T as T[Name] extends Optional ? Name : never]?: Input<T[Name]> }
 >;

@@ -1,14 +1,14 @@
 // The rows of fields.ts as lists to walk, with what each row leaves unsaid filled in. The dashboard loads this too.
 
 import { policyRows, propertyRows } from "./fields.ts";
-import type { Changeable, FieldRow, Inputs, Kind, Outputs, Rows } from "./row.ts";
+import type { Changeable, FieldRow, Inputs, FieldKind, FieldRows, Shown } from "./row.ts";
 
 type AllRows = typeof policyRows & typeof propertyRows;
 export type NewFields = Inputs<AllRows>;
 export type ChangeableFields = Inputs<Changeable<AllRows>>;
 export type GroupFields = Inputs<{ [Name in keyof AllRows as AllRows[Name] extends { kind: "group" } ? Name : never]: AllRows[Name] }>;
 /** That a job is paused shows in its status. */
-export type ShownFields = Outputs<Omit<AllRows, "paused">>;
+export type ShownFields = Shown<Omit<AllRows, "paused">>;
 
 /** Values by name or by key, where the rows decide which there are. */
 export type FieldValues = Readonly<Record<string, unknown>>;
@@ -21,9 +21,9 @@ export type Field = Omit<FieldRow, "parts"> & {
   readonly parts: readonly Field[];
 };
 
-const empty: Readonly<Partial<Record<Kind, unknown>>> = { text: "", boolean: false, tags: [], labels: {} };
+const empty: Readonly<Partial<Record<FieldKind, unknown>>> = { text: "", boolean: false, tags: [], labels: {} };
 
-function fieldsOf(rows: Rows, isPolicy: boolean, prefix = ""): readonly Field[] {
+function fieldsOf(rows: FieldRows, isPolicy: boolean, prefix = ""): readonly Field[] {
   return Object.entries(rows).map(([name, row]) => {
     const parts = fieldsOf(row.parts ?? {}, isPolicy, `${name}.`);
     const omitted = row.parts ? valuesOf(parts, "omitted") : (row.omitted ?? empty[row.kind] ?? 0);

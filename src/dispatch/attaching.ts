@@ -1,6 +1,6 @@
 // Owns: whether a worker that is no member may attach itself under its name (H6): a name is of one process at a time.
-// (A1) Another process with the same name is refused while the first is heard, and may have the name soon after it fell silent.
-// (A2) Members have their names from the settings of the cluster: no worker can take one.
+// - Another process with the same name is refused while the first is heard, and may have the name soon after it fell silent.
+// - Members have their names from the settings of the cluster: no worker can take one.
 
 import type { AttachFields } from "../jobs/attach.ts";
 import type { State } from "../jobs/state.ts";

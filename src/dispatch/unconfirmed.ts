@@ -1,9 +1,9 @@
 // Owns: which starts a silent worker may never have heard of. They need not wait for as long as what runs there is left alone, which may
 // be an hour.
-// (U1) With each beat a worker says which start was the newest that reached it, and they reach it in the order of their tokens.
-// (U2) The last of them may have begun all the same, in the moment in which the worker was cut off. What may run once at most waits until
-//      the worker is heard again or given up; of all else the worker ends its attempt when it comes back.
-// (U3) Nothing is known of a worker from which this leader has heard no beat.
+// - With each beat a worker says which start was the newest that reached it, and they reach it in the order of their tokens.
+// - The last of them may have begun all the same, in the moment in which the worker was cut off. What may run once at most waits until
+//   the worker is heard again or given up; of all else the worker ends its attempt when it comes back.
+// - Nothing is known of a worker from which this leader has heard no beat.
 
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import type { State } from "../jobs/state.ts";

@@ -1,8 +1,8 @@
 // Owns: how a job was before its changes: when it was paused and resumed, and what its schedule was, with who ended that. So that somebody
 // who asks later why it did not run is told the cause.
-// (P1) It stands in the definition, which each of these changes writes anew: it costs no row and no read, is in no list of executions, and
-//      goes with the job.
-// (P2) Only the newest changes are kept. Of the time before the oldest of them nothing is known.
+// - It stands in the definition, which each of these changes writes anew: it costs no row and no read, is in no list of executions, and
+//   goes with the job.
+// - Only the newest changes are kept. Of the time before the oldest of them nothing is known.
 
 import type { Definition } from "./definition.ts";
 import { limits } from "../limits.ts";

@@ -21,7 +21,7 @@ export type Reply =
       /** Of a batch of jobs. */
       readonly refused?: readonly RefusedJob[];
     }
-  | { readonly kind: "refused"; readonly code: ErrorCode; readonly message: string }
+  | { readonly kind: "refused"; readonly code: ErrorCode; readonly message: string; readonly field?: string }
   /** What the command was computed from has changed: the leader computes it again (H1). */
   | { readonly kind: "stale" };
 
@@ -29,6 +29,10 @@ export const stale: Reply = { kind: "stale" };
 
 export function refused(code: ErrorCode, message: string): Reply {
   return { kind: "refused", code, message };
+}
+
+export function refusedField(field: string, why: string): Reply {
+  return { kind: "refused", code: "unprocessable", message: `${field}: ${why}`, field };
 }
 
 /** Of a membership entry, which the state only counts. */

@@ -1,7 +1,7 @@
 // Owns: whether the certificate, key and authority of a node fit together and hold: asked before the node starts, since links and callers
 // could only say that something is wrong with them. Reading the files is certificates.ts's.
-// (C1) What cannot work is refused with the file that is at fault. A certificate that is valid only from later on is none of that: it is
-//      the clock of a machine that has just been switched on.
+// - What cannot work is refused with the file that is at fault. A certificate that is valid only from later on is none of that: it is
+//   the clock of a machine that has just been switched on.
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { dirname, join } from "node:path";

@@ -1,7 +1,7 @@
 // Owns: whom to believe within one machine where links have no TLS: any process there can reach them.
-// (B1) The other end is believed when its process belongs to the user of this one or to root. Where several users run one cluster, each
-//      end proves that it has the same admin token, without sending it: by a signature of what the other one drew.
-// (B2) Both ends ask. What stands is looked at again, so that nothing stays which was let in while a member of the first version could.
+// - The other end is believed when its process belongs to the user of this one or to root. Where several users run one cluster, each
+//   end proves that it has the same admin token, without sending it: by a signature of what the other one drew.
+// - Both ends ask. What stands is looked at again, so that nothing stays which was let in while a member of the first version could.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http2";

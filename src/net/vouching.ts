@@ -1,8 +1,8 @@
 // Owns: what the other members say of a node that this one does not know and that claims to go by a newer membership (identity.ts I3).
 // (V1) The word of a member counts while it leads, or follows a leader that it knows as a member: its membership is then the newest, or
 //      soon will be. One that knows the node is enough.
-// (V2) Where nobody says anything the node is believed: the members that this one knows may all be gone, and only others can bring it up to
-//      date.
+// - Where nobody says anything the node is believed: the members that this one knows may all be gone, and only others can bring it up to
+//   date.
 
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";

@@ -1,7 +1,7 @@
 // Owns: the first code of the single executable, in its process and in each of its threads: it finds the part that is to run and runs it,
 // with what V8 compiled at the build (bin/binary.mjs). What the parts know of it is src/base/packed.ts.
-// (B1) An addon is a library that the system loads from a file: it is written where this is allowed, loaded, and gone again.
-// (B2) Nothing but the plugins of the user is ever loaded from outside.
+// - An addon is a library that the system loads from a file: it is written where this is allowed, loaded, and gone again.
+// - Nothing but the plugins of the user is ever loaded from outside.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";

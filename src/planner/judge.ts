@@ -1,7 +1,7 @@
 // Owns: whether somebody may make a change, judged by the leader from the state that it has applied, at the moment the change is put into
 // an entry; and how it is told in the audit log. Which rights there are is jobs/access.ts's, what a route asks for first src/api's.
 // (J1) What is in a namespace that the caller may not see is not there for him: he is told what is told of a job that nobody made.
-// (J2) A change without anybody who asked for it is the cluster's own.
+// - A change without anybody who asked for it is the cluster's own.
 
 import { PawlError } from "../base/errors.ts";
 import { executionId, parseExecutionId } from "../base/token.ts";

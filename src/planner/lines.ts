@@ -1,7 +1,7 @@
 // Owns: who waits to start, in which order, in the leader's memory. Items of the wheel are read once and stand in a line with those that
 // have the same policies; lines with the same queue, priority and needs form a flow; flows share the starts (shares.ts).
-// (L1) A line is in due order. What was proposed in vain goes back to its front.
-// (L2) Executions that are ready go before due times, and else the earliest head is next, so that among lines of a flow due order holds.
+// - A line is in due order. What was proposed in vain goes back to its front.
+// - Executions that are ready go before due times, and else the earliest head is next, so that among lines of a flow due order holds.
 // (L3) A line whose key is full is parked, and so is a due time whose job is full: each is looked at again when an execution of that
 //      key or job has ended. Since that may be missed, and limits may change, the first of those parked are looked at again all the time.
 // (L4) An execution takes of its node what the definition says that it runs (H12). Where its job needs something else by now, it stands

@@ -1,9 +1,9 @@
 // Owns: what becomes of due times that have passed: which of them run, and which are recorded as missed, skipped or unknown.
-// (M1) R is the moment from which on somebody has looked after due times without a break. What passed before it is caught up: if nothing of
-//      it was older than `within` all of it runs, one after the other, else the policy decides about all of it (H9). What passed since then
-//      waited for its turn, which is no misfire.
-// (M2) While the state is of the first version the policy decides only about what is older than `within`: the items for the rest are of the
-//      second.
+// - R is the moment from which on somebody has looked after due times without a break. What passed before it is caught up: if nothing of
+//   it was older than `within` all of it runs, one after the other, else the policy decides about all of it (H9). What passed since then
+//   waited for its turn, which is no misfire.
+// - While the state is of the first version the policy decides only about what is older than `within`: the items for the rest are of the
+//   second.
 
 import type { ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";

@@ -1,7 +1,7 @@
 // Owns: which executions should have completed by now, for the alerts that ask for that: due times that nobody has started, and executions
 // that go on. Looked for once in a while, a part at a time; what is found is told by a command, which apply takes or not.
-// (O1) A due time is overdue at one moment: `after` itself. Each look is about the moments since the last one, and says which that was: so
-//      each is told once, whoever leads (H1).
+// - A due time is overdue at one moment: `after` itself. Each look is about the moments since the last one, and says which that was: so
+//   each is told once, whoever leads (H1).
 
 import type { StoredNewsEvent } from "../jobs/about.ts";
 import type { Command } from "../jobs/command.ts";

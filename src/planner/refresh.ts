@@ -1,8 +1,8 @@
 // Owns: due times after a calendar has changed: what the schedules of the jobs that name it say since then. How far this is, is replicated,
 // so that the next leader goes on (C1 of jobs/tables/calendars.ts).
 // (F1) It begins when all is applied that was proposed before the change was: what is on its way was computed from the calendar before.
-// (F2) What comes due since the change is late and not lost: who was passed over meanwhile is told to the wheel anew, also where his due
-//      time is right.
+// - What comes due since the change is late and not lost: who was passed over meanwhile is told to the wheel anew, also where his due
+//   time is right.
 
 import type { Command, RedueRow } from "../jobs/command.ts";
 import type { State } from "../jobs/state.ts";

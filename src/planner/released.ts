@@ -1,7 +1,7 @@
 // Owns: who will be due once the results that an entry begins with are applied: those that run after what has completed. They are started
 // by the same entry, so that a chain does not wait for one entry more at each of its links.
-// (R1) It is a guess at what apply does (jobs/apply/following.ts): a wrong one has no effect, and who is released is found due like any
-//      other.
+// - It is a guess at what apply does (jobs/apply/following.ts): a wrong one has no effect, and who is released is found due like any
+//   other.
 
 import type { ResultCursor } from "../jobs/items.ts";
 import { resultOutcome } from "../jobs/items.ts";

@@ -3,7 +3,7 @@
 // (S1) Who had nothing to start begins where the others are: idling saves nothing up.
 // (S2) Of 21 starts of a queue 16 are of high priority, 4 of medium and 1 of low, as far as there are such: none starves.
 //      Who waits for a key has not idled, and keeps its turn. Executions go before due times, but take turns with older ones.
-// (S3) What cannot start for a reason that many share is asked for once in a plan: a flow whose needs no node meets, a queue that is full.
+// - What cannot start for a reason that many share is asked for once in a plan: a flow whose needs no node meets, a queue that is full.
 
 import type { QueueRow } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";

@@ -1,5 +1,5 @@
 // Owns: how many are due and wait, by queue and by what they wait for: a summary of the lines (lines.ts), for people.
-// (W1) Lines are walked, not who stands in them: a look costs the same whether a hundred or a million wait for the same.
+// - Lines are walked, not who stands in them: a look costs the same whether a hundred or a million wait for the same.
 
 import { needOf } from "../jobs/views/demand.ts";
 import type { WorkerNeed } from "../jobs/views/demand.ts";

@@ -1,8 +1,8 @@
 // Owns: how a node knows that nothing is appended, by the heartbeats that it sends or hears, and what follows. A leader beats less often,
 // and silence is taken for longer than usual to mean nothing, by as much as the beats are further apart.
-// (K1) Followers are patient before their leader is slower than they would be used to: they need fewer beats for it.
+// - Followers are patient before their leader is slower than they would be used to: they need fewer beats for it.
 // (K2) With the next entry all is as before, at once.
-// (K3) Members of the first version have no such patience: while there may be one, a leader keeps to what they are used to.
+// - Members of the first version have no such patience: while there may be one, a leader keeps to what they are used to.
 
 import type { RaftOptions } from "./types.ts";
 

@@ -1,8 +1,8 @@
 // Owns: what cron texts mean that are stored without a mark: all those of the first version of the state, whatever stands in them. What is
 // new is read by expression.ts.
-// (F1) It never changes: every leader reads a stored text alike (H14). It reads all that was ever taken, also what made no sense.
-// (F2) Of two day fields that are restricted one is enough; only `*` and `?` alone restrict nothing.
-// (F3) What it does not read was refused then: no list names a value twice, no range passes the end, names have three letters.
+// - It never changes: every leader reads a stored text alike (H14). It reads all that was ever taken, also what made no sense.
+// - Of two day fields that are restricted one is enough; only `*` and `?` alone restrict nothing.
+// - What it does not read was refused then: no list names a value twice, no range passes the end, names have three letters.
 
 import { dayMasks, everyDate, everyWeekday, noDays, sevenDays } from "./days.ts";
 import type { DayRules } from "./days.ts";

@@ -1,8 +1,8 @@
 // Owns: what the id of a job decides of its times, so that jobs with the same schedule are not all due together: the numbers that stand for
 // an H in a cron expression, and how much later than its schedule says a job with `jitter` is due.
-// (R1) The same id always gives the same numbers: stored jobs are due by them (H14).
-// (R2) An H is filled in before a schedule is stored. So there are as many schedules as different times, not as many as jobs; a delay is
-//      worked out from the row, and all jobs share one schedule.
+// - The same id always gives the same numbers: stored jobs are due by them (H14).
+// - An H is filled in before a schedule is stored. So there are as many schedules as different times, not as many as jobs; a delay is
+//   worked out from the row, and all jobs share one schedule.
 
 import { mix32 } from "../base/checksum.ts";
 

@@ -1,5 +1,5 @@
 // Owns: several schedules as one, within a window of time. What each of them says is cron.ts's and interval.ts's.
-// (T1) An instant that several of them name is one due time.
+// - An instant that several of them name is one due time.
 
 import { LATEST_MS } from "./interval.ts";
 import type { DueTimes } from "./next.ts";

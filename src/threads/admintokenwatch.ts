@@ -1,6 +1,6 @@
 // Owns: the admin's tokens while a node runs: the lines of the file, which is looked at again and again, so that a token is replaced
 // without a restart; and one of this process alone, by which the program around an embedded node goes on asking it.
-// (A1) A file that cannot be read, or holds no token, changes nothing: the last good ones count on, and the log says so.
+// - A file that cannot be read, or holds no token, changes nothing: the last good ones count on, and the log says so.
 
 import { randomBytes } from "node:crypto";
 import { stat } from "node:fs/promises";

@@ -1,6 +1,6 @@
 // Owns: giving back to the system what the C library keeps of memory that was freed. glibc keeps free pages that lie between others, for
 // each thread apart: after a million jobs were submitted that was more than they take. Only a call gives them back, which Node has not.
-// (F1) Where there is no such library, or no way to call it, memory stays as it is.
+// - Where there is no such library, or no way to call it, memory stays as it is.
 
 /** A thread of libuv's does it; whoever asks for memory meanwhile may wait for some hundredths of a second. */
 export async function giveBackFreed(): Promise<void> {

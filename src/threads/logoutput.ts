@@ -1,6 +1,6 @@
 // Owns: where a node's log lines go: standard output, without ever holding up the thread that writes them or ending the node.
-// (L1) A reader that is slow, or a disk that is full, costs lines and nothing else: what does not fit into a bounded buffer is dropped and
-//      counted. What waits is written when there is room, and at the end of the process.
+// - A reader that is slow, or a disk that is full, costs lines and nothing else: what does not fit into a bounded buffer is dropped and
+//   counted. What waits is written when there is room, and at the end of the process.
 // (L2) A reader that takes nothing does not hold up the end either.
 
 import { pino } from "pino";

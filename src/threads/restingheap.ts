@@ -1,8 +1,8 @@
 // Owns: giving back the memory that a thread took while it had much to do. V8 collects when somebody asks for memory; a thread that rests
 // asks for none, and would keep for good what a large list of jobs has left behind.
-// (R1) One collection, as V8 itself does them: one that takes all it can also throws away what was compiled, and the next burst of work
-//      would begin slowly.
-// (R2) Only where that takes some hundredths of a second: not on a large heap, and not before the thread has rested for a while.
+// - One collection, as V8 itself does them: one that takes all it can also throws away what was compiled, and the next burst of work
+//   would begin slowly.
+// - Only where that takes some hundredths of a second: not on a large heap, and not before the thread has rested for a while.
 
 import { giveBackFreed } from "./freedmemory.ts";
 import { limits } from "../limits.ts";

@@ -1,5 +1,5 @@
 // Owns: how V8 is set in a process that is a node and nothing else, once it runs; docs/decisions/0027 says why.
-// (V1) Not before: with such a setting V8 refuses what Node's own build has compiled of Node, and the first answer came 20 to 30 ms later.
+// - Not before: with such a setting V8 refuses what Node's own build has compiled of Node, and the first answer came 20 to 30 ms later.
 
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";

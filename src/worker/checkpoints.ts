@@ -1,5 +1,5 @@
 // Owns: what an attempt saves of how far it got, on its way into the log. What becomes of it there is jobs/apply/checkpoints.ts's.
-// (C1) At most one a second leaves: of what is saved in between the newest counts.
+// - At most one a second leaves: of what is saved in between the newest counts.
 // (C2) What was saved last is in the log before a failure is reported, if it can be: the next attempt begins with it.
 // (C3) Work is not ended because it cannot be saved; its output says so, once.
 

@@ -1,7 +1,7 @@
 // Owns: sending the message of an "email" job to the mail server of this node's settings. What it says is email/message.ts's business, the
 // words for failures are email/failures.ts's.
-// (L1) The library is loaded for the first message: it takes 20 MB and a quarter of a second, and most nodes send none.
-// (L2) The server is the operator's choice: the ranges that are closed to http jobs are open for it.
+// - The library is loaded for the first message: it takes 20 MB and a quarter of a second, and most nodes send none.
+// - The server is the operator's choice: the ranges that are closed to http jobs are open for it.
 // (L3) An attempt is done when the server has taken the message for all recipients. A retry goes only to those who don't have it yet.
 // (L4) An alert is also done when some have it and the rest are refused for good: if it failed, its news would go to all of them again.
 

@@ -1,5 +1,5 @@
 // Owns: what an execution gives back, where its job keeps that: as JSON, within its bound. What that is, is each executor's business.
-// (K1) Work that is done stays done: a result that cannot be kept is left out, and the output says so.
+// - Work that is done stays done: a result that cannot be kept is left out, and the output says so.
 
 import { limits } from "../limits.ts";
 import type { RunContext, RunOutcome } from "./executor.ts";

@@ -1,7 +1,7 @@
 // Owns: how the news of an alert reads: a title of one line, a text of a few lines, and the events themselves as JSON. Where these go in a
 // payload is templates.ts's business.
-// (N1) Title and text are short enough for every place that people send them to, however much there is to tell.
-// (N2) An error may hold anything. In the text it has no line breaks and no control characters, in the title it is not at all.
+// - Title and text are short enough for every place that people send them to, however much there is to tell.
+// - An error may hold anything. In the text it has no line breaks and no control characters, in the title it is not at all.
 
 import { formatInstant } from "../base/time.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../jobs/about.ts";

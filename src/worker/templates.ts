@@ -1,7 +1,7 @@
 // Owns: the places in a payload that an alert fills: {{text}}, {{details}}, {{title}}, {{severity}} and {{execution_id}}. Their texts
 // come from news.ts and details.ts. Each executor decides which fields can have such places.
-// (T1) All are filled at once: what comes from an event is never read as a place itself.
-// (T2) Each field says how a word must be written there, so that none ends what it stands in.
+// - All are filled at once: what comes from an event is never read as a place itself.
+// - Each field says how a word must be written there, so that none ends what it stands in.
 
 import { limits } from "../limits.ts";
 import type { Briefing } from "./briefing.ts";

@@ -1,6 +1,6 @@
 // Owns: what becomes of what a program wrote into the files $PAWL_RESULT and $PAWL_CHECKPOINT, wherever these lie.
 // (F1) A program reads what the one before it wrote, to the letter, but for white space around JSON.
-// (F2) An empty file is one that is being written.
+// - An empty file is one that is being written.
 
 import { messageOf } from "../base/errors.ts";
 import { checkpointText } from "./checkpoints.ts";

@@ -32,7 +32,7 @@ test("a job that runs after others says so, and waits", async () => {
 
 test("what the cluster finds wrong with the jobs before one is told as a fault of that field", async () => {
   const own = await face();
-  own.backend.failure = new PawlError("unprocessable", "depends_on: there is no job extract; make it first");
+  own.backend.failure = new PawlError("unprocessable", "depends_on: there is no job extract; make it first", { field: "depends_on" });
   const { status, body } = await asked(own, "POST", "/jobs", load);
   assert.deepEqual([status, body["field"], body["outcome"]], [422, "depends_on", "rejected"]);
 });

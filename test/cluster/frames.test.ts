@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { laneOf } from "../../src/cluster/frames.ts";
+import { PawlError } from "../../src/base/errors.ts";
+import { decodeFrame, encodeFrame, laneOf } from "../../src/cluster/frames.ts";
 import type { Frame } from "../../src/cluster/frames.ts";
 
 test("heartbeats and votes wait behind nothing large, and nothing waits behind a snapshot", () => {
@@ -17,4 +18,14 @@ test("heartbeats and votes wait behind nothing large, and nothing waits behind a
     [{ kind: "snapshot", message: { kind: "want", copy: "a.1.1", next: 1 } }, "control"],
   ];
   for (const [frame, lane] of frames) assert.equal(laneOf(frame), lane, JSON.stringify(frame));
+});
+
+test("a refusal keeps its field, also from an older leader that names it only in the message", () => {
+  const fieldOf = (outcome: PawlError): unknown => {
+    const frame = decodeFrame(encodeFrame({ kind: "answer", id: { birth: 1, number: 1 }, outcome }));
+    return frame.kind === "answer" && frame.outcome instanceof PawlError && frame.outcome.field;
+  };
+  assert.equal(fieldOf(new PawlError("unprocessable", "no", { field: "owner" })), "owner");
+  assert.equal(fieldOf(new PawlError("unprocessable", "depends_on: there is no job extract")), "depends_on");
+  assert.equal(fieldOf(new PawlError("conflict", "report: it exists")), undefined);
 });

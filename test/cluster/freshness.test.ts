@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Freshness } from "../../src/cluster/time/freshness.ts";
+import { Freshness } from "../../src/cluster/members/contact.ts";
 
 const inTerm3 = (): number => 3;
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RemoteLogs } from "../../src/cluster/answers/remotelogs.ts";
+import { RemoteLogs } from "../../src/cluster/answers/remotework.ts";
 import type { CoreToFace } from "../../src/cluster/port.ts";
 import { limits } from "../../src/limits.ts";
 

@@ -34,7 +34,7 @@ export const leading: readonly Mutant[] = [
     put: "else if (read.index >= 0) done(read.index);",
   }),
   mutant("19", "a stale answer is as fresh as the last word of a leader, whatever that was about", SEEDS, {
-    file: "src/cluster/time/freshness.ts",
+    file: "src/cluster/members/contact.ts",
     find: lines(
       "    if (!told || told.commit > appliedIndex) return false;",
       "    if (termOf(told.commit) === told.term) this.freshMs",

@@ -18,6 +18,7 @@ const shortFiles = "files are short";
 const shortLines = "lines are short";
 const headers = "files of src begin with a comment";
 const types = "types are not switched off";
+const typeNames = "exported types have names of their own";
 const catches = "no catch is empty";
 const comments = "comments promise nothing and silence nobody";
 const running = "every test runs";
@@ -107,7 +108,13 @@ export const examples: readonly Example[] = [
   }),
 
   example(shortFiles, 1, { "src/raft/a.ts": "a;\n".repeat(501) }),
-  example(shortFiles, 0, { "src/raft/a.ts": "a;\n".repeat(500) }),
+  example(shortFiles, 0, { "src/raft/a.ts": `// A header.\n\nimport {\n  b,\n} from "./b.ts";\n\n${"a;\n".repeat(500)}` }),
+
+  example(shortFunctions, 1, { "src/dashboard/a.tsx": `export function A() {\n${"  <p>it's</p>;\n".repeat(69)}}\n` }),
+  example(shortFunctions, 0, { "src/dashboard/a.tsx": `export function A() {\n${"  <p>it's</p>;\n".repeat(68)}}\n` }),
+
+  example(typeNames, 2, { "src/raft/a.ts": "export type Place = 1;", "src/jobs/b.ts": "export interface Place {}" }),
+  example(typeNames, 0, { "src/raft/a.ts": "export type Place = 1;", "src/client/b.ts": "export type Place = 2;" }),
 
   example(shortLines, 1, { "src/raft/a.ts": `//${"-".repeat(139)}` }),
   example(shortLines, 0, { "src/raft/a.ts": `//${"-".repeat(138)}\n` }),

@@ -24,6 +24,15 @@ export function functions(tokens: readonly Token[]): Extent[] {
   return found;
 }
 
+/** For files with markup, which the scanner doesn't know: what begins and ends in the first column. */
+export function topFunctions(lines: readonly string[]): Extent[] {
+  return lines.flatMap((line, at) => {
+    const name = /^(?:export )?(?:async )?(?:function|const) (\w+).*[{(]$/.exec(line)?.[1];
+    const last = lines.findIndex((each, end) => end > at && /^[})]+;?$/.test(each));
+    return name === undefined || last < 0 ? [] : [{ name, firstLine: at + 1, lastLine: last + 1 }];
+  });
+}
+
 function endAfterName(tokens: readonly Token[], at: number): number {
   const isArrow = tokens[at]?.kind === "word" && tokens[at + 1]?.text === "=>" && tokens[at + 1]?.kind === "punct";
   return isArrow ? endOfArrow(tokens, at + 2) : -1;

@@ -1,7 +1,8 @@
 // Owns: the rules about the text of one file: sizes, words with a ban, comments that must or must not be there.
 // The rules about the import graph are in layers.ts. There is no list of exemptions.
 
-import { functions } from "./functions.ts";
+import { readFileSync } from "node:fs";
+import { functions, topFunctions } from "./functions.ts";
 import { browserRoom, checkCycles, checkFolders, checkDeadFiles, checkLayers, pureRooms, roomOf } from "./layers.ts";
 import type { Finding } from "./layers.ts";
 import type { SourceFile } from "./files.ts";
@@ -38,7 +39,7 @@ function standsAlone(tokens: readonly Token[], at: number): boolean {
 }
 
 function longFunctions(file: SourceFile): Finding[] {
-  return functions(file.tokens)
+  return (file.path.endsWith(".tsx") ? topFunctions(file.lines) : functions(file.tokens))
     .map((each) => ({ ...each, lines: each.lastLine - each.firstLine + 1 }))
     .filter((each) => each.lines > FUNCTION_LINES_MAX)
     .map((each) => ({
@@ -48,8 +49,10 @@ function longFunctions(file: SourceFile): Finding[] {
     }));
 }
 
+/** The header and the imports don't count. */
 function longFile(file: SourceFile): Finding[] {
-  const { path, lines } = file;
+  const { path, text } = file;
+  const lines = text.replace(/^(?:\/\/.*\n|import [^;]*;\n|\n)*/, "").replace(/\n$/, "").split("\n");
   if (lines.length <= FILE_LINES_MAX) return [];
   const advice = `${lines.length} lines, ${FILE_LINES_MAX} are allowed: find the second noun in this file and give it its own.`;
   return [{ path, line: 1, advice }];
@@ -191,6 +194,24 @@ function shortLists({ path, imports }: SourceFile): Finding[] {
   return imports.filter(({ specifier }) => specifier === "fast-check").map(({ line }) => ({ path, line, advice }));
 }
 
+const OLDER = new Set(readFileSync(new URL("before-the-linter.txt", import.meta.url), "utf8").split("\n"));
+
+/** The dashboard and the client name the API's answers again, each for itself. Files older than the linter keep their names. */
+function sharedTypeNames(files: readonly SourceFile[]): Finding[] {
+  const exported = files.flatMap(({ path, text }) => {
+    const room = roomOf(path);
+    if (room === undefined) return [];
+    const scope = room === browserRoom || room === "client" ? room : "";
+    return [...text.matchAll(/^export (?:type|interface|class) (\w+)/gm)].map(([, name]) => ({ path, name, key: `${scope} ${name}` }));
+  });
+  const byKey = Map.groupBy(exported, ({ key }) => key);
+  return exported.flatMap(({ path, name, key }) => {
+    const other = byKey.get(key)?.find((each) => each.path !== path);
+    if (other === undefined || OLDER.has(`/${path}`)) return [];
+    return [{ path, line: 1, advice: `${other.path} exports ${name} too: give it a name that says which one it is.` }];
+  });
+}
+
 export const rules: readonly Rule[] = [
   { name: "rooms import only what lies below them", check: checkLayers },
   { name: "folders of a room import one way", check: checkFolders },
@@ -204,6 +225,7 @@ export const rules: readonly Rule[] = [
   { name: "lines are short", check: perFile(longLines) },
   { name: "files of src begin with a comment", check: perFile(header) },
   { name: "types are not switched off", check: perFile((file) => perToken(file, typeEscapes)) },
+  { name: "exported types have names of their own", check: sharedTypeNames },
   { name: "no catch is empty", check: perFile((file) => perToken(file, emptyCatches)) },
   { name: "comments promise nothing and silence nobody", check: perFile(commentWords) },
   { name: "every test runs", check: perFile(testSwitches) },

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { passBeat, takeBeat } from "../../src/cluster/answers/remotebeats.ts";
+import { passBeat, takeBeat } from "../../src/cluster/answers/remotework.ts";
 import type { CoreToFace } from "../../src/cluster/port.ts";
 import { HandMade, runnerWith, startBatch } from "./fixtures.ts";
 

@@ -1,6 +1,6 @@
 // Owns: how long somebody must wait who gives wrong passwords or codes, by name and address and by address alone. Each node counts for
 // itself.
-// (B1) A try counts as wrong from its beginning until it was right: many at once are no way around.
+// - A try counts as wrong from its beginning until it was right: many at once are no way around.
 // (B2) The longest forgotten go when there are too many sources.
 
 import { isIPv6 } from "node:net";

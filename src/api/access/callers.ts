@@ -1,7 +1,7 @@
 // Owns: who sent a request: the admin by his token, a user by a login, a program by a token of its own. What each may do is
 // jobs/access.ts's.
-// (W1) Unknown, revoked and expired credentials get the same answer.
-// (W2) A token that is given counts alone: a cookie beside it is not looked at.
+// - Unknown, revoked and expired credentials get the same answer.
+// - A token that is given counts alone: a cookie beside it is not looked at.
 // (W3) Until a node has once caught up it may lack who was let in while it was away: the unknown are told to come again, not to go.
 
 import type { IncomingHttpHeaders } from "node:http";

@@ -1,5 +1,5 @@
 // Owns: what credentials look like: tokens of users and programs, codes for a new password, and how what is kept of them is compared.
-// (K1) Only the hash of a token or a code is kept anywhere: who reads the state or a backup cannot come in by it.
+// - Only the hash of a token or a code is kept anywhere: who reads the state or a backup cannot come in by it.
 // (K2) A token carries a checksum: one that was cut or mistyped is known as such without a look at anybody's.
 // (K3) Hashes are compared in constant time.
 

@@ -1,7 +1,7 @@
 // Owns: passwords: which are taken, how they are kept, and whether one is right.
-// (S1) Kept is a hash by scrypt with a salt of its own and the cost that it was made with, so that a later release may raise the cost.
+// - Kept is a hash by scrypt with a salt of its own and the cost that it was made with, so that a later release may raise the cost.
 // (S2) A name that nobody has costs the same work: neither answer nor time tells who is there.
-// (S3) A bounded number waits; who comes then is sent away at once.
+// - A bounded number waits; who comes then is sent away at once.
 // (S4) A password that comes alone is worked out soon, also where the machine is busy. One that comes while others wait gets what all other
 //      work leaves, so that many guesses make no job late; where that is nothing for some seconds it is worked out soon all the same. New
 //      ones, which are no guesses, never wait for those.

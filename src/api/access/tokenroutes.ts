@@ -1,6 +1,6 @@
 // Owns: the routes of tokens: those of programs, and those of users for themselves.
 // (T1) A token is told once, in the answer that made it.
-// (T2) A user's own token is made by a login, not by another token: who has found one cannot make himself more.
+// - A user's own token is made by a login, not by another token: who has found one cannot make himself more.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration } from "../../base/time.ts";

@@ -1,5 +1,5 @@
 // Owns: how a job was at some time, from how it is and what was changed since.
-// (B1) Due times up to a change have their records before it counts: at its own instant a job still is what it was.
+// - Due times up to a change have their records before it counts: at its own instant a job still is what it was.
 // (B2) An operation on many jobs is no change of one that was paused, or not paused, already.
 
 import { pastOf } from "../../jobs/past.ts";

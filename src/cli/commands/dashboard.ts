@@ -1,5 +1,5 @@
 // Owns: `pawl dashboard`: a link that opens the dashboard signed in.
-// (D1) The code in it is behind the `#`: browsers send that part to no server, and no log has it.
+// - The code in it is behind the `#`: browsers send that part to no server, and no log has it.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

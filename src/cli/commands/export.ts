@@ -1,5 +1,5 @@
 // Owns: `pawl job export`: the definitions of all jobs, one on each line, as `pawl job import` takes them.
-// (X1) A file has all jobs or is not there: it is written beside its place and moved there when it is whole.
+// - A file has all jobs or is not there: it is written beside its place and moved there when it is whole.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

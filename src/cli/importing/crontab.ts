@@ -2,7 +2,7 @@
 // Names of jobs are the business of names.ts.
 // (T1) A job does what cron did: its command runs in the same shell with the same variables and input, once, without a second attempt,
 //      without a time limit, also beside an earlier run.
-// (T2) Each line that would run something is a job or is refused with its reason; none is passed over.
+// - Each line that would run something is a job or is refused with its reason; none is passed over.
 
 import { limits } from "../../limits.ts";
 import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "./brought.ts";

@@ -1,6 +1,6 @@
 // Owns: what becomes of a line whose job exists: nothing when it is the same job, else what the person who imports has asked for; and many
 // lines with the jobs that there are of them.
-// (E1) Without --update nothing that exists is changed.
+// - Without --update nothing that exists is changed.
 // (E2) Of a job that several lines name the last one wins, as if they had been sent one by one.
 
 import { atOnce } from "../../base/atonce.ts";

@@ -1,8 +1,8 @@
 // Owns: the reading of an iCalendar file (RFC 5545) as days off: events that last whole days, with their rules. It is the text of the file
 // that comes in; which calendar the days go to is the command's business.
-// (I1) Each event of whole days is in the answer with all its days, or the file is refused with the line and the reason. What has a time of
-//      day is no holiday: it is counted.
-// (I2) Rules without an end are followed for YEARS_AHEAD years; what was before the last year is left out.
+// - Each event of whole days is in the answer with all its days, or the file is refused with the line and the reason. What has a time of
+//   day is no holiday: it is counted.
+// - Rules without an end are followed for YEARS_AHEAD years; what was before the last year is left out.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Holiday } from "../../client/index.ts";

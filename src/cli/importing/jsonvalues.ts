@@ -1,7 +1,7 @@
 // Owns: JSON objects as people lay them out (a list, one over many lines, several in a row) made into a text with one on each line, as it
 // comes. What an object says is not looked at here.
-// (V1) The text of an object stays as it is, only white space becomes shorter: no digit of a number is lost, no mistake is mended.
-// (V2) What does not end is refused with the line on which it began, since the mistake is there or behind it.
+// - The text of an object stays as it is, only white space becomes shorter: no digit of a number is lost, no mistake is mended.
+// - What does not end is refused with the line on which it began, since the mistake is there or behind it.
 
 import { PawlError } from "../../base/errors.ts";
 

@@ -1,5 +1,5 @@
 // Owns: what a CronJob of Kubernetes is as a job: its schedule, its policies, and the command of its one container.
-// (K1) A command runs on the node itself, without image and volumes: what needs more than a command and its variables is refused.
+// - A command runs on the node itself, without image and volumes: what needs more than a command and its variables is refused.
 
 import type { NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";

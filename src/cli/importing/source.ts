@@ -1,7 +1,7 @@
 // Owns: what a file is that somebody brings, and its way to a text with a job on each line, which is what a cluster is sent.
 // (I1) Nothing is sent of a file that is not whole text, or whose lists and objects do not end: it is read once before. What comes through
 //      a pipe is looked at as it comes.
-// (I2) Long lists pass through piece by piece; only what has to be translated is held whole.
+// - Long lists pass through piece by piece; only what has to be translated is held whole.
 
 import { createReadStream, statSync } from "node:fs";
 import { PawlError, messageOf } from "../../base/errors.ts";

@@ -1,5 +1,5 @@
 // Owns: what must be done so that a service manager runs a node here: what is missing of program, user, settings, token and unit.
-// (P1) What is there is left as it is, and what differs from what would be written is named.
+// - What is there is left as it is, and what differs from what would be written is named.
 
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";

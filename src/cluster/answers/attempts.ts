@@ -1,6 +1,6 @@
 // Owns: the attempts of one execution, put together from the events that this node remembers.
-// (T1) Events are a ring: of what is older, or was before this node started, some attempts or all are missing.
-// (T2) The state keeps one error for an execution: it is shown with the attempt that it is known to be of.
+// - Events are a ring: of what is older, or was before this node started, some attempts or all are missing.
+// - The state keeps one error for an execution: it is shown with the attempt that it is known to be of.
 
 import { parseExecutionId, tokenText } from "../../base/token.ts";
 import type { StoredEvent } from "../../jobs/tables/eventlog.ts";

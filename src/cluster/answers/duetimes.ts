@@ -1,6 +1,6 @@
 // Owns: which due times of a job a backfill would run: those of its present schedule in a range of the past, less those that have been run.
-// (D1) What has a completed execution, or a live one, is not missing. What is due now the job runs by itself.
-// (D2) Of what is older than the history nobody knows whether it ran: that is refused, not taken for missing.
+// - What has a completed execution, or a live one, is not missing. What is due now the job runs by itself.
+// - Of what is older than the history nobody knows whether it ran: that is refused, not taken for missing.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";

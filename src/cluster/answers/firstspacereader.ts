@@ -1,6 +1,6 @@
 // Owns: reading in which namespaces jobs of the first version are, slowly after a start, for who may see some namespaces only
 // (jobs/tables/firstspaces.ts).
-// (R1) It takes a twentieth of the time, in slices that it shares with reads, and none while nobody but the admin may come in.
+// - It takes a twentieth of the time, in slices that it shares with reads, and none while nobody but the admin may come in.
 
 import { PawlError } from "../../base/errors.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";

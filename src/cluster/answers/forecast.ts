@@ -1,8 +1,8 @@
 // Owns: how many jobs are due in each minute of the coming days, by their schedules as they are now.
 // (F1) One pass over the table counts jobs by schedule: all jobs of a cron expression are due together, those of an interval by where in it
 //      they are. Then each schedule is played once, however many jobs have it.
-// (F2) It is made in steps that hold no turn for long, and kept for a while: who looks again looks at the same one.
-// (F3) Paused jobs are not in it, nor runs that will be skipped because an earlier one is not over: nobody can know those.
+// - It is made in steps that hold no turn for long, and kept for a while: who looks again looks at the same one.
+// - Paused jobs are not in it, nor runs that will be skipped because an earlier one is not over: nobody can know those.
 
 import { withDays } from "../../planner/calendared.ts";
 import { scheduleOnce } from "../../schedule/schedule.ts";

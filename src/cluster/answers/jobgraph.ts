@@ -1,5 +1,5 @@
 // Owns: the picture of a job among those that it runs after and that run after it, both ways as far as there is room.
-// (G1) Who is nearer to the job that was asked for comes first; of a wide fan the first are shown, and the others counted.
+// - Who is nearer to the job that was asked for comes first; of a wide fan the first are shown, and the others counted.
 
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";

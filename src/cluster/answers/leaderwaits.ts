@@ -1,6 +1,6 @@
 // Owns: how many are due and wait, as the leader knows it, for whichever node is asked.
-// (W1) The leader is asked at most once in a while, however many want to know. One that does not answer in time, as an older one never
-//      does, leaves it unknown.
+// - The leader is asked at most once in a while, however many want to know. One that does not answer in time, as an older one never
+//   does, leaves it unknown.
 // (W2) Of many teams each wants to know its part: for these the leader looks again only after many times as long as a look takes.
 
 import type { Waits } from "../../jobs/views.ts";

@@ -2,8 +2,8 @@
 // over the parts in which none can fit. Learned from definitions that a search reads anyway (tablesearch.ts): who never
 // searches pays nothing.
 // (N1) It says "no" only where that is sure. What it says of a part holds until a definition is written there (tableparts.ts).
-// (N2) Each part has a Bloom filter of the beginnings of its ids and of its labels, as large as there are different ones: some ten bytes
-//      where ids count on, a kilobyte where each is unlike all others.
+// - Each part has a Bloom filter of the beginnings of its ids and of its labels, as large as there are different ones: some ten bytes
+//   where ids count on, a kilobyte where each is unlike all others.
 
 import { hashText } from "../../base/checksum.ts";
 import { specOf } from "../../jobs/definition.ts";

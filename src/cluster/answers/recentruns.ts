@@ -1,9 +1,9 @@
 // Owns: the newest executions of each job on a page: the live ones, then its records along their chain.
 // (R1) A job's live ones and the beginning of its chain are read in one step: what ends meanwhile is told once.
-// (R2) A page has few jobs, of which each has few: so all are told, however often the read has to go on in another turn.
+// - A page has few jobs, of which each has few: so all are told, however often the read has to go on in another turn.
 // (R3) What lies behind a record in its chain never changes. So who looks again reads what is new, and no more.
-// (R4) All chains are followed side by side, record by record: jobs that run equally often have theirs in the same blocks of the history,
-//      of which each is then read once.
+// - All chains are followed side by side, record by record: jobs that run equally often have theirs in the same blocks of the history,
+//   of which each is then read once.
 
 import { Kept } from "../../base/kept.ts";
 import { RUN_NUMBERS, pushEnded, pushLive } from "../../jobs/views/runrows.ts";

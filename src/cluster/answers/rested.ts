@@ -1,5 +1,5 @@
 // Owns: an answer that takes long to find, found once for all who ask.
-// (R1) It is kept so many times as long as it took, so that finding it anew never takes more than a small share of the core.
+// - It is kept so many times as long as it took, so that finding it anew never takes more than a small share of the core.
 
 import type { System } from "../../system.ts";
 

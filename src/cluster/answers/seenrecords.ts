@@ -1,5 +1,5 @@
 // Owns: which records of the history are of jobs in some namespaces, so that a page for who may see these alone is filled with them.
-// (S1) Most records are of few jobs: what was found of a number's present holder serves for all of its records on the page.
+// - Most records are of few jobs: what was found of a number's present holder serves for all of its records on the page.
 // (S2) One whose owner only stored rows would tell is taken, and judged with the whole page (sight.ts).
 
 import type { HistoryRow } from "../../jobs/history.ts";

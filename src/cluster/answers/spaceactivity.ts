@@ -1,7 +1,7 @@
 // Owns: how many executions started and ended in each minute in each namespace, for who may see some of them only. All together they are
 // activity.ts's.
-// (S1) Executions count themselves in their namespace (jobs/tables/groups.ts). Once a minute what has come since the last one is kept, of
-//      those namespaces alone in which something happened.
+// - Executions count themselves in their namespace (jobs/tables/groups.ts). Once a minute what has come since the last one is kept, of
+//   those namespaces alone in which something happened.
 // (S2) What is kept is bounded in all: the more namespaces are busy, the fewer days are known.
 
 import type { Space } from "../../jobs/tables/groups.ts";

@@ -1,6 +1,6 @@
 // Owns: what runs, waits for its next attempt and fails now, by namespace, for who may not see all of them: of all together it is counted
 // as it changes (src/cluster/figures).
-// (C1) One look through the tables serves all who ask, whatever each may see (rested.ts).
+// - One look through the tables serves all who ask, whatever each may see (rested.ts).
 
 import type { State } from "../../jobs/state.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";

@@ -1,8 +1,8 @@
 // Owns: when a new cluster begins, and with which version of the state. Made by a leader whose state is blank, dropped once it has begun.
 // (F1) It begins with the newest version that all members understand. Who has not been heard of is waited for, a few seconds: a member
 //      that runs an older build, and is started with the others, would else have to end as soon as it hears of the cluster (H14).
-// (F2) Who is silent for longer holds up nobody. A cluster that begins has nothing yet that could be lost: a member that comes later, and
-//      is older, ends and says that it must be upgraded.
+// - Who is silent for longer holds up nobody. A cluster that begins has nothing yet that could be lost: a member that comes later, and
+//   is older, ends and says that it must be upgraded.
 
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { limits } from "../../limits.ts";

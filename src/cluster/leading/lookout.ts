@@ -1,8 +1,8 @@
 // Owns: what a leader sees that no entry tells, for the alerts that ask for it: executions that should have completed, and members that are
 // away, whose clock is off, whose disk is nearly full or whose certificate ends soon. What it sees is put into the log, and told by whoever
 // sends the alerts.
-// (W1) What is wrong with members is replicated as a list of it: a new leader tells of nothing twice, and of its end once.
-// (W2) Only what lasts counts: a node that restarts is no trouble.
+// - What is wrong with members is replicated as a list of it: a new leader tells of nothing twice, and of its end once.
+// - Only what lasts counts: a node that restarts is no trouble.
 
 import { formatInstant } from "../../base/time.ts";
 import type { Command } from "../../jobs/command.ts";

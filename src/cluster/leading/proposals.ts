@@ -295,7 +295,7 @@ function overdue(): PawlError {
 }
 
 function answerOf(reply: Exclude<Reply, { kind: "stale" }>, idSpace: string): ChangeReply | PawlError {
-  if (reply.kind === "refused") return new PawlError(reply.code, reply.message);
+  if (reply.kind === "refused") return new PawlError(reply.code, reply.message, { field: reply.field });
   const sequence = reply.sequence;
   return {
     status: reply.status,

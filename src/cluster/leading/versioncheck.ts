@@ -1,7 +1,7 @@
 // Owns: which changes are refused while some members run an older Pawl, and where. What needs which version is src/jobs/versions.ts's.
-// (G1) The node that is asked refuses: an older leader that is handed what it does not know would end, or drop it without a word.
-// (G2) A state that is blank has no version yet. Then a change goes on as far as everybody on its way understands it, and who leads
-//      judges it once the cluster has begun.
+// - The node that is asked refuses: an older leader that is handed what it does not know would end, or drop it without a word.
+// - A state that is blank has no version yet. Then a change goes on as far as everybody on its way understands it, and who leads
+//   judges it once the cluster has begun.
 // (G3) What nobody asked for is left out instead: that a job is in the queue of its namespace. A cluster with an older member gets the
 //      very bytes that such a member writes.
 

@@ -1,6 +1,6 @@
 // Owns: until when the certificates of the members are valid, each by its own word: whoever is asked about the cluster names those that end
 // soon. A node tells the others when they are linked, and when its files were replaced.
-// (T1) A member that is away keeps what it said last: that it could not go on with its certificate may be why it is away.
+// - A member that is away keeps what it said last: that it could not go on with its certificate may be why it is away.
 
 import type { CertificateEnd } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";

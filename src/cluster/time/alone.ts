@@ -1,8 +1,8 @@
 // Owns: which time a node goes by that is alone: there is no other clock to tell it whether its own is right. Of several nodes, clock.ts.
-// (A1) Time never stands still. A machine without a battery for its clock begins in 1970 after each power cut, or at the time it last
-//      saved, and may learn the right one weeks later: its jobs go on from the newest entry meanwhile.
-// (A2) A clock that is behind by less than a day may as well have been set right: time then goes slower until both meet.
-// (A3) A clock that is far ahead is not followed before somebody confirms it, unless the node never knew a right one.
+// - Time never stands still. A machine without a battery for its clock begins in 1970 after each power cut, or at the time it last
+//   saved, and may learn the right one weeks later: its jobs go on from the newest entry meanwhile.
+// - A clock that is behind by less than a day may as well have been set right: time then goes slower until both meet.
+// - A clock that is far ahead is not followed before somebody confirms it, unless the node never knew a right one.
 
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";

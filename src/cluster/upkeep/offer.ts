@@ -1,5 +1,5 @@
 // Owns: that the cluster knows what this node has for jobs that say what they need. It is replicated, since apply counts it at each start.
-// (O1) It is told once, and again when it has changed: by the next look, if the one before found no leader.
+// - It is told once, and again when it has changed: by the next look, if the one before found no leader.
 
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";

@@ -3,7 +3,7 @@
 // (P1) One step at a time, a slice of the loop for looking and a rest after each: an operation on ten million jobs is no reason for others
 //      to start late. Operations take turns.
 // (P2) A lost step costs nothing: the row says where to go on.
-// (P3) Each job is judged by the present rights of who began it: what he may not see is passed over, what he may not change is refused.
+// - Each job is judged by the present rights of who began it: what he may not see is passed over, what he may not change is refused.
 
 import type { Rights } from "../../jobs/access.ts";
 import { everything } from "../../jobs/access.ts";

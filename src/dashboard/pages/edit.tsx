@@ -1,6 +1,6 @@
 // Owns: the form in which a job is made or changed. The definition is one value; fields, and the JSON of all of it, are views of that. The
 // next times are told while somebody types, and what will change before it is saved.
-// (D3) A change is made from the revision that was read (If-Match). When somebody else was quicker, both versions are shown.
+// - A change is made from the revision that was read (If-Match). When somebody else was quicker, both versions are shown.
 
 import { useEffect, useState } from "preact/hooks";
 import { runsPrograms } from "../../jobs/access.ts";
@@ -12,7 +12,7 @@ import type { Fields } from "../editing.ts";
 import { Command } from "../parts/command.tsx";
 import { refuse, unreadable } from "../parts/field.tsx";
 import { Form } from "../parts/form.tsx";
-import { Head, Section } from "../parts/frame.tsx";
+import { ErrorText, Head, Section } from "../parts/frame.tsx";
 import { go, place, to } from "../router.ts";
 import type { Job } from "../types.ts";
 import { count } from "../words.ts";
@@ -73,11 +73,7 @@ export function New() {
         New job{like === null ? "" : ` like ${like}`}
       </Head>
       {fields === undefined ? null : <Form fields={fields} set={set} isNew />}
-      {error === undefined ? null : (
-        <p class="why" role="alert">
-          {error}
-        </p>
-      )}
+      <ErrorText error={error} />
       <Save
         label="Make it"
         save={save}
@@ -87,6 +83,48 @@ export function New() {
       />
       {fields === undefined ? null : <Same words={["pawl", "job", "add"]} body={fields} />}
     </>
+  );
+}
+
+function EditHead({ id }: { readonly id: string }) {
+  return (
+    <Head
+      title={`Edit ${id}`}
+      trail={
+        <>
+          <a class="bare" href={to(["jobs"])}>
+            Jobs
+          </a>{" "}
+          /{" "}
+          <a class="bare" href={to(["jobs", id])}>
+            {id}
+          </a>
+        </>
+      }
+    >
+      Edit {id}
+    </Head>
+  );
+}
+
+type ConflictProps = { readonly was: Fields; readonly theirs: Fields; readonly settle: (isMine: boolean) => void };
+
+function Conflict({ was, theirs, settle }: ConflictProps) {
+  return (
+    <div class="why" role="alert">
+      <p>
+        <b>Somebody else changed it meanwhile.</b> Nothing of yours is saved yet.
+      </p>
+      <Changes title="What they changed" was={was} now={theirs} />
+      <div class="acts">
+        <button type="button" class="first" onClick={() => settle(true)}>
+          Go on from theirs, with my changes
+        </button>
+        <button type="button" onClick={() => settle(false)}>
+          Take theirs
+        </button>
+      </div>
+    </div>
   );
 }
 
@@ -136,45 +174,11 @@ export function Edit() {
   };
   return (
     <>
-      <Head
-        title={`Edit ${id}`}
-        trail={
-          <>
-            <a class="bare" href={to(["jobs"])}>
-              Jobs
-            </a>{" "}
-            /{" "}
-            <a class="bare" href={to(["jobs", id])}>
-              {id}
-            </a>
-          </>
-        }
-      >
-        Edit {id}
-      </Head>
+      <EditHead id={id} />
       {fields === undefined ? null : <Form fields={fields} set={set} />}
       {base === undefined || fields === undefined ? null : <Changes title="What will change" was={base.was} now={fields} />}
-      {error === undefined ? null : (
-        <p class="why" role="alert">
-          {error}
-        </p>
-      )}
-      {theirs === undefined || base === undefined ? null : (
-        <div class="why" role="alert">
-          <p>
-            <b>Somebody else changed it meanwhile.</b> Nothing of yours is saved yet.
-          </p>
-          <Changes title="What they changed" was={base.was} now={theirs.was} />
-          <div class="acts">
-            <button type="button" class="first" onClick={() => settle(true)}>
-              Go on from theirs, with my changes
-            </button>
-            <button type="button" onClick={() => settle(false)}>
-              Take theirs
-            </button>
-          </div>
-        </div>
-      )}
+      <ErrorText error={error} />
+      {theirs === undefined || base === undefined ? null : <Conflict was={base.was} theirs={theirs.was} settle={settle} />}
       <Save
         label={isChanged ? "Save" : "Nothing changed"}
         save={save}

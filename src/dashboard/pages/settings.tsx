@@ -1,6 +1,8 @@
 // Owns: the settings: how do I see it? Zone, theme, keys, and the session.
 
 import { signal } from "@preact/signals";
+import { FactList } from "../parts/factlist.tsx";
+import type { FactRow } from "../parts/factlist.tsx";
 import { Head, Section } from "../parts/frame.tsx";
 import { Holidays } from "../parts/holidays.tsx";
 import { Time } from "../parts/time.tsx";
@@ -23,6 +25,13 @@ const keys: readonly (readonly [string, string])[] = [
 export function Settings() {
   const session = me.value;
   const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const connection: readonly FactRow[] = [
+    ["Signed in as", session?.name],
+    ["Until", <Time at={session?.expires_at} none="the token is changed" />],
+    ["Cluster", <>{session?.cluster.name} <span class="soft">{session?.cluster.id}</span></>],
+    ["Node", <>{session?.node_id}, Pawl {session?.version}</>],
+    ["For programs", <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">Description of the API</a>],
+  ];
   return (
     <>
       <Head title="Settings">
@@ -51,38 +60,7 @@ export function Settings() {
           <Holidays />
         </div>
         <Section title="Connection">
-          <dl class="facts-list">
-            <div>
-              <dt>Signed in as</dt>
-              <dd>{session?.name}</dd>
-            </div>
-            <div>
-              <dt>Until</dt>
-              <dd>
-                <Time at={session?.expires_at} none="the token is changed" />
-              </dd>
-            </div>
-            <div>
-              <dt>Cluster</dt>
-              <dd>
-                {session?.cluster.name} <span class="soft">{session?.cluster.id}</span>
-              </dd>
-            </div>
-            <div>
-              <dt>Node</dt>
-              <dd>
-                {session?.node_id}, Pawl {session?.version}
-              </dd>
-            </div>
-            <div>
-              <dt>For programs</dt>
-              <dd>
-                <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">
-                  Description of the API
-                </a>
-              </dd>
-            </div>
-          </dl>
+          <FactList rows={connection} />
           <div class="acts save">
             <button type="button" onClick={() => void signOut()}>
               Sign out

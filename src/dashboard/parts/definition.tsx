@@ -81,19 +81,7 @@ export function About({ job }: { readonly job: Definition }) {
     ["Priority", job.priority],
     ["Namespace", job.namespace],
     ["Owner", job.owner === undefined ? "none" : <a href={to(["jobs"], { owner: job.owner })}>{job.owner}</a>],
-    [
-      "Labels",
-      Object.keys(labels).length === 0
-        ? "none"
-        : Object.entries(labels).map(([name, value], i) => (
-            <span key={name}>
-              {i === 0 ? "" : ", "}
-              <a href={to(["jobs"], { label: `${name}=${value}` })}>
-                {name}={value}
-              </a>
-            </span>
-          )),
-    ],
+    ["Labels", Object.keys(labels).length === 0 ? "none" : labelLinks(labels)],
     ["Revision", job.revision],
   ];
   return (
@@ -108,6 +96,17 @@ export function About({ job }: { readonly job: Definition }) {
       </details>
     </Section>
   );
+}
+
+function labelLinks(labels: Definition["labels"]): ComponentChildren {
+  return Object.entries(labels).map(([name, value], i) => (
+    <span key={name}>
+      {i === 0 ? "" : ", "}
+      <a href={to(["jobs"], { label: `${name}=${value}` })}>
+        {name}={value}
+      </a>
+    </span>
+  ));
 }
 
 function whereWords({ placement: { tags, mode }, resources: { cpu, memory_mb: memory } = {} }: Definition): string {

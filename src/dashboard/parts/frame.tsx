@@ -74,3 +74,11 @@ export function Waiting({ asked, what }: { readonly asked: Pick<Asked<unknown>, 
 export function Empty({ children }: Children) {
   return <p class="note soft">{children}</p>;
 }
+
+export function ErrorText({ error }: { readonly error: string | undefined }) {
+  return error === undefined ? null : (
+    <p class="why" role="alert">
+      {error}
+    </p>
+  );
+}

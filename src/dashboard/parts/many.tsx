@@ -1,6 +1,6 @@
 // Owns: the question before something is done to all jobs that match: a dry run tells how many these are. The cluster then does it by
 // itself, as one operation.
-// (D9) Nothing is begun before the dry run has counted, and what cannot be undone needs that number.
+// - Nothing is begun before the dry run has counted, and what cannot be undone needs that number.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Action } from "../actions.ts";

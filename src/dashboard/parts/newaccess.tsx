@@ -12,7 +12,7 @@ import { EVERY, grantObstacle } from "../rights.ts";
 import { me, rights } from "../session.ts";
 import { Command } from "./command.tsx";
 import { Text } from "./field.tsx";
-import { Section } from "./frame.tsx";
+import { ErrorText, Section } from "./frame.tsx";
 
 type AfterProps = { readonly after: () => void };
 type MadeToken = { readonly name: string; readonly token: string | null };
@@ -129,11 +129,7 @@ export function Making({ title, id, label, add, after, why, command, children }:
     <Section title={title} id={id}>
       <form onSubmit={submit}>
         <div class="fields">{children}</div>
-        {error === undefined ? null : (
-          <p class="why" role="alert">
-            {error}
-          </p>
-        )}
+        <ErrorText error={error} />
         <div class="acts save">
           <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
             {isBusy ? "Adding…" : label}

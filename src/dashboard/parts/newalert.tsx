@@ -9,7 +9,7 @@ import { EVENTS, FIRST, alertCommand, definitionOf, nameFor } from "../telling.t
 import type { NewAlert as Typed } from "../telling.ts";
 import { Command } from "./command.tsx";
 import { Text } from "./field.tsx";
-import { Section } from "./frame.tsx";
+import { ErrorText, Section } from "./frame.tsx";
 
 type NewAlertProps = { readonly taken: readonly string[]; readonly after: () => void };
 
@@ -44,8 +44,6 @@ export function NewAlert({ taken, after }: NewAlertProps) {
     busy(true);
     void add().finally(() => busy(false));
   };
-  const flip = (event: string): void =>
-    put({ on: Object.keys(EVENTS).filter((each) => (each === event ? !typed.on.includes(each) : typed.on.includes(each))) });
   return (
     <Section title="Add an alert" id="add">
       <form onSubmit={submit}>
@@ -64,25 +62,13 @@ export function NewAlert({ taken, after }: NewAlertProps) {
           <Text label="Jobs like" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
           <Text label="Name of the alert" hint={name} value={typed.id} set={(id) => put({ id })} />
         </div>
-        <fieldset class="events">
-          <legend>When a job</legend>
-          {Object.entries(EVENTS).map(([event, words]) => (
-            <label key={event}>
-              <input type="checkbox" checked={typed.on.includes(event)} onChange={() => flip(event)} />{" "}
-              {event === "cluster" ? `or ${words}` : words}
-            </label>
-          ))}
-        </fieldset>
+        <Events on={typed.on} put={put} />
         {typed.on.includes("overdue") ? (
           <div class="fields">
             <Text label="Overdue after" hint="30m" value={typed.after} set={(late) => put({ after: late })} />
           </div>
         ) : null}
-        {error === undefined ? null : (
-          <p class="why" role="alert">
-            {error}
-          </p>
-        )}
+        <ErrorText error={error} />
         <div class="acts save">
           <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
             {isBusy ? "Adding…" : "Add it"}
@@ -91,5 +77,21 @@ export function NewAlert({ taken, after }: NewAlertProps) {
         <Command text={alertCommand(typed)} />
       </form>
     </Section>
+  );
+}
+
+function Events({ on, put }: { readonly on: Typed["on"]; readonly put: (changes: Partial<Typed>) => void }) {
+  const flip = (event: string): void =>
+    put({ on: Object.keys(EVENTS).filter((each) => (each === event ? !on.includes(each) : on.includes(each))) });
+  return (
+    <fieldset class="events">
+      <legend>When a job</legend>
+      {Object.entries(EVENTS).map(([event, words]) => (
+        <label key={event}>
+          <input type="checkbox" checked={on.includes(event)} onChange={() => flip(event)} />{" "}
+          {event === "cluster" ? `or ${words}` : words}
+        </label>
+      ))}
+    </fieldset>
   );
 }

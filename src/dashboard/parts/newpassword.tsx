@@ -5,6 +5,7 @@ import { textOf } from "../api.ts";
 import { notice } from "../doing.ts";
 import { changePassword, me } from "../session.ts";
 import { Command } from "./command.tsx";
+import { ErrorText } from "./frame.tsx";
 
 export function NewPassword() {
   const [typed, type] = useState({ present: "", next: "" });
@@ -51,11 +52,7 @@ export function NewPassword() {
           />
           <small class="soft">10 characters or more</small>
         </label>
-        {error === undefined ? null : (
-          <p class="why" role="alert">
-            {error}
-          </p>
-        )}
+        <ErrorText error={error} />
         <div class="acts save">
           <button aria-disabled={isBusy}>{isBusy ? "Asking…" : "Change it"}</button>
         </div>

@@ -1,6 +1,6 @@
 // Owns: whether an execution may begin: what apply checks at each start, and what the planner asks before it proposes one. Limits hold
 // because of apply alone; the planner only saves the log proposals that would have no effect.
-// (M1) Nothing here is true of a state of the first version but slots, tags and the old overlap: there are no settings and no such classes.
+// - Nothing here is true of a state of the first version but slots, tags and the old overlap: there are no settings and no such classes.
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import { ownMax } from "../../definition/spec.ts";

@@ -1,8 +1,8 @@
 // Owns: changes that somebody asked for, as they are applied: by whom, and what is written down of them; and the rows of users and tokens.
 // (A1) What was judged by rights that have changed since has no effect, and is judged again by the leader: after the answer to a revocation
 //      nothing by that principal gets in, whichever node was asked.
-// (A2) A repeated Idempotency-Key comes first: it gets its answer also when the right was lost meanwhile, since the change was made.
-// (A3) Neither a change nor its record is without the other. What had no effect has none.
+// - A repeated Idempotency-Key comes first: it gets its answer also when the right was lost meanwhile, since the change was made.
+// - Neither a change nor its record is without the other. What had no effect has none.
 
 import { ByteReader, utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";

@@ -7,7 +7,7 @@ import { takeRef } from "../command.ts";
 import { splitText } from "../../definition/stored.ts";
 import type { SharedSchedule } from "../../definition/stored.ts";
 import { calendarIn, isStopped } from "../refresh.ts";
-import { refused } from "../reply.ts";
+import { refused, refusedField } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import type { CalendarFields } from "../tables/calendars.ts";
@@ -37,9 +37,9 @@ export function applyCalendar(state: State, body: ByteReader, index: number): Re
 export function calendarProblem({ calendars }: State, scheduleText: string, hasDue: boolean): Reply | undefined {
   if (!scheduleText.includes('"calendar":{')) return undefined;
   const { name } = calendarIn(JSON.parse(splitText(scheduleText).shared) as SharedSchedule) ?? { name: "" };
-  if (!calendars.rows.has(name)) return refused("unprocessable", `schedule.calendar: there is no calendar ${name}; import it first`);
+  if (!calendars.rows.has(name)) return refusedField("schedule.calendar", `there is no calendar ${name}; import it first`);
   if (hasDue) return undefined;
-  return refused("unprocessable", `schedule.calendar: no due time is left: all are on days off of ${name}`);
+  return refusedField("schedule.calendar", `no due time is left: all are on days off of ${name}`);
 }
 
 /** Each row is taken if it still is what the leader saw, and the new due time is no recorded one (H1). 0 stands for none. */

@@ -31,7 +31,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { isUsedUp, limitRuns, runCountOf } from "../tables/runcounts.ts";
 import { fillRow, isTaken, quotaProblem, roomFor, tableIsFull } from "./newjob.ts";
 import { awaitsRefresh, isStopped } from "../refresh.ts";
-import { refused, stale } from "../reply.ts";
+import { refused, refusedField, stale } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
@@ -168,7 +168,7 @@ function tooFewRuns(state: State, job: number, runsMax: number | undefined): Rep
   const { made = 0 } = runCountOf(state, job) ?? {};
   if (runsMax === undefined || runsMax > made) return undefined;
   const way = `name ${made + 1} or more for further ones, or DELETE the job`;
-  return refused("unprocessable", `schedule.max_executions: the schedule has made ${made} executions already; ${way}`);
+  return refusedField("schedule.max_executions", `the schedule has made ${made} executions already; ${way}`);
 }
 
 /** It ran after others and runs for the last time: it is a one-shot now. */

@@ -1,6 +1,6 @@
 // Owns: what somebody decides about failures, as it is applied: a dead letter is run once more, or put aside; and an alert that tells of
 // them is muted.
-// (D1) What was decided is no dead letter any more: of two who decide at the same time the second one is refused.
+// - What was decided is no dead letter any more: of two who decide at the same time the second one is refused.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";

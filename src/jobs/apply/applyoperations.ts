@@ -1,10 +1,10 @@
 // Owns: long work on many jobs, as it is applied: it begins, its steps change the jobs that they name, it ends. Which jobs these are is
 // worked out by the leader, who proposes one step after the other; how far it is, is a row (tables/operations.ts), so that any leader
 // goes on.
-// (W1) A step has an effect only at the place that it was made for. So no job is changed twice, whoever proposes what again.
+// - A step has an effect only at the place that it was made for. So no job is changed twice, whoever proposes what again.
 // (W2) A step ends before the first job that is no longer what the leader saw: the next one goes on there. So each job that was selected is
 //      changed, or counted among those that were refused, or gone.
-// (W3) A step that was judged by rights that have changed since has no effect (applyaccess.ts, A1).
+// - A step that was judged by rights that have changed since has no effect (applyaccess.ts, A1).
 // (W4) Pausing and resuming sets what the row has, and writes no definition.
 
 import type { ByteReader } from "../../base/bytes.ts";

@@ -1,7 +1,7 @@
 // Owns: how far the attempts of an execution have got, in their own words: what the next attempt begins with, wherever it runs.
-// (C1) Only the newest attempt saves: who was replaced cannot take back what came after it.
-// (C2) It lives as long as its execution, through all attempts. A redrive is another execution, and begins without.
-// (C3) A save whose outcome was unknown may arrive after later ones, and then changes nothing.
+// - Only the newest attempt saves: who was replaced cannot take back what came after it.
+// - It lives as long as its execution, through all attempts. A redrive is another execution, and begins without.
+// - A save whose outcome was unknown may arrive after later ones, and then changes nothing.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { ByteReader } from "../../base/bytes.ts";

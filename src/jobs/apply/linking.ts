@@ -1,13 +1,13 @@
 // Owns: how a new job is tied to those that it runs after, or to the events that it tells. One that has ended before counts as if the new
 // job had been there: who is quicker makes no difference.
-// (L1) Only jobs that are there can be named, and nobody comes to run after others later: so there are no circles.
+// - Only jobs that are there can be named, and nobody comes to run after others later: so there are no circles.
 
 import { KEPT } from "../about.ts";
 import type { EndRef } from "../about.ts";
 import { lastEndingOf } from "../definition.ts";
 import type { Ended } from "../definition.ts";
 import { endings } from "../history.ts";
-import { refused } from "../reply.ts";
+import { refused, refusedField } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import { countingEnds } from "../../definition/spec.ts";
 import type { AfterSpec, AlertSpec, UpstreamSpec } from "../../definition/spec.ts";
@@ -64,7 +64,7 @@ function upstreamProblem(state: State, { jobId }: UpstreamSpec, find: Find, ahea
 }
 
 function wrong(why: string): Reply {
-  return refused("unprocessable", `depends_on: ${why}`);
+  return refusedField("depends_on", why);
 }
 
 /** Its row is filled, and nothing makes it due yet. */

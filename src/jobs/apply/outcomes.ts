@@ -1,8 +1,8 @@
 // Owns: what the end of an execution means beyond its record: a dead letter when it failed for good, none any more when the next one did
 // not, and an event for the alerts that ask for such. Called with the record that was just written; of the first version of the state
 // nothing is noted. When an alert is due is alerting.ts's.
-// (O1) Of an end that went well nothing is read but flags: what it costs, failures pay.
-// (O2) What happens to an alert's own executions is told by no alert: two that fail would never end.
+// - Of an end that went well nothing is read but flags: what it costs, failures pay.
+// - What happens to an alert's own executions is told by no alert: two that fail would never end.
 
 import { executionId } from "../../base/token.ts";
 import type { Definition } from "../definition.ts";

@@ -2,7 +2,7 @@
 // jobs. Each record names the one before it by its hash, so that one that is missing or was changed shows.
 // (B1) In `work` the first changes of one kind in a minute have a record each; the others are counted, and are one record when the minute
 //      is over. So who changes a million jobs writes no million rows.
-// (B2) The oldest records go when there are too many, book by book: work cannot push out access.
+// - The oldest records go when there are too many, book by book: work cannot push out access.
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";

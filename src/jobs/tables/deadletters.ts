@@ -1,7 +1,7 @@
 // Owns: the rows of dead letters: by job id the newest execution of each job that failed for good, or of which nobody knows how it ended,
 // until somebody has decided about it. When there is one is for apply/outcomes.ts to say.
-// (D1) A job in the table has the flag `dead` just while it has a row here.
-// (D2) Jobs of the first version of the state that had failed have none: they become dead letters when they fail again.
+// - A job in the table has the flag `dead` just while it has a row here.
+// - Jobs of the first version of the state that had failed have none: they become dead letters when they fail again.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { State } from "../state.ts";

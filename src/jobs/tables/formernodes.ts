@@ -1,6 +1,6 @@
 // Owns: whose a node's number was before, since workers come and go under ever new names and numbers are used again (nodes.ts, N1): records
 // of the history tell the node by its number.
-// (F1) The newest of them are kept, in memory and as cold rows; of a record that is older than these nobody knows the node.
+// - The newest of them are kept, in memory and as cold rows; of a record that is older than these nobody knows the node.
 
 import { limits } from "../../limits.ts";
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";

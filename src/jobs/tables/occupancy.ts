@@ -1,6 +1,6 @@
 // Owns: the places that an attempt takes while it runs: in its job, its queue and its concurrency key, and of what its node offers.
-// (O1) What it took is what it leaves, whatever was changed meanwhile: a changed job takes its running attempts along into its new queue
-//      and key; of its node an attempt keeps what the definition says that it runs.
+// - What it took is what it leaves, whatever was changed meanwhile: a changed job takes its running attempts along into its new queue
+//   and key; of its node an attempt keeps what the definition says that it runs.
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "./classes.ts";

@@ -1,7 +1,7 @@
 // Owns: long work on many jobs, as it is remembered: what was asked for, how far it is, what became of it. Few rows, in memory, each a cold
 // row besides. What a step does is apply/applyoperations.ts's, which jobs are in it the leader's (cluster/upkeep/operations.ts).
-// (O1) `at` is the place that the next step goes on from: a job's number; of a redrive the id that was looked at last, since jobs that have
-//      ended have no number; of a backfill how many due times have become executions.
+// - `at` is the place that the next step goes on from: a job's number; of a redrive the id that was looked at last, since jobs that have
+//   ended have no number; of a backfill how many due times have become executions.
 // (O2) Those that paused or resumed jobs stay for as long as the history of that time does: nothing else tells why a job did not run then.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";

@@ -1,7 +1,7 @@
 // Owns: which live executions a session has been given, found by looking through all of them once for whoever asks in one entry: where many
 // nodes go together, a look for each of them held up the leader for half a second.
-// (R1) Derived, and forgotten with the entry: nothing is kept up at each start, of which there are far more than of sessions that end.
-// (R2) A row may have ended or moved since it was found: who asks looks at its session again.
+// - Derived, and forgotten with the entry: nothing is kept up at each start, of which there are far more than of sessions that end.
+// - A row may have ended or moved since it was found: who asks looks at its session again.
 
 import type { NumberPool } from "./numberpool.ts";
 

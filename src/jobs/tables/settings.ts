@@ -1,5 +1,5 @@
 // Owns: what operators set for all nodes: of queues, of nodes, of the cluster. Few and small, so they are stored with the scalars.
-// (O1) In the order of their names, whenever they were set: replicas store equal bytes.
+// - In the order of their names, whenever they were set: replicas store equal bytes.
 // (O2) When a queue last went on is remembered under the name of its pause, whether or not it has jobs now. Nobody can take that away, so
 //      it makes room, the oldest first, where there is none for what is set.
 

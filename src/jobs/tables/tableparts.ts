@@ -1,7 +1,7 @@
 // Owns: what is known of parts of the job table, so that searches pass over those in which no row fits: how many jobs ended last in which
 // way, and how often definitions were written. Derived, and no replicated state: nothing that apply decides may read it.
 // (P1) Counts are exact: each change of a row's last ending passes through `moved`.
-// (P2) It costs executions nothing while jobs go on ending as they did before.
+// - It costs executions nothing while jobs go on ending as they did before.
 
 /** Rows of a part: as many as definitions can be read in well under a millisecond. */
 export const PART_ROWS = 256;

@@ -1,5 +1,5 @@
 // Owns: what an execution is told, and what is told of it, beyond its row: whom it follows, what they gave back, what an alert tells.
-// (A1) Ends are remembered by the ordinals of their records: ids come from the history of the node that is asked, which may lack one.
+// - Ends are remembered by the ordinals of their records: ids come from the history of the node that is asked, which may lack one.
 
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";

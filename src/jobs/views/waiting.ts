@@ -1,6 +1,6 @@
 // Owns: why something that is due does not start, in words: read from the rows, so that any node can say it. What may start is decided by
 // apply/admission.ts; here its answer is told.
-// (W1) Nothing is said of what is about to start.
+// - Nothing is said of what is about to start.
 
 import { formatInstant } from "../../base/time.ts";
 import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, takes } from "../apply/admission.ts";

@@ -1,8 +1,8 @@
 // Owns: where in a database so much was deleted that the room is worth taking back. LevelDB gives room back only as it merges files, and
 // where keys come in order, as those that are made of a time do, it goes on merging behind the newest ones and never returns to the oldest:
 // what is deleted there would stay for ever.
-// (G1) Keys are counted by their first letters: a region that goes as a whole stands out among many keys that are deleted here and there.
-// (G2) Counted is what is gone for good: of a checkpoint that is durable.
+// - Keys are counted by their first letters: a region that goes as a whole stands out among many keys that are deleted here and there.
+// - Counted is what is gone for good: of a checkpoint that is durable.
 
 import { limits } from "../../limits.ts";
 

@@ -1,5 +1,5 @@
 // Owns: the files $PAWL_RESULT and $PAWL_CHECKPOINT of one attempt in its container. What becomes of their text is written.ts's business.
-// (P1) They are in the container itself, and the engine carries them in and out: it may be anywhere, and they go with the container.
+// - They are in the container itself, and the engine carries them in and out: it may be anywhere, and they go with the container.
 // (P2) Whoever the program runs as may write them, and put another file in their place.
 
 import type { RunContext, RunOutcome } from "../executor.ts";

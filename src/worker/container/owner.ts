@@ -1,6 +1,6 @@
 // Owns: whose a container is, as its labels say, and removing those that nobody watches any more (H6h).
-// (W1) Only what is surely left behind is removed: what has the id of this data directory, which one process has at a time, before that
-//      process starts anything; and what a process made that was seen from here and has ended. Others share the engine.
+// - Only what is surely left behind is removed: what has the id of this data directory, which one process has at a time, before that
+//   process starts anything; and what a process made that was seen from here and has ended. Others share the engine.
 
 import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

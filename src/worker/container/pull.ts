@@ -1,5 +1,5 @@
 // Owns: getting an image that this machine does not have.
-// (U1) A login goes with the pull alone: into no file, no container and no command line.
+// - A login goes with the pull alone: into no file, no container and no command line.
 
 import type { RunContext } from "../executor.ts";
 import type { Engine } from "./engine.ts";

@@ -1,6 +1,6 @@
 // Owns: what the payload of an "email" job says, checked, and the message that it becomes. Sending it is email.ts's business.
-// (E1) Nothing of a payload can end one header and begin another: a subject is one line, addresses are base/mailaddress.ts's.
-// (E2) All attempts of an execution send their message under the same id, so that a second delivery can be recognised.
+// - Nothing of a payload can end one header and begin another: a subject is one line, addresses are base/mailaddress.ts's.
+// - All attempts of an execution send their message under the same id, so that a second delivery can be recognised.
 
 import { parseMailAddress, splitMailAddresses } from "../../base/mailaddress.ts";
 import type { MailAddress } from "../../base/mailaddress.ts";

@@ -1,6 +1,6 @@
 // Owns: what the answer of a target means: whether its status is as expected, what it says about the next attempt, and its text for the
 // output. Reading it is http.ts's business.
-// (T1) Of a Location only scheme and host are told: the rest may hold a token.
+// - Of a Location only scheme and host are told: the rest may hold a token.
 // Grammar: RFC 9110, sections 8.3.2, 10.2.3 and 15.4.
 
 import { TextDecoder } from "node:util";

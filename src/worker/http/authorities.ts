@@ -1,6 +1,6 @@
 // Owns: whom http and email jobs believe that a target is who it says: Node's own authorities, the system's, and those of http.ca_file.
-// (B1) The system's and the file's are taken up at the first target that Node's own do not know: to read them all takes tenths of a second
-//      of this thread, and most nodes never need them.
+// - The system's and the file's are taken up at the first target that Node's own do not know: to read them all takes tenths of a second
+//   of this thread, and most nodes never need them.
 
 import tls from "node:tls";
 import { buildConnector } from "undici";

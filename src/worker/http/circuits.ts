@@ -1,8 +1,8 @@
 // Owns: which targets of http jobs are given a rest, since nothing answers there: a circuit breaker for each origin, of this node alone.
-// (B1) What counts is that no connection comes about: refused, no way there, no answer. Any answer, whatever its status, ends the count.
+// - What counts is that no connection comes about: refused, no way there, no answer. Any answer, whatever its status, ends the count.
 // (B2) After limits.circuitFailures in a row attempts are given back, unsent, until the rest is over. Then one goes through; while it is on
 //      its way the others are given back for the shortest rest. If it fails too, the next rest is twice as long.
-// (B3) Who fails this seldom that limits.circuitForgetMs pass in between is counted from the beginning.
+// - Who fails this seldom that limits.circuitForgetMs pass in between is counted from the beginning.
 
 import type { buildConnector } from "undici";
 import { limits } from "../../limits.ts";

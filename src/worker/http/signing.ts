@@ -1,6 +1,6 @@
 // Owns: the signatures of a request, by which its target knows who sent it. Format: the Standard Webhooks specification, version 1.
-// (G1) That specification leaves the fencing token unsigned, so it has a signature of its own. What is signed there begins with "fence:",
-//      and no execution id has a colon: neither signature passes for the other.
+// - That specification leaves the fencing token unsigned, so it has a signature of its own. What is signed there begins with "fence:",
+//   and no execution id has a colon: neither signature passes for the other.
 
 import { createHmac } from "node:crypto";
 import type { RunContext } from "../executor.ts";

@@ -3,7 +3,7 @@
 // (T1) It obeys only the connection of its last hello, from the moment it says it: what an earlier member still sends starts nothing.
 // (T2) Its lease counts from when it sent the beat that was answered, by its own clock: it lapses before the leader's does. Without one
 //      nothing begins; what runs goes on (H6, H7).
-// (T3) What it runs, and each result that the cluster has not taken down, is told to every new member.
+// - What it runs, and each result that the cluster has not taken down, is told to every new member.
 // (T4) A member that says nothing, or what cannot be, is left for another one.
 // (T5) What is not its own any more it ends: all, when somebody else has its name, or when it comes to another cluster, which counts from
 //      the beginning.

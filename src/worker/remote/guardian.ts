@@ -1,6 +1,6 @@
 // Owns: a small process beside a worker that runs commands or containers: when the worker is gone, however it ended, it ends what that
 // left running (H6h). A member has its data directory for that and does it at its next start; a worker may never start here again.
-// (G1) It lives as long as the pipe to its worker, which the system closes with the worker's process.
+// - It lives as long as the pipe to its worker, which the system closes with the worker's process.
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 // Owns: the connection of a worker to the cluster: to which member, and that there is always one. What is said on it is attachment.ts's.
-// (L1) All members are tried, for ever: first those that were named, then those that the cluster tells. Only who may not come in gives up.
+// - All members are tried, for ever: first those that were named, then those that the cluster tells. Only who may not come in gives up.
 // (L2) Who is refused for a while, since its name is taken or the cluster has no room, asks again more slowly, and says so once.
 
 import type { Readable } from "node:stream";

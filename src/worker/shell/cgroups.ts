@@ -1,6 +1,6 @@
 // Owns: control groups (version 2 of Linux), one for each run of a command, where this process may make them. Nothing leaves one by
 // itself, and all of it ends in one step. Where there are none, family.ts finds what it can.
-// (C1) A real process tests once whether there are any. Later failures are silent: processes are then found by their environment.
+// - A real process tests once whether there are any. Later failures are silent: processes are then found by their environment.
 
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";

@@ -1,8 +1,8 @@
 // Owns: ending all that runs of commands have started: wherever it went, whoever its parents are.
 // (E1) A run has ended when its control group was used and is empty. Without one, when a look that missed nobody finds none of its
 //      processes.
-// (E2) Only what belongs to the run is signalled, a moment after it was seen to.
-// (E3) Looks are shared by all runs that end: there is a pause between two, ten times as long as the first took, but never long.
+// - Only what belongs to the run is signalled, a moment after it was seen to.
+// - Looks are shared by all runs that end: there is a pause between two, ten times as long as the first took, but never long.
 
 import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";

@@ -1,5 +1,5 @@
 // Owns: how a command's process comes about: a shell that waits until the command may begin, and as whom it runs.
-// (G1) As another user the command enters its folder itself: what this process may enter, that one may not.
+// - As another user the command enters its folder itself: what this process may enter, that one may not.
 
 import fs from "node:fs";
 import type { SpawnOptions } from "node:child_process";

@@ -1,7 +1,7 @@
 // Owns: holding commands to the memory that their jobs may use, by looking again and again at what runs in their control groups. The
 // system's own limit would need a tree of groups in which no other process is, this one included.
 // (M1) Memory that several processes share counts once. To tell it takes long: it is asked for only where the plain sum is too much.
-// (M2) One timer for all commands. A look takes a few milliseconds at most; where it did not reach all, the next one goes on from there.
+// - One timer for all commands. A look takes a few milliseconds at most; where it did not reach all, the next one goes on from there.
 
 import path from "node:path";
 import { limits } from "../../limits.ts";

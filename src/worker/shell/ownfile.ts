@@ -1,6 +1,6 @@
 // Owns: reading what a command wrote into a file whose name it was given.
-// (O1) It is read only as a plain file: a link or a pipe that a command put there instead is nothing. Of a command of another user it must
-//      be that user's own: this process may read more than he may.
+// - It is read only as a plain file: a link or a pipe that a command put there instead is nothing. Of a command of another user it must
+//   be that user's own: this process may read more than he may.
 
 import fs from "node:fs";
 import { limits } from "../../limits.ts";

@@ -1,6 +1,6 @@
 // Owns: reading the table of the machine's processes, as far as it tells what a command has started. Which command that was is said by
 // family.ts.
-// (P1) Where there is /proc, a process also tells its environment, so that one that left session and parents is still known.
+// - Where there is /proc, a process also tells its environment, so that one that left session and parents is still known.
 
 import fs from "node:fs";
 import { spawnSync } from "node:child_process";

@@ -1,9 +1,13 @@
-// Owns: asking another node for the output that it keeps of an execution, and being asked for that of this one.
-// (L1) Each question has one answer: that of the node, or that it is away when its link is lost or it is too busy.
-// (L2) A node gets only a few questions at a time. It refuses too many at once, and an older Pawl ends instead.
+// What concerns an execution on another node: asking for its output, and passing on its heartbeats.
+// Each question for output has one answer: the node's, or that it is away because its link is lost or it is too busy. A node gets only a
+// few questions at a time. It refuses too many at once, and an older Pawl ends instead.
+// Nobody waits for the answer to a heartbeat: either a link carries it, or the sender is told to ask another node.
 
+import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
+import { sendable } from "../port.ts";
 import type { CoreToFace, FaceToCore, LogPart } from "../port.ts";
+import type { PeerTransport } from "../transport.ts";
 
 type Io = {
   readonly post: (message: CoreToFace) => void;
@@ -78,4 +82,40 @@ export class RemoteLogs {
   private away({ id }: Question): void {
     this.io.post({ kind: "logs", id, parts: undefined, isAway: true });
   }
+}
+
+const BEAT = "beat";
+
+/** Returns what the face is told. */
+export function passBeat(
+  { id, node, executionId, token }: Extract<FaceToCore, { kind: "beat" }>, send: (to: string, message: readonly unknown[]) => boolean,
+): CoreToFace {
+  if (send(node, [BEAT, executionId, token])) return { kind: "cluster_changed", id };
+  const text = `${node}, which runs the execution, is not reached from here; ask another node`;
+  return { kind: "cluster_changed", id, error: sendable(new PawlError("unavailable", text)) };
+}
+
+/** A replica, as far as it matters here. */
+type Known = {
+  readonly id: string;
+  readonly state: { readonly nodes: { find(id: string): { readonly worker: unknown } | undefined } };
+  readonly raft: { circle(): { readonly ids: ReadonlySet<string> } };
+};
+
+/** How passBeat() reaches a node. Only its own member knows what runs on an attached worker, so all members are told. */
+export function reaching(
+  { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void }, replica: Known | undefined,
+): (to: string, message: readonly unknown[]) => boolean {
+  return (to, message) => {
+    if (replica?.state.nodes.find(to)?.worker === undefined) return transport.send(to, "control", message);
+    takeBeat(message, post);
+    for (const member of replica.raft.circle().ids) if (member !== replica.id) transport.send(member, "control", message);
+    return true;
+  };
+}
+
+/** Whether a message of another node was one. */
+export function takeBeat([kind, executionId, token]: readonly unknown[], post: (message: CoreToFace) => void): boolean {
+  if (kind === BEAT) post({ kind: "beat", executionId: String(executionId), token: Number(token) });
+  return kind === BEAT;
 }
