@@ -207,3 +207,14 @@ test("a batch brings no more alerts than there may be, and refuses the others al
   assert.deepEqual([machine.state.alerts.rows.size, reply.refused?.map(({ at }) => at)], [limits.alertsMax, last]);
   same(machine);
 });
+
+test("an event names the job's owner, and has no such key where the job has none", () => {
+  const machine = machineWithNode();
+  machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  machine.create("page-me", alertOn(["failed"]), 0);
+  machine.create("a", spec(everySecond, {}, { owner: "data" }), machine.clockMs);
+  machine.create("b", spec(everySecond), machine.clockMs);
+  for (const id of ["a", "b"]) run(machine, id, "failed", machine.clockMs + SECOND);
+  same(machine);
+  assert.deepEqual(toldBy(machine, "page-me")?.events.map((event) => "owner" in event && event.owner), ["data", false]);
+});

@@ -55,6 +55,11 @@ export const followers: readonly Mutant[] = [
     find: "  const isLost = isFailure(record.ending);\n",
     put: "  const isLost = isFailure(record.ending);\n  if (!isLost) jobs.mark(job, jobFlags.dead, false);\n",
   }),
+  mutant("H18e", "an event doesn't name the job's owner", outcomes, {
+    file: "src/jobs/apply/outcomes.ts",
+    find: ", ...(owner && { owner })",
+    put: "",
+  }),
   mutant("H18e", "an alert that fails raises the next one", outcomes, {
     file: "src/jobs/apply/outcomes.ts",
     find: "alerts.rows.size === 0 || alerts.rows.has(job) || !alerts.hears(event)",

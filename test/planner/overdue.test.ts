@@ -53,3 +53,14 @@ test("trouble with a member is told when it begins and when it is over", () => {
   assert.deepEqual(waiting(machine), ["cluster undefined: node node-b is away", "recovered undefined: node node-b is away"]);
   assert.deepEqual(machine.restarted().image(), machine.image());
 });
+
+test("an overdue job's event names its owner", () => {
+  const machine = machineWithAlert();
+  machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  machine.create("etl-1", spec(everySecond, {}, { owner: "data" }), machine.clockMs + SECOND);
+  machine.clockMs += 29 * MINUTE;
+  machine.entry(noticesOf(machine));
+  machine.clockMs += 2 * MINUTE;
+  machine.entry(noticesOf(machine));
+  assert.deepEqual(machine.state.alerts.rows.get(machine.job("page-me"))?.events.map(({ owner }) => owner), ["data"]);
+});
