@@ -156,7 +156,7 @@ test("a change names only what it changes, and its payload is checked against th
   assert.deepEqual(backend.changes.at(-1)?.change, {
     kind: "update",
     jobId: "report-1",
-    patch: { schedule: undefined, class: { timeoutMs: 60_000 }, payload: undefined, description: undefined, labels: {} },
+    patch: { schedule: undefined, class: { timeoutMs: 60_000 }, payload: undefined, labels: {} },
   });
   assert.equal(backend.queries.length, 0, "nothing is read when the payload stays");
   const refused = await ask(api, "PUT", "/api/v1/jobs/report-1", { payload: { ur: 1 } });
@@ -217,7 +217,7 @@ test("lists go on where the Link says, with the same filters", async () => {
   assert.deepEqual(second.json().map((each: { job_id: string }) => each.job_id), ["c"]);
   assert.equal(second.headers.link, undefined);
   const span = { startFromMs: Date.UTC(2026, 10, 21), startToMs: Date.UTC(2026, 11, 23, 23) };
-  const absent = { status: undefined, lastStatus: undefined, queue: undefined, prefix: undefined, label: undefined };
+  const absent = { status: undefined, lastStatus: undefined, queue: undefined, prefix: undefined, label: undefined, owner: undefined };
   const filter = { ...absent, jobType: "noop", ...span };
   assert.deepEqual(backend.queries.map(({ query }) => query), [
     { kind: "jobs", filter, limit: 2, cursor: undefined, recent: undefined },
