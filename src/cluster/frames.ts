@@ -138,7 +138,7 @@ function outcomeOf(value: unknown): ChangeReply | PawlError {
   if (reply) return reply;
   if (!failed) throw new PawlError("invalid", "an answer without outcome");
   // Leaders of version 2 name these fields only in the message.
-  const field = failed.field ?? /^(depends_on|schedule\.calendar): /.exec(failed.message)?.[1];
+  const field = failed.field ?? /^(depends_on|schedule\.(?:calendar|max_executions)): /.exec(failed.message)?.[1];
   return new PawlError(failed.code, failed.message, { outcome: failed.outcome, field });
 }
 

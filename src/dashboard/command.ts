@@ -54,8 +54,9 @@ function optionsOf({
   const options: string[] = [];
   for (const [name, value] of named) {
     const option = OPTIONS[name];
-    if (option === undefined || (typeof value !== "string" && typeof value !== "number" && value !== true)) return undefined;
-    options.push(option, ...(value === true ? [] : [String(value)]));
+    const isSwitch = value === true && allFields.some(({ path, kind }) => path === name && kind === "boolean");
+    if (option === undefined || (typeof value !== "string" && typeof value !== "number" && !isSwitch)) return undefined;
+    options.push(option, ...(isSwitch ? [] : [String(value)]));
   }
   for (const [name, value] of pairs) options.push("--label", `${name}=${String(value)}`);
   for (const { job_id: id, on = "success" } of upstreams as Upstreams) options.push("--after", on === "success" ? id : `${id}:${on}`);

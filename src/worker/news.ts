@@ -62,6 +62,7 @@ function ageText(ageMs: number): string {
 /** So many events have their line however long their errors are. */
 const LINES_SURE = 10;
 const LAST_LINE_CHARS = 40;
+const OWNER_CHARS = 40;
 
 export function counted(count: number): string {
   return count.toLocaleString("en-US");
@@ -83,7 +84,7 @@ export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => strin
   const isOfDue = event.event === "missed" || event.event === "overdue";
   const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
   const tries = event.event === "failed" && attempts > 1 ? ` after ${attempts} attempts` : "";
-  const owner = event.owner === undefined ? "" : ` (owner: ${plain(event.owner)})`;
+  const owner = event.owner === undefined ? "" : ` (owner: ${cutTo(plain(event.owner), OWNER_CHARS)})`;
   return `${headOf(event)}${at}${tries}${owner}${jobId === undefined || error === "" ? "" : `: ${error}`}`;
 }
 

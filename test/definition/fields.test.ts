@@ -6,13 +6,15 @@ import { mergedChange } from "../../src/api/mergechange.ts";
 import { jobPatchOf, jobSpecOf } from "../../src/api/parse.ts";
 import type { JobChangeBody, NewJobBody } from "../../src/api/schemas.ts";
 import { typedValues } from "../../src/cli/fieldflags.ts";
+import { differences, wholeJob } from "../../src/cli/importing/compare.ts";
+import type { Job } from "../../src/client/index.ts";
 import { showFields } from "../../src/definition/convert.ts";
 import { patched } from "../../src/definition/spec.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes, specFrom, specText } from "../../src/definition/stored.ts";
 import { allFields, leavesOf } from "../../src/definition/table.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
-import { lineOf, newsForm } from "../../src/worker/news.ts";
+import { lineOf, newsForm, textOf } from "../../src/worker/news.ts";
 
 const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };
 const made = (fields: object): JobSpec => jobSpecOf({ job_type: "noop", schedule: { every: "PT1S" }, ...fields } as NewJobBody, known, 0);
@@ -46,4 +48,17 @@ test("an alert names the owner, on one line", () => {
   const event = { event: "failed", atMs: 0, jobId: "a", owner: "data\nteam", text: "exit 1" } as const;
   assert.equal(lineOf(event, () => "noon"), "a failed at noon (owner: data team): exit 1");
   assert.equal((newsForm({ events: [event], more: 0 }).events[0] as { owner?: string }).owner, "data\nteam");
+});
+
+test("a long owner leaves room for the error", () => {
+  const event = { event: "failed", atMs: 0, jobId: "a", owner: "x".repeat(128), text: "exit 1" } as const;
+  const events = Array.from({ length: 10 }, () => event);
+  assert.match(textOf({ events, more: 0 }), /^a failed .*: exit 1\n/);
+});
+
+test("an import that empties an optional field differs from a job that has it, and from no other", () => {
+  const wanted = wholeJob(JSON.stringify({ job_type: "noop", schedule: { every: "PT1S" }, owner: "", keep_result: false }), 0);
+  const { owner: _, keep_result: __, ...without } = wanted;
+  assert.deepEqual(differences(wanted, { ...without, owner: "ann", keep_result: true } as Job).sort(), ["keep_result", "owner"]);
+  assert.deepEqual(differences(wanted, without as Job), []);
 });
