@@ -10,10 +10,13 @@ const SHELL = "/bin/sh";
 
 /** The program is "$@". What a shell starts in the background reads nothing unless it is told what. */
 const SCRIPT = `exec 3<&0
+early=
+for name in TERM INT HUP; do trap "early=$name" $name; done
 "$@" <&3 3<&- &
 program=$!
 exec 3<&-
 for name in TERM INT HUP; do trap "kill -$name $program" $name; done
+[ -z "$early" ] || kill -$early $program
 while :; do
   wait $program
   code=$?

@@ -30,6 +30,18 @@ test("input, output, exit code and signals pass through (I1)", async () => {
   assert.equal((await begun("kill -9 $$").ended).code, 128 + 9);
 });
 
+test("a signal isn't lost when the program is ready sooner than the shell that started it", async (t) => {
+  const program = "trap 'exit 3' TERM; echo $$; while :; do sleep 0.01; done";
+  const [shell = "", ...args] = underShell(["sh", "-c", program]);
+  // The shell stops right after it has started the program, until its input ends.
+  const child = spawn(shell, args.map((arg) => arg.replace("program=$!", "program=$!; read -r line")));
+  const pid = Number(String((await once(child.stdout, "data"))[0]));
+  t.after(() => void (child.exitCode === null && process.kill(pid, "SIGKILL")));
+  child.kill("SIGTERM");
+  child.stdin.end();
+  assert.deepEqual(await once(child, "exit"), [3, null]);
+});
+
 test("nothing that has lost its parent stays behind as a zombie", async () => {
   const looks = 'while grep -qs ") Z 1 " /proc/[0-9]*/stat; do :; done; echo none';
   const { code, text } = await begun(`(sleep 0 &); (true &); ${canEnclose ? looks : "echo none"}`, canEnclose).ended;
