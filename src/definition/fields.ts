@@ -30,7 +30,7 @@ export const policyRows = {
       },
       within: {
         key: "withinMs", kind: "duration", omitted: 60_000, default: limits.misfireWithinDefaultMs,
-        help: "how late a run may start before it counts as missed",
+        help: "after an outage, all due times still run if none is older than this",
       },
       max: {
         key: "max", kind: "integer", schema: { minimum: 1, maximum: limits.missedPerRangeMax },
