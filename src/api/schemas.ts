@@ -207,7 +207,6 @@ export const newMember = input({
   api: Type.String({ pattern: `^(?:https?://)?${HOST_PORT}/?$`, description: "URL, or host:port, for clients" }),
   role: optional(Type.Enum(["voter", "learner"])),
 });
-export type NewMemberBody = Static<typeof newMember>;
 
 export const transfer = input({ to: optional(memberId) });
 const force = optional(Type.Boolean({ description: "Also when the cluster bears fewer losses without it" }));
@@ -349,6 +348,5 @@ export const backfill = input({
 export type BackfillBody = Static<typeof backfill>;
 export type NewOperationBody = Static<typeof newOperation>;
 
-export type PageQuery = { readonly limit?: number; readonly cursor?: string };
 export type JobsQuery = Static<typeof jobsQuery>;
 export type ExecutionsQuery = Static<typeof executionsQuery>;

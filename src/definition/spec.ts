@@ -109,7 +109,6 @@ export type ClassSpec = Values<typeof policyRows> & {
   readonly namespace?: string | undefined;
 };
 
-export type MisfireSpec = ClassSpec["misfire"];
 /** The delay before attempt n+1 is initialMs, times multiplier^(n-1) if exponential, at most maxMs, and then varied by +-jitter. */
 export type RetrySpec = ClassSpec["retry"];
 export type PlacementSpec = ClassSpec["placement"];

@@ -1,8 +1,7 @@
 // Owns: a schedule without its due times on days off, or with these moved to a working day. Days off are the dates of a calendar and the
 // days of its weekend; which calendar a job names, and where that is kept, is not known here.
 //
-// Called so: `aroundHolidays(compileSchedule(spec), timezone, calendarDays(dates, weekend), onHoliday)` is a Schedule like any other. At
-// submission `requireDueTimes(schedule, name, nowMs)` refuses one that no due time is left of.
+// Called so: `aroundHolidays(compileSchedule(spec), timezone, calendarDays(dates, weekend), onHoliday)` is a Schedule like any other.
 //
 // Invariants
 //  D1 A due time on a working day stays as it is. One on a day off is left out ("skip"), or comes at the same local time of the nearest
@@ -12,7 +11,6 @@
 //  D3 Each question is answered in bounded time, whatever the calendar takes away: nothing is searched later than scheduleHorizonYears, and
 //     a day off is never looked at second by second.
 
-import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
 import type { DueTimes } from "./next.ts";
@@ -54,14 +52,6 @@ export type DayOff = { readonly day: number; readonly to: number | undefined };
 
 export function aroundHolidays(schedule: DueTimes, timezone: string, days: CalendarDays, onHoliday: HolidayPolicy): WorkingDays {
   return new WorkingDays(schedule, zoneOf(timezone), days, onHoliday);
-}
-
-/** Refuses a schedule that is never due any more because of its calendar. */
-export function requireDueTimes(schedule: DueTimes, calendar: string, afterMs: number): void {
-  if (schedule.nextAfter(afterMs) !== undefined) return;
-  const field = "schedule.calendar";
-  const what = `all its due times of the next ${limits.scheduleHorizonYears} years are on days off of ${JSON.stringify(calendar)}`;
-  throw new PawlError("unprocessable", `${field}: ${what}; choose other days, or on_holiday "next" or "previous"`, { field });
 }
 
 export class WorkingDays implements DueTimes {

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import { aroundHolidays, calendarDays, holidayPolicies, requireDueTimes, weekdayNames } from "../../src/schedule/holidays.ts";
+import { aroundHolidays, calendarDays, holidayPolicies, weekdayNames } from "../../src/schedule/holidays.ts";
 import type { CalendarDays, HolidayPolicy, WeekdayName } from "../../src/schedule/holidays.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import type { DueTimes, ScheduleSpec } from "../../src/schedule/schedule.ts";
@@ -139,21 +139,20 @@ class Counted implements DueTimes {
   }
 }
 
-test("a calendar that takes every due time away is refused after a bounded search", () => {
+test("a calendar that takes every due time away leaves none, after a bounded search", () => {
   const calendars: readonly CalendarDays[] = [calendarDays([], weekdayNames), calendarDays([], ["SAT", "SUN"])];
   for (const [at, days] of calendars.entries()) {
     for (const onHoliday of at === 0 ? holidayPolicies : (["skip"] as const)) {
       const counted = new Counted(daily("* * * * * SAT,SUN", "Europe/Berlin"));
       const schedule = aroundHolidays(counted, "Europe/Berlin", days, onHoliday);
-      const refusal = { code: "unprocessable", message: /schedule\.calendar: all its due times .*"de-by"/ };
-      assert.throws(() => requireDueTimes(schedule, "de-by", NOW), refusal);
+      assert.equal(schedule.nextAfter(NOW), undefined);
       assert.ok(counted.asked < 40 * 54, `asked ${counted.asked} times`);
       const { asked } = counted;
       assert.equal(schedule.nextAfter(NOW + 1), undefined);
       assert.equal(counted.asked, asked, "the answer is kept for all who ask on that day");
     }
   }
-  requireDueTimes(aroundHolidays(daily("0 9 * * SAT"), "UTC", christmas, "next"), "de-by", NOW);
+  assert.notEqual(aroundHolidays(daily("0 9 * * SAT"), "UTC", christmas, "next").nextAfter(NOW), undefined);
 });
 
 test("as many days off in a row as a calendar can have are passed in a bounded search", () => {
