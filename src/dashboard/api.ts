@@ -11,6 +11,8 @@ const AGAIN_FOR_MS = 5 * 60_000;
 const AGAIN_FIRST_MS = 500;
 const AGAIN_MOST_MS = 4_000;
 const SLOW_MS = 2_000;
+/** How often a change is retried that found no leader: an election takes less time than the waits between these. */
+const ELECTION_RETRIES = 4;
 
 export class Problem extends Error {
   readonly status: number;
@@ -116,7 +118,7 @@ export async function change<T>(
   const untilMs = Date.now() + AGAIN_FOR_MS;
   const slow = setTimeout(() => (doubtful.value ??= { what, isLost: false }), SLOW_MS);
   try {
-    for (let waitMs = AGAIN_FIRST_MS; ; waitMs = Math.min(AGAIN_MOST_MS, 2 * waitMs)) {
+    for (let retries = 0; ; retries++) {
       try {
         const { body: answer } = await ask<T>(path, { method, body, headers: { "idempotency-key": key, ...headers } });
         open.delete(name);
@@ -124,14 +126,15 @@ export async function change<T>(
       } catch (error) {
         isMaybeDone ||= !(error instanceof Problem) || error.isUnknown;
         const isPassing = !(error instanceof Problem) || error.isUnknown || PASSING.has(error.code);
+        const awaitsLeader = error instanceof Problem && ["no_quorum", "not_leader"].includes(error.code) && retries < ELECTION_RETRIES;
         // Once a try may have been done, a refusal of a later one says nothing of it, unless the node has looked for the key.
-        if (!isMaybeDone || !isPassing) {
+        if (!(isMaybeDone && isPassing) && !awaitsLeader) {
           open.delete(name);
           throw error;
         }
         if (Date.now() > untilMs) throw new Error("nobody can say whether this was done. Asking for it again does not do it twice.");
-        doubtful.value = { what, isLost: true };
-        await pause(waitMs);
+        doubtful.value = { what, isLost: isMaybeDone };
+        await pause(Math.min(AGAIN_MOST_MS, AGAIN_FIRST_MS * 2 ** retries));
       }
     }
   } finally {

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { Problem, ask } from "../../src/dashboard/api.ts";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Problem, ask, change } from "../../src/dashboard/api.ts";
 
 function answering(t: TestContext, response: () => Response): void {
   t.mock.method(globalThis, "fetch", async () => response());
@@ -17,4 +18,27 @@ test("an answer that broke off is none, whatever its status says", async (t) => 
 test("a refusal counts without a body that can be read", async (t) => {
   answering(t, () => new Response("<html>", { status: 502 }));
   await assert.rejects(ask("/jobs"), (error) => error instanceof Problem && error.status === 502);
+});
+
+/** Sends a change to a node that refuses it with `code` the first `refusals` times, while mocked time passes. */
+async function changeAgainst(t: TestContext, code: string, refusals: number): Promise<{ outcome: unknown; requests: number }> {
+  let requests = 0;
+  answering(t, () => (++requests > refusals ? Response.json("done") : Response.json({ code, outcome: "rejected" }, { status: 503 })));
+  t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
+  const outcomes: unknown[] = [];
+  void change("Resuming a", "POST", "/nodes/a/resume").catch((error: Problem) => error.code).then((outcome) => outcomes.push(outcome));
+  for (; outcomes.length === 0; await nextTurn()) t.mock.timers.runAll();
+  return { outcome: outcomes[0], requests };
+}
+
+test("a change outlasts an election", async (t) => {
+  assert.deepEqual(await changeAgainst(t, "no_quorum", 2), { outcome: "done", requests: 3 });
+});
+
+test("a change is refused in the end if no leader is elected", async (t) => {
+  assert.deepEqual(await changeAgainst(t, "no_quorum", Infinity), { outcome: "no_quorum", requests: 5 });
+});
+
+test("any other refusal of a change is shown at once", async (t) => {
+  assert.deepEqual(await changeAgainst(t, "overloaded", 1), { outcome: "overloaded", requests: 1 });
 });
