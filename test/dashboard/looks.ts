@@ -11,6 +11,9 @@ const NARROW = [{ width: 390, height: 844 }, { width: 640, height: 450 }];
 const MOVING = `[...document.querySelectorAll("*")].map((each) => getComputedStyle(each))
   .filter(({ transitionDuration: time, animationName: name }) => /[1-9]/.test(time) || name !== "none").length`;
 
+const TOO_WIDE = `[...document.querySelectorAll("main :is(table, h1, p, li)")]
+  .filter((each) => each.getBoundingClientRect().right > innerWidth).map((each) => each.textContent.slice(0, 200)).join(" | ")`;
+
 async function axeOn(page: BrowserPage, rules: readonly string[] = []): Promise<readonly string[]> {
   const only: { runOnly?: string[] } = rules.length === 0 ? {} : { runOnly: [...rules] };
   const axe = new AxeBuilder({ page: page.tab }).setLegacyMode().options({ resultTypes: ["violations"], ...only });
@@ -30,12 +33,27 @@ export async function findingsOn(page: BrowserPage): Promise<readonly string[]> 
   for (const size of NARROW) {
     await tab.setViewportSize(size);
     const over = Number(await tab.evaluate("document.documentElement.scrollWidth - innerWidth"));
-    if (over > 0) found.push(`${over} px wider than a window of ${size.width} px`);
+    if (over > 0) found.push(`${over} px wider than a window of ${size.width} px: ${String(await tab.evaluate(TOO_WIDE))}`);
   }
   await tab.setViewportSize(DESK);
   await tab.emulateMedia({ reducedMotion: "reduce" });
   const moving = Number(await tab.evaluate(MOVING));
   if (moving > 0) found.push(`${moving} elements move for who wants less motion`);
   await tab.emulateMedia({ reducedMotion: "no-preference" });
+  return found;
+}
+
+/** The same for the overview when what comes next is tomorrow, which makes its rows longest. */
+export async function findingsBeforeMidnight(page: BrowserPage): Promise<readonly string[]> {
+  const at = new Date(new Date().setUTCHours(24, 8, 0, 0)).toISOString();
+  const isForecast = ({ pathname }: URL): boolean => pathname === "/api/v1/forecast";
+  await page.tab.route(isForecast, async (route) => {
+    const real = (await (await route.fetch()).json()) as object;
+    await route.fulfill({ json: { ...real, steps: [{ at, count: 1_000_000 }], busiest: [] } });
+  });
+  await page.open("/");
+  await page.sees(/Coming.*00:08.*1,000,000/);
+  const found = await findingsOn(page);
+  await page.tab.unrouteAll({ behavior: "wait" });
   return found;
 }

@@ -12,7 +12,7 @@ import type { Page } from "./browsing.ts";
 import { awaitRun } from "./chain.ts";
 import { findChromium, launch } from "./chromium.ts";
 import { submitHostile } from "./hostile.ts";
-import { findingsOn } from "./looks.ts";
+import { findingsBeforeMidnight, findingsOn } from "./looks.ts";
 import { admit } from "./people.ts";
 import { byLink } from "./signedin.ts";
 import * as trouble from "./troubles.ts";
@@ -115,7 +115,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
     };
     await Promise.all(Array.from({ length: ABREAST }, look));
     await hands.stop();
-    assert.deepEqual(findings, []);
+    assert.deepEqual([...findings, ...(await findingsBeforeMidnight(page))], []);
   });
   await lost;
   await t.test("makes and changes a job", () => edit(page, client));

@@ -7,6 +7,7 @@ import { pagesOf } from "../failing.ts";
 import { useHeld, useOwnChange } from "../held.ts";
 import { returns } from "../live.ts";
 import { Act } from "../parts/acting.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Head, Waiting } from "../parts/frame.tsx";
 import { NewAlert } from "../parts/newalert.tsx";
@@ -120,19 +121,7 @@ function Table({ alerts, gone, defined, again }: TableProps) {
   return (
     <section>
       <table class="stack alerts">
-        <thead>
-          <tr>
-            <th>State</th>
-            <th>Alert</th>
-            <th>Tells</th>
-            <th>When</th>
-            <th>Told last</th>
-            <th>Next</th>
-            <th>
-              <span class="unseen">Actions</span>
-            </th>
-          </tr>
-        </thead>
+        <Columns names={["State", "Alert", "Tells", "When", "Told last", "Next"]} hasActions />
         <tbody>
           {alerts.map((alert) => (
             <Row key={alert.job_id} alert={alert} defined={defined.get(alert.job_id)} isGone={gone.has(alert.job_id)} again={again} />

@@ -7,6 +7,7 @@ import { BOOKS, auditCommand, auditQuery, fieldOf, wayWords, whatWords } from ".
 import { notice } from "../doing.ts";
 import { useHeld } from "../held.ts";
 import { instantIn } from "../instants.ts";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Filter } from "../parts/filter.tsx";
 import { Empty, Head, Waiting } from "../parts/frame.tsx";
@@ -143,15 +144,7 @@ function Table({ records }: { readonly records: readonly AuditRecord[] }) {
   return (
     <section>
       <table class="stack audit">
-        <thead>
-          <tr>
-            <th>When</th>
-            <th>Who</th>
-            <th>What</th>
-            <th>How</th>
-            <th class="num">Record</th>
-          </tr>
-        </thead>
+        <Columns names={["When", "Who", "What", "How", "Record"]} numbers={["Record"]} />
         <tbody>
           {records.map((record) => (
             <tr key={numberOf(record)}>

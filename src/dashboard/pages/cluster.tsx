@@ -3,6 +3,7 @@
 import { clusterActions, memberActions, nodeActions } from "../actions.ts";
 import { useAnswer } from "../asking.ts";
 import { Act } from "../parts/acting.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { EndingCertificates } from "../parts/certificates.tsx";
 import { Head, Section, Waiting } from "../parts/frame.tsx";
@@ -123,21 +124,11 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
   return (
     <Section title="Members" note={`Term ${cluster.term}, entry ${cluster.commit_index.toLocaleString("en")}, id ${cluster.cluster_id}`}>
       <table class="stack">
-        <thead>
-          <tr>
-            <th>State</th>
-            <th>Member</th>
-            <th>Role</th>
-            <th>Slots</th>
-            <th class="num">Behind</th>
-            <th class="num">Clock</th>
-            <th>Version</th>
-            <th>API</th>
-            <th>
-              <span class="unseen">Actions</span>
-            </th>
-          </tr>
-        </thead>
+        <Columns
+          names={["State", "Member", "Role", "Slots", "Behind", "Clock", "Version", "API"]}
+          numbers={["Behind", "Clock"]}
+          hasActions
+        />
         <tbody>
           {members.map(({ id, role, state, healthy, lag, clock_skew_ms: skew, version, api }) => {
             const node = nodes.find(({ node_id: name }) => name === id);

@@ -9,6 +9,7 @@ import { obstacle, notice } from "../doing.ts";
 import { definitionCommand } from "../command.ts";
 import { changesOf, definitionOf, differences, textIn } from "../editing.ts";
 import type { Fields } from "../editing.ts";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { refuse, unreadable } from "../parts/field.tsx";
 import { Form } from "../parts/form.tsx";
@@ -234,13 +235,7 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
   return (
     <Section title={title} note={count(found.length, "field")}>
       <table class="stack changes">
-        <thead>
-          <tr>
-            <th>Field</th>
-            <th>Was</th>
-            <th>Will be</th>
-          </tr>
-        </thead>
+        <Columns names={["Field", "Was", "Will be"]} />
         <tbody>
           {found.map(({ field, was: before, now: after }) => (
             <tr key={field}>

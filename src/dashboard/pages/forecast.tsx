@@ -4,6 +4,7 @@ import { useAnswer } from "../asking.ts";
 import { atMoment, clock, date } from "../instants.ts";
 import { nowMs } from "../live.ts";
 import { Among } from "../parts/among.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
 import { Spreading } from "../parts/spreading.tsx";
 import { Time } from "../parts/time.tsx";
@@ -146,14 +147,7 @@ function Busiest({ coming }: { readonly coming: Coming }) {
   return (
     <Section title="Busiest minutes" note={coming.whole ? undefined : "An estimate, from a part of the jobs"}>
       <table class="stack">
-        <thead>
-          <tr>
-            <th>Due</th>
-            <th>From now</th>
-            <th>Starts</th>
-            <th>Among them</th>
-          </tr>
-        </thead>
+        <Columns names={["Due", "From now", "Starts", "Among them"]} />
         <tbody>
           {coming.busiest.map(({ at, count: due, jobs }) => (
             <tr key={at}>

@@ -4,6 +4,7 @@ import { nodeActions } from "../actions.ts";
 import { useAnswer } from "../asking.ts";
 import { useHeld } from "../held.ts";
 import { Act } from "../parts/acting.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Head, Waiting } from "../parts/frame.tsx";
 import { NodeState } from "../parts/nodestate.tsx";
@@ -65,19 +66,7 @@ function Table({ nodes, gone, again }: TableProps) {
   return (
     <section>
       <table class="stack">
-        <thead>
-          <tr>
-            <th>State</th>
-            <th>Node</th>
-            <th>Kind</th>
-            <th>Slots</th>
-            <th>Tags</th>
-            <th>Runs</th>
-            <th>
-              <span class="unseen">Actions</span>
-            </th>
-          </tr>
-        </thead>
+        <Columns names={["State", "Node", "Kind", "Slots", "Tags", "Runs"]} hasActions />
         <tbody>
           {nodes.map((node) => (
             <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />

@@ -8,6 +8,7 @@ import { useSameRows, useStill } from "../held.ts";
 import { lastRun } from "../lastrun.ts";
 import { isWithheld, live, nowMs, standing } from "../live.ts";
 import { Act } from "../parts/acting.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Among } from "../parts/among.tsx";
 import { EndingCertificates } from "../parts/certificates.tsx";
@@ -289,19 +290,7 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
   return (
     <Section title="Needs you" id="needs" note="Newest run failed, or nobody can say how it ended" more={toFailures}>
       <table class="stack">
-        <thead>
-          <tr>
-            <th>Ended</th>
-            <th>Job</th>
-            <th>What happened</th>
-            <th>Last 24 runs</th>
-            <th>When</th>
-            <th>Next run</th>
-            <th>
-              <span class="unseen">Action</span>
-            </th>
-          </tr>
-        </thead>
+        <Columns names={["Ended", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions />
         <tbody>
           {failing.map((job) => (
             <FailingRow key={job.job_id} job={job} again={again} />
@@ -411,15 +400,8 @@ function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
     >
       {forecast !== undefined && rows.length === 0 ? <Empty>Nothing is due in the time shown.</Empty> : null}
       {rows.length === 0 ? null : (
-        <table>
-          <thead>
-            <tr>
-              <th>Due</th>
-              <th>From now</th>
-              <th class="num">Starts</th>
-              <th>Among them</th>
-            </tr>
-          </thead>
+        <table class="coming">
+          <Columns names={["Due", "From now", "Starts", "Among them"]} numbers={["Starts"]} />
           <tbody>
             {rows.map(({ at, count: due }) => (
               <tr key={at}>
@@ -456,14 +438,7 @@ function Nodes() {
       }
     >
       <table>
-        <thead>
-          <tr>
-            <th>State</th>
-            <th>Node</th>
-            <th>Slots</th>
-            <th class="num">Busy</th>
-          </tr>
-        </thead>
+        <Columns names={["State", "Node", "Slots", "Busy"]} numbers={["Busy"]} />
         <tbody>
           {nodes?.map((node) => {
             const { node_id: id, slots, running } = node;

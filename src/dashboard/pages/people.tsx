@@ -5,6 +5,7 @@ import { tokenStanding, userStanding } from "../admitting.ts";
 import { useAnswer } from "../asking.ts";
 import { nowMs } from "../live.ts";
 import { Act } from "../parts/acting.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
 import { Namespaces } from "../parts/namespaces.tsx";
@@ -88,17 +89,7 @@ function May({ grants }: { readonly grants: readonly string[] }) {
 function Users({ users, again }: { readonly users: readonly User[]; readonly again: () => void }) {
   return (
     <table class="stack people">
-      <thead>
-        <tr>
-          <th>State</th>
-          <th>User</th>
-          <th>May do</th>
-          <th>Made</th>
-          <th>
-            <span class="unseen">Actions</span>
-          </th>
-        </tr>
-      </thead>
+      <Columns names={["State", "User", "May do", "Made"]} hasActions />
       <tbody>
         {users.map((user) => {
           const { set, code, remove } = userActions(user);
@@ -132,18 +123,7 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
   const own = me.value?.name;
   return (
     <table class="stack people">
-      <thead>
-        <tr>
-          <th>State</th>
-          <th>Token</th>
-          <th>May do</th>
-          <th>Made</th>
-          <th>Ends</th>
-          <th>
-            <span class="unseen">Actions</span>
-          </th>
-        </tr>
-      </thead>
+      <Columns names={["State", "Token", "May do", "Made", "Ends"]} hasActions />
       <tbody>
         {tokens.map((token) => (
           <tr key={token.id}>

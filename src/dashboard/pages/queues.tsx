@@ -5,6 +5,7 @@ import { useAnswer } from "../asking.ts";
 import { useHeld } from "../held.ts";
 import { nowMs, standing } from "../live.ts";
 import { Act } from "../parts/acting.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Head, Waiting } from "../parts/frame.tsx";
 import { Halted } from "../parts/halt.tsx";
@@ -81,21 +82,11 @@ function Table({ queues, gone, again }: TableProps) {
   return (
     <section>
       <table class="stack queues">
-        <thead>
-          <tr>
-            <th>State</th>
-            <th>Queue</th>
-            <th class="num">Running</th>
-            <th class="num">Waiting</th>
-            <th>For what</th>
-            <th class="num">Oldest due</th>
-            <th>Rate</th>
-            <th class="num">Weight</th>
-            <th>
-              <span class="unseen">Actions</span>
-            </th>
-          </tr>
-        </thead>
+        <Columns
+          names={["State", "Queue", "Running", "Waiting", "For what", "Oldest due", "Rate", "Weight"]}
+          numbers={["Running", "Waiting", "Oldest due", "Weight"]}
+          hasActions
+        />
         <tbody>
           {queues.map((queue) => (
             <Row key={queue.name} queue={queue} isGone={gone.has(queue.name)} again={again} />

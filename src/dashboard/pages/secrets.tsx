@@ -8,6 +8,7 @@ import { useAnswer } from "../asking.ts";
 import { obstacle } from "../doing.ts";
 import type { Notice } from "../doing.ts";
 import { Act } from "../parts/acting.tsx";
+import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Text } from "../parts/field.tsx";
 import { Filter } from "../parts/filter.tsx";
@@ -76,19 +77,7 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
   return (
     <section>
       <table class="stack secrets">
-        <thead>
-          <tr>
-            <th>State</th>
-            <th>Secret</th>
-            <th>Namespace</th>
-            <th>Changed</th>
-            <th>By</th>
-            <th class="num">Revision</th>
-            <th>
-              <span class="unseen">Actions</span>
-            </th>
-          </tr>
-        </thead>
+        <Columns names={["State", "Secret", "Namespace", "Changed", "By", "Revision"]} numbers={["Revision"]} hasActions />
         <tbody>
           {secrets.map((secret) => {
             const { name, namespace, readable, updated_at: at, updated_by: by, revision } = secret;

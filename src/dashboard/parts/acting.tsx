@@ -9,6 +9,7 @@ import type { Spaces } from "../rights.ts";
 import { count } from "../words.ts";
 import { Blanks } from "./blanks.tsx";
 import { Command } from "./command.tsx";
+import { FormDialog } from "./formdialog.tsx";
 
 type ActProps = {
   readonly action: Action;
@@ -66,41 +67,25 @@ export function Questions() {
 
 function Sure(asked: Question) {
   const { action, ids } = asked;
-  const dialog = useRef<HTMLDialogElement>(null);
   const [typed, type] = useState("");
-  useEffect(() => dialog.current?.showModal(), []);
   const wanted = ids.length === 1 ? (ids[0] ?? "") : String(ids.length);
-  const close = (): void => {
-    question.value = undefined;
-  };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    if (typed.trim() === wanted) void run(asked);
-  };
   return (
-    <dialog ref={dialog} onClose={close} aria-labelledby="sure">
-      <form onSubmit={submit}>
-        <h2 id="sure">
-          {action.label} {ids.length === 1 ? wanted : count(ids.length, "job")}?
-        </h2>
-        <p>{action.warning} This can't be undone.</p>
-        <label class="field">
-          <span>
-            Type <b>{wanted}</b> to go on
-          </span>
-          <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => type(event.currentTarget.value)} />
-        </label>
-        {ids.length === 1 ? <Command text={commandText(action, wanted)} /> : null}
-        <div class="acts">
-          <button class="first" aria-disabled={typed.trim() !== wanted}>
-            {action.label}
-          </button>
-          <button type="button" onClick={close}>
-            Leave it
-          </button>
-        </div>
-      </form>
-    </dialog>
+    <FormDialog
+      title={`${action.label} ${ids.length === 1 ? wanted : count(ids.length, "job")}?`}
+      command={ids.length === 1 ? commandText(action, wanted) : undefined}
+      label={action.label}
+      isReady={typed.trim() === wanted}
+      submit={() => run(asked)}
+      close={() => (question.value = undefined)}
+    >
+      <p>{action.warning} This can't be undone.</p>
+      <label class="field">
+        <span>
+          Type <b>{wanted}</b> to go on
+        </span>
+        <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => type(event.currentTarget.value)} />
+      </label>
+    </FormDialog>
   );
 }
 

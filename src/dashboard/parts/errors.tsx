@@ -4,19 +4,13 @@ import { partOf } from "../deciding.ts";
 import { to } from "../router.ts";
 import type { DeadErrors } from "../types.ts";
 import { Among } from "./among.tsx";
+import { Columns } from "./columns.tsx";
 import { Time } from "./time.tsx";
 
 export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
   return (
     <table class="stack errors">
-      <thead>
-        <tr>
-          <th class="num">Jobs</th>
-          <th>Error</th>
-          <th>Newest</th>
-          <th>Among them</th>
-        </tr>
-      </thead>
+      <Columns names={["Jobs", "Error", "Newest", "Among them"]} numbers={["Jobs"]} />
       <tbody>
         {errors.map(({ error, count, newest_at: newest, jobs }) => (
           <tr key={error}>

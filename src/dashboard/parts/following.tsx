@@ -4,6 +4,7 @@
 import type { ComponentChildren } from "preact";
 import { to } from "../router.ts";
 import type { Execution } from "../types.ts";
+import { Columns } from "./columns.tsx";
 import { Section } from "./frame.tsx";
 import { State } from "./state.tsx";
 import { Time } from "./time.tsx";
@@ -44,14 +45,7 @@ function Before({ upstream }: { readonly upstream: NonNullable<Execution["upstre
   return (
     <Section title="It followed">
       <table class="stack">
-        <thead>
-          <tr>
-            <th>Ended</th>
-            <th>Job</th>
-            <th>Execution</th>
-            <th>Result</th>
-          </tr>
-        </thead>
+        <Columns names={["Ended", "Job", "Execution", "Result"]} />
         <tbody>
           {upstream.map(({ job_id: job, execution_id: id, status, result }) => {
             const told = result === undefined ? "" : JSON.stringify(result);

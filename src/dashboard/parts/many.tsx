@@ -2,7 +2,7 @@
 // itself, as one operation.
 // - Nothing is begun before the dry run has counted, and what cannot be undone needs that number.
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { Action } from "../actions.ts";
 import { ask, change, textOf } from "../api.ts";
 import { notice } from "../doing.ts";
@@ -10,7 +10,7 @@ import { actionWords, manyCommand, requestOf, selectionWords } from "../operatin
 import type { ManyAction, Selection } from "../operating.ts";
 import type { Operation } from "../types.ts";
 import { count } from "../words.ts";
-import { Command } from "./command.tsx";
+import { FormDialog } from "./formdialog.tsx";
 
 const LOOK_MS = 250;
 
@@ -51,12 +51,10 @@ function useDryRun(what: ManyAction, select: Selection): Counted {
 
 export function Many({ what, action, select, close, after }: ManyProps) {
   const { label, warning } = action;
-  const dialog = useRef<HTMLDialogElement>(null);
   const { found, error } = useDryRun(what, select);
   const [typed, type] = useState("");
   const [isBusy, busy] = useState(false);
   const [refusal, refuse] = useState<string>();
-  useEffect(() => dialog.current?.showModal(), []);
   const [does, doing] = actionWords(what);
   const number = found?.status === "done" ? found.done : undefined;
   const isSure = warning === undefined || (number !== undefined && typed.replace(/[,.\s]/g, "") === String(number));
@@ -75,42 +73,27 @@ export function Many({ what, action, select, close, after }: ManyProps) {
       busy(false);
     }
   };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    if (isReady) void begin();
-  };
   return (
-    <dialog ref={dialog} onClose={close} aria-labelledby="many">
-      <form onSubmit={submit}>
-        <h2 id="many">
-          {does} {selectionWords(select)}?
-        </h2>
-        {warning === undefined ? null : <p>{warning} This can't be undone.</p>}
-        <p role="status">
-          <b>{countedText(what, found)}</b>
-        </p>
-        {warning === undefined ? null : (
-          <label class="field">
-            <span>Type the number of jobs to go on</span>
-            <input type="text" inputMode="numeric" value={typed} autocomplete="off" onInput={(event) => type(event.currentTarget.value)} />
-          </label>
-        )}
-        {(refusal ?? error) === undefined ? null : (
-          <p class="failed" role="alert">
-            {refusal ?? error}
-          </p>
-        )}
-        <Command text={manyCommand(what, select)} />
-        <div class="acts">
-          <button class="first" aria-disabled={!isReady}>
-            {isBusy ? "Beginning…" : label}
-          </button>
-          <button type="button" onClick={close}>
-            Leave it
-          </button>
-        </div>
-      </form>
-    </dialog>
+    <FormDialog
+      title={`${does} ${selectionWords(select)}?`}
+      error={refusal ?? error}
+      command={manyCommand(what, select)}
+      label={isBusy ? "Beginning…" : label}
+      isReady={isReady}
+      submit={begin}
+      close={close}
+    >
+      {warning === undefined ? null : <p>{warning} This can't be undone.</p>}
+      <p role="status">
+        <b>{countedText(what, found)}</b>
+      </p>
+      {warning === undefined ? null : (
+        <label class="field">
+          <span>Type the number of jobs to go on</span>
+          <input type="text" inputMode="numeric" value={typed} autocomplete="off" onInput={(event) => type(event.currentTarget.value)} />
+        </label>
+      )}
+    </FormDialog>
   );
 }
 

@@ -6,6 +6,7 @@ import { useAnswer } from "../asking.ts";
 import type { Namespace } from "../types.ts";
 import { count } from "../words.ts";
 import { Act } from "./acting.tsx";
+import { Columns } from "./columns.tsx";
 import { Section, Waiting } from "./frame.tsx";
 
 function limiting({ jobs_max: most }: Namespace): Action {
@@ -33,15 +34,7 @@ export function Namespaces() {
     <Section title="Namespaces" note="How many jobs each has, and may have">
       <Waiting asked={asked} what="Namespaces" />
       <table class="stack">
-        <thead>
-          <tr>
-            <th>Namespace</th>
-            <th>Jobs</th>
-            <th>
-              <span class="unseen">Actions</span>
-            </th>
-          </tr>
-        </thead>
+        <Columns names={["Namespace", "Jobs"]} hasActions />
         <tbody>
           {asked.body?.map((space) => (
             <tr key={space.name}>
