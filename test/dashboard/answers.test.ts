@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { Problem, ask, change } from "../../src/dashboard/api.ts";
 
 function answering(t: TestContext, response: () => Response): void {
@@ -27,7 +26,7 @@ async function changeAgainst(t: TestContext, code: string, refusals: number): Pr
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   const outcomes: unknown[] = [];
   void change("Resuming a", "POST", "/nodes/a/resume").catch((error: Problem) => error.code).then((outcome) => outcomes.push(outcome));
-  for (; outcomes.length === 0; await nextTurn()) t.mock.timers.runAll();
+  for (; outcomes.length === 0; await new Promise((resolve) => setImmediate(resolve))) t.mock.timers.runAll();
   return { outcome: outcomes[0], requests };
 }
 
