@@ -46,6 +46,8 @@ export const limits = {
   changeMergesMax: 64,
   /** Pages of the history that are looked through unasked for executions of a deleted job. */
   historyLooksMax: 5,
+  /** Runs of each job that `pawl job ls` asks for, to find the newest one that has ended. */
+  listedRunsMax: 8,
   /** Who presses a key for the names of jobs waits no longer. */
   completionMs: 1_000,
   cronMaxChars: 256,
