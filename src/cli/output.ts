@@ -7,6 +7,8 @@
 import { styleText } from "node:util";
 import Table from "cli-table3";
 import type { System } from "../system.ts";
+import { timesFor } from "./times.ts";
+import type { ShowTime } from "./times.ts";
 
 export type Sink = {
   /** `done` is called when it has left. */
@@ -81,8 +83,10 @@ export function statusText(paint: Paint, status: string): string {
   return style === undefined ? plain(status) : paint(style, plain(status));
 }
 
-export type Output = {
-  readonly paint: Paint;
+/** How values look on this stdout. */
+export type Look = { readonly paint: Paint; readonly time: ShowTime };
+
+export type Output = Look & {
   /** One value for programs: pretty-printed JSON. */
   json(value: unknown): void;
   line(text?: string): void;
@@ -94,6 +98,7 @@ export function output(io: Io): Output {
   const line = (text = ""): void => void io.stdout.write(`${shownOn(io.stdout, text)}\n`);
   return {
     paint,
+    time: timesFor(io.stdout.isTTY === true, io.env),
     line,
     json: (value) => line(JSON.stringify(value, undefined, 2)),
     table: (head, rows) => tableLines(paint, head, rows).forEach((text) => line(text)),

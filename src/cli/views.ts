@@ -1,29 +1,38 @@
 // Owns: how jobs, executions, nodes and the cluster look as rows of tables. The JSON of the API comes in, texts go out.
 
-import { formatInstant, parseDuration } from "../base/time.ts";
+import { parseDuration } from "../base/time.ts";
 import type {
   AlertState, Attempt, AwaitedRun, Calendar, Cluster, DeadLetter, DeadLetterErrors, Execution, Halt, Holiday, ListedCalendar, ListedJob,
   Node, Operation, Queue, RateLimit, ScheduleRule, Secret,
 } from "../client/index.ts";
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
-import type { Paint } from "./output.ts";
+import type { Look, Paint } from "./output.ts";
+import { withTimes } from "./times.ts";
+import type { ShowTime } from "./times.ts";
 
 export type TableView = { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] };
 
-export function jobTable(jobs: readonly ListedJob[], paint: Paint): TableView {
+export function jobTable(jobs: readonly ListedJob[], { paint, time }: Look): TableView {
   const hasOwners = jobs.some(({ owner }) => owner);
   const rows = jobs.map((job) => [
-    plain(job.job_id), plain(job.job_type), wordOf(job, paint), scheduleText(job),
-    shortInstant(job.next_run), shortInstant(job.last_run), plain(job.running), ...(hasOwners ? [plain(job.owner)] : []),
+    plain(job.job_id), plain(job.job_type), wordOf(job, paint), scheduleText(job, time),
+    time(job.next_run), time(job.last_run), statusText(paint, lastResult(job)), plain(job.running),
+    ...(hasOwners ? [plain(job.owner)] : []),
   ]);
-  return { head: ["JOB", "TYPE", "STATUS", "SCHEDULE", "NEXT RUN", "LAST RUN", "RUNNING", ...(hasOwners ? ["OWNER"] : [])], rows };
+  const head = ["JOB", "TYPE", "STATUS", "SCHEDULE", "NEXT RUN", "LAST RUN", "LAST RESULT", "RUNNING", ...(hasOwners ? ["OWNER"] : [])];
+  return { head, rows };
 }
 
-export function executionTable(executions: readonly Execution[], paint: Paint): TableView {
+/** How the newest run that has ended went. */
+function lastResult({ recent }: ListedJob): string {
+  return recent?.find(({ status }) => status !== "queued" && status !== "running")?.status ?? "";
+}
+
+export function executionTable(executions: readonly Execution[], { paint, time }: Look): TableView {
   const rows = executions.map((execution) => [
     plain(execution.execution_id ?? (execution.range_count ? `(${execution.range_count} due times)` : "")),
-    plain(execution.job_id), shortInstant(execution.scheduled_at), wordOf(execution, paint),
+    plain(execution.job_id), time(execution.scheduled_at), wordOf(execution, paint),
     plain(execution.attempt || ""), plain(execution.fencing_token), plain(execution.node_id),
     latenessText(execution.lateness_ms), plain(execution.error ?? execution.reason),
   ]);
@@ -43,22 +52,22 @@ export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {
   return { head: ["NODE", "STATE", "RUNNING", "SLOTS", "TAGS", ...more], rows };
 }
 
-export function queueTable(queues: readonly Queue[], paint: Paint): TableView {
+export function queueTable(queues: readonly Queue[], { paint, time }: Look): TableView {
   const rows = queues.map(({ name, weight, max_concurrent: most, rate_limit: rate, paused, running, waiting, oldest_due_at: oldest }) => [
-    plain(name), plain(weight), most === null ? plain(running) : `${running} of ${most}`, plain(waiting ?? "?"), shortInstant(oldest),
+    plain(name), plain(weight), most === null ? plain(running) : `${running} of ${most}`, plain(waiting ?? "?"), time(oldest),
     rate === null ? "" : rateText(rate), paused ? paint("yellow", haltText(paused)) : "",
   ]);
   return { head: ["QUEUE", "WEIGHT", "RUNNING", "WAITING", "OLDEST", "RATE", "PAUSED"], rows };
 }
 
-export function operationTable(operations: readonly Operation[]): TableView {
+export function operationTable(operations: readonly Operation[], { time }: Look): TableView {
   const rows = operations.map((operation) => {
     const { operation_id: id, action, select, dry_run: isDry, status, done, refused, left, began_by: by, began_at: at } = operation;
     const { labels = {}, ...named } = select;
     const jobId = operation.backfill?.job_id;
     const selected = jobId ?? Object.entries({ ...labels, ...named }).map((parts) => parts.join("=")).join(" ");
     const what = `${action}${isDry ? " (dry run)" : ""}`;
-    return [...[id, what, selected || "all", status, done, refused, left, by].map(plain), shortInstant(at)];
+    return [...[id, what, selected || "all", status, done, refused, left, by].map(plain), time(at)];
   });
   return { head: ["OPERATION", "ACTION", "JOBS", "STATUS", "DONE", "REFUSED", "LEFT", "BY", "BEGAN"], rows };
 }
@@ -79,9 +88,9 @@ function holidayText({ date, name }: Holiday): string {
   return name === undefined ? plain(date) : `${plain(date)} ${plain(name)}`;
 }
 
-export function secretTable(secrets: readonly Secret[], paint: Paint): TableView {
+export function secretTable(secrets: readonly Secret[], { paint, time }: Look): TableView {
   const rows = secrets.map(({ name, namespace, revision, readable, updated_at: at, updated_by: by }) => [
-    plain(name), plain(namespace), plain(revision), readable ? "" : paint("red", "unreadable"), shortInstant(at), plain(by),
+    plain(name), plain(namespace), plain(revision), readable ? "" : paint("red", "unreadable"), time(at), plain(by),
   ]);
   return { head: ["SECRET", "NAMESPACE", "REVISION", "STATE", "SET", "BY"], rows };
 }
@@ -108,38 +117,38 @@ function skewText(skewMs: number | null | undefined): string {
   return skewMs === null || skewMs === undefined ? "" : `${skewMs < 0 ? "" : "+"}${roughDuration(skewMs)}`;
 }
 
-export function deadLetterTable(letters: readonly DeadLetter[]): TableView {
+export function deadLetterTable(letters: readonly DeadLetter[], { time }: Look): TableView {
   const rows = letters.map(({ job_id: id, ended_at: at, failures, attempts, error }) => [
-    plain(id), shortInstant(at), plain(failures), plain(attempts), plain(error),
+    plain(id), time(at), plain(failures), plain(attempts), plain(error),
   ]);
   return { head: ["JOB", "FAILED", "IN A ROW", "ATTEMPTS", "ERROR"], rows };
 }
 
 const JOBS_SHOWN = 3;
 
-export function errorTable(errors: DeadLetterErrors["errors"]): TableView {
+export function errorTable(errors: DeadLetterErrors["errors"], { time }: Look): TableView {
   const rows = errors.map(({ count, newest_at: at, error, jobs }) => {
     const others = count > JOBS_SHOWN ? ", ..." : "";
-    return [plain(count), shortInstant(at), plain(error), plain(jobs.slice(0, JOBS_SHOWN).join(", ")) + others];
+    return [plain(count), time(at), plain(error), plain(jobs.slice(0, JOBS_SHOWN).join(", ")) + others];
   });
   return { head: ["JOBS", "NEWEST", "ERROR", "LIKE"], rows };
 }
 
-export function alertTable(alerts: readonly AlertState[], nowMs: number, paint: Paint): TableView {
+export function alertTable(alerts: readonly AlertState[], nowMs: number, { paint, time }: Look): TableView {
   const rows = alerts.map((alert) => {
     const { job_id: id, job_type: type, on, after, match, told_at: told, muted_until: muted, paused, error, late, dropped } = alert;
     const isMuted = muted !== null && Date.parse(muted) > nowMs;
     const states = [
       ...(paused ? [paint("yellow", "paused")] : []),
-      ...(isMuted ? [paint("yellow", `muted until ${shortInstant(muted)}`)] : []),
-      ...(error === null ? [] : [paint("red", plain(`not delivered: ${error}${backlogText(alert.undelivered)}`))]),
-      ...(late === undefined || error !== null ? [] : [paint("yellow", lateText(late))]),
+      ...(isMuted ? [paint("yellow", `muted until ${time(muted)}`)] : []),
+      ...(error === null ? [] : [paint("red", plain(`not delivered: ${error}${backlogText(alert.undelivered, time)}`))]),
+      ...(late === undefined || error !== null ? [] : [paint("yellow", lateText(late, time))]),
       ...(dropped === undefined ? [] : [`${eventCount(dropped)} dropped while muted or paused`]),
     ];
     const events = on.map((event) => (event === "overdue" && after !== null ? `overdue ${fieldText("every", after)}` : event));
     const fits = fieldText("match", match);
     return [
-      plain(id), plain(type), plain(events.join(", ")), plain(fits === "none" ? "all jobs" : fits), shortInstant(told),
+      plain(id), plain(type), plain(events.join(", ")), plain(fits === "none" ? "all jobs" : fits), time(told),
       states.join("; "),
     ];
   });
@@ -151,23 +160,23 @@ function eventCount(count: number): string {
 }
 
 /** What an alert's error holds up, to be put after that error. */
-export function backlogText(undelivered: AlertState["undelivered"]): string {
+export function backlogText(undelivered: AlertState["undelivered"], time: ShowTime): string {
   if (undelivered === undefined) return "";
   const { count, since, next_attempt_at: next } = undelivered;
-  return ` (${eventCount(count)} waiting since ${shortInstant(since)}, next attempt at ${shortInstant(next)})`;
+  return ` (${eventCount(count)} waiting since ${time(since)}, next attempt at ${time(next)})`;
 }
 
-export function lateText({ delivered_at: at, waited_ms: waitedMs, error }: NonNullable<AlertState["late"]>): string {
-  return `delivered ${roughDuration(waitedMs)} late at ${shortInstant(at)}${error === null ? "" : ` (${plain(error)})`}`;
+export function lateText({ delivered_at: at, waited_ms: waitedMs, error }: NonNullable<AlertState["late"]>, time: ShowTime): string {
+  return `delivered ${roughDuration(waitedMs)} late at ${time(at)}${error === null ? "" : ` (${plain(error)})`}`;
 }
 
 /** One thing as rows of name and value. Absent ones are left out. */
-export function fieldTable(value: object, paint: Paint): TableView {
+export function fieldTable(value: object, { paint, time }: Look): TableView {
   const rows = Object.entries(value)
     .filter(([, field]) => field !== null && field !== undefined && field !== "")
     .flatMap(([name, field]) => {
       if (name === "attempts") return attemptRows(field as readonly Attempt[]);
-      return [[plain(name), name === "status" ? statusText(paint, String(field)) : plain(fieldText(name, field))]];
+      return [[plain(name), name === "status" ? statusText(paint, String(field)) : plain(fieldText(name, field, time))]];
     });
   return { head: ["FIELD", "VALUE"], rows };
 }
@@ -187,14 +196,19 @@ const durations: ReadonlySet<string> = new Set([
   "after", "at_most_every", "jitter", "timeout", "every", "within", "initial_delay", "max_delay", "per",
 ]);
 
-function fieldText(name: string, field: unknown): string {
+/** Fields that are times. A schedule's `anchor` can also be a local time, which stays as it is. */
+const INSTANT_FIELD = /^(?:at|from|to|anchor|since|next_run|last_run)$|_(?:at|time|to|until|since)$/;
+
+function fieldText(name: string, field: unknown, time: ShowTime = (_, piped = "") => piped): string {
+  if (typeof field === "string" && INSTANT_FIELD.test(name) && field.endsWith("Z")) return time(field, field);
   if (typeof field === "string") return durations.has(name) ? durationText(parseDuration(field, name)) : field;
   if (typeof field === "number" && name.endsWith("_ms")) return roughDuration(field);
   if (typeof field !== "object" || field === null || name === "payload") return JSON.stringify(field);
-  if (name === "waiting_for" && "text" in field) return String(field.text);
+  if (name === "waiting_for" && "text" in field) return withTimes(String(field.text), time);
   if (name === "awaited_run") return runText(field as AwaitedRun);
   if (Array.isArray(field)) return field.length === 0 ? "none" : field.map((item: unknown) => itemText(name, item)).join(", ");
-  const parts = Object.entries(field).map(([inner, part]) => inner + (name === "labels" ? `=${part}` : ` ${fieldText(inner, part)}`));
+  const parts = Object.entries(field)
+    .map(([inner, part]) => inner + (name === "labels" ? `=${part}` : ` ${fieldText(inner, part, time)}`));
   return parts.length === 0 ? "none" : parts.join(", ");
 }
 
@@ -216,24 +230,19 @@ function wordOf(view: { readonly status: string; readonly detail?: string | unde
   return statusText(paint, view.detail ?? view.status);
 }
 
-function scheduleText({ schedule, schedule_time: at, depends_on: upstreams, alert }: ListedJob): string {
+function scheduleText({ schedule, schedule_time: at, depends_on: upstreams, alert }: ListedJob, time: ShowTime): string {
   if (upstreams !== undefined) {
     const others = upstreams.length > 2 ? ` and ${upstreams.length - 2} more` : "";
     return plain(`after ${upstreams.slice(0, 2).map((each) => itemText("depends_on", each)).join(", ")}${others}`);
   }
   if (alert !== undefined) return plain(`on ${alert.on.join(", ")}`);
   if (schedule) return plain([schedule, ...(schedule.any_of ?? [])].map(ruleText).filter((text) => text !== "").join("; "));
-  return at === null ? "" : `at ${shortInstant(at)}`;
+  return at === null ? "" : `at ${time(at)}`;
 }
 
 function ruleText({ cron, every, timezone }: ScheduleRule): string {
   if (cron !== undefined) return `${cron} ${timezone ?? "UTC"}`;
   return every === undefined ? "" : `every ${fieldText("every", every)}${timezone === undefined ? "" : ` ${timezone}`}`;
-}
-
-/** "2026-11-21 09:30:00Z": seconds are enough for people. */
-export function shortInstant(text: string | null | undefined): string {
-  return text ? `${formatInstant(Date.parse(text)).slice(0, 19).replace("T", " ")}Z` : "";
 }
 
 function latenessText(latenessMs: number | null | undefined): string {

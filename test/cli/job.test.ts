@@ -16,7 +16,7 @@ test("what a list is about is the server's to judge", async (t) => {
   const filter = ["--last-status", "failed", "--namespace", "reports", "--prefix", "etl-", "--label", "team=a"];
   const { code, stdout } = await ranWith(["job", "ls", ...filter], { env: server.env });
   assert.deepEqual([code, stdout], [0, "none\n"]);
-  assert.equal(server.asked[0]?.url, "/api/v1/jobs?last_status=failed&namespace=reports&prefix=etl-&label=team%3Da&limit=51");
+  assert.equal(server.asked[0]?.url, "/api/v1/jobs?last_status=failed&namespace=reports&prefix=etl-&label=team%3Da&limit=51&recent=8");
 });
 
 test("job add: flags become the body of the API", async (t) => {

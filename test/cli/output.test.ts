@@ -55,21 +55,23 @@ test("executions as a table, as JSON, and painted on a terminal", async (t) => {
   assert.equal(server.asked[0]?.token, "Bearer a-token-for-tests");
   const json = await ranWith([...argv, "--json"], { env: server.env });
   assert.deepEqual(JSON.parse(json.stdout)[0], execution);
-  const painted = await ranWith(argv, { env: server.env, isTTY: true });
+  const painted = await ranWith(argv, { env: { ...server.env, TZ: "UTC" }, isTTY: true });
   assert.notEqual(painted.stdout, table.stdout);
-  assert.equal(stripVTControlCharacters(painted.stdout), table.stdout);
+  const words = (text: string): string => text.replaceAll(/ +/g, " ");
+  assert.equal(words(stripVTControlCharacters(painted.stdout)), words(table.stdout.replaceAll(/(?<=\d)Z/g, " UTC")));
 });
 
 test("jobs, with every kind of schedule", async (t) => {
   const cron = { ...job, job_id: "c", schedule: { cron: "0 9 * * *", timezone: "Europe/Berlin" } };
   const schedule = { every: "PT2S", anchor: "2026-11-21T00:00:00Z" };
-  const every = { ...job, job_id: "e", schedule, last_run: "2026-11-21T09:29:58.000Z", running: 1 };
+  const recent = ["running", "failed", "completed"].map((status) => ({ status }));
+  const every = { ...job, job_id: "e", schedule, last_run: "2026-11-21T09:29:58.000Z", running: 1, recent };
   const server = await fakeServer(t, { "GET /api/v1/jobs": { body: [cron, every, { ...job, job_id: "o", schedule: null }] } });
   const { stdout, stderr } = await ranWith(["job", "ls", "--limit", "2"], { env: server.env });
   assert.deepEqual(stdout.split("\n"), [
-    "JOB  TYPE  STATUS     SCHEDULE                 NEXT RUN              LAST RUN              RUNNING",
-    "c    http  scheduled  0 9 * * * Europe/Berlin  2026-11-21 10:00:00Z                        0",
-    "e    http  scheduled  every 2 s                2026-11-21 10:00:00Z  2026-11-21 09:29:58Z  1",
+    "JOB  TYPE  STATUS     SCHEDULE                 NEXT RUN              LAST RUN              LAST RESULT  RUNNING",
+    "c    http  scheduled  0 9 * * * Europe/Berlin  2026-11-21 10:00:00Z                                     0",
+    "e    http  scheduled  every 2 s                2026-11-21 10:00:00Z  2026-11-21 09:29:58Z  failed       1",
     "",
   ]);
   assert.equal(stderr, "there are more than 2; --limit shows more\n");

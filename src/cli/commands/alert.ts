@@ -49,7 +49,7 @@ export function addAlert(program: Command, context: Context): void {
     const alerts = await context.connect(options).alerts.list();
     if (options.json) return context.out.json(alerts);
     if (alerts.length === 0) return context.out.line("none");
-    const { head, rows } = alertTable(alerts, context.io.system.wallMs(), context.out.paint);
+    const { head, rows } = alertTable(alerts, context.io.system.wallMs(), context.out);
     context.out.table(head, rows);
   });
   alert
@@ -150,7 +150,8 @@ function alertOf({ on = "failed", after, match, namespace, label, every }: AddOp
 async function silence(id: string, time: string | null, options: GlobalOptions, context: Context): Promise<void> {
   const done = await context.connect(options).alerts.mute(id, time);
   if (options.json) return context.out.json(done);
-  context.out.line(done.muted_until === null ? `${plain(id)} tells again` : `${plain(id)} is muted until ${plain(done.muted_until)}`);
+  const { muted_until: until } = done;
+  context.out.line(until === null ? `${plain(id)} tells again` : `${plain(id)} is muted until ${context.out.time(until, plain(until))}`);
 }
 
 const live: ReadonlySet<string> = new Set(["queued", "running"]);

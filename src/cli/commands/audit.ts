@@ -11,7 +11,7 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
-import { shortInstant } from "../views.ts";
+import type { Look } from "../output.ts";
 import type { TableView } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
@@ -39,7 +39,7 @@ export function addAudit(program: Command, context: Context): void {
       const limit = limitOf(options);
       const { by: principal, from, to } = options;
       const filter = { book: bookOf(options), principal, from: wholeInstant(from), to: wholeInstant(to), limit: pageSize(limit) };
-      await showFirst(context.connect(options).audit.list(filter), limit, options, context, tableOf);
+      await showFirst(context.connect(options).audit.list(filter), limit, options, context, (records) => tableOf(records, context.out));
     });
   audit
     .command("verify")
@@ -112,12 +112,12 @@ async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undef
   }
 }
 
-function tableOf(records: readonly AuditRecord[]): TableView {
+function tableOf(records: readonly AuditRecord[], { time }: Look): TableView {
   const rows = records.map(({ at, principal, via, from, action, target, count, until, namespace, change }) => {
     const what = count === undefined ? (target ?? "") : `${count}, ${target ?? ""} to ${until ?? ""}`;
     const changed = Object.entries(change ?? {}).map(([name, [before, after]]) => `${name} ${textOf(before)} -> ${textOf(after)}`);
     return [
-      shortInstant(at), plain(principal), plain(via ?? ""), plain(from ?? ""), plain(action), plain(what), plain(namespace ?? ""),
+      time(at), plain(principal), plain(via ?? ""), plain(from ?? ""), plain(action), plain(what), plain(namespace ?? ""),
       plain(changed.join("; ")),
     ];
   });

@@ -85,7 +85,8 @@ async function addOne(folder: string, id: string, { host, days }: Options, conte
 function usable(folder: string, days: number, { io, out }: Context): MadeBefore {
   const made = madeBefore(folder);
   const nowMs = io.system.wallMs();
-  const until = formatInstant(made.expiresAtMs);
+  const instant = formatInstant(made.expiresAtMs);
+  const until = out.time(instant, instant);
   const another = "make another one with --config FILE --out FOLDER --trust FILE";
   if (made.expiresAtMs <= nowMs) throw new PawlError("config", `--ca: its authority expired at ${until}; ${another}`);
   if (made.expiresAtMs < nowMs + days * DAY_MS) out.line(`valid until ${until}, as the authority is; ${another}`);

@@ -6,7 +6,7 @@ import type { AlertState, Client } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
-import { backlogText, haltText, lateText, memberTable, shortInstant } from "../views.ts";
+import { backlogText, haltText, lateText, memberTable } from "../views.ts";
 import { addCerts } from "./certs.ts";
 import { addMembers } from "./members.ts";
 import { showDone } from "./showing.ts";
@@ -24,16 +24,19 @@ export function addCluster(program: Command, context: Context): void {
     if (undelivered.length > 0 || ending.length > 0) context.exit(exitCodes.refused);
     if (options.json) return context.out.json({ ...status, undelivered_alerts: undelivered, late_alerts: late });
     context.out.line(`cluster ${status.name} (${status.cluster_id}): leader ${status.leader_id ?? "none"}, term ${status.term}`);
-    if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${plain(status.paused.at)}: nothing starts`);
+    const since = context.out.time(status.paused?.at, plain(status.paused?.at));
+    if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${since}: nothing starts`);
     const { head, rows } = memberTable(status, context.out.paint);
     context.out.table(head, rows);
     for (const each of undelivered) {
-      const what = `the alert ${plain(each.job_id)} cannot be delivered: ${plain(each.error)}${backlogText(each.undelivered)}`;
-      context.out.line(context.out.paint("red", what));
+      const what = `the alert ${plain(each.job_id)} cannot be delivered: ${plain(each.error)}`;
+      context.out.line(context.out.paint("red", what + backlogText(each.undelivered, context.out.time)));
     }
-    for (const each of late) context.out.line(context.out.paint("yellow", `the alert ${plain(each.job_id)} was ${lateText(each)}`));
+    for (const each of late) {
+      context.out.line(context.out.paint("yellow", `the alert ${plain(each.job_id)} was ${lateText(each, context.out.time)}`));
+    }
     for (const { id, file, expires_at: at, renew_with: command } of ending) {
-      const what = `${plain(file)} of ${plain(id)} ends at ${shortInstant(at)}; for new certificates: ${plain(command)}`;
+      const what = `${plain(file)} of ${plain(id)} ends at ${context.out.time(at)}; for new certificates: ${plain(command)}`;
       context.out.line(context.out.paint("red", what));
     }
   });

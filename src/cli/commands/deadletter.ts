@@ -34,7 +34,7 @@ export function addDeadLetter(program: Command, context: Context): void {
       if (options.byError) return byError(options, context);
       const limit = limitOf(options);
       const letters = context.connect(options).deadLetters.list({ ...filterOf(options), limit: pageSize(limit) });
-      await showFirst(letters, limit, options, context, deadLetterTable);
+      await showFirst(letters, limit, options, context, (items) => deadLetterTable(items, context.out));
     });
   const show = group.command("show").argument("<job>").description("show one with its payload, attempts, output, and when it last worked");
   show.action((id: string, _: unknown, command: Command) => showLetter(id, command.optsWithGlobals<GlobalOptions>(), context));
@@ -70,7 +70,7 @@ async function byError(options: ListOptions, { connect, out }: Context): Promise
   const found = await connect(options).deadLetters.errors(filterOf(options));
   if (options.json) return out.json(found);
   if (found.errors.length === 0) return out.line("none");
-  const { head, rows } = errorTable(found.errors);
+  const { head, rows } = errorTable(found.errors, out);
   out.table(head, rows);
 }
 
@@ -86,13 +86,14 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
   const details = await detailsOf(id, context.connect(options));
   if (options.json) return context.out.json(details);
   const { dead_letter: letter, job, execution, output, last_completed: last } = details;
+  const time = (instant: string): string => context.out.time(instant, instant);
   const fields = {
     job: letter.job_id, error: letter.error, execution: letter.execution_id, scheduled_at: letter.scheduled_at, ended_at: letter.ended_at,
-    failures: letter.failures < 2 ? undefined : `${letter.failures} one after the other, since ${letter.failing_since}`,
-    last_worked: last === null ? "never, as far as the history goes" : `${last.scheduled_at} (${last.execution_id})`,
+    failures: letter.failures < 2 ? undefined : `${letter.failures} one after the other, since ${time(letter.failing_since)}`,
+    last_worked: last === null ? "never, as far as the history goes" : `${time(last.scheduled_at)} (${last.execution_id})`,
     attempts: execution?.attempts ?? [], job_type: letter.job_type, payload: job.payload,
   };
-  const { head, rows } = fieldTable(fields, context.out.paint);
+  const { head, rows } = fieldTable(fields, context.out);
   context.out.table(head, rows);
   for (const { attempt, stream, text } of output) {
     context.out.line(`\n${stream} of attempt ${attempt}:`);

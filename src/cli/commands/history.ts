@@ -29,7 +29,7 @@ async function history(id: string, options: Options, context: Context): Promise<
   const pages = options.earlier === true ? Number.POSITIVE_INFINITY : options.json === true ? 0 : limits.historyLooksMax;
   const search = { isWhole: true };
   const all = withEarlier(own, id, filter, pages, executions, search);
-  await showFirst(all, limit, options, context, (items) => executionTable(items, context.out.paint));
+  await showFirst(all, limit, options, context, (items) => executionTable(items, context.out));
   if (search.isWhole || options.json) return;
   const way = `pawl job history ${id} --earlier looks through the whole history`;
   context.io.stderr.write(`deleted jobs that had this id may have more: ${way}\n`);

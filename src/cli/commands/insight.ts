@@ -6,6 +6,7 @@ import { formatInstant } from "../../base/time.ts";
 import type { Forecast, Live } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
+import type { ShowTime } from "../times.ts";
 import { haltText } from "../views.ts";
 
 const HOUR_MS = 3_600_000;
@@ -34,12 +35,12 @@ async function top(options: TopOptions, context: Context): Promise<void> {
   context.onSignal(["SIGINT", "SIGTERM"], () => ended.abort());
   for await (const now of context.connect(options).live({ signal: ended.signal })) {
     if (options.json === true) context.out.line(JSON.stringify(now));
-    else context.out.line(lineOf(now));
+    else context.out.line(lineOf(now, context.out.time));
     if (options.once === true) return ended.abort();
   }
 }
 
-function lineOf(now: Live): string {
+function lineOf(now: Live, time: ShowTime): string {
   const late = now.late_p99_ms === null ? "" : `, ${Math.round(now.late_p99_ms)} ms late`;
   const rate = now.started_per_second === null ? "" : `, ${now.started_per_second} started/s`;
   const failing = now.dead_letters ?? now.failing;
@@ -48,7 +49,7 @@ function lineOf(now: Live): string {
   const cluster = `${healthy} of ${all} members${now.leader_id === null ? ", nobody leads" : `, ${plain(now.leader_id)} leads`}`;
   const work = `${now.running} running on ${now.slots} slots, ${now.due_waiting} due and waiting${rate}${late}`;
   const pause = now.paused ? `; paused ${haltText(now.paused)}` : "";
-  return `${now.at.slice(11, 19)}  ${work}; ${now.jobs} jobs${trouble}; ${cluster}${pause}`;
+  return `${time(now.at, now.at.slice(0, 19)).slice(11)}  ${work}; ${now.jobs} jobs${trouble}; ${cluster}${pause}`;
 }
 
 async function forecast(options: ForecastOptions, { connect, io, out }: Context): Promise<void> {
@@ -60,17 +61,20 @@ async function forecast(options: ForecastOptions, { connect, io, out }: Context)
   if (options.json === true) return out.json(found);
   const perHour = hourly(found);
   const most = Math.max(1, ...perHour.values());
-  const rows = [...perHour].map(([hour, count]) => [`${hour}:00Z`, String(count), "#".repeat(Math.ceil((BAR_CHARS * count) / most))]);
+  const rows = [...perHour].map(([hour, count]) => [
+    out.time(`${hour.replace(" ", "T")}:00:00Z`, `${hour}:00Z`), String(count), "#".repeat(Math.ceil((BAR_CHARS * count) / most)),
+  ]);
+  const minute = (at: string): string => out.time(at, at.slice(0, 16).replace("T", " "));
   out.table(["HOUR", "DUE", ""], rows);
   if (found.busiest.length === 0) return;
   out.line();
   out.table(
     ["BUSIEST", "DUE", `OF ${found.slots} SLOTS, AMONG THEM`],
-    found.busiest.map(({ at, count, jobs }) => [at.slice(0, 16).replace("T", " "), String(count), jobs.map(toldOf).join(", ")]),
+    found.busiest.map(({ at, count, jobs }) => [minute(at), String(count), jobs.map(toldOf).join(", ")]),
   );
   for (const { at, count, jobs, spread } of found.busiest) {
     if (spread === undefined) continue;
-    out.line(`\n${at.slice(0, 16).replace("T", " ")} would have about ${spread.count} of ${count} left with a jitter of ${spread.jitter}:`);
+    out.line(`\n${minute(at)} would have about ${spread.count} of ${count} left with a jitter of ${spread.jitter}:`);
     for (const command of spread.commands) out.line(`  ${plain(command)}`);
     const isShared = jobs.some(({ count: together }) => together > 1);
     if (isShared) out.line("  and the same for each job with that schedule: the dashboard's forecast lists them");

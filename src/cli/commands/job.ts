@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, JobFilter, ListedJob } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { jobTable } from "../views.ts";
 import { addDefine } from "./definejob.ts";
@@ -10,6 +11,7 @@ import { addExport } from "./export.ts";
 import { addGraph } from "./graph.ts";
 import { addImport } from "./import.ts";
 import { addHistory } from "./history.ts";
+import { addJobLogs } from "./logs.ts";
 import { addBackfill, changeMany, isOfMany, takesMany } from "./operation.ts";
 import type { ManyOptions } from "./operation.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
@@ -31,6 +33,7 @@ export function addJob(program: Command, context: Context): void {
   addImport(job, context);
   addExport(job, context);
   addList(job, context);
+  addJobLogs(job, context);
   addHistory(job, context);
   job.command("get").argument("<job>").description("show a job").action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
@@ -104,17 +107,17 @@ function addList(job: Command, context: Context): void {
       const filter = { ...filterOf(options), limit: pageSize(limit) };
       const { jobs } = context.connect(options);
       // Whole for programs: what is shown can be imported.
-      const found = options.json ? wholeList(jobs, filter) : jobs.list(filter);
-      await showFirst(found, limit, options, context, (items) => jobTable(items, context.out.paint));
+      const found = listWith(options.json ? { payload: true } : { recent: limits.listedRunsMax }, jobs, filter);
+      await showFirst(found, limit, options, context, (items) => jobTable(items, context.out));
     });
 }
 
-/** With payloads, but for a server that is older and refuses to list them. */
-async function* wholeList(jobs: Client["jobs"], filter: JobFilter): AsyncGenerator<ListedJob, void, undefined> {
+/** Leaves `extra` out if the server is older and refuses it. */
+async function* listWith(extra: JobFilter, jobs: Client["jobs"], filter: JobFilter): AsyncGenerator<ListedJob, void, undefined> {
   try {
-    yield* jobs.list({ ...filter, payload: true });
+    yield* jobs.list({ ...filter, ...extra });
   } catch (error) {
-    if (!(error instanceof PawlError) || error.field !== "payload") throw error;
+    if (!(error instanceof PawlError) || !Object.hasOwn(extra, error.field ?? "")) throw error;
     yield* jobs.list(filter);
   }
 }

@@ -9,7 +9,6 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { typedHidden, typedShown } from "../hiddeninput.ts";
 import { findLogin, forgetLogin, keepLogin } from "../loginfile.ts";
 import { plain } from "../output.ts";
-import { shortInstant } from "../views.ts";
 
 type Place = ReturnType<typeof findPlace>;
 
@@ -53,7 +52,7 @@ export function addLogin(program: Command, context: Context): void {
       if (options.json) return context.out.json(me);
       const { name, via, expires_at: end, grants, cluster } = me;
       const by = via === null ? "by the admin's token" : `by ${plain(via)}`;
-      context.out.line(`${plain(name)} at ${plain(cluster.name)}, ${by}${end === null ? "" : `, until ${shortInstant(end)}`}`);
+      context.out.line(`${plain(name)} at ${plain(cluster.name)}, ${by}${end === null ? "" : `, until ${context.out.time(end)}`}`);
       context.out.line(`may: ${plain(grants.join(", ")) || "nothing"}`);
     });
 }
@@ -63,7 +62,7 @@ function keep({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, op
   const { servers, caFile } = place;
   keepLogin(io.env, { servers, name, token, expiresAt, ...(caFile === undefined ? {} : { caFile }) });
   if (options.json) out.json({ name, expires_at: expiresAt, servers });
-  else out.line(`logged in as ${plain(name)} at ${servers.join(", ")}, until ${shortInstant(expiresAt)}`);
+  else out.line(`logged in as ${plain(name)} at ${servers.join(", ")}, until ${out.time(expiresAt)}`);
 }
 
 async function logOut(options: GlobalOptions, context: Context): Promise<void> {

@@ -161,7 +161,7 @@ export function addOperation(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const operations = await context.connect(options).operations.list();
     if (options.json) return context.out.json(operations);
-    const { head, rows } = operationTable(operations);
+    const { head, rows } = operationTable(operations, context.out);
     context.out.table(head, rows);
   });
   for (const [name, text] of [["get", "show how far one is"], ["cancel", "end one where it is; what it has done stays"]] as const) {

@@ -29,7 +29,7 @@ export function addQueue(program: Command, context: Context): void {
     const queues: Queue[] = [];
     for await (const each of context.connect(options).queues.list()) queues.push(each);
     if (options.json) return context.out.json(queues);
-    const { head, rows } = queueTable(queues, context.out.paint);
+    const { head, rows } = queueTable(queues, context.out);
     context.out.table(head, rows);
   });
   queue.command("get").argument("<name>").description("show a queue").action(async (name: string, _: unknown, command: Command) => {

@@ -43,7 +43,7 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const done = await offline.restore(config, file, carry, io.system, shown.at).finally(shown.end);
   if (options.json) return out.json(restoredJson(config, done));
   const { header, end } = done.backup;
-  const asOf = `as of index ${end.index} at ${iso(header.takenAtMs)}`;
+  const asOf = `as of index ${end.index} at ${timeText(header.takenAtMs, context)}`;
   out.line(`restored cluster ${header.cluster} (${header.clusterId}), ${asOf}, to ${config.node.dataDir}`);
   tellOutlook(done.outlook, "restore", context);
   if (options.paused === true) out.line("nothing starts until you run `pawl cluster resume`");
@@ -66,7 +66,8 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   const { jobs, unsureJobs, unsureFromMs, goOn, unknown, cancelled } = outlook;
   out.line(`jobs: ${jobs}`);
   if (unsureFromMs !== undefined) {
-    out.line(`due times from ${iso(unsureFromMs)} up to now, of ${unsureJobs} jobs: recorded as unknown (${reason}), not run`);
+    const from = timeText(unsureFromMs, { out });
+    out.line(`due times from ${from} up to now, of ${unsureJobs} jobs: recorded as unknown (${reason}), not run`);
   } else if (reason === "restore") out.line("due times that may have run since the backup: none is treated as such");
   const ended = `${unknown} end as unknown, ${cancelled} as cancelled`;
   out.line(`executions that had not ended: ${goOn} go on, those that had started with a newer token; ${ended}`);
@@ -104,12 +105,17 @@ function remainsJson({ node }: Config, remains: Remains): Readonly<Record<string
 function tellRemains(config: Config, remains: Remains, context: Context): void {
   const { out } = context;
   const { lastIndex, commit, checkpointIndex, voters, newestMs } = remains;
+  const newest = timeText(newestMs, context);
   const ids = voters ?? config.cluster.members.map(({ id }) => id);
   out.line(`${config.node.id} holds cluster ${remains.clusterId} of ${ids.join(", ")}: term ${remains.term}, log up to index ${lastIndex}`);
-  out.line(`known to be committed: up to index ${commit}; in a checkpoint: up to ${checkpointIndex}; newest entry: ${iso(newestMs)}`);
+  out.line(`known to be committed: up to index ${commit}; in a checkpoint: up to ${checkpointIndex}; newest entry: ${newest}`);
   out.line(`kept: all of it, also ${lastIndex - commit} entries that are not known to be committed`);
   out.line("may be lost: what the others held beyond that. Nobody can tell from here; choose the node whose log reaches furthest");
   tellOutlook(remains.outlook, "forced", context);
+}
+
+function timeText(ms: number, { out }: Pick<Context, "out">): string {
+  return out.time(iso(ms), iso(ms));
 }
 
 function iso(ms: number): string {

@@ -17,6 +17,7 @@ import type { ScheduleSpec } from "../../schedule/schedule.ts";
 import { hasHash } from "../../schedule/spread.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
+import { upcomingText } from "../times.ts";
 
 type NextOptions = GlobalOptions & {
   readonly tz?: string;
@@ -37,13 +38,13 @@ export function addSchedule(program: Command, context: Context): void {
     .description("compute the next instants on this machine, without a server; the days of a calendar are asked of one")
     .action(async (expression: string, _options: unknown, command: Command) => {
       const options = command.optsWithGlobals<NextOptions>();
-      show(await computed(expression, options, context), options, context);
+      show(expression, await computed(expression, options, context), options, context);
     });
   withOptions(schedule.command("preview").argument("<expression>"))
     .description("ask a server for the next instants")
     .action(async (expression: string, _options: unknown, command: Command) => {
       const options = command.optsWithGlobals<NextOptions>();
-      show(await previewed(expression, options, context), options, context);
+      show(expression, await previewed(expression, options, context), options, context);
     });
 }
 
@@ -108,8 +109,14 @@ function countOf(text: string): number {
   throw new PawlError("invalid", `--count: expected 1 to ${limits.previewCountMax}, got ${JSON.stringify(text)}`);
 }
 
-function show({ instants, notes }: Times, options: GlobalOptions, { io, out }: Context): void {
+/** An expression can name its own zone: "CRON_TZ=Asia/Tokyo 0 9 * * *". */
+function zoneIn(expression: string, { tz }: NextOptions): string {
+  return tz ?? /^\s*(?:CRON_)?TZ=(\S+)/.exec(expression)?.[1] ?? "UTC";
+}
+
+function show(expression: string, { instants, notes }: Times, options: NextOptions, { io, out }: Context): void {
+  const forPeople = (instant: string): string => plain(upcomingText(instant, zoneIn(expression, options), io.system.wallMs(), io.env));
   if (options.json) out.json(instants);
-  else instants.forEach((instant) => out.line(instant));
+  else instants.forEach((instant) => out.line(io.stdout.isTTY === true ? forPeople(instant) : instant));
   for (const note of notes) io.stderr.write(`${plain(note)}\n`);
 }

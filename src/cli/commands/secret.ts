@@ -53,7 +53,7 @@ export function addSecret(program: Command, context: Context): void {
       const secrets: Secret[] = [];
       for await (const each of context.connect(options).secrets.list({ namespace: options.namespace })) secrets.push(each);
       if (options.json) return context.out.json(secrets);
-      const { head, rows } = secretTable(secrets, context.out.paint);
+      const { head, rows } = secretTable(secrets, context.out);
       context.out.table(head, rows);
     });
   secret

@@ -1,18 +1,17 @@
 // Owns: how the answer of a command is shown, and what else is to be said of a job: when it runs next, and what keeps it from it. That
 // goes to stderr, so that stdout stays what was asked for.
 
-import { DateTime } from "luxon";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Placement, Submitted, Why } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { roughDuration } from "../durations.ts";
 import { plain } from "../output.ts";
+import { upcomingText } from "../times.ts";
 import { fieldTable } from "../views.ts";
 
 /** A thing with all its fields. */
 export function showOne(value: object, options: GlobalOptions, { out }: Context): void {
   if (options.json) return out.json(value);
-  const { head, rows } = fieldTable(value, out.paint);
+  const { head, rows } = fieldTable(value, out);
   out.table(head, rows);
 }
 
@@ -32,10 +31,8 @@ export function tellNextRun({ next_run: at, timezone }: Submitted, why: Why | un
   const inMs = Date.parse(at) - io.system.wallMs();
   const isBlocked = (why?.blocked_by ?? []).length > 0;
   if (inMs < NOW_MS) return isBlocked ? undefined : void io.stderr.write(`${dueNowText(why?.waiting_for?.text)}\n`);
-  const local = DateTime.fromISO(at, { zone: timezone ?? "UTC" });
-  // A zone that this machine does not know is one of newer data.
-  const [time, zone] = local.isValid ? [local.toFormat("ccc yyyy-MM-dd HH:mm:ss"), timezone ?? "UTC"] : [at, "UTC"];
-  io.stderr.write(`${isBlocked ? "due" : "runs"} next at ${time} ${plain(zone)}, in ${roughDuration(inMs)}\n`);
+  const when = upcomingText(at, timezone ?? "UTC", io.system.wallMs(), io.stderr.isTTY === true ? io.env : undefined);
+  io.stderr.write(`${isBlocked ? "due" : "runs"} next at ${plain(when)}\n`);
 }
 
 function dueNowText(wait: string | undefined): string {

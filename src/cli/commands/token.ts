@@ -6,8 +6,8 @@ import type { AccessToken, Client, MadeToken, NewAccessToken } from "../../clien
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
 import { plain } from "../output.ts";
+import type { Look } from "../output.ts";
 import { warnIfOutputIsPublic, writePrivately } from "../privatefile.ts";
-import { shortInstant } from "../views.ts";
 import { GRANT, collected, rateOf } from "./user.ts";
 
 type Making = GlobalOptions & {
@@ -41,7 +41,7 @@ export function addToken(program: Command, context: Context): void {
     const tokens = await context.connect(options).tokens.list();
     if (options.json) return context.out.json(tokens);
     if (tokens.length === 0) return context.out.line("none; `pawl token add` makes one");
-    context.out.table(["TOKEN", "MAY", "OF", "MADE", "BY", "ENDS"], tokens.map(rowOf));
+    context.out.table(["TOKEN", "MAY", "OF", "MADE", "BY", "ENDS"], tokens.map((each) => rowOf(each, context.out)));
   });
   token.command("rm").argument("<name>").description("end a token, at all nodes").action(
     async (name: string, _: unknown, command: Command) => {
@@ -61,12 +61,12 @@ async function add(name: string, options: Making, context: Context): Promise<voi
   if (file !== "-") {
     const { id, name: fullName, expires_at } = await makeInto(file, client, wanted);
     if (json) return out.json({ id, name: fullName, expires_at, file });
-    return out.line(`wrote the token ${fullName} to ${file}; it expires at ${shortInstant(expires_at)}`);
+    return out.line(`wrote the token ${fullName} to ${file}; it expires at ${out.time(expires_at)}`);
   }
   const made = await make(client, wanted);
   if (json) return out.json(made);
   warnIfOutputIsPublic(io);
-  io.stderr.write(`${made.name} is good until ${shortInstant(made.expires_at)}; it is not shown again:\n`);
+  io.stderr.write(`${made.name} is good until ${out.time(made.expires_at)}; it is not shown again:\n`);
   out.line(made.token ?? "");
 }
 
@@ -95,7 +95,7 @@ async function make({ tokens }: Client, wanted: NewAccessToken): Promise<MadeTok
   throw new PawlError("unavailable", `the answer with the token got lost twice: \`pawl token rm ${made.name}\`, then try again`);
 }
 
-function rowOf({ name, grants, owner, made_at: at, made_by: by, expires_at: end }: AccessToken): string[] {
-  const until = end === null ? "" : shortInstant(end);
-  return [plain(name), plain(grants.join(", ")), plain(owner ?? ""), shortInstant(at), plain(by), until];
+function rowOf({ name, grants, owner, made_at: at, made_by: by, expires_at: end }: AccessToken, { time }: Look): string[] {
+  const until = end === null ? "" : time(end);
+  return [plain(name), plain(grants.join(", ")), plain(owner ?? ""), time(at), plain(by), until];
 }

@@ -6,7 +6,7 @@ import type { User, UserCode } from "../../client/index.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
-import { shortInstant } from "../views.ts";
+import type { Look } from "../output.ts";
 
 type Granting = GlobalOptions & { readonly grant?: readonly string[]; readonly rate?: string };
 
@@ -32,7 +32,7 @@ export function addUser(program: Command, context: Context): void {
     const users = await context.connect(options).users.list();
     if (options.json) return context.out.json(users);
     if (users.length === 0) return context.out.line("none; `pawl user add` makes one");
-    context.out.table(["USER", "MAY", "MADE", "BY", "PASSWORD"], users.map(rowOf));
+    context.out.table(["USER", "MAY", "MADE", "BY", "PASSWORD"], users.map((each) => rowOf(each, context.out)));
   });
   user
     .command("set")
@@ -97,6 +97,6 @@ function tellCode(made: UserCode, options: GlobalOptions, { io, out }: Context):
   out.line(`  ${server}/login#${code}`);
 }
 
-function rowOf({ name, grants, made_at: at, made_by: by, has_password: hasPassword }: User): string[] {
-  return [plain(name), plain(grants.join(", ")), shortInstant(at), plain(by), hasPassword ? "set" : "not yet"];
+function rowOf({ name, grants, made_at: at, made_by: by, has_password: hasPassword }: User, { time }: Look): string[] {
+  return [plain(name), plain(grants.join(", ")), time(at), plain(by), hasPassword ? "set" : "not yet"];
 }

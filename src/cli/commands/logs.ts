@@ -1,0 +1,123 @@
+// `pawl job logs` and `pawl execution logs`: the output of a run, each stream to where the job wrote it.
+
+import type { Command } from "commander";
+import type { Client, Execution, Job, Output } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { plain, shownOn } from "../output.ts";
+import type { Io } from "../output.ts";
+import { typeable } from "../words.ts";
+
+type Options = GlobalOptions & { readonly follow?: boolean };
+type Run = Execution & { readonly execution_id: string };
+
+const ESCAPE = "\u001b";
+/** Ends any colour that the output turned on. */
+const NO_COLOUR = `${ESCAPE}[0m`;
+const FOLLOW = ["-f, --follow", "keep printing until the run ends"] as const;
+
+const examples = `
+Examples:
+  pawl job logs backup
+  pawl job trigger backup && pawl job logs -f backup
+
+For an older run, find its id with \`pawl job history\` and use \`pawl execution logs\`.`;
+
+export function addJobLogs(job: Command, context: Context): void {
+  job
+    .command("logs")
+    .argument("<job>")
+    .description("print the output of a job's newest run")
+    .option(...FOLLOW)
+    .addHelpText("after", examples)
+    .action((id: string, _: unknown, command: Command) => jobLogs(id, command.optsWithGlobals<Options>(), context));
+}
+
+export function addExecutionLogs(execution: Command, context: Context): void {
+  execution
+    .command("logs")
+    .argument("<execution>")
+    .description("print the output of a run; a command's standard error goes to stderr")
+    .option(...FOLLOW)
+    .action((id: string, _: unknown, command: Command) => {
+      const options = command.optsWithGlobals<Options>();
+      return print(id, context.connect(options), options, context);
+    });
+}
+
+async function jobLogs(id: string, options: Options, context: Context): Promise<void> {
+  const { io, out } = context;
+  const client = context.connect(options);
+  const run = await runToShow(id, client, options, io);
+  if (run === undefined) {
+    if (options.json !== true) io.stderr.write(`${plain(id)} hasn't run yet, or its runs are no longer kept. ${whyHint(id)}\n`);
+    else if (options.follow !== true) out.json([]);
+    return;
+  }
+  if (options.json !== true) {
+    const error = run.error === null ? "" : `: ${run.error}`;
+    const when = run.start_time === null ? `due ${out.time(run.scheduled_at)}` : `started ${out.time(run.start_time)}`;
+    io.stderr.write(`${plain(`run ${run.execution_id}, ${when}, ${run.detail ?? run.status}${error}`)}\n`);
+  }
+  await print(run.execution_id, client, options, context);
+}
+
+function whyHint(id: string): string {
+  return `To see why: ${plain(typeable(["pawl", "job", "why", id]))}`;
+}
+
+/** With --follow, waits for the first run of a job that can still have one. */
+async function runToShow(id: string, client: Client, { follow = false, json }: Options, io: Io): Promise<Run | undefined> {
+  for (let isFirst = true; ; isFirst = false) {
+    const job = await client.jobs.get(id);
+    const run = await newestRun(id, client, follow);
+    if (run !== undefined || !follow || !canRun(job)) return run;
+    if (isFirst && json !== true) io.stderr.write(`waiting for the first run of ${plain(id)}; press Ctrl-C to stop\n`);
+    await new Promise<void>((resolve) => void io.system.after(limits.operationPollMs, resolve));
+  }
+}
+
+function canRun({ status }: Job): boolean {
+  return ["scheduled", "waiting", "queued", "running"].includes(status);
+}
+
+/** Missed and skipped runs have no output. Neither has a queued one yet, so it's only followed if nothing is running. */
+async function newestRun(id: string, { executions }: Client, isFollowed: boolean): Promise<Run | undefined> {
+  let queued: Run | undefined;
+  let looked = 0;
+  for await (const each of executions.list({ job_id: id, limit: limits.recentPageMax })) {
+    if (++looked > limits.pageMax) break;
+    if (each.execution_id === null) continue;
+    const run = { ...each, execution_id: each.execution_id };
+    if (run.status === "running") return run;
+    if (run.attempt > 0) return queued ?? run;
+    if (isFollowed && run.status === "queued") queued = run;
+  }
+  return queued;
+}
+
+async function print(id: string, client: Client, options: Options, context: Context): Promise<void> {
+  if (options.follow === true) return follow(id, client, options, context);
+  const parts = await client.executions.logs(id);
+  if (options.json) return context.out.json(parts);
+  for (const { stream, text, truncated } of parts) {
+    write(stream, text, context.io);
+    if (truncated) context.io.stderr.write("\n(the rest was not kept)\n");
+  }
+}
+
+function write(stream: Output["stream"], text: string, io: Io): void {
+  const sink = stream === "stderr" ? io.stderr : io.stdout;
+  sink.write(shownOn(sink, text));
+  if (sink.isTTY === true && text.includes(ESCAPE)) sink.write(NO_COLOUR);
+}
+
+async function follow(id: string, client: Client, options: Options, { io, onSignal }: Context): Promise<void> {
+  const ended = new AbortController();
+  onSignal(["SIGINT", "SIGTERM"], () => ended.abort());
+  for await (const now of client.executions.follow(id, { signal: ended.signal })) {
+    if (options.json === true) io.stdout.write(`${JSON.stringify(now)}\n`);
+    else if ("status" in now) io.stderr.write(`${now.status}\n`);
+    else write(now.stream, now.text, io);
+  }
+}

@@ -1,0 +1,59 @@
+// Which run `pawl job logs` shows, and the last result in `pawl job ls`.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fakeServer, ranWith } from "./helpers.ts";
+import type { Canned } from "./helpers.ts";
+
+const at = "2026-11-21T09:00:00.000Z";
+const job = { body: { job_id: "a", status: "scheduled" } };
+
+function run(id: string | null, status: string, error: string | null = null): object {
+  const hasStarted = ["running", "failed", "completed"].includes(status);
+  return { execution_id: id, status, error, scheduled_at: at, start_time: hasStarted ? at : null, attempt: hasStarted ? 1 : 0 };
+}
+
+function followed(text: string): Canned {
+  const events = [["output", { attempt: 1, stream: "stdout", text }], ["end", { status: "completed" }]] as const;
+  return { text: events.map(([event, data]) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`).join("") };
+}
+
+test("job logs prints the newest run that has started, and names it on stderr", async (t) => {
+  const parts = [{ attempt: 1, stream: "stdout", text: "out\n", truncated: false }];
+  const unstarted = [run("c-4", "queued"), run(null, "skipped"), run("c-3", "cancelled")];
+  const runs = [...unstarted, run("c-2", "failed", "exit 1"), run("c-1", "completed")];
+  const { env } = await fakeServer(t, {
+    "GET /api/v1/jobs/a": job, "GET /api/v1/executions": { body: runs },
+    "GET /api/v1/executions/c-2/logs": { body: parts }, "GET /api/v1/executions/c-4/logs": followed("new\u0007\n"),
+  });
+  const stderr = "run c-2, started 2026-11-21 09:00:00Z, failed: exit 1\n";
+  assert.deepEqual(await ranWith(["job", "logs", "a"], { env }), { code: 0, stdout: "out\n", stderr });
+  assert.deepEqual(JSON.parse((await ranWith(["job", "logs", "a", "--json"], { env })).stdout), parts);
+  const following = await ranWith(["job", "logs", "-f", "a"], { env, isTTY: true });
+  assert.equal(following.stdout, "new^G\n", "a queued run is followed, and can't control the terminal");
+  assert.equal((await ranWith(["job", "logs", "b"], { env })).code, 4);
+});
+
+test("job logs says when there is no run, and -f waits for the first one", async (t) => {
+  let asked = 0;
+  const { env } = await fakeServer(t, {
+    "GET /api/v1/jobs/a": job, "GET /api/v1/jobs/p": { body: { status: "paused" } },
+    "GET /api/v1/executions": () => ({ body: ++asked < 5 ? [] : [run("c-2", "queued"), run("c-1", "running")] }),
+    "GET /api/v1/executions/c-1/logs": followed("first\n"),
+  });
+  const none = await ranWith(["job", "logs", "a"], { env });
+  assert.deepEqual([none.code, none.stdout], [0, ""]);
+  assert.match(none.stderr, /^a hasn't run yet.*pawl job why a\n$/);
+  assert.match((await ranWith(["job", "logs", "p", "-f"], { env })).stderr, /^p hasn't run yet/);
+  const waited = await ranWith(["job", "logs", "a", "-f"], { env });
+  assert.equal(waited.stdout, "first\n");
+  assert.match(waited.stderr, /^waiting for the first run of a.*\nrun c-1, .*running\ncompleted\n$/);
+});
+
+test("job ls still lists the jobs of a server that can't send their recent runs", async (t) => {
+  const refusal = { status: 400, body: { code: "invalid", field: "recent", detail: "recent: there is no such field" } };
+  const listed = { body: [{ ...job.body, schedule_time: null }] };
+  const { env, asked } = await fakeServer(t, { "GET /api/v1/jobs": (url) => (url.includes("recent") ? refusal : listed) });
+  assert.match((await ranWith(["job", "ls"], { env })).stdout, /^a +scheduled$/m);
+  assert.equal(asked.length, 2);
+});
