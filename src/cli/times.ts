@@ -28,8 +28,9 @@ function localTime(instant: string, zone: string | undefined): LocalTime | undef
   const atMs = Date.parse(instant);
   try {
     const { weekday = "", year, month, day, hour, minute, second, timeZoneName: offset = "" } = partsOf(atMs, zone, "en-US");
-    const names = LOCALES.values().map((locale) => partsOf(atMs, zone, locale).timeZoneName ?? "");
-    const name = names.find((each) => /^[A-Z]+$/.test(each)) ?? offset.replace("GMT", "UTC");
+    const nameIn = (locale: string): string => partsOf(atMs, zone, locale).timeZoneName ?? "";
+    const knowing = LOCALES.find((locale) => /^[A-Z]+$/.test(nameIn(locale)));
+    const name = knowing === undefined ? offset.replace("GMT", "UTC") : nameIn(knowing);
     return { weekday, day: `${year}-${month}-${day}`, time: `${hour}:${minute}:${second}`, zone: name };
   } catch (error) {
     if (error instanceof RangeError) return undefined;
