@@ -3,6 +3,7 @@
 
 import type { Command, Option } from "commander";
 import { globalOptionsOf } from "./help.ts";
+import { subcommand, withGroup } from "./rewording.ts";
 
 export type Next = {
   readonly words: readonly string[];
@@ -18,12 +19,12 @@ export function nextWords(root: Command, typed: readonly string[]): Next {
   let command = root;
   let operands = 0;
   let asked: Option | undefined;
-  for (const word of typed.slice(0, -1)) {
+  for (const word of withGroup(typed.slice(0, -1), root.commands.map((each) => each.name())).words) {
     if (word === "--") return { words: [], kind: "file" };
     if (asked !== undefined) asked = undefined;
     else if (word.startsWith("-")) asked = valueOf(command, word);
     else {
-      const inner: Command | undefined = operands === 0 ? command.commands.find((each) => each.name() === word) : undefined;
+      const inner: Command | undefined = operands === 0 ? subcommand(command, word) : undefined;
       if (inner === undefined) operands++;
       command = inner ?? command;
     }
@@ -31,7 +32,8 @@ export function nextWords(root: Command, typed: readonly string[]): Next {
   if (asked !== undefined) return ofValue(asked);
   if (last.startsWith("-")) return { words: fitting(optionsOf(command).map(({ long }) => long ?? ""), last) };
   const names = operands === 0 ? command.createHelp().visibleCommands(command).map((each) => each.name()) : [];
-  const argument = command.registeredArguments[operands];
+  const all = command.registeredArguments;
+  const argument = all[operands] ?? all.find(({ variadic }) => variadic);
   const kind = argument?.name() === "job" ? "job" : argument?.name() === "file" ? "file" : undefined;
   return { words: fitting([...names, ...(argument?.argChoices ?? [])], last), kind };
 }

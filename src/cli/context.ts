@@ -27,7 +27,7 @@ export type ProcessParts = {
 };
 
 export type Context = ProcessParts & {
-  /** The whole command line, without the program's name. */
+  /** The whole command line, without the program's name, and with synonyms replaced. */
   readonly argv: readonly string[];
   readonly io: Io;
   readonly out: Output;

@@ -1,5 +1,4 @@
-// Owns: the groups of commands, in the order of the help, and which of them a command line needs: to load all takes longer than most
-// commands do.
+// Owns: the groups of commands, and which of them a command line needs: to load all takes longer than most commands do.
 
 import type { Command } from "commander";
 import type { Context } from "./context.ts";
@@ -39,10 +38,12 @@ const groups: readonly Group[] = [
   { names: ["completion"], load: async () => (await import("./commands/completion.ts")).addCompletion },
 ];
 
-/** Those of the command that `argv` begins with, else all: whoever asks for help, or mistypes a command, is told of each. */
-export async function addCommands(program: Command, context: Context): Promise<void> {
-  if (["-V", "--version"].includes(context.argv[0] ?? "")) return;
-  const named = groups.filter(({ names }) => names.includes(context.argv[0] ?? ""));
+export const commandNames: readonly string[] = [...groups.flatMap(({ names }) => names), "help", "_complete"];
+
+/** Loads the group of the command `name`, or all groups if there is none: help and "did you mean" need them all. */
+export async function addCommands(program: Command, context: Context, name: string): Promise<void> {
+  if (["-V", "--version"].includes(name)) return;
+  const named = groups.filter(({ names }) => names.includes(name));
   const needed = await Promise.all((named.length === 0 ? groups : named).map(({ load }) => load()));
   for (const add of needed) add(program, context);
 }

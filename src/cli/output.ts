@@ -84,9 +84,9 @@ export function statusText(paint: Paint, status: string): string {
 }
 
 /** How values look on this stdout. */
-export type Look = { readonly paint: Paint; readonly time: ShowTime };
+export type Display = { readonly paint: Paint; readonly time: ShowTime };
 
-export type Output = Look & {
+export type Output = Display & {
   /** One value for programs: pretty-printed JSON. */
   json(value: unknown): void;
   line(text?: string): void;

@@ -12,15 +12,19 @@ import type { Connection } from "./connection.ts";
 import type { Context, ProcessParts } from "./context.ts";
 import { exitCodeMeanings, exitCodeOf, exitCodes } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
-import { addCommands } from "./groups.ts";
-import { addHelp, globalOptionsOf } from "./help.ts";
+import { addCommands, commandNames } from "./groups.ts";
+import { addHelp, helpSettings } from "./help.ts";
+import { inOwnWords } from "./messages.ts";
+import type { Invocation } from "./messages.ts";
 import { output, plain, shownOn } from "./output.ts";
 import type { Io } from "./output.ts";
+import { commandAt, reworded, withGroup } from "./rewording.ts";
+import { instantOfShown, timesFor, withTimes } from "./times.ts";
 
 /** Runs one command line (without program name) and returns its exit code. Never throws. */
 export async function run(argv: readonly string[], io: Io, parts: ProcessParts): Promise<ExitCode> {
   let code: ExitCode = exitCodes.ok;
-  const asJson = isJson(argv);
+  let invocation: Invocation | undefined;
   const clients: Client[] = [];
   let connection: Connection | undefined;
   const open = (given: Connection): Client => {
@@ -34,10 +38,15 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     clients.push(client);
     return client;
   };
-  const complain = (error: unknown): void => void io.stderr.write(`${shownOn(io.stderr, complaint(error, asJson))}\n`);
+  const complain = (error: unknown): void => {
+    const text = complaint(inOwnWords(error, invocation), isJson(context.argv), io);
+    io.stderr.write(`${shownOn(io.stderr, text)}\n`);
+  };
   const context: Context = {
     ...parts,
-    argv,
+    get argv() {
+      return invocation?.argv ?? argv;
+    },
     io,
     out: output(io),
     exit: (given) => void (code = given),
@@ -46,7 +55,10 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     open: ({ servers, ca }, token = "") => open({ servers, ca, token, tokenFrom: "this login" }),
   };
   try {
-    await (await program(context)).parseAsync([...argv], { from: "user" });
+    const line = withGroup(argv, commandNames);
+    const root = await program(context, line.words[0] ?? "");
+    invocation = reworded(root, line);
+    await root.parseAsync([...invocation.argv], { from: "user" });
     return code;
   } catch (error) {
     // Commander has told its own refusals already.
@@ -64,24 +76,33 @@ function isJson(argv: readonly string[]): boolean {
 }
 
 /** One line, or for a bug the whole stack. */
-function complaint(error: unknown, asJson: boolean): string {
+function complaint(error: unknown, asJson: boolean, { stderr, env }: Io): string {
   const known = error instanceof PawlError ? error : undefined;
   const message = messageOf(error).replaceAll("\n", " ");
   if (asJson) return JSON.stringify({ error: { code: known?.code ?? "internal", message, ...(known ? { outcome: known.outcome } : {}) } });
   if (!known) return `pawl: bug: ${error instanceof Error ? (error.stack ?? message) : message}`;
-  return `pawl: ${plain(message)}${known.outcome === "unknown" ? " (the outcome is unknown)" : ""}`;
+  const shown = withTimes(plain(message), timesFor(stderr.isTTY === true, env));
+  return `pawl: ${shown}${known.outcome === "unknown" ? " (the outcome is unknown)" : ""}`;
 }
 
-async function program(context: Context): Promise<Command> {
+/** A time that a command printed can be pasted into any option that takes one. */
+function readShownTimes(command: Command, { env }: Io): void {
+  for (const option of command.options.filter(({ flags }) => /<(?:time|instant)>/.test(flags))) {
+    const instant = instantOfShown(String(command.getOptionValue(option.attributeName())), env);
+    if (instant !== undefined) command.setOptionValue(option.attributeName(), instant);
+  }
+}
+
+async function program(context: Context, name: string): Promise<Command> {
   const root = new Command("pawl")
     .description("a clustered job scheduler")
     .version(version, "-V, --version")
     .option("--server <urls>", "servers to ask, comma separated (PAWL_SERVER); a running `pawl dev` is found by itself")
     .option("--token-file <file>", "file of the bearer token (PAWL_TOKEN, PAWL_TOKEN_FILE); a login of `pawl login` is found by itself")
     .option("--ca-file <file>", "certificate authority to trust for https (PAWL_CA_FILE)")
-    .option("--json", "answers and errors as JSON")
+    .option("--json", "print results and errors as JSON")
     .exitOverride()
-    .configureHelp({ showGlobalOptions: true, visibleGlobalOptions: (command) => [...globalOptionsOf(command)] })
+    .configureHelp(helpSettings)
     .configureOutput({
       writeOut: (text) => context.io.stdout.write(text),
       writeErr: (text) => context.io.stderr.write(shownOn(context.io.stderr, text)),
@@ -89,8 +110,9 @@ async function program(context: Context): Promise<Command> {
       getErrHasColors: () => false,
     })
     .showHelpAfterError("(--help shows the usage)")
-    .addHelpText("after", `\nExit codes:\n${exitCodeMeanings.map(([code, text]) => `  ${String(code).padEnd(4)}${text}`).join("\n")}`);
-  await addCommands(root, context);
-  addHelp(root);
+    .hook("preAction", (_, command) => readShownTimes(command, context.io));
+  await addCommands(root, context, name);
+  addHelp(root, (names) => commandAt(root, names));
+  root.addHelpText("after", `\nExit codes:\n${exitCodeMeanings.map(([code, text]) => `  ${String(code).padEnd(4)}${text}`).join("\n")}`);
   return root;
 }

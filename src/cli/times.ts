@@ -11,6 +11,7 @@ type LocalTime = { readonly weekday: string; readonly day: string; readonly time
 
 /** Each locale only knows the abbreviations that are common in its country: PST, CET, AEST, IST. */
 const LOCALES = ["en-US", "en-GB", "en-AU", "en-IN"];
+const DAY_MS = 86_400_000;
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function partsOf(atMs: number, timeZone: string | undefined, locale: string): Partial<Record<Intl.DateTimeFormatPartTypes, string>> {
@@ -50,6 +51,20 @@ export function timesFor(isTerminal: boolean, env: Env): ShowTime {
     if (local !== undefined) return `${local.day} ${local.time} ${local.zone}`;
     return piped ?? `${new Date(instant).toISOString().slice(0, 19).replace("T", " ")}Z`;
   };
+}
+
+/** The instant behind a time that was copied from a terminal, like "2026-11-21 10:30:00 CET". Undefined for any other text. */
+export function instantOfShown(text: string, env: Env): string | undefined {
+  const asUtc = ({ day, time }: Pick<LocalTime, "day" | "time">): number => Date.parse(`${day}T${time}Z`);
+  const [, day = "", time = ""] = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) \S+$/.exec(text) ?? [];
+  const localMs = asUtc({ day, time });
+  if (Number.isNaN(localMs)) return undefined;
+  // Around a change of daylight saving time, either offset can be the right one.
+  const candidates = [localMs - DAY_MS, localMs + DAY_MS].flatMap((nearMs) => {
+    const near = ownTime(new Date(nearMs).toISOString(), env);
+    return near === undefined ? [] : new Date(localMs - (asUtc(near) - nearMs)).toISOString();
+  });
+  return candidates.find((instant) => timesFor(true, env)(instant) === text);
 }
 
 /**

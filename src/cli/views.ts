@@ -7,21 +7,27 @@ import type {
 } from "../client/index.ts";
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
-import type { Look, Paint } from "./output.ts";
+import type { Display, Paint } from "./output.ts";
 import { withTimes } from "./times.ts";
 import type { ShowTime } from "./times.ts";
 
 export type TableView = { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] };
 
-export function jobTable(jobs: readonly ListedJob[], { paint, time }: Look): TableView {
+export function jobTable(jobs: readonly ListedJob[], { paint, time }: Display): TableView {
   const hasOwners = jobs.some(({ owner }) => owner);
   const rows = jobs.map((job) => [
     plain(job.job_id), plain(job.job_type), wordOf(job, paint), scheduleText(job, time),
-    time(job.next_run), time(job.last_run), statusText(paint, lastResult(job)), plain(job.running),
+    time(job.next_run), time(lastRunAt(job)), statusText(paint, lastResult(job)), plain(job.running),
     ...(hasOwners ? [plain(job.owner)] : []),
   ]);
   const head = ["JOB", "TYPE", "STATUS", "SCHEDULE", "NEXT RUN", "LAST RUN", "LAST RESULT", "RUNNING", ...(hasOwners ? ["OWNER"] : [])];
   return { head, rows };
+}
+
+/** `last_run` only counts scheduled runs, but a triggered one has a result too. */
+function lastRunAt({ last_run: scheduled, recent }: ListedJob): string | null {
+  const newest = recent?.find(({ status }) => status !== "queued")?.scheduled_at;
+  return newest !== undefined && newest > (scheduled ?? "") ? newest : scheduled;
 }
 
 /** How the newest run that has ended went. */
@@ -29,7 +35,7 @@ function lastResult({ recent }: ListedJob): string {
   return recent?.find(({ status }) => status !== "queued" && status !== "running")?.status ?? "";
 }
 
-export function executionTable(executions: readonly Execution[], { paint, time }: Look): TableView {
+export function executionTable(executions: readonly Execution[], { paint, time }: Display): TableView {
   const rows = executions.map((execution) => [
     plain(execution.execution_id ?? (execution.range_count ? `(${execution.range_count} due times)` : "")),
     plain(execution.job_id), time(execution.scheduled_at), wordOf(execution, paint),
@@ -52,7 +58,7 @@ export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {
   return { head: ["NODE", "STATE", "RUNNING", "SLOTS", "TAGS", ...more], rows };
 }
 
-export function queueTable(queues: readonly Queue[], { paint, time }: Look): TableView {
+export function queueTable(queues: readonly Queue[], { paint, time }: Display): TableView {
   const rows = queues.map(({ name, weight, max_concurrent: most, rate_limit: rate, paused, running, waiting, oldest_due_at: oldest }) => [
     plain(name), plain(weight), most === null ? plain(running) : `${running} of ${most}`, plain(waiting ?? "?"), time(oldest),
     rate === null ? "" : rateText(rate), paused ? paint("yellow", haltText(paused)) : "",
@@ -60,7 +66,7 @@ export function queueTable(queues: readonly Queue[], { paint, time }: Look): Tab
   return { head: ["QUEUE", "WEIGHT", "RUNNING", "WAITING", "OLDEST", "RATE", "PAUSED"], rows };
 }
 
-export function operationTable(operations: readonly Operation[], { time }: Look): TableView {
+export function operationTable(operations: readonly Operation[], { time }: Display): TableView {
   const rows = operations.map((operation) => {
     const { operation_id: id, action, select, dry_run: isDry, status, done, refused, left, began_by: by, began_at: at } = operation;
     const { labels = {}, ...named } = select;
@@ -88,7 +94,7 @@ function holidayText({ date, name }: Holiday): string {
   return name === undefined ? plain(date) : `${plain(date)} ${plain(name)}`;
 }
 
-export function secretTable(secrets: readonly Secret[], { paint, time }: Look): TableView {
+export function secretTable(secrets: readonly Secret[], { paint, time }: Display): TableView {
   const rows = secrets.map(({ name, namespace, revision, readable, updated_at: at, updated_by: by }) => [
     plain(name), plain(namespace), plain(revision), readable ? "" : paint("red", "unreadable"), time(at), plain(by),
   ]);
@@ -117,7 +123,7 @@ function skewText(skewMs: number | null | undefined): string {
   return skewMs === null || skewMs === undefined ? "" : `${skewMs < 0 ? "" : "+"}${roughDuration(skewMs)}`;
 }
 
-export function deadLetterTable(letters: readonly DeadLetter[], { time }: Look): TableView {
+export function deadLetterTable(letters: readonly DeadLetter[], { time }: Display): TableView {
   const rows = letters.map(({ job_id: id, ended_at: at, failures, attempts, error }) => [
     plain(id), time(at), plain(failures), plain(attempts), plain(error),
   ]);
@@ -126,7 +132,7 @@ export function deadLetterTable(letters: readonly DeadLetter[], { time }: Look):
 
 const JOBS_SHOWN = 3;
 
-export function errorTable(errors: DeadLetterErrors["errors"], { time }: Look): TableView {
+export function errorTable(errors: DeadLetterErrors["errors"], { time }: Display): TableView {
   const rows = errors.map(({ count, newest_at: at, error, jobs }) => {
     const others = count > JOBS_SHOWN ? ", ..." : "";
     return [plain(count), time(at), plain(error), plain(jobs.slice(0, JOBS_SHOWN).join(", ")) + others];
@@ -134,7 +140,7 @@ export function errorTable(errors: DeadLetterErrors["errors"], { time }: Look): 
   return { head: ["JOBS", "NEWEST", "ERROR", "LIKE"], rows };
 }
 
-export function alertTable(alerts: readonly AlertState[], nowMs: number, { paint, time }: Look): TableView {
+export function alertTable(alerts: readonly AlertState[], nowMs: number, { paint, time }: Display): TableView {
   const rows = alerts.map((alert) => {
     const { job_id: id, job_type: type, on, after, match, told_at: told, muted_until: muted, paused, error, late, dropped } = alert;
     const isMuted = muted !== null && Date.parse(muted) > nowMs;
@@ -171,7 +177,7 @@ export function lateText({ delivered_at: at, waited_ms: waitedMs, error }: NonNu
 }
 
 /** One thing as rows of name and value. Absent ones are left out. */
-export function fieldTable(value: object, { paint, time }: Look): TableView {
+export function fieldTable(value: object, { paint, time }: Display): TableView {
   const rows = Object.entries(value)
     .filter(([, field]) => field !== null && field !== undefined && field !== "")
     .flatMap(([name, field]) => {

@@ -21,6 +21,11 @@ test("what can come next on a line that is not finished", async (t) => {
     [["job", "get", "re"], ["report"]],
     [["--json", "job", "update", ""], ["report", "a:b"]],
     [["job", "get", "report", ""], [""]],
+    [["job", "lo"], ["logs"]],
+    [["job", "logs", "-f", "re"], ["report"]],
+    [["job", "trigger", "report", "a"], ["a:b"]],
+    [["logs", "re"], ["report"]],
+    [["jobs", "describe", "re"], ["report"]],
     [["execution", "ls", "--job", "a"], ["a:b"]],
     [["job", "ls", "--s"], ["--status", "--server"]],
     [["start", "--ca"], [""]],
@@ -51,7 +56,7 @@ test("help is found at any depth, and shows all options that hold there", async 
   assert.equal(await help("help", "job", "ls"), listing);
   assert.doesNotMatch(await help("help", "schedule", "next"), /--server/);
   assert.doesNotMatch(await help("--help"), /_complete/);
-  const missing = await ranWith(["help", "node", "lst"]);
+  const missing = await ranWith(["help", "node", "reboot"]);
   const known = "`pawl node` has ls, drain, demand, resume, help";
-  assert.deepEqual([missing.code, missing.stderr], [2, `pawl: there is no \`pawl node lst\`; ${known}\n`]);
+  assert.deepEqual([missing.code, missing.stderr], [2, `pawl: there is no \`pawl node reboot\`; ${known}\n`]);
 });

@@ -112,7 +112,7 @@ test("one is shown with all that is needed to decide about it", async (t) => {
     /attempts +3 failed on n/, /payload +\{"url":"http:\/\/x\/"\}/, /response of attempt 3:\nnothing\n/,
   ]) assert.match(stdout, part);
   const other = await ranWith(["dead-letter", "show", "loa"], { env: fake.env });
-  assert.deepEqual([other.code, /the newest execution of loa did not fail/.test(other.stderr)], [4, true]);
+  assert.deepEqual([other.code, /loa has nothing to redrive/.test(other.stderr)], [4, true]);
 });
 
 test("all that fit are run again, each named by its failure, page by page; those refused are told", async (t) => {

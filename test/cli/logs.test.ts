@@ -50,6 +50,12 @@ test("job logs says when there is no run, and -f waits for the first one", async
   assert.match(waited.stderr, /^waiting for the first run of a.*\nrun c-1, .*running\ncompleted\n$/);
 });
 
+test("job ls shows the time and the result of a run that was triggered", async (t) => {
+  const listed = { ...job.body, schedule_time: null, last_run: null, recent: [run("c-1", "failed")] };
+  const { env } = await fakeServer(t, { "GET /api/v1/jobs": { body: [listed] } });
+  assert.match((await ranWith(["job", "ls"], { env })).stdout, /^a +scheduled +2026-11-21 09:00:00Z +failed$/m);
+});
+
 test("job ls still lists the jobs of a server that can't send their recent runs", async (t) => {
   const refusal = { status: 400, body: { code: "invalid", field: "recent", detail: "recent: there is no such field" } };
   const listed = { body: [{ ...job.body, schedule_time: null }] };

@@ -25,11 +25,11 @@ test("many jobs are named by what they have in common, and the end is told with 
 test("one job or many: what says neither or both touches nothing", async (t) => {
   const fake = await fakeServer(t, {});
   const table: readonly (readonly [string, RegExp])[] = [
-    ["job pause", /name a job, or many by --select label=value, or --all/],
-    ["job rm", /name a job, or many/],
-    ["job pause --dry-run", /name a job, or many/],
-    ["job resume x --all", /name a job, or many: --select and its like is for many/],
-    ["job trigger x --rate 5", /--rate is for many/],
+    ["job pause", /name the jobs, or use --select label=value or --all/],
+    ["job rm", /name the jobs/],
+    ["job pause --dry-run", /name the jobs/],
+    ["job resume x --all", /either job names or a filter/],
+    ["job trigger x --rate 5", /either job names or --rate/],
     ["job pause --select team", /--select: expected name=value/],
   ];
   for (const [line, told] of table) {

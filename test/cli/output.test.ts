@@ -151,7 +151,7 @@ test("output of an execution goes where it came from", async (t) => {
   ];
   const server = await fakeServer(t, { "GET /api/v1/executions/c1-a/logs": { body: parts } });
   const ran = await ranWith(["execution", "logs", "c1-a"], { env: server.env });
-  assert.deepEqual(ran, { code: 0, stdout: "out\n", stderr: "err\n(the rest was not kept)\n" });
+  assert.deepEqual(ran, { code: 0, stdout: "out\n", stderr: "err" });
 });
 
 test("output that is followed goes where it came from, and how it ended to stderr", async (t) => {

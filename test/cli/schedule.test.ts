@@ -23,7 +23,7 @@ test("as a program: JSON for programs, lines for people, no server and no colour
   assert.equal(lines.stdout, "2026-11-23T08:00:00.000Z\n2026-11-24T08:00:00.000Z\n");
   const bad = spawnSync(process.execPath, [main, "schedule", "next", "61 * * * *"], { encoding: "utf8", env });
   assert.deepEqual([bad.status, bad.stdout], [2, ""]);
-  assert.match(bad.stderr, /^pawl: schedule\.cron: [^\n]+\n$/);
+  assert.match(bad.stderr, /^pawl: the expression: [^\n]+\n$/);
 });
 
 test("starts strictly after --after, or after now", async () => {

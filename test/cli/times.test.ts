@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { timesFor, withTimes } from "../../src/cli/times.ts";
+import { instantOfShown, timesFor, withTimes } from "../../src/cli/times.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 const at = "2026-11-21T23:30:00.000Z";
@@ -15,7 +15,11 @@ test("a terminal shows the zone's abbreviation, or its offset if English has non
     ["Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-25 02:30:00 CEST"],
     ["Europe/Berlin", "2026-10-25T01:30:00Z", "2026-10-25 02:30:00 CET"],
   ] as const;
-  for (const [TZ, instant, shown] of cases) assert.equal(timesFor(true, { TZ })(instant), shown);
+  for (const [TZ, instant, shown] of cases) {
+    assert.equal(timesFor(true, { TZ })(instant), shown);
+    assert.equal(instantOfShown(shown, { TZ }), new Date(instant).toISOString());
+  }
+  assert.equal(instantOfShown("2026-11-22 00:30:00 PST", terminal), undefined);
   assert.equal(timesFor(true, { TZ: ":/etc/localtime" })(at), timesFor(true, {})(at));
   assert.equal(withTimes(`ended at ${at}, like ${at}`, timesFor(true, terminal)), `ended at 2026-11-22 00:30:00 CET, like ${at}`);
 });
@@ -57,5 +61,5 @@ test("schedule next shows the weekday, the schedule's time, your own if it diffe
   assert.equal(await next("0 10 * * *"), "Sat 2026-11-21 10:00:00 UTC (11:00:00 CET your time), in 30 min\n");
   const tokyo = "Sun 2026-11-22 03:00:00 Asia/Tokyo (Sat 19:00:00 CET your time), in 8 h 30 min\n";
   assert.equal(await next("CRON_TZ=Asia/Tokyo 0 3 * * *"), tokyo);
-  assert.match(await next("0 9 * * *", "--after", "2026-11-20T00:00:00Z"), /, 1 d ago\n$/);
+  assert.match(await next("0 9 * * *", "--after", "2026-11-20 09:30:00 CET"), /^Fri 2026-11-20 09:00:00 UTC .*, 1 d ago\n$/);
 });

@@ -11,7 +11,7 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
-import type { Look } from "../output.ts";
+import type { Display } from "../output.ts";
 import type { TableView } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
@@ -112,7 +112,7 @@ async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undef
   }
 }
 
-function tableOf(records: readonly AuditRecord[], { time }: Look): TableView {
+function tableOf(records: readonly AuditRecord[], { time }: Display): TableView {
   const rows = records.map(({ at, principal, via, from, action, target, count, until, namespace, change }) => {
     const what = count === undefined ? (target ?? "") : `${count}, ${target ?? ""} to ${until ?? ""}`;
     const changed = Object.entries(change ?? {}).map(([name, [before, after]]) => `${name} ${textOf(before)} -> ${textOf(after)}`);

@@ -52,5 +52,6 @@ function tell(file: string, { header, end, fileBytes }: BackupSummary, { json }:
   const { cluster, clusterId, version } = header;
   const taken = new Date(header.takenAtMs).toISOString();
   if (json) return out.json({ file, bytes: fileBytes, cluster, cluster_id: clusterId, index: end.index, taken_at: taken, version });
-  out.line(`${file} is whole: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${out.time(taken, taken)}`);
+  const at = out.time(taken, taken);
+  out.line(`${file} is whole: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
 }

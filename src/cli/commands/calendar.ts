@@ -13,18 +13,18 @@ import { calendarTable, holidayTable } from "../views.ts";
 const examples = `
 Examples:
   pawl calendar import de-by holidays.ics --weekend SAT,SUN
-  pawl job add report --cron "0 9 * * *" --calendar de-by -- ./report.sh`;
+  pawl job add --id report --cron "0 9 * * *" --calendar de-by -- ./report.sh`;
 
 type ImportOptions = GlobalOptions & { readonly weekend?: string };
 
 export function addCalendar(program: Command, context: Context): void {
-  const calendar = program.command("calendar").description("keep holidays, on which jobs that name a calendar do not run");
+  const calendar = program.command("calendar").description("manage holidays on which jobs don't run");
   calendar
     .command("import")
     .argument("<name>")
     .argument("<file>", "an iCalendar file; - for standard input")
-    .description("take the events of whole days in a file as the calendar's holidays, in place of those that it has")
-    .option("--weekend <days>", "days of each week that are days off too, like SAT,SUN; `none` for none, else they stay")
+    .description("replace a calendar's holidays with the all-day events in a file")
+    .option("--weekend <days>", "weekly days off, like SAT,SUN, or `none`; unchanged by default")
     .addHelpText("after", examples)
     .action(async (name: string, file: string, _: unknown, command: Command) => {
       await importDays(context, name, file, command.optsWithGlobals<ImportOptions>());
@@ -44,7 +44,7 @@ export function addCalendar(program: Command, context: Context): void {
     const { head, rows } = holidayTable(found);
     context.out.table(head, rows);
   });
-  const remove = calendar.command("rm").argument("<name>").description("delete a calendar that no job names");
+  const remove = calendar.command("rm").argument("<name>").description("delete a calendar that no job uses");
   remove.action(async (name: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const done = await context.connect(options).calendars.remove(name);

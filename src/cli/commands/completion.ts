@@ -49,16 +49,16 @@ complete -c pawl -f -a '(__pawl_complete)'`;
 const scripts: Readonly<Record<string, string>> = { bash, zsh, fish };
 
 const howTo = `
-For this shell alone, or in the file that it begins with:
+Run this once, or add it to your shell's startup file:
   bash  source <(pawl completion bash)        ~/.bashrc
-  zsh   source <(pawl completion zsh)         ~/.zshrc, behind compinit
+  zsh   source <(pawl completion zsh)         ~/.zshrc, after compinit
   fish  pawl completion fish | source         ~/.config/fish/config.fish`;
 
 export function addCompletion(root: Command, context: Context): void {
   root
     .command("completion")
     .addArgument(new Argument("<shell>").choices(Object.keys(scripts)))
-    .description("print what a shell needs to complete commands, options and names of jobs")
+    .description("print the completion script for a shell")
     .addHelpText("after", howTo)
     .action((shell: string) => context.out.line(scripts[shell]));
   root

@@ -7,6 +7,7 @@ import type { AllRedriven, Client, DeadLetter, DeadLetterFilter, Execution, Job,
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
+import { nothingToRedrive, refusalText } from "../messages.ts";
 import { plain, shownOn } from "../output.ts";
 import { progress } from "../progress.ts";
 import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
@@ -21,13 +22,13 @@ type RedriveOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?
 const examples = `
 Examples:
   pawl dead-letter redrive load                        one job
-  pawl dead-letter redrive --all --error "no such host"  all that failed so
-  pawl dead-letter redrive --all --dry-run             only says how many there are`;
+  pawl dead-letter redrive --all --error "no such host"  all with this error
+  pawl dead-letter redrive --all --dry-run             list them, and run nothing`;
 
 export function addDeadLetter(program: Command, context: Context): void {
-  const group = program.command("dead-letter").description("see what failed for good, and run it again");
+  const group = program.command("dead-letter").description("list jobs whose last run failed, and run them again");
   addFilter(addLimit(group.command("ls")))
-    .description("list jobs whose newest execution failed for good")
+    .description("list jobs whose last run failed and has no attempts left")
     .option("--by-error", "count them by error")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
@@ -36,19 +37,19 @@ export function addDeadLetter(program: Command, context: Context): void {
       const letters = context.connect(options).deadLetters.list({ ...filterOf(options), limit: pageSize(limit) });
       await showFirst(letters, limit, options, context, (items) => deadLetterTable(items, context.out));
     });
-  const show = group.command("show").argument("<job>").description("show one with its payload, attempts, output, and when it last worked");
+  const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
   show.action((id: string, _: unknown, command: Command) => showLetter(id, command.optsWithGlobals<GlobalOptions>(), context));
   addFilter(group.command("redrive").argument("[job...]"))
-    .description("run them once more")
-    .option("--all", "all that there are, or that fit --error, --namespace and --prefix")
-    .option("--dry-run", "only say which")
+    .description("run failed jobs again")
+    .option("--all", "all dead letters, or all that match --error, --namespace and --prefix")
+    .option("--dry-run", "list them without running them")
     .addHelpText("after", examples)
     .action((ids: string[], _: unknown, command: Command) => redrive(ids, command.optsWithGlobals<RedriveOptions>(), context));
   group
     .command("aside")
     .argument("<job>")
-    .description("nothing more is to be done about it; the job itself goes on")
-    .requiredOption("--reason <text>", "for those who ask why")
+    .description("mark a failure as handled; the job keeps its schedule")
+    .requiredOption("--reason <text>", "a note for others")
     .action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly reason: string }>();
       showDone(await context.connect(options).deadLetters.putAside(id, options.reason), options, context);
@@ -57,9 +58,9 @@ export function addDeadLetter(program: Command, context: Context): void {
 
 function addFilter(command: Command): Command {
   return command
-    .option("--error <text>", "only those with this in their error")
-    .option("--namespace <name>", "only those of this namespace")
-    .option("--prefix <text>", "only jobs whose id begins with it");
+    .option("--error <text>", "only jobs whose error contains this")
+    .option("--namespace <name>", "only jobs in this namespace")
+    .option("--prefix <text>", "only jobs whose id starts with this");
 }
 
 function filterOf({ error, namespace, prefix }: FilterOptions): DeadLetterFilter {
@@ -108,9 +109,7 @@ async function detailsOf(id: string, client: Client): Promise<Details> {
   // By id: the job itself is the first of those that begin like it.
   const [letter] = (await client.deadLetters.page({ prefix: id, limit: 1 })).items;
   const job = await client.jobs.get(id);
-  if (letter?.job_id !== id) {
-    throw new PawlError("not_found", `the newest execution of ${id} did not fail for good, or somebody has decided about it already`);
-  }
+  if (letter?.job_id !== id) throw new PawlError("not_found", nothingToRedrive(id));
   const { execution_id: executionId } = letter;
   return {
     dead_letter: letter,
@@ -188,7 +187,7 @@ function tell(redriven: number, refused: AllRedriven["refused"], { json }: Globa
   if (refused.length === 0) return;
   exit(exitCodes.refused);
   if (json) return;
-  for (const { job_id: id, message } of refused.slice(0, SHOWN)) io.stderr.write(`${plain(id)}: ${plain(message)}\n`);
+  for (const each of refused.slice(0, SHOWN)) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
   if (refused.length > SHOWN) io.stderr.write(`and ${refused.length - SHOWN} more\n`);
 }
 

@@ -13,11 +13,11 @@ import type { LimitOptions } from "./paging.ts";
 type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & { readonly job?: string; readonly node?: string };
 
 export function addExecution(program: Command, context: Context): void {
-  const execution = program.command("execution").description("look at executions and cancel them");
+  const execution = program.command("execution").description("list, inspect and cancel runs");
   addExecutionFilter(addLimit(execution.command("ls")))
-    .description("list executions, newest first")
-    .option("--job <job>", "only those of this job")
-    .option("--node <node>", "only what runs at this node now")
+    .description("list runs, newest first")
+    .option("--job <job>", "only runs of this job")
+    .option("--node <node>", "only what is running on this node now")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
       const limit = limitOf(options);
@@ -27,12 +27,12 @@ export function addExecution(program: Command, context: Context): void {
       const executions = context.connect(options).executions.list(filter);
       await showFirst(executions, limit, options, context, (items) => executionTable(items, context.out));
     });
-  const get = execution.command("get").argument("<execution>").description("show an execution");
+  const get = execution.command("get").argument("<execution>").description("show a run");
   get.action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     showOne(await context.connect(options).executions.get(id), options, context);
   });
-  const cancel = execution.command("cancel").argument("<execution>").description("cancel an execution");
+  const cancel = execution.command("cancel").argument("<execution>").description("cancel a run");
   cancel.action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     showDone(await context.connect(options).executions.cancel(id), options, context);

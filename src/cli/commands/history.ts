@@ -16,8 +16,8 @@ type Options = GlobalOptions & LimitOptions & ExecutionOptions & { readonly earl
 
 export function addHistory(job: Command, context: Context): void {
   addExecutionFilter(addLimit(job.command("history").argument("<job>")))
-    .description("list the executions of a job, newest first")
-    .option("--earlier", "look through the whole history for those of deleted jobs that had its id")
+    .description("list a job's runs, newest first")
+    .option("--earlier", "search the whole history for runs of deleted jobs with the same id")
     .action((id: string, _: unknown, command: Command) => history(id, command.optsWithGlobals<Options>(), context));
 }
 

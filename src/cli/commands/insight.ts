@@ -19,12 +19,12 @@ type ForecastOptions = GlobalOptions & { readonly hours: string; readonly queue?
 export function addInsight(program: Command, context: Context): void {
   program
     .command("top")
-    .description("show once a second how things stand; Ctrl-C ends it")
-    .option("--once", "show it once and end")
+    .description("show what the cluster is doing, every second")
+    .option("--once", "print one line and exit")
     .action(async (_: unknown, command: Command) => top(command.optsWithGlobals<TopOptions>(), context));
   program
     .command("forecast")
-    .description("show how many jobs are due in the coming hours, and the busiest minutes")
+    .description("show how many jobs are due in the next hours")
     .option("--hours <n>", `how far ahead, 1 to ${HOURS_MAX}`, "24")
     .option("--queue <name>", "only jobs in this queue")
     .action(async (_: unknown, command: Command) => forecast(command.optsWithGlobals<ForecastOptions>(), context));

@@ -12,11 +12,11 @@ import { addGraph } from "./graph.ts";
 import { addImport } from "./import.ts";
 import { addHistory } from "./history.ts";
 import { addJobLogs } from "./logs.ts";
-import { addBackfill, changeMany, isOfMany, takesMany } from "./operation.ts";
-import type { ManyOptions } from "./operation.ts";
+import { addBackfill } from "./operation.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
-import { blockersOf, showDone, showOne, showStarted, tellBlockers, tellPlaces } from "./showing.ts";
+import { blockersOf, showOne, tellBlockers, tellPlaces } from "./showing.ts";
+import { addSwitches } from "./switches.ts";
 import { addWhy } from "./why.ts";
 
 type ListOptions = GlobalOptions & LimitOptions & { readonly status?: string; readonly lastStatus?: string; readonly type?: string } & {
@@ -28,7 +28,7 @@ type ListOptions = GlobalOptions & LimitOptions & { readonly status?: string; re
 };
 
 export function addJob(program: Command, context: Context): void {
-  const job = program.command("job").description("submit, change and look at jobs");
+  const job = program.command("job").description("add, list, run and change jobs");
   addDefine(job, context);
   addImport(job, context);
   addExport(job, context);
@@ -48,58 +48,19 @@ export function addJob(program: Command, context: Context): void {
   addGraph(job, context);
   addWhy(job, context);
   addBackfill(job, context);
-  takesMany(job.command("rm").alias("delete").argument("[job]"))
-    .description("cancel a job, or many; it never runs again")
-    .option("--running", "cancel its running executions too")
-    .option("--dependants", "cancel those that run after it, too")
-    .action(async (id: string | undefined, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<ManyOptions>();
-      if (isOfMany(id, options)) return changeMany("cancel", options, context);
-      const also = options.dependants ? { dependants: "cancel" as const } : {};
-      const done = context.connect(options).jobs.cancel(id as string, { running: options.running ? "cancel" : "leave", ...also });
-      showDone(await done.catch(inOwnWords), options, context);
-    });
-  const switches = [
-    ["pause", "let a job, or many, miss its due times"], ["resume", "let it run again"], ["trigger", "run it once now"],
-    ["redrive", "run it once more, since it failed for good"],
-  ] as const;
-  for (const [name, text] of switches) {
-    takesMany(job.command(name).argument("[job]").description(text))
-      .addHelpText("after", examplesOf(name))
-      .action(async (id: string | undefined, _: unknown, command: Command) => {
-        const options = command.optsWithGlobals<ManyOptions>();
-        if (isOfMany(id, options)) return changeMany(name, options, context);
-        const { jobs, deadLetters } = context.connect(options);
-        const done = await (name === "redrive" ? deadLetters.redrive(id as string) : jobs[name](id as string));
-        await (name === "pause" ? showDone : showStarted)(done, options, context);
-      });
-  }
-}
-
-function examplesOf(name: string): string {
-  return `
-Examples:
-  pawl job ${name} report                        one job
-  pawl job ${name} --select team=a --dry-run     only says how many have this label
-  pawl job ${name} --all --rate 1000             all, a thousand a second`;
-}
-
-/** The way that the server names, as it is typed. */
-function inOwnWords(error: unknown): never {
-  if (!(error instanceof PawlError) || error.code !== "has_dependants") throw error;
-  throw new PawlError(error.code, error.message.replace("dependants=cancel", "--dependants"), { outcome: error.outcome, cause: error });
+  addSwitches(job, context);
 }
 
 function addList(job: Command, context: Context): void {
   addLimit(job.command("ls"))
-    .description("list jobs")
-    .option("--status <status>", "only jobs of this status")
-    .option("--last-status <status>", "only jobs that go on and whose newest run ended so: failed, unknown, missed ...")
+    .description("list jobs with their next run and last result")
+    .option("--status <status>", "only jobs with this status")
+    .option("--last-status <status>", "only active jobs with this last result, like failed or missed")
     .option("--type <type>", "only jobs of this type")
     .option("--queue <name>", "only jobs in this queue")
-    .option("--namespace <name>", "only jobs of this namespace")
-    .option("--prefix <text>", "only jobs whose id begins with it")
-    .option("--label <key=value>", "only jobs with this label; without a value, with any")
+    .option("--namespace <name>", "only jobs in this namespace")
+    .option("--prefix <text>", "only jobs whose id starts with this")
+    .option("--label <key=value>", "only jobs with this label; a key alone matches any value")
     .option("--owner <text>", "only jobs with exactly this owner")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();

@@ -100,10 +100,7 @@ async function print(id: string, client: Client, options: Options, context: Cont
   if (options.follow === true) return follow(id, client, options, context);
   const parts = await client.executions.logs(id);
   if (options.json) return context.out.json(parts);
-  for (const { stream, text, truncated } of parts) {
-    write(stream, text, context.io);
-    if (truncated) context.io.stderr.write("\n(the rest was not kept)\n");
-  }
+  for (const { stream, text } of parts) write(stream, text, context.io);
 }
 
 function write(stream: Output["stream"], text: string, io: Io): void {

@@ -12,6 +12,7 @@ import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
+import { refusalText } from "../messages.ts";
 import { plain } from "../output.ts";
 import { progress } from "../progress.ts";
 import { operationTable } from "../views.ts";
@@ -31,7 +32,7 @@ export type ManyOptions = GlobalOptions & {
   readonly dependants?: boolean;
 };
 
-const done: Readonly<Record<Operation["action"], string>> = {
+export const pastTense: Readonly<Record<Operation["action"], string>> = {
   pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "run",
 };
 
@@ -40,15 +41,15 @@ export function takesMany(command: Command): Command {
   // A value may have a comma.
   const list = (value: string, before: readonly string[] = []): readonly string[] => [...before, ...value.split(/,(?=[^,=]+=)/)];
   return command
-    .option("--select <label=value>", "all jobs with this label, in place of one; several must all fit", list)
-    .option("--namespace <name>", "all jobs of this namespace")
-    .option("--prefix <text>", "all jobs whose id begins with it")
-    .option("--status <status>", "all jobs of this status")
+    .option("--select <label=value>", "all jobs with this label; repeat it to require several", list)
+    .option("--namespace <name>", "all jobs in this namespace")
+    .option("--prefix <text>", "all jobs whose id starts with this")
+    .option("--status <status>", "all jobs with this status")
     .option("--queue <name>", "all jobs in this queue")
     .option("--type <type>", "all jobs of this type")
-    .option("--all", "all jobs that there are")
-    .option("--dry-run", "of many: only say how many")
-    .option("--rate <n>", "of many: so many a second");
+    .option("--all", "all jobs")
+    .option("--dry-run", "with a filter or --all: only count the jobs")
+    .option("--rate <n>", "with a filter or --all: jobs per second");
 }
 
 function selectionOf({ select, namespace, prefix, status, queue, type }: ManyOptions): JobSelection {
@@ -58,11 +59,11 @@ function selectionOf({ select, namespace, prefix, status, queue, type }: ManyOpt
 }
 
 /** Whether many are meant; refuses what says neither, or both. */
-export function isOfMany(jobId: string | undefined, options: ManyOptions): boolean {
+export function isOfMany([jobId]: readonly string[], options: ManyOptions): boolean {
   const isSelected = options.all === true || Object.keys(selectionOf(options)).length > 0;
-  if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name a job, or many by --select label=value, or --all");
-  const extra = isSelected ? "--select and its like" : options.dryRun ? "--dry-run" : options.rate === undefined ? undefined : "--rate";
-  if (jobId !== undefined && extra !== undefined) throw new PawlError("invalid", `name a job, or many: ${extra} is for many`);
+  if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
+  const extra = isSelected ? "a filter" : options.dryRun ? "--dry-run" : options.rate === undefined ? undefined : "--rate";
+  if (jobId !== undefined && extra !== undefined) throw new PawlError("invalid", `give either job names or ${extra}, not both`);
   return jobId === undefined;
 }
 
@@ -85,7 +86,7 @@ export async function follow(begun: Operation, client: Client, options: GlobalOp
     io.stderr.write(`\nthe cluster goes on with it: \`pawl operation get ${id}\` says how far, \`pawl operation cancel ${id}\` ends it\n`);
     exitNow(exitCodes.ok);
   });
-  const word = begun.dry_run ? "found" : done[action];
+  const word = begun.dry_run ? "found" : pastTense[action];
   const shown = progress(io, action, (count, perSecond) => `${count} ${word}, ${Math.round(perSecond)} a second`);
   let operation = begun;
   for (let waitMs: number = limits.operationPollMinMs; operation.status === "running"; waitMs *= 2) {
@@ -102,10 +103,10 @@ function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: 
   if (refused > 0 || reason !== null) exit(exitCodes.refused);
   if (json) return out.json(operation);
   const what = `${count} ${action === "backfill" ? "due time" : "job"}${count === 1 ? "" : "s"}`;
-  const text = isDry ? `${what} would be ${done[action]}` : action === "backfill" ? `ran ${what}` : `${done[action]} ${what}`;
+  const text = isDry ? `${what} would be ${pastTense[action]}` : action === "backfill" ? `ran ${what}` : `${pastTense[action]} ${what}`;
   out.line(`${text}${refused === 0 ? "" : `, refused ${refused}`}`);
   if (reason !== null) io.stderr.write(`it ended before its end: ${plain(reason)}\n`);
-  for (const { job_id: jobId, message } of refusals) io.stderr.write(`${plain(jobId)}: ${plain(message)}\n`);
+  for (const each of refusals) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
   if (refused > refusals.length) io.stderr.write(`and ${refused - refusals.length} more\n`);
 }
 
@@ -119,20 +120,20 @@ type BackfillOptions = GlobalOptions & {
 
 const backfillExamples = `
 Examples:
-  pawl job backfill report --from 2026-11-14T00:00:00Z --dry-run     only says how many due times have no run
+  pawl job backfill report --from 2026-11-14T00:00:00Z --dry-run     count the missing runs
   pawl job backfill report --from 7d                                 the last week
-  pawl job backfill report --from 7d --to 1d --rerun                 also those that have run`;
+  pawl job backfill report --from 7d --to 1d --rerun                 include times that already ran`;
 
 export function addBackfill(job: Command, context: Context): void {
   job
     .command("backfill")
     .argument("<job>")
-    .description("run past due times that have no completed run, by its present schedule")
-    .requiredOption("--from <time>", "the first: an instant, or how long ago, like 7d")
-    .option("--to <time>", "the last; now when absent")
-    .option("--rerun", "also those that have run")
-    .option("--max-concurrent <n>", "how many at once; 1 when absent")
-    .option("--dry-run", "only say how many")
+    .description("run a job for past scheduled times that have no completed run")
+    .requiredOption("--from <time>", "the start: a time, or how long ago, like 7d")
+    .option("--to <time>", "the end; now by default")
+    .option("--rerun", "include times that already ran")
+    .option("--max-concurrent <n>", "how many run at once; 1 by default")
+    .option("--dry-run", "only count the runs")
     .addHelpText("after", backfillExamples)
     .action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<BackfillOptions>();
@@ -156,15 +157,15 @@ function instantOf(text: string, what: string, nowMs: number): string {
 }
 
 export function addOperation(program: Command, context: Context): void {
-  const group = program.command("operation").description("see what is done to many jobs at once, and end it");
-  group.command("ls").description("list those that go on, or ended within a day").action(async (_: unknown, command: Command) => {
+  const group = program.command("operation").description("follow and cancel bulk changes and backfills");
+  group.command("ls").description("list current and recent operations").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const operations = await context.connect(options).operations.list();
     if (options.json) return context.out.json(operations);
     const { head, rows } = operationTable(operations, context.out);
     context.out.table(head, rows);
   });
-  for (const [name, text] of [["get", "show how far one is"], ["cancel", "end one where it is; what it has done stays"]] as const) {
+  for (const [name, text] of [["get", "show an operation's progress"], ["cancel", "stop an operation; its changes stay"]] as const) {
     group.command(name).argument("<operation>").description(text).action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       showOne(await context.connect(options).operations[name](id), options, context);

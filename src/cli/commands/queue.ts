@@ -18,13 +18,13 @@ type SetOptions = GlobalOptions & {
 
 const examples = `
 Examples:
-  pawl queue set etl --weight 3                    three starts for each one of others
+  pawl queue set etl --weight 3                    three times the usual share
   pawl queue set mails --rate 100/1m --burst 10
-  pawl queue set etl --max-concurrent none         no limit any more`;
+  pawl queue set etl --max-concurrent none         remove the limit`;
 
 export function addQueue(program: Command, context: Context): void {
-  const queue = program.command("queue").description("look at queues, share slots among them, limit and pause them");
-  queue.command("ls").description("list queues, and how many run and wait in them").action(async (_: unknown, command: Command) => {
+  const queue = program.command("queue").description("list, limit and pause queues");
+  queue.command("ls").description("list queues with their running and waiting runs").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const queues: Queue[] = [];
     for await (const each of context.connect(options).queues.list()) queues.push(each);
@@ -39,11 +39,11 @@ export function addQueue(program: Command, context: Context): void {
   queue
     .command("set")
     .argument("<name>")
-    .description("set what is named, all else stays; `none` takes it back")
-    .option("--weight <n>", "its share of the starts while other queues have some too, 1 to 100")
-    .option("--max-concurrent <n>", "how many of it run at once")
-    .option("--rate <count/time>", "how many may start in a time, like 100/1m")
-    .option("--burst <n>", "how many more after a pause")
+    .description("change a queue's limits; `none` resets a value")
+    .option("--weight <n>", "its share of starts when queues compete, 1 to 100")
+    .option("--max-concurrent <n>", "concurrency limit: how many run at once")
+    .option("--rate <count/time>", "rate limit, like 100/1m")
+    .option("--burst <n>", "how many extra runs can start after an idle period")
     .addHelpText("after", examples)
     .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<SetOptions>();
@@ -52,15 +52,15 @@ export function addQueue(program: Command, context: Context): void {
   queue
     .command("pause")
     .argument("<name>")
-    .description("start nothing more of it until `resume`; what runs goes on, what is due waits")
-    .option("--reason <text>", "for those who ask why")
+    .description("hold back new runs until you resume it; current runs continue")
+    .option("--reason <text>", "a note for others")
     .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly reason?: string }>();
       showDone(await context.connect(options).queues.pause(name, options.reason), options, context);
     });
   const others = [
-    ["resume", "resume", "let it start again"],
-    ["rm", "remove", "take back what was set of it; its jobs stay in it"],
+    ["resume", "resume", "let a paused queue start runs again"],
+    ["rm", "remove", "reset a queue's settings; its jobs stay in it"],
   ] as const;
   for (const [word, call, text] of others) {
     queue.command(word).argument("<name>").description(text).action(async (name: string, _: unknown, command: Command) => {

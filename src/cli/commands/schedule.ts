@@ -33,15 +33,16 @@ type NextOptions = GlobalOptions & {
 type Times = { readonly instants: readonly string[]; readonly notes: readonly string[] };
 
 export function addSchedule(program: Command, context: Context): void {
-  const schedule = program.command("schedule").description("when a cron expression fires");
+  const schedule = program.command("schedule").description("check when a cron expression fires");
   withOptions(schedule.command("next").argument("<expression>"))
-    .description("compute the next instants on this machine, without a server; the days of a calendar are asked of one")
+    .description("print the next times; only --calendar needs a server")
+    .addHelpText("after", '\nExample:\n  pawl schedule next "0 9 * * 1-5" --tz Europe/Berlin')
     .action(async (expression: string, _options: unknown, command: Command) => {
       const options = command.optsWithGlobals<NextOptions>();
       show(expression, await computed(expression, options, context), options, context);
     });
   withOptions(schedule.command("preview").argument("<expression>"))
-    .description("ask a server for the next instants")
+    .description("ask a server for the next times")
     .action(async (expression: string, _options: unknown, command: Command) => {
       const options = command.optsWithGlobals<NextOptions>();
       show(expression, await previewed(expression, options, context), options, context);
@@ -49,15 +50,15 @@ export function addSchedule(program: Command, context: Context): void {
 }
 
 function withOptions(command: Command): Command {
-  const gap = new Option("--dst-gap <policy>", "local times that a change of clocks skips");
-  const overlap = new Option("--dst-overlap <policy>", "local times that happen twice");
+  const gap = new Option("--dst-gap <policy>", "for times that daylight saving time skips");
+  const overlap = new Option("--dst-overlap <policy>", "for times that daylight saving time repeats");
   return command
-    .option("--tz <zone>", "IANA time zone; UTC when absent")
-    .option("--after <instant>", "start strictly after this instant; now when absent")
-    .option("--count <n>", "how many instants", "5")
-    .option("--calendar <name>", "not on its holidays: `pawl calendar`")
-    .addOption(new Option("--on-holiday <policy>", "the nearest working day instead; skip when absent").choices(holidayPolicies))
-    .option("--job-id <id>", "of the job whose numbers stand for an H")
+    .option("--tz <zone>", "time zone, like Europe/Berlin; UTC by default")
+    .option("--after <time>", "start after this time; now by default")
+    .option("--count <n>", "how many times to print", "5")
+    .option("--calendar <name>", "leave out this calendar's holidays")
+    .addOption(new Option("--on-holiday <policy>", "move to a working day; skip by default").choices(holidayPolicies))
+    .option("--job-id <id>", "the job id that decides what an H stands for")
     .addOption(gap.choices(["run_at_gap_end", "skip"]).default("run_at_gap_end"))
     .addOption(overlap.choices(["first", "second", "both"]).default("first"));
 }
@@ -100,7 +101,7 @@ async function previewed(expression: string, options: NextOptions, context: Cont
     ...(options.after === undefined ? {} : { after: options.after }),
   }]);
   if (result && "next" in result) return { instants: result.next, notes: result.notes ?? [] };
-  throw new PawlError("invalid", result?.error.detail ?? "the server answered nothing");
+  throw new PawlError("invalid", result?.error.detail ?? "the server answered nothing", { field: result?.error.field });
 }
 
 function countOf(text: string): number {

@@ -6,7 +6,7 @@ import type { AccessToken, Client, MadeToken, NewAccessToken } from "../../clien
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
 import { plain } from "../output.ts";
-import type { Look } from "../output.ts";
+import type { Display } from "../output.ts";
 import { warnIfOutputIsPublic, writePrivately } from "../privatefile.ts";
 import { GRANT, collected, rateOf } from "./user.ts";
 
@@ -95,7 +95,7 @@ async function make({ tokens }: Client, wanted: NewAccessToken): Promise<MadeTok
   throw new PawlError("unavailable", `the answer with the token got lost twice: \`pawl token rm ${made.name}\`, then try again`);
 }
 
-function rowOf({ name, grants, owner, made_at: at, made_by: by, expires_at: end }: AccessToken, { time }: Look): string[] {
+function rowOf({ name, grants, owner, made_at: at, made_by: by, expires_at: end }: AccessToken, { time }: Display): string[] {
   const until = end === null ? "" : time(end);
   return [plain(name), plain(grants.join(", ")), plain(owner ?? ""), time(at), plain(by), until];
 }

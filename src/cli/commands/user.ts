@@ -6,7 +6,7 @@ import type { User, UserCode } from "../../client/index.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
-import type { Look } from "../output.ts";
+import type { Display } from "../output.ts";
 
 type Granting = GlobalOptions & { readonly grant?: readonly string[]; readonly rate?: string };
 
@@ -97,6 +97,6 @@ function tellCode(made: UserCode, options: GlobalOptions, { io, out }: Context):
   out.line(`  ${server}/login#${code}`);
 }
 
-function rowOf({ name, grants, made_at: at, made_by: by, has_password: hasPassword }: User, { time }: Look): string[] {
+function rowOf({ name, grants, made_at: at, made_by: by, has_password: hasPassword }: User, { time }: Display): string[] {
   return [plain(name), plain(grants.join(", ")), time(at), plain(by), hasPassword ? "set" : "not yet"];
 }

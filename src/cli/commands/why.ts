@@ -10,14 +10,15 @@ export function addWhy(job: Command, context: Context): void {
   job
     .command("why")
     .argument("<job>")
-    .description("tell why it did or did not run at a time, or why it does not run now")
-    .option("--at <time>", "like 09:00 for today's, 2026-12-20T09:00, or an instant; now when absent")
-    .option("--tz <zone>", "whose clocks show that time; the job's own when absent")
+    .description("explain why a job did or didn't run")
+    .option("--at <time>", "like 09:00 (today) or 2026-12-20T09:00; now by default")
+    .option("--tz <zone>", "the time zone of --at; the job's by default")
     .action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<Options>();
       const why = await context.connect(options).jobs.why(id, { at: options.at, timezone: options.tz });
       if (options.json) return context.out.json(why);
       context.out.line(`${plain(why.code)}: ${plain(why.text)}`);
       context.out.line(plain(why.next_step));
+      if (context.io.stdout.isTTY === true && /\d\d:\d\d/.test(why.text)) context.out.line(`(times are in ${plain(why.timezone)})`);
     });
 }

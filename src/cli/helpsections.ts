@@ -1,0 +1,55 @@
+// How long lists in --help are grouped, common things first, and the examples for the commands that people start with.
+// A command or option that isn't named here still shows up, in the last section.
+
+/** Each heading with its commands or options. A name that ends in "-" stands for every option that starts with it. */
+type Sections = Readonly<Record<string, string>>;
+
+const ofDefinition: Sections = {
+  "Common options:": "--id --cron --tz --every --at --in --url --timeout --max-attempts --tag --unset --file",
+  "What to run:": "--stdin --method --header --body --image --type --payload",
+  "When to run:": "--after --start-at --end-at --max-executions --jitter --anchor --calendar --on-holiday --dst- --paused",
+  "Failures, overlaps and missed runs:": "--retry-delay --heartbeat-timeout --at-most-once --overlap --misfire",
+  "Limits and queues:": "--priority --queue --max-concurrent --concurrency-key --cpu --memory",
+  "Organizing jobs:": "--description --owner --label --namespace",
+};
+
+/** By command; "" is `pawl` itself. */
+export const commandSections: Readonly<Record<string, Sections>> = {
+  "": {
+    "Common commands:": "dev job alert dashboard schedule inbox",
+    "Run and queue commands:": "execution dead-letter queue operation calendar secret top forecast",
+    "Cluster commands:": "start install uninstall cluster node worker health",
+    "Access commands:": "login logout whoami password user token namespace audit",
+    "Backup commands:": "backup restore recover resync",
+  },
+  "job": { "Common commands:": "add ls get logs history why trigger update pause resume rm import" },
+};
+
+export const optionSections: Readonly<Record<string, Sections>> = {
+  "job add": ofDefinition,
+  "job update": ofDefinition,
+  "start": {
+    "Common options:": "--config --node-id --check --data-dir --shell-enabled --worker-tags --join",
+    "This node and its cluster:": "--node- --cluster- --peer-",
+    "API and access:": "--api- --auth-",
+    "Running jobs:": "--worker- --shell- --http- --container-",
+    "Mail and alerts:": "--email- --alerts-",
+    "Storage and logging:": "--history- --storage- --log-",
+  },
+};
+
+export const examples: Readonly<Record<string, string>> = {
+  "": `
+Examples:
+  pawl dev                                     try Pawl on this machine
+  pawl job add --id backup --cron "0 3 * * *" -- /usr/local/bin/backup
+  pawl job ls                                  list jobs and their last results
+  pawl job logs backup                         print the newest run's output
+  crontab -l | pawl job import - --dry-run     preview your crontab as jobs`,
+  "start": `
+Examples:
+  pawl start --config cluster.toml --node-id node-a --check
+  pawl start --config cluster.toml --node-id node-a
+
+To try Pawl without any settings, use \`pawl dev\`.`,
+};
