@@ -48,7 +48,7 @@ async function helpOf(path: readonly string[]): Promise<string> {
 
 /** The commands that a help text lists. */
 function commandsIn(help: string): string[] {
-  const list = help.split("\nCommands:\n")[1] ?? "";
+  const list = help.match(/^(?:\w.* c|C)ommands:\n(?: .*\n)+/gm)?.join("") ?? "";
   return [...list.matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name as string).filter((name) => name !== "help");
 }
 
@@ -86,7 +86,7 @@ test("every command that the manual names exists, with its flags", async () => {
     const own = await helpOf([name]);
     // `pawl backup FILE` is a command beside its own `verify`.
     const isItself = /^Usage: .* \[file\]$/m.test(own) && !commandsIn(own).includes(second);
-    const isGroup = own.includes("\nCommands:\n") && !isItself;
+    const isGroup = commandsIn(own).length > 0 && !isItself;
     const help = isGroup ? await helpOf([name, second]) : own;
     const path = isGroup ? `${name} ${second}` : name;
     assert.ok(help.startsWith(`Usage: pawl ${path}`), `there is no pawl ${path}`);

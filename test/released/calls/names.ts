@@ -30,7 +30,8 @@ function flagsIn(help: string): Fields {
 async function keepCommands(world: World, path: readonly string[] = []): Promise<void> {
   const help = await helpOf(world, path);
   world.keep(["pawl", ...path, "--help"].join(" "), flagsIn(help));
-  const inner = [...(help.split("\nCommands:\n")[1] ?? "").matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name as string);
+  const lists = help.match(/^(?:\w.* c|C)ommands:\n(?: .*\n)+/gm)?.join("") ?? "";
+  const inner = [...lists.matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name as string);
   for (const name of inner) if (name !== "help") await keepCommands(world, [...path, name]);
 }
 
