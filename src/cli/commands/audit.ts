@@ -27,7 +27,7 @@ function wholeInstant(text: string | undefined): string | undefined {
 }
 
 export function addAudit(program: Command, context: Context): void {
-  const audit = program.command("audit").description("who changed what, when and from where");
+  const audit = program.command("audit").description("show who changed what, and when");
   addLimit(audit.command("ls"))
     .description("list changes, newest first")
     .option("--book <book>", BOOK)

@@ -12,7 +12,7 @@ import { inWords, progress } from "../progress.ts";
 export function addBackup(program: Command, context: Context): void {
   const backup = program
     .command("backup [file]")
-    .description("write what the node that is asked has applied into a new file, - for standard output; history is not in it")
+    .description("write a backup, without history, to a new file or to - (standard output)")
     .action((file: string | undefined, _: unknown, command: Command) => save(file, command.optsWithGlobals<GlobalOptions>(), context));
   backup
     .command("verify <file>")

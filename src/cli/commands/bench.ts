@@ -15,7 +15,7 @@ type BenchOptions = GlobalOptions & BenchFlags;
 export function addBench(program: Command, context: Context): void {
   program
     .command("bench")
-    .description("load a running cluster with jobs of its own, tell how it bears them, and remove them again")
+    .description("measure a running cluster with temporary jobs")
     .option("--rate <n>", "one-shots submitted a second, one request each", "100")
     .option("--duration <duration>", "for how long", "10s")
     .option("--schedules <n>", "daily schedules that are submitted before and do not fire", "0")

@@ -10,7 +10,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 export function addDashboard(program: Command, context: Context): void {
   program
     .command("dashboard")
-    .description("print a link that opens the dashboard signed in as you; it works once, within ten minutes")
+    .description("print a one-time link that opens the dashboard")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const link = await linkTo(findConnection(options, context.io.env).servers, (server) => context.connect({ ...options, server }));

@@ -13,7 +13,7 @@ type Flags = GlobalOptions & { readonly out?: string; readonly type?: string };
 export function addExport(job: Command, context: Context): void {
   job
     .command("export")
-    .description("write all jobs that have not ended, whole, as `pawl job import` takes them")
+    .description("export all active jobs, in the form that `pawl job import` reads")
     .option("--out <file>", "file to write, instead of standard output; payloads may be secret, so only you can read it")
     .option("--type <type>", "only jobs of this type")
     .action(async (_: unknown, command: Command) => {

@@ -12,7 +12,7 @@ export function addGraph(job: Command, context: Context): void {
   job
     .command("graph")
     .argument("<job>")
-    .description("show which jobs it runs after, and which run after it")
+    .description("show the chain that a job is part of")
     .option("--limit <n>", "how many of them at most, the nearest first", LIMIT_DEFAULT)
     .action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & LimitOptions>();

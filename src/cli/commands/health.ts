@@ -14,7 +14,7 @@ type Options = GlobalOptions & { readonly live?: boolean; readonly wait?: string
 export function addHealth(program: Command, context: Context): void {
   program
     .command("health")
-    .description("say whether each server is ready for requests; ends with 5 when one is not")
+    .description("check whether each server is ready; exits with 5 if not")
     .option("--live", "whether it should be left running, which a node without a majority should")
     .option("--wait <duration>", "wait so long at most until they are, like 5m")
     .action((_: unknown, command: Command) => health(command.optsWithGlobals<Options>(), context));

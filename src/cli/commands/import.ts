@@ -9,7 +9,7 @@ export function addImport(job: Command, context: Context): void {
   job
     .command("import")
     .argument("<file>", "jobs as JSON, on lines or as a list; a crontab; YAML; a CronJob; a job of Dkron; - for standard input")
-    .description("submit what you have; a second import of the same file changes nothing")
+    .description("import a crontab or a file of jobs; safe to repeat")
     .option("--dry-run", "show each job with its next times, and change nothing")
     .option("--update", "change jobs that exist and differ")
     .option("--keep", "leave jobs that exist as they are")

@@ -7,6 +7,6 @@ import type { Context } from "../context.ts";
 export function addLicenses(program: Command, context: Context): void {
   program
     .command("licenses")
-    .description("print the licences of all that is in this program")
+    .description("print the licenses of everything in this program")
     .action(() => context.out.line(Buffer.from(readOwn(packed === undefined ? "LICENSE" : "licenses.txt")).toString().trimEnd()));
 }

@@ -22,7 +22,7 @@ export function addLogin(program: Command, context: Context): void {
   program
     .command("login")
     .argument("[name]")
-    .description("log in as a user; later commands find the login by themselves")
+    .description("log in as a user")
     .option("--code <code>", "of `pawl user add` or `pawl user code`: good once, and asks for a new password")
     .addHelpText("after", examples)
     .action(async (name: string | undefined, _: unknown, command: Command) => {
@@ -35,9 +35,9 @@ export function addLogin(program: Command, context: Context): void {
     });
   program
     .command("logout")
-    .description("end the login of this machine, here and at the servers")
+    .description("log out on this machine")
     .action((_: unknown, command: Command) => logOut(command.optsWithGlobals<GlobalOptions>(), context));
-  program.command("password").description("set another password for yourself; all your logins end").action(
+  program.command("password").description("change your password; this logs you out everywhere").action(
     async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const place = findPlace(options, context.io.env);
@@ -45,7 +45,7 @@ export function addLogin(program: Command, context: Context): void {
       const present = await secretLine(context, "Present password: ");
       keep(await auth.setPassword(present, await newPassword(context)), place, options, context);
     });
-  program.command("whoami").description("who you are for the servers, and what you may do").action(
+  program.command("whoami").description("show who you are and what you may do").action(
     async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const me = await context.connect(options).auth.me();

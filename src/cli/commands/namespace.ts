@@ -6,7 +6,7 @@ import { numberOf } from "../fieldflags.ts";
 import { plain } from "../output.ts";
 
 export function addNamespace(program: Command, context: Context): void {
-  const namespace = program.command("namespace").description("see how many jobs each team has, and limit them");
+  const namespace = program.command("namespace").description("show and limit how many jobs each team has");
   namespace.command("ls").description("list namespaces").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const all = await context.connect(options).namespaces.list();

@@ -20,7 +20,7 @@ type DemandOptions = GlobalOptions & {
 type DrainOptions = GlobalOptions & { readonly wait?: string; readonly reason?: string };
 
 export function addNode(program: Command, context: Context): void {
-  const node = program.command("node").description("look at the nodes that run executions, take one out of service");
+  const node = program.command("node").description("list and drain the nodes that run jobs");
   node.command("ls").description("list nodes").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const nodes = await context.connect(options).nodes.list();

@@ -19,14 +19,14 @@ const SHARD = 0;
 
 export function addRecovery(program: Command, context: Context): void {
   addDirectory(program.command("restore <file>"))
-    .description("make of a backup, in an empty data directory, the first node of a new cluster")
+    .description("start a new cluster from a backup")
     .option("--catch-up", "treat due times since the backup as after a downtime, also those that may have run")
     .option("--paused", "start nothing until `pawl cluster resume`: to look at a copy while the original runs")
     .option("--cluster-key <file>", "cluster.key of the cluster that the backup is of; without it secrets must be set again")
     .option(...floorOption)
     .action((file: string, _: unknown, command: Command) => restore(file, command.optsWithGlobals<RestoreOptions>(), context));
   addDirectory(program.command("recover"))
-    .description("go on from what one node holds, when the majority is lost for good")
+    .description("rebuild the cluster from one node, after the majority is permanently lost")
     .requiredOption("--force-new-cluster", "make this node the only voter of a new cluster")
     .option("--yes", "do it; else only tell what would be")
     .option(...floorOption)

@@ -15,7 +15,7 @@ type ResyncOptions = DirectoryOptions & { readonly discard?: boolean };
 
 export function addResync(program: Command, context: Context): void {
   addDirectory(program.command("resync"))
-    .description("have a node whose data are damaged, and which does not run, get all from the other members")
+    .description("replace a stopped node's damaged data from the other members")
     .option("--discard", "delete the damaged data; else the newest are kept in a folder of the data directory")
     .action((_: unknown, command: Command) => resync(command.optsWithGlobals<ResyncOptions>(), context));
 }

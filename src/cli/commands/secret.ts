@@ -19,7 +19,7 @@ Examples:
   pawl secret set hook --generate                  makes one that signs requests, and prints it once`;
 
 export function addSecret(program: Command, context: Context): void {
-  const secret = program.command("secret").description("keep passwords and keys for jobs, which refer to them by name");
+  const secret = program.command("secret").description("manage passwords and keys for jobs");
   secret
     .command("set")
     .argument("<name>")

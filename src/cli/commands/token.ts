@@ -24,7 +24,7 @@ Examples:
   pawl token add laptop --own --out my.token       for yourself, after \`pawl login\``;
 
 export function addToken(program: Command, context: Context): void {
-  const token = program.command("token").description("tokens for programs, each with what it may do");
+  const token = program.command("token").description("manage tokens for programs");
   token
     .command("add")
     .argument("<name>")

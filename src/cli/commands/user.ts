@@ -25,7 +25,7 @@ export function rateOf(text: string | undefined): number | null | undefined {
 }
 
 export function addUser(program: Command, context: Context): void {
-  const user = program.command("user").description("let people in, and say what each may do");
+  const user = program.command("user").description("manage users and their permissions");
   addMaking(user, context);
   user.command("ls").description("list users, and what each may do").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();

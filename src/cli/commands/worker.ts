@@ -34,7 +34,7 @@ type Given = GlobalOptions & {
 export function addWorker(program: Command, context: Context): void {
   program
     .command("worker")
-    .description("run jobs on this machine, which needs no data and listens nowhere; it may come and go")
+    .description("run jobs on this machine, without storing any data")
     .option("--join <urls>", "servers of the cluster, comma separated; one is enough (--server)")
     .option("--name <name>", "by which it is known; that of the machine and four digits by default (PAWL_WORKER_NAME)")
     .option("--slots <count>", "executions at the same time; 100 by default (PAWL_WORKER_SLOTS)")
