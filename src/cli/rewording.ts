@@ -6,6 +6,7 @@ import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/nearest.ts";
 import { checkQuoted } from "./cronwords.ts";
 import { pathOf } from "./help.ts";
+import { plain } from "./output.ts";
 import { everythingOptions, formatOptions, hints, nouns, options, phrases, verbs } from "./synonyms.ts";
 import { typeable } from "./words.ts";
 
@@ -127,7 +128,8 @@ function commandOf(root: Command, { words, listsByDefault }: TypedLine): { reado
   if (list !== undefined && READING_VERBS.includes(second) && isAbsent(third)) return { command: list, rest };
   const command = subcommand(group, second);
   if (command !== undefined) return { command, rest };
-  if (isGroup(group) && second !== "help") throw noSuchCommand(group, second);
+  // Like the parser's other refusals, this one is plain text even with --json.
+  if (isGroup(group) && second !== "help") group.error(`pawl: ${plain(noSuchCommand(group, second).message)}`);
   return { command: group, rest: words.slice(1) };
 }
 
