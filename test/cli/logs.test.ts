@@ -23,7 +23,7 @@ test("job logs prints the newest run that has started, and names it on stderr", 
   const unstarted = [run("c-4", "queued"), run(null, "skipped"), run("c-3", "cancelled")];
   const runs = [...unstarted, run("c-2", "failed", "exit 1"), run("c-1", "completed")];
   const { env } = await fakeServer(t, {
-    "GET /api/v1/jobs/a": job, "GET /api/v1/executions": { body: runs },
+    "GET /api/v1/jobs/a": job, "GET /api/v1/executions": { body: runs }, "GET /api/v1/executions/c-2": { body: runs[3] },
     "GET /api/v1/executions/c-2/logs": { body: parts }, "GET /api/v1/executions/c-4/logs": followed("new\u0007\n"),
   });
   const stderr = "run c-2, started 2026-11-21 09:00:00Z, failed: exit 1\n";
@@ -31,6 +31,7 @@ test("job logs prints the newest run that has started, and names it on stderr", 
   assert.deepEqual(JSON.parse((await ranWith(["job", "logs", "a", "--json"], { env })).stdout), parts);
   const following = await ranWith(["job", "logs", "-f", "a"], { env, isTTY: true });
   assert.equal(following.stdout, "new^G\n", "a queued run is followed, and can't control the terminal");
+  assert.deepEqual(await ranWith(["job", "logs", "c-2"], { env }), { code: 0, stdout: "out\n", stderr });
   assert.equal((await ranWith(["job", "logs", "b"], { env })).code, 4);
 });
 

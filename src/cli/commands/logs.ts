@@ -1,6 +1,7 @@
 // `pawl job logs` and `pawl execution logs`: the output of a run, each stream to where the job wrote it.
 
 import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, Job, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -48,7 +49,7 @@ export function addExecutionLogs(execution: Command, context: Context): void {
 async function jobLogs(id: string, options: Options, context: Context): Promise<void> {
   const { io, out } = context;
   const client = context.connect(options);
-  const run = await runToShow(id, client, options, io);
+  const run = await runToShow(id, client, options, io).catch((error: unknown) => runNamed(id, client, error));
   if (run === undefined) {
     if (options.json !== true) io.stderr.write(`${plain(id)} hasn't run yet, or its runs are no longer kept. ${whyHint(id)}\n`);
     else if (options.follow !== true) out.json([]);
@@ -60,6 +61,13 @@ async function jobLogs(id: string, options: Options, context: Context): Promise<
     io.stderr.write(`${plain(`run ${run.execution_id}, ${when}, ${run.detail ?? run.status}${error}`)}\n`);
   }
   await print(run.execution_id, client, options, context);
+}
+
+/** `pawl job trigger` prints a run's id, so people paste that one too. If there is no such run either, the job's error stands. */
+async function runNamed(id: string, { executions }: Client, error: unknown): Promise<Run> {
+  if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
+  const run = await executions.get(id).catch(() => Promise.reject(error));
+  return { ...run, execution_id: id };
 }
 
 function whyHint(id: string): string {
