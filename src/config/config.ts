@@ -86,6 +86,8 @@ export type Config = {
   readonly container?: { readonly socket: string | undefined; readonly mounts: readonly string[] } | undefined;
   /** The mail server for email jobs, and their sender; undefined where such jobs are off. */
   readonly email?: { readonly server: MailServer; readonly from: MailAddress } | undefined;
+  /** The folder that catches mail where there is no mail server, and the sender. */
+  readonly inbox?: { readonly folder: string; readonly from: MailAddress } | undefined;
   /** What the messages of alerts contain. `timeZone` is undefined for the machine's. */
   readonly alerts: { readonly includesOutput: boolean; readonly dashboardUrl: string | undefined; readonly timeZone: string | undefined };
   /** How long ended executions and ended jobs are kept; that of the leader counts. */
@@ -112,6 +114,7 @@ export type ConfigSources = {
 
 const API_DEFAULT: Address = { host: "127.0.0.1", port: 7500 };
 const PEER_DEFAULT: Address = { host: "127.0.0.1", port: 7600 };
+const INBOX_SENDER: MailAddress = { name: "Pawl", address: "pawl@localhost" };
 const OUTPUT_MIB_DEFAULT = 1_024;
 const SLOTS_DEFAULT = 100;
 const builtInTypes = ["http", "shell", "noop"];
@@ -343,10 +346,11 @@ function containerOf(sources: Sources): Pick<Config, "container"> {
   return { container: { socket, mounts: settingOf<readonly string[]>(sources, keys.containerMounts)?.value ?? [] } };
 }
 
-function emailOf(sources: Sources): Pick<Config, "email"> {
+function emailOf(sources: Sources): Pick<Config, "email" | "inbox"> {
   const server = parseMailServer(settingOf<string>(sources, keys.emailUrl)?.value ?? "");
   const from = parseMailAddress(settingOf<string>(sources, keys.emailFrom)?.value ?? "");
-  if (server === undefined) return {};
+  const inbox = settingOf<string>(sources, keys.emailInbox);
+  if (server === undefined) return inbox ? { inbox: { folder: pathOf(inbox), from: from ?? INBOX_SENDER } } : {};
   if (from === undefined) refuse(placeIn(sources.toml, keys.emailFrom.path), keys.emailFrom, "missing, and email.url is there");
   return { email: { server, from } };
 }

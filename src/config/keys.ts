@@ -129,6 +129,10 @@ export const keys = {
     "email.from", "text", "an address", "pawl@example.com", "sender of email jobs",
     (value) => parseMailAddress(String(value)) !== undefined,
   ),
+  emailInbox: key(
+    "email.inbox", "text", "a path", "./inbox",
+    "for development: a folder that catches mail instead of sending it, unless `email.url` is set", filled,
+  ),
   alertsOutput: key(
     "alerts.include_output", "boolean", "true or false", "true",
     "whether alerts that this node or its workers send include the last lines of a failed run's output",
