@@ -5,6 +5,7 @@ import { accessLimits } from "./limits/access.ts";
 import { answerLimits } from "./limits/answers.ts";
 import { clockLimits } from "./limits/clocks.ts";
 import { containerLimits } from "./limits/containers.ts";
+import { devLimits } from "./limits/dev.ts";
 import { followingLimits } from "./limits/following.ts";
 import { linkLimits } from "./limits/links.ts";
 import { listLimits } from "./limits/lists.ts";
@@ -27,6 +28,7 @@ export const limits = {
   ...answerLimits,
   ...clockLimits,
   ...containerLimits,
+  ...devLimits,
   ...followingLimits,
   ...whyLimits,
   ...linkLimits,
@@ -467,12 +469,6 @@ export const limits = {
   progressMs: 2_000,
   memberPollMs: 500,
   memberWaitMs: 60_000,
-  devNodesMax: 7,
-  devReadyMs: 60_000,
-  devPollMs: 100,
-  devStopMs: 4_000,
-  devRedrawMs: 100,
-  devAttemptsMax: 256,
   benchRateMax: 100_000,
   benchJobsMax: 1_000_000,
   benchClientsMax: 1_000,
