@@ -189,6 +189,7 @@ function executorsOf(config: Config, { system, handlers }: NodeOptions, logger: 
     shellAccount: config.shell.account,
     container: config.container,
     email: config.email,
+    inbox: config.inbox,
     dataDir: config.node.dataDir,
     plugins: config.plugins,
     baseDir: process.cwd(),
@@ -254,8 +255,9 @@ async function openApi(
   config: Config, { system, isOfNodeAlone }: NodeOptions, backend: Backend, admin: AdminTokenWatch, logger: Logger,
 ): Promise<Api> {
   const material = config.tls === undefined ? undefined : loadTls(dirname(config.tls.ca));
+  const inbox = config.inbox && new (await import("./worker/email/inbox.ts")).Inbox(config.inbox.folder);
   const api = await createApi({
-    backend,
+    backend: inbox === undefined ? backend : { ...backend, inbox },
     token: admin.now()[0] as string,
     tokens: () => admin.now(),
     listen: config.api,

@@ -329,6 +329,7 @@ export const me = Type.Object({
   via: orNull(Type.String({ description: 'Like "login" or "token ci"; null for the admin' })),
   expires_at: orNull(instant),
   node_id: text, version: text, cluster: Type.Object({ id: text, name: text }),
+  inbox: Type.Optional(Type.Literal(true, { description: "Present if this node catches mail in an inbox" })),
 });
 
 export const activity = Type.Object({

@@ -6,6 +6,7 @@
 //      although `oldest` lies after `after`. Without `after` only `newest` of the answer is looked at.
 // (A3) A filter speaks the public status words: "queued" also finds retrying executions, "running" also cancelling ones.
 
+import type { Inbox } from "../worker/email/inbox.ts";
 import type { WorkerDoor } from "../worker/remote/door.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
@@ -37,6 +38,8 @@ export type Member = { readonly selfId: string; readonly clusterName: string; re
 /** Jobs of a batch that were refused, each alone, by their place in it; the others were made by the entry at `index`. */
 export type BulkReply = { readonly index: number; readonly refused: readonly RefusedJob[] };
 
+export type MailSource = Pick<Inbox, "ids" | "get">;
+
 export interface Backend {
   change(change: Change, origin: ChangeOrigin): Promise<ChangeReply>;
   /** New jobs in the form of src/jobs/bulk.ts, in a buffer that changes hands. Settles like `change`, all of them at once. */
@@ -66,6 +69,8 @@ export interface Backend {
   loginState(): LoginState;
   /** For workers that are no members; undefined where none can attach themselves. */
   readonly workers?: WorkerDoor | undefined;
+  /** Undefined unless this node catches mail instead of sending it. */
+  readonly inbox?: MailSource | undefined;
   health(): Health;
   /** Prometheus text, version 0.0.4. */
   metrics(): Promise<string>;

@@ -29,12 +29,13 @@ const pages = [
 const folder = "dist/dashboard";
 
 /** None where there is no build of it. */
-export function dashboardRoutes(): readonly Route[] {
+export function dashboardRoutes(hasInbox = false): readonly Route[] {
   const files = ownFilesIn(folder);
   const index = `${folder}/index.html`;
   if (!files.includes(index)) return [];
   const served = files.filter((file) => file !== index).map((file) => fileRoute(file.slice(folder.length), file));
-  return [...pages.map((path) => fileRoute(path, index)), ...served];
+  const paths = hasInbox ? [...pages, "/inbox", "/inbox/{mail_id}"] : pages;
+  return [...paths.map((path) => fileRoute(path, index)), ...served];
 }
 
 const TAKES_GZIP = /\bgzip\b(?! *; *q=0(\.0*)?(,|$))/;

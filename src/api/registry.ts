@@ -31,7 +31,7 @@ export type Method = "GET" | "POST" | "PUT" | "DELETE";
 /** What a path names; each is checked before use, and one that cannot exist is not found. */
 export type ParamName =
   | "job_id" | "execution_id" | "member_id" | "node_id" | "queue" | "secret" | "user" | "token" | "namespace" | "operation_id"
-  | "calendar";
+  | "calendar" | "mail_id";
 
 /** One request, checked. */
 export type Call<Body, Query> = {
@@ -280,6 +280,7 @@ const paramFits: Readonly<Record<ParamName, (value: string) => boolean>> = {
   namespace: isNamespace,
   operation_id: (value) => /^[1-9][0-9]{0,14}$/.test(value),
   calendar: isQueueName,
+  mail_id: (value) => /^[1-9][0-9]{0,14}$/.test(value),
 };
 
 /** Of what a change can make: who misspells it asks why it is not there. */

@@ -98,7 +98,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const document = new ApiDocument(backend.memberApi(), access);
   const looking = insight(backend, system);
   const followed = new FollowedOutputs(backend, system);
-  const pages = options.dashboard === true ? dashboardRoutes() : [];
+  const pages = options.dashboard === true ? dashboardRoutes(backend.inbox !== undefined) : [];
   const shared = new SharedAnswers(system);
   const scheme = options.tls === undefined ? "http" : "https";
   const rows: readonly Route[] = [
@@ -108,6 +108,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...progressRoutes(backend, system),
     ...deadLetterRoutes(backend),
     ...alertRoutes(backend, system),
+    ...(backend.inbox === undefined ? [] : (await import("./inbox.ts")).inboxRoutes(backend.inbox)),
     ...occurrenceRoutes(backend),
     ...whyRoutes(backend, system),
     ...previewRoutes(backend, system),

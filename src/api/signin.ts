@@ -139,5 +139,5 @@ function about({ name, number, rights, via, expiresAtMs }: Requester, { callers:
 async function askedNode(backend: Backend): Promise<object> {
   const { selfId, version } = backend.memberApi();
   const { cluster } = (await read(backend, "itself", { kind: "cluster" }, "stale")).answer;
-  return { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name } };
+  return { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name }, ...(backend.inbox && { inbox: true }) };
 }

@@ -51,6 +51,8 @@ export type Me = {
   node_id: string;
   version: string;
   cluster: { id: string; name: string };
+  /** Present if the node catches mail in an inbox. */
+  inbox?: true;
 };
 export type AuditRecord = {
   number: number;

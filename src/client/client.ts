@@ -13,6 +13,7 @@ import { definitionOf } from "./definition.ts";
 import { sentEvents } from "./eventstream.ts";
 import { findJobs } from "./findjobs.ts";
 import { importLines, linesOf } from "./import.ts";
+import { inboxCalls } from "./inbox.ts";
 import { nodeCalls } from "./nodes.ts";
 import { operationCalls } from "./operations.ts";
 import type { Backfill, Operation } from "./operations.ts";
@@ -61,6 +62,7 @@ export function createClient(options: ClientOptions) {
     executions: executionCalls(caller, json),
     deadLetters: deadLetterCalls(caller, json),
     alerts: alertCalls(json),
+    inbox: inboxCalls(json),
     queues: queueCalls(caller, json),
     operations: operationCalls(json),
     secrets: secretCalls(caller, json),

@@ -11,6 +11,7 @@ export type { Calendar, Holiday, ListedCalendar, NewCalendar, Weekday } from "./
 export { createClient } from "./client.ts";
 export type { Client, ClientOptions, EventOptions } from "./client.ts";
 export type { ClientCall } from "./caller.ts";
+export type { ListedMail, Mail } from "./inbox.ts";
 export type { Demand, DemandOptions, Node, NodeState } from "./nodes.ts";
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
 export { TransportError } from "./transport.ts";

@@ -17,6 +17,7 @@ import { Execution } from "./pages/execution.tsx";
 import { Executions } from "./pages/executions.tsx";
 import { Failures } from "./pages/failures.tsx";
 import { Forecast } from "./pages/forecast.tsx";
+import { Inbox, Mail } from "./pages/inbox.tsx";
 import { Job } from "./pages/job.tsx";
 import { Jobs } from "./pages/jobs.tsx";
 import { Node } from "./pages/node.tsx";
@@ -61,6 +62,8 @@ const pages: readonly Page[] = [
   { path: ["queues"], show: Queues, title: "Queues" },
   { path: ["forecast"], show: Forecast, title: "Forecast" },
   { path: ["alerts"], show: Alerts, title: "Alerts" },
+  { path: ["inbox"], show: Inbox, title: "Inbox" },
+  { path: ["inbox", "*"], show: Mail },
   { path: ["nodes"], show: Nodes, title: "Nodes" },
   { path: ["nodes", "*"], show: Node },
   { path: ["cluster"], show: Cluster, title: "Cluster" },
@@ -70,8 +73,12 @@ const pages: readonly Page[] = [
   { path: ["settings"], show: Settings, title: "Settings", isOfAccount: true },
 ];
 
+function pagesHere(): readonly Page[] {
+  return pages.filter(({ path }) => path[0] !== "inbox" || me.value?.inbox === true);
+}
+
 function pageAt(parts: readonly string[]): Page | undefined {
-  return pages.find(({ path }) => path.length === parts.length && path.every((part, i) => part === "*" || part === parts[i]));
+  return pagesHere().find(({ path }) => path.length === parts.length && path.every((part, i) => part === "*" || part === parts[i]));
 }
 
 function Bar() {
@@ -93,7 +100,7 @@ function Bar() {
         Pawl <span>{me.value?.cluster.name}</span>
       </a>
       <nav ref={nav} class="pages" aria-label="Pages">
-        {pages
+        {pagesHere()
           .filter(({ title, isOfAccount }) => title !== undefined && isOfAccount !== true)
           .map(({ path, title }) => (
             <a key={title} href={to(path)} aria-current={open === (path[0] ?? "") ? "page" : undefined}>

@@ -67,5 +67,7 @@ export type Me = {
   readonly node_id: string;
   readonly cluster: { readonly id: string; readonly name: string };
   readonly version: string;
+  /** Present if the node catches mail in an inbox. */
+  readonly inbox?: true;
   readonly expires_at: string | null;
 };

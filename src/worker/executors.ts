@@ -10,6 +10,7 @@ import { PawlError } from "../base/errors.ts";
 import type { ContainerSettings } from "./container/engines.ts";
 import { checkOrder } from "./container/order.ts";
 import type { EmailOptions } from "./email.ts";
+import type { InboxSettings } from "./email/inbox.ts";
 import { Journal } from "./journal.ts";
 import { parseRequest } from "./request.ts";
 import { noopExecutor } from "./noop.ts";
@@ -38,6 +39,8 @@ export type ExecutorOptions = {
   readonly container?: ContainerSettings | undefined;
   /** Undefined where email jobs are off. */
   readonly email?: Pick<EmailOptions, "server" | "from"> | undefined;
+  /** Catches mail where there is no `email`. */
+  readonly inbox?: InboxSettings | undefined;
   /** The node's own folder, for the journal of running commands; undefined where there are none. */
   readonly dataDir: string | undefined;
   readonly plugins: readonly PluginRow[];
@@ -130,12 +133,13 @@ function requireGroups(journal: Journal): Journal {
 }
 
 /** A type of that name that users wrote before there was this one goes on working. */
-async function emailOf({ email, httpCa }: ExecutorOptions, own: readonly Executor[]): Promise<Executor[]> {
+async function emailOf({ email, inbox, httpCa, system }: ExecutorOptions, own: readonly Executor[]): Promise<Executor[]> {
   if (email !== undefined) {
     const { emailExecutor } = await import("./email.ts");
     return [emailExecutor({ ...email, ca: httpCa })];
   }
-  return own.some(({ type }) => type === "email") ? [] : [disabledEmail];
+  if (own.some(({ type }) => type === "email")) return [];
+  return [inbox === undefined ? disabledEmail : (await import("./email/inbox.ts")).inboxExecutor(inbox, system)];
 }
 
 /** As for email, a type of that name that users wrote goes on working. */

@@ -1,6 +1,7 @@
 // What the tests of the face share: a server over the fake backend, a clock that only the test moves, and short ways to ask.
 
 import type { InjectOptions, LightMyRequestResponse } from "fastify";
+import type { MailSource } from "../../src/api/backend.ts";
 import { createApi } from "../../src/api/server.ts";
 import type { Api } from "../../src/api/server.ts";
 import type { System, Timer } from "../../src/system.ts";
@@ -52,8 +53,8 @@ export class TestSystem implements System {
 
 export type Face = { readonly api: Api; readonly backend: FakeBackend; readonly system: TestSystem };
 
-export async function face(): Promise<Face> {
-  const backend = new FakeBackend();
+export async function face(inbox?: MailSource): Promise<Face> {
+  const backend = Object.assign(new FakeBackend(), { inbox });
   const system = new TestSystem();
   const listen = { host: "127.0.0.1", port: 0 };
   return { api: await createApi({ backend, token: TOKEN, listen, system, logger: false }), backend, system };

@@ -1,0 +1,84 @@
+// Owns: `pawl inbox`: lists and shows the mails that `pawl dev` has caught.
+
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import type { Client, ListedMail, Mail } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { durationText, typedDuration } from "../durations.ts";
+import { plain } from "../output.ts";
+import { shortInstant } from "../views.ts";
+
+type Options = GlobalOptions & { readonly wait?: string };
+type Wanted = number | "latest" | "all";
+
+const examples = `
+Examples:
+  pawl inbox                       list the mails
+  pawl inbox 3                     show mail 3
+  pawl inbox latest --wait 30s     show the newest mail; if the inbox is empty, wait for one`;
+
+export function addInbox(program: Command, context: Context): void {
+  program
+    .command("inbox")
+    .argument("[mail]", "the number of a mail, or `latest`")
+    .description("list the mails that `pawl dev` has caught, or show one")
+    .option("--wait <duration>", "if the mail isn't there yet, wait up to this long, like 30s")
+    .addHelpText("after", examples)
+    .action((mail: string | undefined, _: unknown, command: Command) => {
+      return showInbox(wantedOf(mail), command.optsWithGlobals<Options>(), context);
+    });
+}
+
+function wantedOf(text = "ls"): Wanted {
+  if (["ls", "list"].includes(text)) return "all";
+  if (["latest", "last", "newest"].includes(text)) return "latest";
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw new PawlError("invalid", `expected the number of a mail or \`latest\`, got ${JSON.stringify(text)}`);
+}
+
+async function showInbox(wanted: Wanted, options: Options, context: Context): Promise<void> {
+  const { io: { system }, out } = context;
+  const waitMs = options.wait === undefined ? 0 : typedDuration(options.wait, "--wait");
+  const deadlineMs = system.monotonicMs() + waitMs;
+  const client = context.connect(options);
+  const after = typeof wanted === "number" ? wanted - 1 : undefined;
+  let mails = await listed(client, after);
+  while (mails.length === 0 && system.monotonicMs() < deadlineMs) {
+    await new Promise<void>((resolve) => system.after(limits.devPollMs, resolve));
+    mails = await listed(client, after);
+  }
+  const [newest] = mails;
+  if (newest === undefined && (wanted !== "all" || waitMs > 0)) {
+    const missing = typeof wanted === "number" ? `there is no mail ${wanted} in the inbox` : "the inbox is empty";
+    throw new PawlError("not_found", waitMs > 0 ? `after ${durationText(waitMs)}, ${missing}` : missing);
+  }
+  if (wanted === "all") return options.json ? out.json(mails) : showList(mails, context);
+  const mail = await client.inbox.get(wanted === "latest" ? (newest?.mail_id ?? 0) : wanted);
+  return options.json ? out.json(mail) : showMail(mail, context);
+}
+
+async function listed(client: Client, after: number | undefined): Promise<ListedMail[]> {
+  try {
+    return await client.inbox.list({ after });
+  } catch (error) {
+    if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
+    throw new PawlError("not_found", "this cluster has no inbox; `pawl dev` has one, unless PAWL_EMAIL_URL is set", { cause: error });
+  }
+}
+
+function showList(mails: readonly ListedMail[], { out }: Context): void {
+  if (mails.length === 0) return out.line("The inbox is empty. Mail from email jobs and alerts arrives here.");
+  const rows = mails.map(({ mail_id: id, received_at: at, to, subject }) => {
+    return [String(id), shortInstant(at), plain(to.length > 1 ? `${to[0]} and ${to.length - 1} more` : to[0]), plain(subject)];
+  });
+  out.table(["MAIL", "RECEIVED", "TO", "SUBJECT"], rows);
+}
+
+function showMail(mail: Mail, { out }: Context): void {
+  const headers = { From: mail.from, To: mail.to.join(", "), Date: shortInstant(mail.received_at), Subject: mail.subject };
+  for (const [name, value] of Object.entries(headers)) out.line(`${`${name}:`.padEnd("Subject: ".length)}${plain(value)}`);
+  out.line();
+  out.line(mail.text.trimEnd());
+  if (mail.truncated) out.line("(The rest was too long for the inbox.)");
+}

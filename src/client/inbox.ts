@@ -1,0 +1,31 @@
+// Owns: the calls that read the inbox, where `pawl dev` catches mail. A cluster without an inbox answers "not_found".
+
+import type { ClientCall } from "./caller.ts";
+
+export type ListedMail = {
+  /** Counts up from 1. */
+  mail_id: number;
+  received_at: string;
+  job_id: string;
+  execution_id: string;
+  from: string;
+  to: string[];
+  subject: string;
+};
+/** `truncated`: the text was too long, and its end is missing. */
+export type Mail = ListedMail & { text: string; truncated: boolean };
+
+export type InboxCalls = {
+  /** Newest first. With `after`, only mails with a higher `mail_id`. */
+  list(filter?: { readonly after?: number | undefined }): Promise<ListedMail[]>;
+  get(mailId: number): Promise<Mail>;
+};
+
+const INBOX = "/api/v1/inbox";
+
+export function inboxCalls(json: <T>(call: ClientCall) => Promise<T>): InboxCalls {
+  return {
+    list: async ({ after } = {}) => json({ method: "GET", path: after === undefined ? INBOX : `${INBOX}?after=${after}` }),
+    get: async (mailId) => json({ method: "GET", path: `${INBOX}/${encodeURIComponent(mailId)}` }),
+  };
+}

@@ -1,0 +1,98 @@
+// Owns: the inbox of `pawl dev`: the list of caught mails, and one mail. Only nodes with an inbox have these pages.
+
+import type { Static } from "typebox";
+import type { listedMails, wholeMail } from "../../api/inbox.ts";
+import { useAnswer } from "../asking.ts";
+import { Command } from "../parts/command.tsx";
+import { FactList } from "../parts/factlist.tsx";
+import { Empty, Head, Waiting } from "../parts/frame.tsx";
+import { Time } from "../parts/time.tsx";
+import { place, to } from "../router.ts";
+import { count } from "../words.ts";
+
+type ListedMails = Static<typeof listedMails>;
+
+const REFRESH_MS = 2_000;
+
+export function Inbox() {
+  const asked = useAnswer<ListedMails>("/inbox", REFRESH_MS);
+  const { body: mails } = asked;
+  return (
+    <>
+      <Head title="Inbox">
+        {mails === undefined ? "Inbox." : mails.length === 0 ? "No mail yet." : `${count(mails.length, "mail")}.`}{" "}
+        <span>Mail from jobs and alerts is caught here instead of being sent.</span>
+      </Head>
+      <Waiting asked={asked} what="Inbox" />
+      {mails?.length === 0 ? (
+        <section>
+          <Empty>To get a mail when a job fails:</Empty>
+          <Command text="pawl alert add --on failed --email you@example.com" />
+        </section>
+      ) : null}
+      {mails === undefined || mails.length === 0 ? null : <Mails mails={mails} />}
+    </>
+  );
+}
+
+function Mails({ mails }: { readonly mails: ListedMails }) {
+  return (
+    <section>
+      <table class="stack mails">
+        <thead>
+          <tr>
+            <th>Mail</th>
+            <th>Subject</th>
+            <th>To</th>
+            <th>Received</th>
+          </tr>
+        </thead>
+        <tbody>
+          {mails.map(({ mail_id: id, subject, to: recipients, received_at: at }) => (
+            <tr key={id}>
+              <td class="fit soft">{id}</td>
+              <td class="cut subject">
+                <a href={to(["inbox", String(id)])}>{subject.trim() || "(no subject)"}</a>
+              </td>
+              <td class="cut soft">
+                <span class="narrow">to </span>
+                {recipients.join(", ")}
+              </td>
+              <td class="fit when">
+                <Time at={at} seconds />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+export function Mail() {
+  const [, id = ""] = place.value.parts;
+  const asked = useAnswer<Static<typeof wholeMail>>(`/inbox/${encodeURIComponent(id)}`, 0);
+  const { body: mail } = asked;
+  return (
+    <>
+      <Head title={`Mail ${id}`} trail={<a href={to(["inbox"])}>Inbox</a>}>
+        {mail === undefined ? `Mail ${id}` : mail.subject.trim() || "(no subject)"}
+      </Head>
+      <Waiting asked={asked} what="Mail" />
+      {mail === undefined ? null : (
+        <section class="mail">
+          <FactList
+            rows={[
+              ["From", mail.from],
+              ["To", mail.to.join(", ")],
+              ["Received", <Time key="at" at={mail.received_at} seconds />],
+              ["Sent by", <a key="run" href={to(["executions", mail.execution_id])}>{mail.job_id}</a>],
+            ]}
+          />
+          <pre>{mail.text}</pre>
+          {mail.truncated ? <Empty>The rest was too long for the inbox.</Empty> : null}
+        </section>
+      )}
+    </>
+  );
+}
