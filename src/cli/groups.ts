@@ -15,6 +15,7 @@ const groups: readonly Group[] = [
   { names: ["execution"], load: async () => (await import("./commands/execution.ts")).addExecution },
   { names: ["dead-letter"], load: async () => (await import("./commands/deadletter.ts")).addDeadLetter },
   { names: ["alert"], load: async () => (await import("./commands/alert.ts")).addAlert },
+  { names: ["inbox"], load: async () => (await import("./commands/inbox.ts")).addInbox },
   { names: ["schedule"], load: async () => (await import("./commands/schedule.ts")).addSchedule },
   { names: ["cluster"], load: async () => (await import("./commands/cluster.ts")).addCluster },
   { names: ["health"], load: async () => (await import("./commands/health.ts")).addHealth },
