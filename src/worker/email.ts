@@ -10,6 +10,7 @@ import type { MailAddress } from "../base/mailaddress.ts";
 import { formatAddress } from "../base/address.ts";
 import { messageOf as reasonOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
+import { connector } from "./email/connection.ts";
 import { mailFailureText, quotedReply } from "./email/failures.ts";
 import type { MailFailure } from "./email/failures.ts";
 import { messageOf, parseEmail } from "./email/message.ts";
@@ -120,10 +121,9 @@ async function senderFor({ server, from }: EmailOptions, ca: string[] | undefine
     ignoreTLS: server.tls === "never",
     ...(server.login && { auth: { user: server.login.user, pass: server.login.password } }),
     ...(ca && { tls: { ca } }),
-    // A machine without a network still has a server of its own.
-    allowInternalNetworkInterfaces: true,
-    dnsTimeout: limits.emailConnectTimeoutMs,
-    connectionTimeout: limits.emailConnectTimeoutMs,
+    getSocket: connector(server),
+    // Nodemailer counts the wait for the greeting as part of connecting.
+    connectionTimeout: limits.emailConnectTimeoutMs + limits.emailGreetingTimeoutMs,
     greetingTimeout: limits.emailGreetingTimeoutMs,
     socketTimeout: limits.emailReplyTimeoutMs,
     disableFileAccess: true,

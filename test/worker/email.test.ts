@@ -1,6 +1,7 @@
 // Checks: email jobs against a real SMTP server on this machine: what arrives, and what is said when nothing does.
 
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import net from "node:net";
 import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
@@ -192,6 +193,19 @@ test("a server that says nothing holds an attempt no longer than its timeout", a
   const outcome = mailer((silent.address() as AddressInfo).port).run(context);
   silent.once("connection", () => controller.abort(new Error("timed out after 5 ms")));
   assert.deepEqual(await outcome, { ok: false, error: "timed out after 5 ms" });
+});
+
+test("the server's name is resolved by the system, so /etc/hosts comes before DNS", async (t) => {
+  const { arrived, port } = await mailServer();
+  const answer = (addresses: string[]) => (_: string, done: (error: null, found: string[]) => void): void => done(null, addresses);
+  t.mock.method(dns.Resolver.prototype, "resolve4", answer(["127.0.0.2"]));
+  t.mock.method(dns.Resolver.prototype, "resolve6", answer([]));
+  assert.equal((await send(mailer(port, { host: "localhost" }), { to: "ops@example.com" })).error, undefined);
+  assert.equal(arrived.length, 1);
+  const missing = Object.assign(new Error("not found"), { code: "ENOTFOUND" });
+  t.mock.method(dns, "lookup", (_name: string, _options: object, done: (error: Error) => void) => setImmediate(done, missing));
+  const { error } = await send(mailer(port, { host: "mail.invalid" }), { to: "ops@example.com" });
+  assert.equal(error, `mail.invalid:${port}: there is no such name (ENOTFOUND)`);
 });
 
 test("what is no message is refused with its field", () => {

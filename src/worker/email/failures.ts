@@ -17,7 +17,6 @@ export type MailFailure = Error & {
 const REPLY_SHOWN_CHARS = 200;
 
 const WORDS: Readonly<Record<string, string>> = {
-  EDNS: "there is no such name",
   ETIMEDOUT: "no answer came in time",
   ECONNECTION: "the server closed the connection before it had taken the message",
   ETLS: "no TLS connection came about; if the server has no TLS, write smtp:// and ?tls=never in email.url",

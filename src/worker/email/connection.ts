@@ -1,0 +1,36 @@
+// Owns: opening the TCP connection to the mail server. Nodemailer would ask DNS before /etc/hosts; this resolves the name as every other
+// program on the machine does.
+
+import dns from "node:dns";
+import { connect } from "node:net";
+import type { LookupFunction, Socket } from "node:net";
+import type { Address } from "../../base/address.ts";
+import { limits } from "../../limits.ts";
+import { realSystem } from "../../system.ts";
+import { NameResolver } from "../http/names.ts";
+
+type Connected = (error: Error | null, opened?: { readonly connection: Socket }) => void;
+
+/** Node's default of 250 ms gives up on a distant server's first address too early. */
+const ADDRESS_TIMEOUT_MS = limits.emailConnectTimeoutMs / 4;
+
+/** Errors have the codes that Nodemailer would give them, which failures.ts knows. */
+export function connector({ host, port }: Address): (options: unknown, done: Connected) => void {
+  // A look-up that hangs takes a thread from LevelDB's pool, so there is only one at a time.
+  const names = new NameResolver({ system: realSystem, resolve: dns.lookup, ownMax: 1 });
+  const lookup: LookupFunction = (name, options, found) => {
+    names.find(name, { ...options, all: true }, (error, addresses) => found(error, error === null ? [...addresses] : []));
+  };
+  return (_, done) => {
+    const socket = connect({ host, port, lookup, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS });
+    const timer = realSystem.after(limits.emailConnectTimeoutMs, () => socket.destroy(new Error("timed out")));
+    const fail = ({ code, message }: NodeJS.ErrnoException): void => {
+      timer.cancel();
+      done(Object.assign(new Error(message), code === undefined ? { code: "ETIMEDOUT" } : { code: "ESOCKET", originalCode: code }));
+    };
+    socket.once("error", fail).once("connect", () => {
+      timer.cancel();
+      done(null, { connection: socket.off("error", fail) });
+    });
+  };
+}
