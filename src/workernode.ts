@@ -21,6 +21,7 @@ import { realSystem } from "./system.ts";
 import type { Findings } from "./worker/briefing.ts";
 import { usualSocket } from "./worker/container/engines.ts";
 import type { ContainerSettings } from "./worker/container/engines.ts";
+import type { InboxSettings } from "./worker/email/inbox.ts";
 import type { Executor } from "./worker/executor.ts";
 import { buildExecutors, offeredTypes } from "./worker/executors.ts";
 import type { Handler, PluginRow } from "./worker/plugin.ts";
@@ -85,8 +86,10 @@ export async function createWorker(options: WorkerOptions): Promise<RunningWorke
   return worker;
 }
 
-/** As createWorker(), without waiting for the cluster. */
-export async function startWorker(options: WorkerOptions): Promise<RunningWorker & { readonly attached: Promise<void> }> {
+/** As createWorker(), without waiting for the cluster. `inbox` is that of a `pawl dev` on this machine. */
+export async function startWorker(
+  options: WorkerOptions & { readonly inbox?: InboxSettings | undefined },
+): Promise<RunningWorker & { readonly attached: Promise<void> }> {
   const name = options.name ?? usualName();
   checkOptions(options, name);
   withholdDescriptors();
@@ -95,7 +98,7 @@ export async function startWorker(options: WorkerOptions): Promise<RunningWorker
   const folder = options.shell === true || container !== undefined ? guardedFolder(container?.socket) : undefined;
   const executors = await buildExecutors({
     system: realSystem, logger, handlers: options.handlers, plugins: options.plugins ?? [], baseDir: process.cwd(),
-    httpAllow: options.httpAllowAddresses ?? [], shellEnabled: options.shell === true, container, dataDir: folder,
+    httpAllow: options.httpAllowAddresses ?? [], shellEnabled: options.shell === true, container, dataDir: folder, inbox: options.inbox,
   });
   return new RemoteWorker(name, options, executors, logger);
 }

@@ -17,6 +17,7 @@ import { allReady, startNodes, stopNodes } from "./dev/nodes.ts";
 import type { RunningDevNode } from "./dev/nodes.ts";
 import { sampleJobs } from "./dev/samples.ts";
 import { aborted, show } from "./dev/show.ts";
+import type { Show } from "./dev/show.ts";
 import { removeDevNote, writeDevNote } from "./devfile.ts";
 import { exitCodeOf, exitCodes } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
@@ -24,15 +25,17 @@ import { onStopSignal } from "./signals.ts";
 
 /** Nobody else can reach these nodes, and people come back to the screen after a while. */
 const PAGE_VALID_MINUTES = 1_440;
+const PORT_MAX = 65_535 - limits.devNodesMax;
 
 export function addDev(program: Command, context: Context): void {
   program
     .command("dev")
     .description("run a cluster of three nodes on this machine, with sample jobs, until Ctrl-C")
     .option("--nodes <n>", "how many nodes", whole("--nodes", 1, limits.devNodesMax), 3)
-    .option("--port <port>", "API port of the first node; the others take the next ones", whole("--port", 1, 65_535 - limits.devNodesMax))
-    .option("--data-dir <folder>", "keep the data here; else it is removed at the end")
-    .option("--shell", "let shell jobs run", false)
+    .option("--port <port>", "API port of the first node, 7500 if it is free; the others take the next ones", whole("--port", 1, PORT_MAX))
+    .option("--data-dir <folder>", "keep jobs, token and inbox in this folder; without it they are deleted on exit")
+    .option("--shell", "let shell jobs run, as your user", true)
+    .option("--no-shell", "refuse shell jobs")
     .option("--container", "let container jobs run, where Docker or Podman answers", false)
     .action(async (options: DevOptions) => context.exit(await dev(options, context)));
 }
@@ -55,12 +58,13 @@ async function dev(options: DevOptions, context: Context): Promise<ExitCode> {
     if (ending.signal.aborted) for (const node of nodes) node.kill("SIGKILL");
     ending.abort();
   });
-  const plan = await planDev(options);
+  const plan = await planDev(options, io.env);
+  const startedAtMs = io.system.wallMs();
   try {
     context.out.line(`starting ${plan.nodes.length} nodes in ${plan.folder}`);
     nodes = startNodes(plan, io.env);
     await allReady(nodes, io.system, () => ending.signal.aborted);
-    if (!ending.signal.aborted) await live(plan, nodes, context, ending.signal);
+    if (!ending.signal.aborted) await live({ plan, nodes, startedAtMs, context, signal: ending.signal });
     return exitCodes.ok;
   } catch (error) {
     // What breaks off because the end was asked for is no failure.
@@ -69,12 +73,14 @@ async function dev(options: DevOptions, context: Context): Promise<ExitCode> {
   } finally {
     removeDevNote(io.env, process.pid);
     await stopNodes(nodes, io.system);
+    await plan.release();
     if (plan.isTemporary) rmSync(plan.folder, { recursive: true, force: true });
   }
 }
 
 /** From the moment that all nodes are ready until the end is asked for. */
-async function live(plan: DevPlan, nodes: readonly RunningDevNode[], context: Context, signal: AbortSignal): Promise<void> {
+async function live(running: Omit<Show, "client"> & { readonly plan: DevPlan }): Promise<void> {
+  const { plan, nodes, context, signal } = running;
   const { io, out } = context;
   const servers = plan.nodes.map((node) => node.api);
   writeDevNote(io.env, { pid: process.pid, servers, tokenFile: plan.tokenFile });
@@ -86,7 +92,7 @@ async function live(plan: DevPlan, nodes: readonly RunningDevNode[], context: Co
   const allGone = Promise.all(nodes.map((node) => node.gone)).then(() => {
     if (!signal.aborted) throw new PawlError("unavailable", `all nodes have ended; the last said: ${nodes.at(-1)?.ended ?? ""}`);
   });
-  const shown = Promise.all([show({ plan, nodes, page, client, context, signal }), submitSamples(client, io.system, signal)]);
+  const shown = Promise.all([show({ ...running, page, client }), submitSamples(client, io.system, signal)]);
   await Promise.race([shown, allGone, aborted(signal)]);
 }
 

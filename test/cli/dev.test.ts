@@ -31,6 +31,7 @@ function event(type: string, more: Partial<LiveEvent> = {}): LiveEvent {
 test("the settings that it writes are accepted, and nodes share members and token", async (t) => {
   const dir = join(folder(t), "kept");
   const plan = await planDev({ nodes: 3, dataDir: dir, shell: true, container: true });
+  await plan.release();
   const configs = plan.nodes.map((node) => loadConfig({ file: node.configFile, flags: {}, env: {} }));
   assert.deepEqual(configs.map((config) => config.node.id), ["node-a", "node-b", "node-c"]);
   assert.deepEqual(configs.map((config) => `http://127.0.0.1:${config.api.port}`), plan.nodes.map((node) => node.api));
@@ -43,7 +44,9 @@ test("the settings that it writes are accepted, and nodes share members and toke
 test("a folder that was kept keeps its ports, and its number of nodes", async (t) => {
   const dir = folder(t);
   const before = await planDev({ nodes: 2, dataDir: dir, shell: false });
+  await before.release();
   const after = await planDev({ nodes: 2, dataDir: dir, shell: false });
+  await after.release();
   assert.deepEqual(after.nodes, before.nodes);
   await assert.rejects(planDev({ nodes: 3, dataDir: dir, shell: false }), /holds a cluster of 2; give --nodes 2 or another folder/);
 });
@@ -90,29 +93,45 @@ test("each start of an attempt is a row; what follows is written into the newest
 test("the screen: nodes, the leader and how to kill it, and the newest attempts, never more than fits", () => {
   const attempts: Attempt[] = [];
   noteEvent(attempts, event("execution.started", { fencing_token: "64", lateness_ms: 4.4 }));
-  noteEvent(attempts, event("execution.completed"));
   const nodes = [
-    { id: "node-a", api: "http://127.0.0.1:1", pid: 11, ended: undefined },
-    { id: "node-b", api: "http://127.0.0.1:2", pid: 12, ended: "killed by SIGKILL" },
+    { id: "node-a", api: "http://127.0.0.1:7510", pid: 11, ended: undefined },
+    { id: "node-b", api: "http://127.0.0.1:7511", pid: 12, ended: undefined },
+    { id: "node-c", api: "http://127.0.0.1:7512", pid: 13, ended: undefined },
   ];
-  const picture = { nodes, leaderId: "node-a", folder: "/tmp/x", tokenFile: "/tmp/x/t", attempts, notice: "odd\u001b[2J" };
+  const picture = {
+    nodes, leaderId: "node-a", attempts, notice: "odd\u001b[2J", newestMail: undefined, timeZone: "Europe/Berlin",
+    plan: { folder: "/tmp/x", isTemporary: true, tokenFile: "/tmp/x/t", shell: true, hasInbox: true, takenPorts: [7500, 7501, 7502] },
+    invocation: { command: "bin/pawl", install: "npm install -g /pawl" },
+  };
   assert.deepEqual(screenLines(picture, paint, 40), [
-    "pawl dev  data in /tmp/x, token in /tmp/x/t",
-    "NODE    API                 PROCESS  STATE",
-    "node-a  http://127.0.0.1:1  pid 11   leader",
-    "node-b  http://127.0.0.1:2  pid 12   down (killed by SIGKILL)",
-    "Try: pawl job ls | pawl job add --type noop --every 3s | pawl execution ls | pawl cluster status",
-    "Kill the leader: kill -9 11",
-    "Ctrl-C ends all of it.",
+    "Pawl is running on this machine. Press Ctrl-C to stop it.",
+    "Data       /tmp/x (deleted on exit; --data-dir keeps it)",
+    "API token  /tmp/x/t",
+    "Inbox      empty; mail from jobs and alerts is caught here, not sent",
+    "",
+    "NODE    API                    PID  STATE",
+    "node-a  http://127.0.0.1:7510  11   leader",
+    "node-b  http://127.0.0.1:7511  12   follower",
+    "node-c  http://127.0.0.1:7512  13   follower",
+    "Ports 7500, 7501, 7502 aren't all free, so this cluster uses 7510, 7511, 7512.",
     "odd^[[2J",
     "",
-    "TIME          JOB   NODE    TOKEN  ATTEMPT  LATE  OUTCOME",
-    "09:30:00.004  tick  node-a  64     1        4 ms  completed",
+    "To get the `pawl` command: npm install -g /pawl",
+    "Try these in another terminal:",
+    "  bin/pawl job add --every 10s -- echo hello  # add a job",
+    "  bin/pawl job ls                             # list the jobs",
+    "  bin/pawl worker                             # add a worker that runs jobs too",
+    "  kill -9 11                                  # crash the leader; jobs go on",
+    "",
+    "TIME          JOB   NODE    ATTEMPT  TOKEN  LATE  STATUS",
+    "10:30:00 CET  tick  node-a  1        64     4 ms  running",
   ]);
   for (let i = 0; i < 100; i++) noteEvent(attempts, event("execution.started", { execution_id: `x${i}` }));
   assert.equal(screenLines(picture, paint, 24).length, 24);
   assert.equal(screenLines(picture, paint, 5).length, 5);
-  assert.equal(screenLines({ ...picture, leaderId: "node-b" }, paint, 40).some((line) => line.startsWith("Kill")), false);
+  const oneDown = nodes.map((node) => (node.id === "node-b" ? { ...node, ended: "killed by SIGKILL" } : node));
+  const text = screenLines({ ...picture, nodes: oneDown }, paint, 40).join("\n");
+  assert.deepEqual([text.includes("down (killed by SIGKILL)"), text.includes("kill -9")], [true, false], "no majority would be left");
 });
 
 test("without a terminal each attempt is a line", () => {

@@ -10,7 +10,12 @@ import { allReady, startNodes, stopNodes } from "../../src/cli/dev/nodes.ts";
 import type { RunningDevNode } from "../../src/cli/dev/nodes.ts";
 import { show } from "../../src/cli/dev/show.ts";
 import { output } from "../../src/cli/output.ts";
-import { folder, stillSystem } from "./helpers.ts";
+import { NOW_MS, folder, stillSystem } from "./helpers.ts";
+
+const mails = [
+  { mail_id: 2, received_at: "2026-11-21T09:30:01.000Z", to: ["ops@example.com"], subject: "tick failed" },
+  { mail_id: 1, received_at: "2026-11-20T09:30:00.000Z", to: ["ops@example.com"], subject: "from the last run" },
+];
 
 type Script = { leaders: (string | null | "silence")[]; readonly events: readonly object[] };
 
@@ -23,6 +28,8 @@ function scripted(script: Script): Client {
   const transport: Transport = {
     close: async () => undefined,
     async send({ path, signal }) {
+      if (path.startsWith("/api/v1/inbox")) return answer(bytes(JSON.stringify(path.includes("after") ? [] : mails)));
+      if (path.startsWith("/api/v1/executions/")) return answer(bytes(JSON.stringify({ lateness_ms: 23 })));
       if (!path.startsWith("/api/v1/events")) {
         const leader_id = script.leaders.length > 1 ? script.leaders.shift() : script.leaders[0];
         if (leader_id === "silence") return new Promise(() => undefined);
@@ -68,8 +75,8 @@ async function shownUntil(
     connect: () => assert.fail("it has a client"),
     open: () => assert.fail("it has a client"),
   };
-  const plan = { folder: "/tmp/x", isTemporary: true, tokenFile: "/tmp/x/t", token: "t", nodes };
-  await show({ plan, nodes, client: scripted(script), context, signal: ending.signal });
+  const plan = { folder: "/tmp/x", isTemporary: true, tokenFile: "/tmp/x/t", shell: true, hasInbox: true, takenPorts: undefined };
+  await show({ plan, nodes, startedAtMs: NOW_MS, client: scripted(script), context, signal: ending.signal });
   return text;
 }
 
@@ -84,7 +91,7 @@ test("without a terminal: attempts as lines, and a line when the leader changes 
   const script = { leaders: ["node-a", "node-a", null, "node-a"], events: [started, completed] };
   const enough = (text: string): boolean => text.split("leader: node-a").length > 2 && text.includes("completed");
   const lines = (await shownUntil(script, false, nodes, enough)).split("\n");
-  assert.deepEqual(lines.filter((line) => line.includes("tick")), [
+  assert.deepEqual(lines.filter((line) => line.includes(" tick ") && !line.startsWith("mail")), [
     "2026-11-21T09:30:00.004Z tick running node=node-a token=64 attempt=1 late=4ms",
     "2026-11-21T09:30:00.004Z tick completed node=node-a token=64 attempt=1 late=4ms",
   ]);
@@ -95,9 +102,22 @@ test("without a terminal: attempts as lines, and a line when the leader changes 
 
 test("on a terminal: the screen is drawn in place and given back at the end (X1)", async () => {
   const script = { leaders: ["node-a"], events: [started, completed] };
-  const text = await shownUntil(script, true, [nodeLine("node-a")], (said) => said.includes("completed") && said.includes("kill -9 11"));
+  const text = await shownUntil(script, true, [nodeLine("node-a")], (said) => /leader[^]*completed/.test(said));
   assert.ok(text.startsWith("\u001b[?1049h") && text.endsWith("\u001b[?1049l"));
-  assert.match(text.split("\u001b[H").at(-1) ?? "", /node-a.*leader[^]*tick {2}node-a {2}64/);
+  assert.match(text.split("\u001b[H").at(-1) ?? "", /node-a.*leader[^]*tick {2}node-a {2}1 +64/);
+});
+
+test("LATE of a run that has ended is the history's number, never the event's", async () => {
+  const script = { leaders: ["node-a"], events: [started, completed] };
+  const text = await shownUntil(script, true, [nodeLine("node-a")], (said) => / ms .*completed/.test(said));
+  assert.deepEqual([...text.matchAll(/(\d+) ms .*completed/g)].map(([, late]) => late), ["23"]);
+});
+
+test("new mail is announced, on the screen and as a line", async () => {
+  const shown = (isTTY: boolean): Promise<string> =>
+    shownUntil({ leaders: ["node-a"], events: [] }, isTTY, [nodeLine("node-a")], (said) => said.includes("tick failed"));
+  assert.match(await shown(true), /pawl inbox 2` to read "tick failed"/);
+  assert.deepEqual((await shown(false)).match(/^mail .*/gm), ["mail 2 to ops@example.com: tick failed"]);
 });
 
 test("the end is not delayed by a server that does not answer", async () => {

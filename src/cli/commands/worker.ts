@@ -1,11 +1,15 @@
 // Owns: `pawl worker`: a worker that is no member, for as long as its process lives. What it does is src/workernode.ts's.
 // (W1) The first SIGTERM or SIGINT leaves in order; the second ends at once.
+// (W2) A worker that joins your own `pawl dev` (dev/beside.ts) may do what its nodes may, and stops with it: whatever listens on those
+//      ports next must not get that trust.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import type { Config } from "../../config/config.ts";
 import type { WorkerEnd, WorkerOptions } from "../../workernode.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { devBehind, whenGone } from "../dev/beside.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodeOf, exitCodes } from "../exitcodes.ts";
 import { onStopSignal } from "../signals.ts";
@@ -20,8 +24,8 @@ type Given = GlobalOptions & {
   readonly cpu?: string;
   readonly memory?: string;
   readonly namespaces?: string;
-  readonly shell?: boolean;
-  readonly container?: boolean;
+  readonly shell?: boolean | undefined;
+  readonly container?: boolean | undefined;
   readonly containerSocket?: string;
   readonly containerMounts?: string;
   readonly plugins?: string;
@@ -42,7 +46,8 @@ export function addWorker(program: Command, context: Context): void {
     .option("--cpu <count>", "processors for jobs that say what they need; those of the machine by default (PAWL_WORKER_CPU)")
     .option("--memory <mb>", "memory for these, in MiB; 80 % of the machine's by default (PAWL_WORKER_MEMORY)")
     .option("--namespaces <names>", "takes jobs of these only, comma separated (PAWL_WORKER_NAMESPACES)")
-    .option("--shell", "runs commands too (PAWL_WORKER_SHELL)")
+    .option("--shell", "runs commands too; the default next to a `pawl dev` (PAWL_WORKER_SHELL)")
+    .option("--no-shell", "runs no commands, even next to a `pawl dev`")
     .option("--container", "runs containers too (PAWL_WORKER_CONTAINER)")
     .option("--container-socket <path>", "of Docker or Podman, where it is not the usual one (PAWL_WORKER_CONTAINER_SOCKET)")
     .option("--container-mounts <folders>", "that jobs may mount, or one inside, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
@@ -51,25 +56,53 @@ export function addWorker(program: Command, context: Context): void {
     .option("--grace <duration>", "how long what runs may go on when it is stopped; 20s by default (PAWL_WORKER_GRACE)")
     .option("--lost-after <duration>", "how long its silence leaves alone what it runs, 15s to 1h; 15s by default (PAWL_WORKER_LOST_AFTER)")
     .option("--exit-when-idle [duration]", `leave when there was nothing to do for so long, ${IDLE} by itself (PAWL_WORKER_EXIT_WHEN_IDLE)`)
-    .action(async (_: unknown, command: Command) => {
-      const given = withVariables(command.optsWithGlobals<Given>(), context.io.env);
-      const { startWorker } = await import("../../workernode.ts");
-      const { pino } = await import("pino");
-      const { LogOutput } = await import("../../threads/logoutput.ts");
-      const log = new LogOutput();
-      context.outliveOutput?.();
-      const worker = await startWorker({ ...optionsOf(given, context), logger: pino({ base: null }, log.stream) });
-      let asked = 0;
-      onStopSignal(context, () => {
-        if (++asked === 1) return void worker.stop();
-        worker.abandon();
-        context.exitNow(exitCodes.refused);
-      });
-      const code = codeOf(await worker.ended, context);
-      await log.close(context.io.system);
-      if (log.isStuck) context.exitNow(code);
-      else context.exit(code);
-    });
+    .action((_: unknown, command: Command) => work(withVariables(command.optsWithGlobals<Given>(), context.io.env), context));
+}
+
+async function work(given: Given, context: Context): Promise<void> {
+  const { io } = context;
+  const own = optionsOf(given);
+  const { join, server = join, tokenFile, caFile } = given;
+  const connection = findConnection({ server, tokenFile, caFile }, io.env);
+  const dev = devBehind(connection, io.env);
+  const nodes = dev && (await import("../dev/plan.ts")).devSettings(dev.folder);
+  const { startWorker } = await import("../../workernode.ts");
+  const { pino } = await import("pino");
+  const { LogOutput } = await import("../../threads/logoutput.ts");
+  const log = new LogOutput();
+  const logger = pino({ base: null }, log.stream);
+  context.outliveOutput?.();
+  const { servers, token, ca } = connection;
+  // Next to a `pawl dev` the token is never read again, since the file could then hold that of another cluster (W2).
+  const worker = await startWorker({ ...own, ...(nodes ? likeNodes(nodes, given) : { tokenFile }), servers, token, ca, logger });
+  if (dev !== undefined) logger.info("this worker joins `pawl dev`, runs what its nodes run, and stops when it stops");
+  const orphaned = new Promise<WorkerEnd>((resolve) => dev && whenGone(dev, io.system, () => {
+    logger.info("`pawl dev` has stopped");
+    // There is nobody left to report to.
+    worker.abandon();
+    resolve({ unsettled: 0 });
+  }));
+  let asked = 0;
+  onStopSignal(context, () => {
+    if (++asked === 1) return void worker.stop();
+    worker.abandon();
+    context.exitNow(exitCodes.refused);
+  });
+  const code = codeOf(await Promise.race([worker.ended, orphaned]), context);
+  await log.close(io.system);
+  if (log.isStuck) context.exitNow(code);
+  else context.exit(code);
+}
+
+/** What the nodes may do, wherever no flag or environment variable says otherwise (W2). */
+function likeNodes({ shell, container, http, inbox }: Config, given: Given): Partial<WorkerOptions> & Pick<Config, "inbox"> {
+  const mounts = given.containerMounts === undefined ? container?.mounts : listed(given.containerMounts);
+  return {
+    shell: given.shell ?? shell.enabled,
+    container: (given.container ?? container !== undefined) && { socket: given.containerSocket ?? container?.socket, mounts },
+    httpAllowAddresses: given.httpAllowAddresses === undefined ? http.allowAddresses : listed(given.httpAllowAddresses),
+    inbox,
+  };
 }
 
 function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exitCodes)[keyof typeof exitCodes] {
@@ -92,14 +125,17 @@ function withVariables(given: Given, env: Readonly<Record<string, string | undef
     const value = given[name] ?? variable(name);
     return value === undefined ? [] : [[name, value]];
   }));
-  const isOn = (name: "shell" | "container"): boolean => given[name] ?? ["1", "true"].includes(variable(name) ?? "");
+  const isOn = (name: "shell" | "container"): boolean | undefined => {
+    const text = variable(name);
+    return given[name] ?? (text === undefined ? undefined : ["1", "true"].includes(text));
+  };
   return { ...given, ...found, shell: isOn("shell"), container: isOn("container") };
 }
 
-function optionsOf(given: Given, { io: { env } }: Context): WorkerOptions {
-  const { join, server = join, tokenFile, caFile, name, tags, namespaces, httpAllowAddresses, grace, lostAfter, exitWhenIdle } = given;
+function optionsOf(given: Given): Omit<WorkerOptions, "servers"> {
+  const { name, tags, namespaces, httpAllowAddresses, grace, lostAfter, exitWhenIdle } = given;
   const idle = exitWhenIdle === true ? IDLE : exitWhenIdle;
-  const own = {
+  return {
     name, shell: given.shell,
     container: given.container === true && { socket: given.containerSocket, mounts: listed(given.containerMounts) },
     slots: counted(given.slots, "--slots"), cpu: counted(given.cpu, "--cpu"), memoryMb: counted(given.memory, "--memory"),
@@ -109,8 +145,6 @@ function optionsOf(given: Given, { io: { env } }: Context): WorkerOptions {
     lostAfterMs: lostAfter === undefined ? undefined : typedDuration(lostAfter, "--lost-after"),
     exitWhenIdleMs: idle === undefined ? undefined : typedDuration(idle, "--exit-when-idle"),
   };
-  const { servers, token, ca } = findConnection({ server, tokenFile, caFile }, env);
-  return { ...own, servers, token, tokenFile, ca };
 }
 
 function listed(text = ""): string[] {

@@ -22,7 +22,10 @@ export type Attempt = {
   readonly node: string;
   readonly token: string;
   readonly attempt: number;
+  /** When the leader started it. */
   readonly latenessMs: number | undefined;
+  /** Once the run has ended: when its node started it, as the history has it. Null if the history can't tell. */
+  recordedLatenessMs?: number | null;
   outcome: string;
 };
 
@@ -51,4 +54,9 @@ export function noteEvent(attempts: Attempt[], event: LiveEvent): Attempt | unde
   attempts.unshift(attempt);
   if (attempts.length > limits.devAttemptsMax) attempts.pop();
   return attempt;
+}
+
+/** Whether this was the last attempt of its run, so that the history has a record of it. */
+export function hasEnded({ outcome }: Attempt): boolean {
+  return outcome !== "running" && outcome !== "retrying";
 }

@@ -21,10 +21,10 @@ export type RunningDevNode = DevNode & {
 };
 
 /** A setting in this shell is meant for a node of its own, not for all of these, but for what there is once on a machine. */
-const SHARED = /^PAWL_(?:EMAIL_|CONTAINER_(?:SOCKET|MOUNTS)$)/;
+const SHARED = /^PAWL_(?:EMAIL_(?:URL|FROM)|CONTAINER_(?:SOCKET|MOUNTS))$/;
 const LOG_TAIL_LINES = 5;
 
-export function startNodes(plan: DevPlan, env: Readonly<Record<string, string | undefined>>): RunningDevNode[] {
+export function startNodes(plan: Pick<DevPlan, "nodes">, env: Readonly<Record<string, string | undefined>>): RunningDevNode[] {
   withholdDescriptors();
   return plan.nodes.map((node) => startNode(node, env));
 }

@@ -1,17 +1,21 @@
-// Owns: what `pawl dev` starts: nodes on free loopback ports, their folders and their settings. Running them is nodes.ts.
+// Owns: what `pawl dev` starts: nodes on loopback, their folders and their settings. Choosing ports is ports.ts, running them nodes.ts.
 
-import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
-import type { Server } from "node:net";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { PawlError, messageOf } from "../../base/errors.ts";
-import { loadConfig } from "../../config/config.ts";
+import { makeAdminToken, readAdminToken } from "../../config/admin-token.ts";
+import { clusterOf, loadConfig } from "../../config/config.ts";
+import type { Config } from "../../config/config.ts";
+import type { Hold } from "../../storage/disk/hold.ts";
+import { choosePorts } from "./ports.ts";
+import type { ChosenPorts, Ports } from "./ports.ts";
+
+type Env = Readonly<Record<string, string | undefined>>;
 
 export type DevOptions = {
   readonly nodes: number;
-  /** API port of the first node; the others take the ports after it. Free ports when absent. */
+  /** API port of the first node; the others take the ports after it. 7500, or other free ports, when absent. */
   readonly port?: number | undefined;
   /** Kept at the end; a temporary folder, removed at the end, when absent. */
   readonly dataDir?: string | undefined;
@@ -27,25 +31,62 @@ export type DevPlan = {
   readonly tokenFile: string;
   readonly token: string;
   readonly nodes: readonly DevNode[];
+  readonly shell: boolean;
+  /** False when mail goes to a real server. */
+  readonly hasInbox: boolean;
+  /** The API ports that it would have used, if one of them was taken. */
+  readonly takenPorts: readonly number[] | undefined;
+  /** Lets another `pawl dev` have the folder and the ports. */
+  release(): Promise<void>;
 };
 
-type Ports = { readonly api: number; readonly peer: number };
-
-/** Finds ports and writes one settings file per node; throws PawlError("config") when a port is taken. */
-export async function planDev(options: DevOptions): Promise<DevPlan> {
-  const ports = await holdPorts(wantedPorts(options));
+/** Takes the folder, finds ports and writes one settings file per node. Throws PawlError("config") when one of them is in use. */
+export async function planDev(options: DevOptions, env: Env = {}): Promise<DevPlan> {
   const isTemporary = options.dataDir === undefined;
   const folder = isTemporary ? mkdtempSync(join(tmpdir(), "pawl-dev-")) : resolve(options.dataDir);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const tokenFile = join(folder, "admin.token");
-  const token = randomBytes(32).toString("base64url");
-  writeFileSync(tokenFile, `${token}\n`, { mode: 0o600 });
-  const nodes = ports.map(({ api }, at): DevNode => {
-    const id = nodeId(at);
-    return { id, api: `http://127.0.0.1:${api}`, configFile: join(folder, `${id}.toml`), logFile: join(folder, `${id}.log`) };
-  });
-  nodes.forEach((node, at) => writeFileSync(node.configFile, settingsText(folder, at, ports, options)));
-  return { folder, isTemporary, tokenFile, token, nodes };
+  const isNew = isTemporary || !existsSync(folder);
+  const hold = isTemporary ? undefined : await holdFolder(folder);
+  let chosen: ChosenPorts | undefined;
+  const release = async (): Promise<void> => void (await Promise.all([chosen?.release(), hold?.release()]));
+  try {
+    chosen = await choosePorts({ ...options, before: portsBefore(folder, options) });
+    const { ports, taken: takenPorts } = chosen;
+    const tokenFile = join(folder, "admin.token");
+    makeAdminToken(tokenFile);
+    const nodes = ports.map(({ api }, at): DevNode => {
+      const id = nodeId(at);
+      return { id, api: `http://127.0.0.1:${api}`, configFile: join(folder, `${id}.toml`), logFile: join(folder, `${id}.log`) };
+    });
+    nodes.forEach((node, at) => writeFileSync(node.configFile, settingsText(folder, at, ports, options, env)));
+    const token = readAdminToken(tokenFile);
+    return { folder, isTemporary, tokenFile, token, nodes, shell: options.shell, hasInbox: hasInbox(env), takenPorts, release };
+  } catch (error) {
+    await release();
+    if (isNew) rmSync(folder, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+async function holdFolder(folder: string): Promise<Hold> {
+  const { holdDirectory } = await import("../../storage/disk/hold.ts");
+  try {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    return await holdDirectory(folder);
+  } catch (error) {
+    const isHeld = error instanceof PawlError && error.code === "config";
+    const held = "is in use by another `pawl dev` or node; stop that one, or use another folder";
+    const why = isHeld ? held : `can't be used (${messageOf(error)})`;
+    throw new PawlError("config", `--data-dir: ${folder} ${why}`, { cause: error });
+  }
+}
+
+function hasInbox(env: Env): boolean {
+  return !env["PAWL_EMAIL_URL"];
+}
+
+/** The settings of the first node of the `pawl dev` in this folder. The others differ only in their names and ports. */
+export function devSettings(folder: string): Config {
+  return loadConfig({ file: join(folder, `${nodeId(0)}.toml`), flags: {}, env: {} });
 }
 
 function nodeId(at: number): string {
@@ -53,7 +94,10 @@ function nodeId(at: number): string {
 }
 
 /** The settings of one node. A folder that is kept keeps the shape of its cluster, since each node has its own directory in it. */
-export function settingsText(folder: string, own: number, ports: readonly Ports[], { shell, container = false }: DevOptions): string {
+function settingsText(folder: string, own: number, ports: readonly Ports[], { shell, container = false }: DevOptions, env: Env): string {
+  // The nodes get these environment variables anyway. A worker that is started in another terminal finds their values here.
+  const given = (key: string, value: string | string[] | undefined): string[] => (value ? [`${key} = ${JSON.stringify(value)}`] : []);
+  const mounts = env["PAWL_CONTAINER_MOUNTS"]?.split(",").map((each) => each.trim()).filter((each) => each !== "");
   const members = ports.map(
     ({ api, peer }, at) => `\n[[cluster.members]]\nid = "${nodeId(at)}"\npeer = "127.0.0.1:${peer}"\napi = "127.0.0.1:${api}"\n`,
   );
@@ -67,6 +111,8 @@ export function settingsText(folder: string, own: number, ports: readonly Ports[
     `enabled = ${shell}`,
     "\n[container]",
     `enabled = ${container}`,
+    ...(container ? [...given("socket", env["PAWL_CONTAINER_SOCKET"]), ...given("mounts", mounts)] : []),
+    ...(hasInbox(env) ? ["\n[email]", ...given("inbox", join(folder, "inbox")), ...given("from", env["PAWL_EMAIL_FROM"])] : []),
     "\n# What is tried out with http jobs runs on this machine.",
     "[http]",
     'allow_addresses = ["127.0.0.0/8", "::1/128"]',
@@ -76,50 +122,18 @@ export function settingsText(folder: string, own: number, ports: readonly Ports[
   ].join("\n");
 }
 
-/** Ports of a folder that was kept are used again, so that its nodes find each other; 0 means any free one. */
-function wantedPorts({ nodes, port, dataDir }: DevOptions): Ports[] {
-  const before = dataDir === undefined ? "" : join(resolve(dataDir), `${nodeId(0)}.toml`);
-  if (!existsSync(before)) {
-    return Array.from({ length: nodes }, (_, at) => ({ api: port === undefined ? 0 : port + at, peer: 0 }));
-  }
-  const { members } = loadConfig({ file: before, flags: {}, env: {} }).cluster;
+/** Ports of a folder that was kept are used again, so that its nodes find each other. */
+function portsBefore(folder: string, { nodes, dataDir }: DevOptions): Ports[] | undefined {
+  const file = join(folder, `${nodeId(0)}.toml`);
+  if (!existsSync(file)) return undefined;
+  const { members } = clusterOf({ file, flags: {}, env: {} });
   if (members.length !== nodes) {
     const fix = `give --nodes ${members.length} or another folder`;
     throw new PawlError("config", `--data-dir: ${dataDir} holds a cluster of ${members.length}; ${fix}`);
   }
-  return members.map((member, at) => ({ api: port === undefined ? portOf(member.api) : port + at, peer: member.peer.port }));
+  return members.map((member) => ({ api: portOf(member.api), peer: member.peer.port }));
 }
 
 function portOf(address: string): number {
   return Number(address.slice(address.lastIndexOf(":") + 1));
-}
-
-/** Listens on all of them at once and lets go, so that no two are the same. */
-async function holdPorts(wanted: readonly Ports[]): Promise<Ports[]> {
-  const held: Server[] = [];
-  const hold = async (port: number): Promise<number> => {
-    const server = createServer();
-    held.push(server);
-    return listening(server, port);
-  };
-  try {
-    const ports: Ports[] = [];
-    for (const { api, peer } of wanted) ports.push({ api: await hold(api), peer: await hold(peer) });
-    return ports;
-  } finally {
-    await Promise.all(held.filter((server) => server.listening).map((server) => new Promise((done) => server.close(done))));
-  }
-}
-
-function listening(server: Server, port: number): Promise<number> {
-  return new Promise((resolvePort, reject) => {
-    server.once("error", (error) => {
-      const problem = `--port: 127.0.0.1:${port} cannot be used (${messageOf(error)})`;
-      reject(new PawlError("config", `${problem}; choose another one`, { cause: error }));
-    });
-    server.listen(port, "127.0.0.1", () => {
-      const address = server.address();
-      resolvePort(typeof address === "object" && address !== null ? address.port : port);
-    });
-  });
 }

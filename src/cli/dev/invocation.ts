@@ -1,0 +1,49 @@
+// Owns: what to type in another terminal to run this program, and how to get `pawl` onto the PATH if it isn't there.
+
+import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { delimiter, join, relative, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { packed } from "../../base/packed.ts";
+
+export type Invocation = {
+  /** "pawl", or a path such as "bin/pawl". */
+  readonly command: string;
+  /** The command that installs it. Undefined if it is installed, or is a dependency of some project. */
+  readonly install: string | undefined;
+};
+
+/** `program` is the file that starts Pawl. */
+export type Installation = { readonly kind: "clone" | "package" | "executable"; readonly program: string };
+
+export function thisInstallation(): Installation {
+  if (packed !== undefined) return { kind: "executable", program: process.execPath };
+  const root = fileURLToPath(new URL("../../..", import.meta.url));
+  return { kind: existsSync(join(root, "src")) ? "clone" : "package", program: join(root, "bin", "pawl") };
+}
+
+export function invocationOf({ kind, program }: Installation, path: string | undefined, cwd: string): Invocation {
+  // npm and npx add these folders for their own scripts only, so another terminal won't have them.
+  const folders = (path ?? "").split(delimiter).filter((folder) => folder !== "" && !folder.endsWith(join("node_modules", ".bin")));
+  if (folders.some((folder) => isProgram(join(folder, "pawl")))) return { command: "pawl", install: undefined };
+  const near = relative(cwd, program);
+  const command = quoted(near.startsWith("..") ? program : near.includes("/") ? near : `./${near}`);
+  const install = {
+    clone: `npm install -g ${quoted(resolve(program, "..", ".."))}`,
+    executable: `sudo install ${quoted(program)} /usr/local/bin/pawl`,
+    package: undefined,
+  };
+  return { command, install: install[kind] };
+}
+
+function isProgram(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return statSync(file).isFile();
+  } catch {
+    return false;
+  }
+}
+
+function quoted(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+}

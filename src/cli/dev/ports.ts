@@ -1,0 +1,81 @@
+// Owns: which ports the nodes of `pawl dev` get: 7500 and up if they are free, else 7510 and up, and so on, else any.
+// (P1) Nodes take a moment to bind their ports. So that two `pawl dev` never pick the same range meanwhile, each holds the last port of
+//      its range for as long as it runs.
+
+import { createServer } from "node:net";
+import type { AddressInfo, Server } from "node:net";
+import { PawlError, messageOf } from "../../base/errors.ts";
+
+export type Ports = { readonly api: number; readonly peer: number };
+export type ChosenPorts = {
+  readonly ports: readonly Ports[];
+  /** The API ports that it would have used, if one of them was taken. */
+  readonly taken: readonly number[] | undefined;
+  /** Lets another `pawl dev` have the range (P1). */
+  release(): Promise<void>;
+};
+export type PortWishes = {
+  readonly nodes: number;
+  /** The first API port; no other will do. */
+  readonly port?: number | undefined;
+  /** The ports of the last run on the same data. */
+  readonly before?: readonly Ports[] | undefined;
+  /** The first port of each range to try. */
+  readonly ranges?: readonly number[] | undefined;
+};
+
+const RANGE_SIZE = 10;
+const RANGES = Array.from({ length: 10 }, (_, at) => 7_500 + RANGE_SIZE * at);
+const ANY = 0;
+
+/** Throws PawlError("config") if a port that can't be replaced is taken. */
+export async function choosePorts({ nodes, port, before, ranges = RANGES }: PortWishes): Promise<ChosenPorts> {
+  const from = (first: number): number[] => Array.from({ length: nodes }, (_, at) => (first === ANY ? ANY : first + at));
+  const usual = [...(before === undefined ? [] : [before.map(({ api }) => api)]), ...ranges.map(from), from(ANY)];
+  const candidates = port === undefined ? usual : [from(port)];
+  let failure: unknown;
+  for (const wanted of candidates) {
+    const [first = ANY] = wanted;
+    const apis = await listenOnAll([...wanted, ...(ranges.includes(first) ? [first + RANGE_SIZE - 1] : [])]).catch((error: unknown) => {
+      failure = error;
+    });
+    if (apis === undefined) continue;
+    const peers = await listenOnAll(before?.map(({ peer }) => peer) ?? from(ANY)).catch(async (error: unknown) => {
+      await closeAll(apis);
+      const need = "the nodes in this folder need that port to reach each other; stop what uses it, or use another folder";
+      throw new PawlError("config", `--data-dir: ${messageOf(error)}; ${need}`, { cause: error });
+    });
+    const ports = peers.map((peer, at) => ({ api: portOf(apis[at] as Server), peer: portOf(peer) }));
+    await closeAll([...apis.slice(0, nodes), ...peers]);
+    return { ports, taken: failure === undefined ? undefined : candidates[0], release: () => closeAll(apis.slice(nodes)) };
+  }
+  throw new PawlError("config", `--port: ${messageOf(failure)}; choose another one`, { cause: failure });
+}
+
+/** All or none. They are held together so that no two are the same. */
+async function listenOnAll(ports: readonly number[]): Promise<Server[]> {
+  const servers: Server[] = [];
+  try {
+    for (const port of ports) servers.push(await listenOn(port));
+    return servers;
+  } catch (error) {
+    await closeAll(servers);
+    throw error;
+  }
+}
+
+function listenOn(port: number): Promise<Server> {
+  return new Promise((resolve, reject) => {
+    const server = createServer((socket) => socket.destroy());
+    server.on("error", (error) => reject(new Error(`127.0.0.1:${port} cannot be used (${error.message})`, { cause: error })));
+    server.listen(port, "127.0.0.1", () => resolve(server.unref()));
+  });
+}
+
+async function closeAll(servers: readonly Server[]): Promise<void> {
+  await Promise.all(servers.map((server) => new Promise((done) => server.close(done))));
+}
+
+function portOf(server: Server): number {
+  return (server.address() as AddressInfo).port;
+}
