@@ -108,7 +108,7 @@ test("every command that exists is in the table of commands", async () => {
 });
 
 test("the routes are those of the API, the five fixed ones first", async (t) => {
-  const { api } = await face();
+  const { api } = await face({ ids: () => [], get: async () => undefined });
   t.after(() => api.close());
   const listed = firstCells(pageAt("docs/api.md"), "Routes").filter((cell) => cell.includes("/"));
   const served = api.routes.map(({ method, path }) => `${method} ${path}`);
