@@ -11,6 +11,7 @@ import { invocationOf } from "../../src/cli/dev/invocation.ts";
 import { devSettings, planDev } from "../../src/cli/dev/plan.ts";
 import { choosePorts } from "../../src/cli/dev/ports.ts";
 import { writeDevNote } from "../../src/cli/devfile.ts";
+import { recordOf } from "../../src/cli/jobwork.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 
 const TOKEN = "the-token-of-pawl-dev-0123456789";
@@ -49,6 +50,9 @@ test("kept data moves to other API ports if it must, but its nodes need their ow
   const moved = await choosePorts({ nodes: 2, ranges, before });
   await moved.release();
   assert.deepEqual(moved.ports, [{ api: FIRST + 10, peer: FIRST + 20 }, { api: FIRST + 11, peer: FIRST + 21 }]);
+  const back = await choosePorts({ nodes: 1, ranges, before: moved.ports.slice(0, 1) });
+  await back.release();
+  assert.deepEqual(back.ports, before.slice(0, 1), "it comes back as soon as it can");
   await occupy(t, FIRST + 21);
   await assert.rejects(choosePorts({ nodes: 2, ranges, before }), /^PawlError: --data-dir: .* need that port to reach each other/);
 });
@@ -89,7 +93,7 @@ test("a command that names a file here runs here on `pawl dev`, and gets a warni
   const script = `./${relative(".", import.meta.filename)}`;
   const added = async (env: Record<string, string>, ...argv: string[]): Promise<readonly [unknown, string]> => {
     const { stderr } = await ranWith(["job", "add", "--", ...argv], { env });
-    return [(server.asked.at(-1)?.body as { payload: { cwd?: string } }).payload.cwd, stderr];
+    return [recordOf(recordOf(server.asked.at(-1)?.body)["payload"])["cwd"], stderr];
   };
   for (const argv of [[script], ["node", script]]) assert.equal((await added(dev, ...argv))[0], process.cwd());
   assert.deepEqual(await added(dev, import.meta.filename, "hello"), [undefined, ""]);

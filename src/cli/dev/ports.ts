@@ -31,23 +31,28 @@ const ANY = 0;
 /** Throws PawlError("config") if a port that can't be replaced is taken. */
 export async function choosePorts({ nodes, port, before, ranges = RANGES }: PortWishes): Promise<ChosenPorts> {
   const from = (first: number): number[] => Array.from({ length: nodes }, (_, at) => (first === ANY ? ANY : first + at));
-  const usual = [...(before === undefined ? [] : [before.map(({ api }) => api)]), ...ranges.map(from), from(ANY)];
+  // Data that was moved to a later range comes back to the first one. Ports outside the ranges may be known to somebody's scripts.
+  const kept = before === undefined || ranges.includes(before[0]?.api ?? ANY) ? [] : [before.map(({ api }) => api)];
+  const usual = [...kept, ...ranges.map(from), from(ANY)];
   const candidates = port === undefined ? usual : [from(port)];
   let failure: unknown;
   for (const wanted of candidates) {
     const [first = ANY] = wanted;
-    const apis = await listenOnAll([...wanted, ...(ranges.includes(first) ? [first + RANGE_SIZE - 1] : [])]).catch((error: unknown) => {
+    // The claim comes first: to probe a range that is claimed could take a port just when its node wants it.
+    const claims = port === undefined && ranges.includes(first) ? [first + RANGE_SIZE - 1] : [];
+    const held = await listenOnAll([...claims, ...wanted]).catch((error: unknown) => {
       failure = error;
     });
-    if (apis === undefined) continue;
+    if (held === undefined) continue;
+    const apis = held.slice(claims.length);
     const peers = await listenOnAll(before?.map(({ peer }) => peer) ?? from(ANY)).catch(async (error: unknown) => {
-      await closeAll(apis);
+      await closeAll(held);
       const need = "the nodes in this folder need that port to reach each other; stop what uses it, or use another folder";
       throw new PawlError("config", `--data-dir: ${messageOf(error)}; ${need}`, { cause: error });
     });
     const ports = peers.map((peer, at) => ({ api: portOf(apis[at] as Server), peer: portOf(peer) }));
-    await closeAll([...apis.slice(0, nodes), ...peers]);
-    return { ports, taken: failure === undefined ? undefined : candidates[0], release: () => closeAll(apis.slice(nodes)) };
+    await closeAll([...apis, ...peers]);
+    return { ports, taken: failure === undefined ? undefined : candidates[0], release: () => closeAll(held.slice(0, claims.length)) };
   }
   throw new PawlError("config", `--port: ${messageOf(failure)}; choose another one`, { cause: failure });
 }
