@@ -4,9 +4,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import type { Client } from "../../src/client/index.ts";
 import { startWorker } from "../../src/workernode.ts";
 import { sized } from "../support/depth.ts";
-import { layOut, TOKEN } from "../support/processes.ts";
+import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage, pageWithoutBrowser } from "./browsing.ts";
 import type { Page } from "./browsing.ts";
 import { awaitRun } from "./chain.ts";
@@ -34,7 +35,7 @@ async function pageInBrowser(t: TestContext, chromium: string, api: string): Pro
 }
 
 async function mainPaths(t: TestContext, chromium?: string): Promise<void> {
-  const { nodes, client } = await layOut(t, ["node-a"], SETTINGS);
+  const { nodes, client } = await layOut(t, ["node-a"], `${SETTINGS}[email]\ninbox = "inbox"\n`);
   for (const node of nodes) node.start();
   await nodes[0]?.ready();
   const found = await submitHostile(client);
@@ -54,6 +55,17 @@ async function mainPaths(t: TestContext, chromium?: string): Promise<void> {
   await decide(page, found.failed);
   await awaitRun(page, client);
   await tell(page);
+  await readMail(page, client);
+}
+
+async function readMail(page: Page, client: Client): Promise<void> {
+  const payload = { to: "ops@example.com", subject: "A mail <img src=x>", text: "<script>its text</script>" };
+  await client.jobs.submit({ job_type: "email", payload, schedule_time: new Date().toISOString() });
+  await until("the mail is there", 20_000, async () => (await client.inbox.list()).some(({ subject }) => subject === payload.subject));
+  await page.press("Inbox");
+  await page.press("A mail <img");
+  await page.sees(/<script>its text<\/script>/);
+  await staysText(page, "/inbox");
 }
 
 /** A worker that takes nothing that the others wait for. It is there once the cluster takes workers. */
