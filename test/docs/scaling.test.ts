@@ -18,6 +18,7 @@ test("KEDA finds a number where the manual says", async () => {
   const given = (name: string): string => new RegExp(`^ +${name}: "(.*)"$`, "m").exec(yaml)?.[1] ?? assert.fail(name);
   const { pathname, search } = new URL(given("url"));
   assert.equal(given("authMode"), "bearer");
+  assert.match(yaml, /^ +- parameter: ca$/m, "the nodes' certificates come from the cluster's own authority");
   const { api, backend } = await face();
   const answer = await api.inject({ url: pathname + search, headers: { authorization: `Bearer ${TOKEN}` } });
   const value = (answer.json() as Record<string, unknown>)[given("valueLocation")];
