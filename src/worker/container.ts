@@ -109,7 +109,8 @@ class Containers {
         }),
         // As much with swap as without: none.
         ...(bytes !== undefined && { Memory: bytes, MemorySwap: bytes }),
-        ...(cpu !== undefined && { NanoCpus: Math.round(cpu * 1e9) }),
+        // The kernel's smallest quota is a hundredth of a processor; engines refuse less.
+        ...(cpu !== undefined && { NanoCpus: Math.round(Math.max(cpu, 0.01) * 1e9) }),
       },
     };
   }

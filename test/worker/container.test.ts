@@ -321,3 +321,20 @@ test("where nobody answers that is said, and the socket is looked for in the usu
   assert.equal(usualSocket({ XDG_RUNTIME_DIR: "/run/user/7" }, (path) => path === own), own);
   assert.equal(usualSocket({}, () => false), "/var/run/docker.sock");
 });
+
+test("an engine that has dropped the usual API is asked in its oldest", async () => {
+  const engine = await new FakeEngine().open();
+  closings.push(() => engine.close());
+  engine.oldestApi = "1.47";
+  const { errorOf } = await started([], folderOf(), engine);
+  assert.equal(await errorOf({ command: ["say", "out", "err"] }), "done");
+  assert.deepEqual(new Set(engine.asked.map((asked) => asked.split(" ")[0])), new Set(["v1.47"]));
+});
+
+test("less than a hundredth of a processor is rounded up to what an engine accepts", async () => {
+  const { engine, errorOf } = await started();
+  let body: unknown;
+  engine.begun = (container) => (body = container.body);
+  assert.equal(await errorOf({ command: ["say", "out", "err"], cpu: 0.001 }), "done");
+  assert.equal((body as { HostConfig: { NanoCpus: number } }).HostConfig.NanoCpus, 1e7);
+});

@@ -83,6 +83,7 @@ export class FakeEngine {
   /** Called before a container is made. */
   creating: (name: string, labels: Body["Labels"]) => void = () => undefined;
   network = "bridge";
+  oldestApi = "1.24";
   private made = 0;
   private readonly folder = mkdtempSync(join(tmpdir(), "engine-"));
   private readonly server: http.Server;
@@ -125,6 +126,8 @@ export class FakeEngine {
     };
     const what = `${request.method} ${path.join("/")}`;
     if (version === "_ping") return say(200, "OK");
+    if (version === "version") return say(200, { ApiVersion: "1.51", MinAPIVersion: this.oldestApi });
+    if (version < `v${this.oldestApi}`) return say(400, { message: `client version ${version} is too old` });
     this.asked.push(`${version} ${what}`);
     if (what === "POST images/create") return this.pull(query, request, response, say);
     if (what === "GET containers/json") return say(200, this.listed());

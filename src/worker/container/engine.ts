@@ -8,8 +8,8 @@ import type { Dispatcher } from "undici";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
-/** The newest API that this speaks. An older engine is spoken to in its own; all know what is used here. */
-const API_MINOR_MAX = 44;
+/** The API that this was written for. An older engine gets its newest, and one that has dropped this API gets its oldest. */
+const API_MINOR_USUAL = 44;
 const API_MINOR_MIN = 40;
 
 /** What the engine says when it does not do what it was asked for. */
@@ -50,13 +50,19 @@ export class Engine {
       return await this.bounded(limits.engineHelloMs, async (signal) => {
         const { statusCode, headers, body } = await this.send("/_ping", { signal });
         await body.dump();
-        const minor = Number(/^1\.(\d+)$/.exec(String(headers["api-version"] ?? ""))?.[1] ?? API_MINOR_MIN);
-        this.version = `/v1.${Math.min(minor, API_MINOR_MAX)}`;
+        const minor = minorOf(headers["api-version"]);
+        this.version = `/v1.${minor <= API_MINOR_USUAL ? minor : Math.max(API_MINOR_USUAL, await this.oldestMinor(signal))}`;
         return statusCode === 200 && minor >= API_MINOR_MIN;
       });
     } catch {
       return false;
     }
+  }
+
+  private async oldestMinor(signal: AbortSignal): Promise<number> {
+    const text = await textOf((await this.send("/version", { signal })).body);
+    // A proxy in front of the socket may refuse this path with any text.
+    return minorOf(/"MinAPIVersion"\s*:\s*"([^"]*)"/.exec(text)?.[1]);
   }
 
   /** An answer of a moment, as JSON; undefined for an empty one. Throws EngineError, or what undici throws. */
@@ -112,6 +118,10 @@ export class Engine {
       timer.cancel();
     }
   }
+}
+
+function minorOf(version: string | readonly string[] | undefined): number {
+  return Number(/^1\.(\d+)$/.exec(String(version))?.[1] ?? API_MINOR_MIN);
 }
 
 /** Gives each piece to `take`, to the end of the answer. */
