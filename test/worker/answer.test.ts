@@ -23,12 +23,16 @@ test("Retry-After: seconds, or a date of any of the three forms, by the target's
   for (const [headers, waitMs] of cases) assert.equal(askedWaitMs(headers, NOON), waitMs, JSON.stringify(headers));
 });
 
-test("an unexpected status is named for what it is, and tells nothing of a URL but the host", () => {
+test("an unexpected status is named for what it is, and shows nothing of a URL that may be a token", () => {
   const request = parseRequest({ url: "https://a.example/hook/s3cret?key=s3cret" });
   const cases: [status: number, location: string | undefined, text: string][] = [
-    [302, "https://b.example:8443/s3cret?s3cret#s3cret", ": redirects are not followed (to https://b.example:8443)"],
-    [308, "/s3cret", ": redirects are not followed (to https://a.example)"],
-    [307, "//u:s3cret@c.example/", ": redirects are not followed (to https://c.example)"],
+    [302, "https://b.example:8443/s3cret?s3cret#s3cret", ": redirects are not followed (to https://b.example:8443/***)"],
+    [308, "/s3cret", ": redirects are not followed (to https://a.example/***)"],
+    [301, "/report/", ": redirects are not followed (to https://a.example/report/)"],
+    [302, "/v2/daily-report/9f86d081884c/Login.aspx", ": redirects are not followed (to https://a.example/v2/daily-report/***/Login.aspx)"],
+    [301, "http://a.example/hook/s3cret", ": redirects are not followed (to http://a.example)"],
+    [302, "/a".repeat(60), `: redirects are not followed (to https://a.example${"/a".repeat(50)}...)`],
+    [307, "//u:s3cret@c.example/", ": redirects are not followed (to https://c.example/)"],
     [301, "app://s3cret/", ": redirects are not followed"], [303, undefined, ": redirects are not followed"],
     [301, "http://[s3cret", ": redirects are not followed"],
     [304, undefined, ": nothing has changed for the conditions in payload.headers"], [300, "/s3cret", ""], [500, "/s3cret", ""],

@@ -134,10 +134,10 @@ test("the status decides: 200-299, or what is expected", async () => {
   }
 });
 
-test("a redirect is not followed: it is a failure that tells the host alone, or the end that was expected (H1)", async () => {
+test("a redirect is not followed: it is a failure that names the place without its query, or the end that was expected (H1)", async () => {
   const target = await rawServer(OK);
-  const { url, seen } = await rawServer(`HTTP/1.1 302 Found\r\nlocation: ${target.url}/secret?token=1\r\ncontent-length: 0\r\n\r\n`);
-  assert.equal((await run({ url })).error, `HTTP 302, expected 200-299: redirects are not followed (to ${target.url})`);
+  const { url, seen } = await rawServer(`HTTP/1.1 302 Found\r\nlocation: ${target.url}/report/?token=1\r\ncontent-length: 0\r\n\r\n`);
+  assert.equal((await run({ url })).error, `HTTP 302, expected 200-299: redirects are not followed (to ${target.url}/report/)`);
   assert.equal((await run({ url, expected_status: 302 })).error, undefined);
   assert.deepEqual([target.seen.length, seen.join("").match(/GET/g)?.length], [0, 2]);
 });

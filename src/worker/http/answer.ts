@@ -1,6 +1,6 @@
 // Owns: what the answer of a target means: whether its status is as expected, what it says about the next attempt, and its text for the
 // output. Reading it is http.ts's business.
-// - Of a Location only scheme and host are told: the rest may hold a token.
+// - A Location may hold a token, so only its scheme, its host and the plain words of its path are shown.
 // Grammar: RFC 9110, sections 8.3.2, 10.2.3 and 15.4.
 
 import { TextDecoder } from "node:util";
@@ -14,6 +14,9 @@ import type { HttpRequest } from "../request.ts";
 export type AnswerHeaders = Dispatcher.ResponseData["headers"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
+/** Up to four words, each perhaps with a short number: "daily-report", "v2", "Login.aspx". */
+const PLAIN_SEGMENT = /^(?:[A-Z]?[a-z]{0,14}\d{0,4})(?:[._-][A-Z]?[a-z]{0,14}\d{0,4}){0,3}$/;
+const PATH_SHOWN_CHARS = 100;
 
 /** The error text when the status is not as expected; undefined when it is. `waitMs`: what the target asks for, 0 for nothing. */
 export function statusError(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number): string | undefined {
@@ -40,8 +43,11 @@ function valueOf(headers: AnswerHeaders, name: string): string {
 
 function placeOf(location: string, from: URL): string | undefined {
   if (location === "" || !URL.canParse(location, from.href)) return undefined;
-  const { origin } = new URL(location, from.href);
-  return origin === "null" ? undefined : origin;
+  const { origin, pathname } = new URL(location, from.href);
+  if (origin === "null") return undefined;
+  if (pathname === from.pathname) return origin;
+  const path = pathname.split("/").map((segment) => (PLAIN_SEGMENT.test(segment) ? segment : "***")).join("/");
+  return origin + (path.length > PATH_SHOWN_CHARS ? `${path.slice(0, PATH_SHOWN_CHARS)}...` : path);
 }
 
 /**
