@@ -12,6 +12,7 @@ import { policyFields, propertyFields, valuesOf } from "../definition/table.ts";
 import type { FieldValues } from "../definition/table.ts";
 import { usualOverlap } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
+import { isEncoding } from "../worker/decoding.ts";
 import { changedNeeds, containerNeeds } from "./containerneeds.ts";
 import { afterOf, alertOf, checkUnchanged } from "./following.ts";
 import type { WholeChange } from "./mergechange.ts";
@@ -37,6 +38,7 @@ export function jobSpecOf(body: NewJobBody, known: Known, nowMs: number, jobId =
   if (schedule === undefined) throw refused("schedule_time", "a job needs schedule_time, schedule, depends_on or alert");
   checkMisfire(body.misfire, schedule);
   requireType(body.job_type, known);
+  checkEncoding(body.output_encoding);
   if (schedule.kind === "at") checkOwnLimit(body.max_concurrent, body.concurrency_key);
   const payload = payloadOf(body.payload ?? null);
   known.validatePayload(body.job_type, payload, schedule.kind === "alert");
@@ -102,6 +104,7 @@ export function jobPatchOf(
   const { job_id: _, revision: __, ...named } = change;
   if (Object.keys(named).length === 0) throw new PawlError("invalid", "the body names nothing to change");
   if (change.job_type !== undefined) requireType(change.job_type, known);
+  checkEncoding(change.output_encoding);
   if (change.depends_on !== undefined) checkUnchanged(change.depends_on, present?.schedule);
   if (change.alert === null && present?.schedule.kind === "alert") throw refused("alert", "an alert needs one; DELETE ends the job");
   const schedule = whenOf({ ...change, depends_on: undefined }, jobId, nowMs);
@@ -118,6 +121,12 @@ export function jobPatchOf(
   };
   const payload = change.payload === undefined ? undefined : payloadOf(change.payload);
   return parseFields(propertyFields, change, { schedule, class: changed, payload });
+}
+
+function checkEncoding(name: string | null | undefined): void {
+  if (!name || isEncoding(name)) return;
+  const known = "use a name like latin1, windows-1251, iso-8859-2, shift_jis, gbk or utf-16le";
+  throw refused("output_encoding", `unknown encoding ${JSON.stringify(name)}; ${known}`, "unprocessable");
 }
 
 function requireType(jobType: string, known: Known): void {

@@ -137,4 +137,9 @@ export const propertyRows = {
     key: "owner", kind: "text", schema: { maxLength: 128, description: "Whom to ask about the job" }, optional: true, since: 3,
     flag: "--owner <text>", help: "whom to ask about it; shown in lists and alerts",
   },
+  output_encoding: {
+    key: "outputEncoding", kind: "text", optional: true, otherwise: "UTF-8", since: 3,
+    schema: { maxLength: 32, description: "What its command writes to stdout and stderr, like latin1 or shift_jis" },
+    flag: "--output-encoding <name>", help: "the encoding of its command's output, like latin1", see: "running.md#output",
+  },
 } as const satisfies FieldRows;

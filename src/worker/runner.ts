@@ -15,6 +15,7 @@
 import type { System, Timer } from "../system.ts";
 import { latenessOf, withoutFindings } from "./briefing.ts";
 import type { Investigate } from "./briefing.ts";
+import { DecodedOutput } from "./decoding.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { SendCheckpoint } from "./checkpoints.ts";
 import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
@@ -329,12 +330,26 @@ export class Runner {
     });
   }
 
-  private call(executor: Executor, context: RunContext, { secrets, namespace = "" }: StartDetails): Promise<RunOutcome> | RunOutcome {
-    if (secrets === undefined) return called(executor, context);
+  /** Output in another encoding is masked before and after decoding: a command may print a secret as it got it, or in that encoding. */
+  private call(executor: Executor, context: RunContext, details: StartDetails): Promise<RunOutcome> | RunOutcome {
+    const run = (given: RunContext): Promise<RunOutcome> | RunOutcome => this.masking(given, details, (inner) => called(executor, inner));
+    const { outputEncoding } = details;
+    if (outputEncoding === undefined) return run(context);
+    return this.masking(context, details, (outer) => {
+      const output = new DecodedOutput(outputEncoding, outer.output);
+      return finished(run({ ...outer, output }), (outcome) => {
+        output.end();
+        return outcome;
+      });
+    });
+  }
+
+  private masking(
+    context: RunContext, { secrets, namespace = "" }: StartDetails, run: (context: RunContext) => Promise<RunOutcome> | RunOutcome,
+  ): Promise<RunOutcome> | RunOutcome {
+    if (secrets === undefined) return run(context);
     const opened = new OpenedSecrets({ namespace, sealed: secrets }, this.options.vault, context.output);
-    const answer = called(executor, { ...context, secretOf: opened.secretOf, output: opened.output });
-    if (!(answer instanceof Promise)) return opened.masked(answer);
-    return answer.catch(failureOf).then((outcome) => opened.masked(outcome));
+    return finished(run({ ...context, secretOf: opened.secretOf, output: opened.output }), (outcome) => opened.masked(outcome));
   }
 
   /** Wakes at the deadline, or when it may have been silent for too long; looks at the clock, because a timer may be cut short. */
@@ -442,6 +457,10 @@ function called(executor: Executor, context: RunContext): Promise<RunOutcome> | 
   } catch (error) {
     return failureOf(error);
   }
+}
+
+function finished(answer: Promise<RunOutcome> | RunOutcome, last: (outcome: RunOutcome) => RunOutcome): Promise<RunOutcome> | RunOutcome {
+  return answer instanceof Promise ? answer.catch(failureOf).then(last) : last(answer);
 }
 
 function failureOf(error: unknown): RunOutcome {

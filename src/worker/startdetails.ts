@@ -23,6 +23,7 @@ export type StartDetails = {
   readonly heartbeatMs?: number;
   /** What it gives back is kept. */
   readonly keepsResult?: boolean;
+  readonly outputEncoding?: string;
   /** Of a job that runs after others: the executions that it follows, in the order in which its job names their jobs. */
   readonly upstream?: readonly UpstreamRun[];
   /** Of an alert: what it tells. */
@@ -108,7 +109,8 @@ export function detailsOf(columns: DetailColumns, i: number, sequence: number): 
   const space = about.secrets === undefined ? {} : { namespace: spec.namespace };
   const alive = spec.class.heartbeatMs === undefined ? {} : { heartbeatMs: spec.class.heartbeatMs };
   const kept = spec.keepsResult ? { keepsResult: true } : {};
+  const encoded = spec.outputEncoding ? { outputEncoding: spec.outputEncoding } : {};
   const every = spec.schedule.kind === "alert" ? { everyMs: spec.schedule.everyMs } : {};
   const own = { jobId, executionId: executionId(columns.idSpace, sequence), payload: spec.payload, deliverOnce };
-  return { ...own, ...most, ...alive, ...kept, ...every, ...space, ...about };
+  return { ...own, ...most, ...alive, ...kept, ...encoded, ...every, ...space, ...about };
 }

@@ -103,8 +103,8 @@ export type Start = {
 function detailsFor(starts: readonly Start[]): DetailColumns {
   const writer = new DetailsWriter(starts.length);
   for (const { details } of starts) {
-    const { jobId = "job", payload = null, deliverOnce = false, secrets, checkpoint, heartbeatMs, news } = details ?? {};
-    const of = spec(at(0), { delivery: deliverOnce ? "at_most_once" : "at_least_once", heartbeatMs }, { payload });
+    const { jobId = "job", payload = null, deliverOnce = false, secrets, checkpoint, heartbeatMs, news, outputEncoding } = details ?? {};
+    const of = spec(at(0), { delivery: deliverOnce ? "at_most_once" : "at_least_once", heartbeatMs }, { payload, outputEncoding });
     const about = (secrets ?? checkpoint ?? news) && JSON.stringify({ secrets, checkpoint, news });
     writer.add(details && { jobId, specJson: specBytes(of) }, about);
   }
