@@ -138,8 +138,14 @@ function What({ fields, change }: { readonly fields: Fields; readonly change: Ch
           />
         </label>
       )}
+      {type === "shell" || type === "container" ? <Encoding fields={fields} change={change} /> : null}
     </>
   );
+}
+
+function Encoding({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+  const set = (text: string): void => change({ output_encoding: text || undefined });
+  return <Text label="Output encoding" field="output_encoding" hint="UTF-8" value={textIn(fields, "output_encoding")} set={set} />;
 }
 
 function Headers({ payload, change }: { readonly payload: unknown; readonly change: Change }) {
