@@ -458,7 +458,8 @@ export class Host {
   private async answerTo(query: Query, core: Assembled): Promise<Answer> {
     const { options, certificateOf } = this.parts;
     const versionOf = (id: string): string | undefined => (id === options.node ? options.version : this.peers.identityOf(id)?.version);
-    if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf);
+    const isMember = (id: string): boolean => core.replica.raft.membership().membership.places.has(id);
+    if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf, isMember);
     const known = { clusterId: this.clusterId, versionOf, certificateOf, figures: await figuresFor(query, core, this.waits) };
     const { isRemoved } = this.peers;
     return { kind: "cluster", cluster: clusterView(core.replica, options, { ...known, isRemoved }) };

@@ -41,6 +41,7 @@ export async function figuresFor(query: Asked<"cluster">, core: Core, leader: Le
 /** What is not of the cluster itself, some of it by the leader's word. */
 export async function answerFor(
   query: Exclude<Query, { readonly kind: "cluster" }>, core: Core, leader: Leader, versionOf: (id: string) => string | undefined,
+  isMember: (id: string) => boolean = () => true,
 ): Promise<Answer> {
   const { queries, replica: { state } } = core;
   if (query.kind === "queues") return { kind: "queues", page: await queuesFor(query, core, leader) };
@@ -49,7 +50,9 @@ export async function answerFor(
   if (answer.kind !== "nodes") return answer;
   const hasWorkers = state.nodes.rows.some(({ session, worker }) => session !== 0 && worker !== undefined);
   const { leaving = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
-  const nodes = answer.nodes.map((node): NodeView => {
+  // The state keeps the row of a removed member, because history names it.
+  const present = answer.nodes.filter(({ nodeId, kind, state: now }) => now !== "down" || kind === "worker" || isMember(nodeId));
+  const nodes = present.map((node): NodeView => {
     const version = node.version ?? versionOf(node.nodeId);
     return { ...node, version, state: node.state !== "down" && leaving.includes(node.nodeId) ? "leaving" : node.state };
   });

@@ -58,4 +58,5 @@ test("a node joins, votes, leads, starts again, is wiped and refused, and is rem
   assert.equal(await pawl("remove", "d"), "d is no member any more; stop it if it still runs");
   const left = (await cluster.client.cluster.status()).members;
   assert.deepEqual(left.map(({ id, role }) => `${id} ${role === "learner"}`), ["a false", "b false", "c false"]);
+  await until("d is not listed", 30_000, async () => (await cluster.client.nodes.list()).every(({ node_id: id }) => id !== "d"));
 });
