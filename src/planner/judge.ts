@@ -248,6 +248,13 @@ class Judgement {
     return { book: "access", action: sealed === undefined ? "secret.delete" : "secret.put", target: name, namespace };
   }
 
+  /** A user's own token that names no grants stores `admin@*`, which its user's grants narrow down. Older state versions log that text. */
+  private grantsOf(row: PrincipalFields | undefined): readonly string[] {
+    const { version, principals } = this.state;
+    const isUnlimited = version >= 3 && row?.owner !== undefined && row.grants.join() === "admin@*";
+    return (isUnlimited ? principals.rows.get(row.owner) : row)?.grants ?? [];
+  }
+
   private ofPrincipal({ name, number, value }: Extract<Plannable, { kind: "principal" }>): AuditTold {
     const before = this.state.principals.rows.get(number);
     const grants = [...(before?.grants ?? []), ...(value?.grants ?? [])];
@@ -255,9 +262,9 @@ class Judgement {
     if (lacking !== undefined) throw new PawlError("forbidden", `${this.name} cannot grant ${lacking}: nobody grants what he lacks`);
     if (grants.length === 0) this.need("access:admin", "*");
     const kind = before?.kind ?? value?.kind ?? "user";
-    const [was, is] = [before?.grants ?? [], value?.grants ?? []];
+    const [was, is] = [this.grantsOf(before), this.grantsOf(value)];
     const change = was.join() === is.join() ? {} : { change: { grants: [was, is] } as const };
-    const spaces = new Set(grants.map((grant) => grantIn(grant)?.namespace));
+    const spaces = new Set([...was, ...is].map((grant) => grantIn(grant)?.namespace));
     const [space = "*"] = spaces;
     const namespace = spaces.size === 1 && space !== "*" ? { namespace: space } : {};
     return { book: "access", action: `${kind}.${doneTo(before, value)}`, target: name, ...namespace, ...change };

@@ -17,6 +17,11 @@ export const access: readonly Mutant[] = [
     find: "new Rights(row.grants, ...(owner === undefined ? [] : [owner.grants]))",
     put: "new Rights(row.grants)",
   }),
+  mutant("H19c", "an own token is logged as admin of everything", judging, {
+    file: "src/planner/judge.ts",
+    find: "isUnlimited ? principals.rows.get(row.owner) : row",
+    put: "row",
+  }),
   mutant("H19b", "who repeats a change that was made is told that he may not", judging, {
     file: "src/planner/judge.ts",
     find: "number === 0 || isRepeated ? everything",

@@ -260,3 +260,18 @@ test("nobody makes, widens or redirects an alert about jobs that they can't see"
   assert.equal(cluster.ask(ours, { kind: "update", jobId: "all", patch: { payload: {} } }), refusal);
   assert.equal(cluster.ask(ours, { kind: "update", jobId: "own", patch: { payload: {} } }), "updated");
 });
+
+test("an own token that names no grants is logged with its user's grants, once every member is new enough", () => {
+  const cluster = new Cluster();
+  const owner = cluster.grant("ann", "viewer@a");
+  const made = (name: string): unknown => {
+    cluster.ask(0, { kind: "principal", name, number: 0, from: 0, value: { kind: "token", name, grants: ["admin@*"], owner } });
+    const { change, namespace } = cluster.records("access").at(-1) ?? assert.fail();
+    return [change, namespace];
+  };
+  assert.deepEqual(made("ann:old"), [{ grants: [[], ["admin@*"]] }, undefined]);
+  cluster.machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  assert.deepEqual(made("ann:new"), [{ grants: [[], ["viewer@a"]] }, "a"]);
+  cluster.revoke(cluster.machine.state.principals.last);
+  assert.deepEqual(cluster.records("access").at(-1)?.change, { grants: [["viewer@a"], []] });
+});
