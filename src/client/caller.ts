@@ -7,7 +7,9 @@ import type { ErrorCode } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { failureOf } from "./failure.ts";
-import { TransportError } from "./transport.ts";
+import { staleAnswerOf, stalePathOf } from "./stalereads.ts";
+import type { StaleReads } from "./stalereads.ts";
+import { TransportError, isUnreachable } from "./transport.ts";
 import type { Transport, TransportResponse } from "./transport.ts";
 
 export type ClientCall = {
@@ -29,6 +31,7 @@ export type CallerOptions = {
   readonly token: string;
   readonly transport: Transport;
   readonly system: System;
+  readonly stale?: StaleReads | undefined;
 };
 
 /** Returns a PawlError for a refusal that is said within an answer: it counts like one that is said by its status. */
@@ -52,14 +55,38 @@ export class Caller {
 
   /** What `read` makes of the first successful answer. Throws a PawlError, whose outcome says whether a change may have happened. */
   async run<T>(call: ClientCall, read: Read<T>): Promise<T> {
+    const { stale } = this.options;
+    const path = stale === undefined || call.method !== "GET" ? undefined : stalePathOf(call.path);
+    if (stale === undefined || path === undefined) return this.tryAll(call, read);
+    try {
+      if (!stale.isWanted()) return await this.tryAll(call, read);
+    } catch (error) {
+      if (!(error instanceof PawlError && error.code === "no_quorum" && stale.fallBack())) throw error;
+    }
+    return this.tryAll({ ...call, path }, (response) => {
+      const answer = staleAnswerOf(response);
+      if (answer !== undefined) stale.received(answer);
+      return read(response);
+    });
+  }
+
+  /** Tries every server at least once. Throws the failure that says most, and starts the next call at the server that it came from. */
+  private async tryAll<T>(call: ClientCall, read: Read<T>): Promise<T> {
+    const triesMax = Math.max(limits.clientTriesMax, this.options.servers.length);
     const key = call.change === true ? (call.idempotencyKey ?? this.newKey()) : undefined;
     let maybeDone = false;
+    let best: { readonly failure: PawlError; readonly turn: number } | undefined;
     for (let tried = 1; ; tried++) {
+      const { turn } = this;
       const result = await this.tryOnce(call, key, read);
       if (!(result instanceof PawlError)) return result;
       maybeDone ||= call.change === true && result.outcome === "unknown";
-      const again = tried < limits.clientTriesMax && worthRetrying.has(result.code) && call.signal?.aborted !== true;
-      if (!again) throw maybeDone ? asUnknown(result) : result;
+      const isFinal = !worthRetrying.has(result.code) || call.signal?.aborted === true;
+      if (best === undefined || isFinal || weightOf(result) >= weightOf(best.failure)) best = { failure: result, turn };
+      if (isFinal || tried >= triesMax) {
+        this.turn = best.turn;
+        throw maybeDone ? asUnknown(best.failure) : best.failure;
+      }
       this.turn++;
       // Another server at once; when all had their turn, a little later.
       if (tried >= this.options.servers.length) await this.pause(tried - this.options.servers.length);
@@ -110,6 +137,12 @@ function jsonOf(value: unknown): string {
   if (bytes <= limits.bodyMaxBytes) return text;
   const kept = `of a payload at most ${limits.payloadMaxBytes} are kept`;
   throw new PawlError("too_large", `the body would have ${bytes} bytes, at most ${limits.bodyMaxBytes} are taken, and ${kept}`);
+}
+
+/** How much a failure says, from no connection over a broken one and a bare "unavailable" to a node's own reason. */
+function weightOf({ code, cause }: PawlError): number {
+  if (cause instanceof TransportError) return isUnreachable(cause) ? 0 : 1;
+  return code === "unavailable" ? 2 : 3;
 }
 
 function asUnknown(error: PawlError): PawlError {

@@ -17,6 +17,7 @@ import { inboxCalls } from "./inbox.ts";
 import { nodeCalls } from "./nodes.ts";
 import { operationCalls } from "./operations.ts";
 import type { Backfill, Operation } from "./operations.ts";
+import type { StaleReads } from "./stalereads.ts";
 import { TransportError, networkTransport } from "./transport.ts";
 import { upstreamsFirst } from "./upstreamsfirst.ts";
 import type { Transport } from "./transport.ts";
@@ -41,6 +42,8 @@ export type ClientOptions = {
   /** Replaces the network, for embedded nodes. */
   readonly transport?: Transport | undefined;
   readonly system?: System | undefined;
+  /** Accepts stale answers for all reads, always or when there is no majority. */
+  readonly stale?: StaleReads | undefined;
 };
 
 export type EventOptions = {
@@ -55,7 +58,7 @@ export function createClient(options: ClientOptions) {
   const servers = options.servers ?? (options.server === undefined ? [] : [options.server]);
   if (servers.length === 0) throw new PawlError("config", "a client needs a server");
   const transport = options.transport ?? networkTransport(options.ca);
-  const caller = new Caller({ servers, token: options.token, transport, system: options.system ?? realSystem });
+  const caller = new Caller({ servers, token: options.token, transport, system: options.system ?? realSystem, stale: options.stale });
   const json = <T>(call: ClientCall): Promise<T> => caller.run(call, async (response) => parsed<T>(await textOf(response)));
   return {
     jobs: jobCalls(caller, json),

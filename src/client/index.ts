@@ -14,6 +14,7 @@ export type { ClientCall } from "./caller.ts";
 export type { ListedMail, Mail } from "./inbox.ts";
 export type { Demand, DemandOptions, Node, NodeState } from "./nodes.ts";
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
+export type { StaleAnswer, StaleReads } from "./stalereads.ts";
 export { TransportError } from "./transport.ts";
 export type { Transport, TransportRequest, TransportResponse } from "./transport.ts";
 export type { FollowedOutput, Output } from "./outputs.ts";

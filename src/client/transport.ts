@@ -39,9 +39,18 @@ export class TransportError extends Error {
   }
 }
 
+const UNREACHABLE: ReadonlySet<string> = new Set([
+  "ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "ENETUNREACH", "EADDRNOTAVAIL", "UND_ERR_CONNECT_TIMEOUT",
+]);
+
+/** Whether nobody was there at all. */
+export function isUnreachable({ cause }: TransportError): boolean {
+  return UNREACHABLE.has(codeOf(cause));
+}
+
 /** Failures before a connection stands: nothing was sent. */
 const NOT_SENT: ReadonlySet<string> = new Set([
-  "ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "ENETUNREACH", "EADDRNOTAVAIL", "UND_ERR_CONNECT_TIMEOUT",
+  ...UNREACHABLE,
   "DEPTH_ZERO_SELF_SIGNED_CERT", "SELF_SIGNED_CERT_IN_CHAIN", "UNABLE_TO_VERIFY_LEAF_SIGNATURE", "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
   "CERT_HAS_EXPIRED", "ERR_TLS_CERT_ALTNAME_INVALID", "UND_ERR_INVALID_ARG",
 ]);

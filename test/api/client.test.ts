@@ -203,7 +203,7 @@ test("the outcome of a change that may have happened stays unknown (C1, C3)", as
     [[unreached(), unreached(), unreached(), unreached()], "unavailable", "rejected", 4],
     [[lost(), unreached(), unreached(), unreached()], "unavailable", "unknown", 4],
     [[lost(), problem(409, "exists", "rejected")], "exists", "unknown", 2],
-    [[problem(504, "timeout", "unknown"), problem(429, "overloaded", "rejected"), unreached(), unreached()], "unavailable", "unknown", 4],
+    [[problem(504, "timeout", "unknown"), problem(429, "overloaded", "rejected"), unreached(), unreached()], "overloaded", "unknown", 4],
     [[problem(503, "no_quorum", "rejected"), unreached(), unreached(), problem(503, "no_quorum", "rejected")], "no_quorum", "rejected", 4],
     [[{ status: 502, body: "<html>" }, unreached(), unreached(), unreached()], "unavailable", "unknown", 4],
     [[{ status: 500, body: '{"code":"internal","detail":"x","outcome":"unknown"}' }], "io", "unknown", 1],
