@@ -272,7 +272,7 @@ export const operation = Type.Object({
   began_by: text, began_at: instant, ended_at: orNull(instant),
   done: Type.Integer({ minimum: 0, description: "Jobs that were changed; of a dry run those that would be" }),
   refused: count,
-  left: Type.Integer({ minimum: 0, description: "Jobs that it has yet to look at, selected or not" }),
+  left: Type.Integer({ minimum: 0, description: "Jobs that it has yet to look at, selected or not; no more than the caller can see" }),
   refusals: Type.Array(Type.Object({ job_id: text, code: text, message: text }), { description: "The first ten" }),
   backfill: Type.Optional(Type.Object({ job_id: text, from: instant, to: instant, due_times: count, max_concurrent: count })),
 });
@@ -325,6 +325,7 @@ export const madeCode = Type.Object({ code: text, expires_at: instant });
 export const me = Type.Object({
   name: text,
   may: Type.Array(text, { description: "Permissions, each in one namespace at least; `grants` says in which" }),
+  may_everywhere: Type.Array(text, { description: "Those of them that count in all namespaces" }),
   grants: Type.Array(text),
   via: orNull(Type.String({ description: 'Like "login" or "token ci"; null for the admin' })),
   expires_at: orNull(instant),

@@ -39,7 +39,9 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       method: "GET", path: one, permission: "schedules:preview", reach: "any", change: false, summary: "One calendar with all its dates",
       query: readQuery, answers: { 200: answers.calendar },
       handle: async ({ param, query, origin }) => {
-        return { body: presentCalendar(await known(backend, param("calendar"), origin, query.consistency)) };
+        const name = param("calendar");
+        const { answer, headers } = await read(backend, origin, { kind: "calendars", name }, query.consistency);
+        return { body: presentCalendar(answer.calendars[0] ?? (await unknown(backend, name, origin))), headers };
       },
     }),
     route({
@@ -91,7 +93,10 @@ function checkDate(date: string, field: string): void {
 
 async function known(backend: Backend, name: string, reader: Reader, consistency?: Consistency): Promise<CalendarView> {
   const [calendar] = (await read(backend, reader, { kind: "calendars", name }, consistency)).answer.calendars;
-  if (calendar !== undefined) return calendar;
+  return calendar ?? unknown(backend, name, reader);
+}
+
+async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "calendars" }, "stale");
   const near = nearest(name, answer.calendars.map((each) => each.name));
   const way = near === undefined ? `\`pawl calendar import ${name} FILE.ics\` makes it` : `did you mean ${near}?`;

@@ -3,6 +3,7 @@
 import { PawlError } from "../base/errors.ts";
 import * as answers from "./answers.ts";
 import type { Requester } from "./access/callers.ts";
+import type { Consistency } from "../jobs/views.ts";
 import type { Backend, OutputPart } from "./backend.ts";
 import { changed } from "./changed.ts";
 import type { FollowedOutputs } from "./followoutput.ts";
@@ -73,8 +74,8 @@ export function executionRoutes(backend: Backend, followed: FollowedOutputs): re
       query: logsQuery, answers: { 200: answers.outputs },
       handle: async ({ param, header, query, caller }) => {
         const executionId = param("execution_id");
-        await checkMayRead(backend, executionId, caller);
-        if (query.follow === true) return follow(backend, followed, executionId);
+        await checkMayRead(backend, executionId, caller, query.consistency);
+        if (query.follow === true) return follow(backend, followed, executionId, query.consistency);
         return logs(backend, executionId, header("accept"));
       },
     }),
@@ -97,16 +98,17 @@ async function list(backend: Backend, { query, url, origin }: Call<unknown, Exec
 }
 
 /** Output is not in the state, so the core does not look at who reads it: the namespace is that of the job. */
-async function checkMayRead(backend: Backend, executionId: string, { number, rights }: Requester): Promise<void> {
+async function checkMayRead(backend: Backend, executionId: string, caller: Requester, consistency?: Consistency): Promise<void> {
+  const { number, rights } = caller;
   if (number === 0 || rights.where("logs:read") === undefined) return;
-  const { execution } = (await read(backend, "itself", { kind: "execution", executionId })).answer;
-  const job = execution && (await read(backend, "itself", { kind: "job", jobId: execution.jobId })).answer.job;
+  const { execution } = (await read(backend, "itself", { kind: "execution", executionId }, consistency)).answer;
+  const job = execution && (await read(backend, "itself", { kind: "job", jobId: execution.jobId }, consistency)).answer.job;
   if (job !== undefined && rights.may("logs:read", job.spec.namespace)) return;
   throw unknownOutput(executionId);
 }
 
-async function follow(backend: Backend, followed: FollowedOutputs, executionId: string): Promise<Result> {
-  const { answer } = await read(backend, "itself", { kind: "execution", executionId });
+async function follow(backend: Backend, followed: FollowedOutputs, executionId: string, consistency?: Consistency): Promise<Result> {
+  const { answer } = await read(backend, "itself", { kind: "execution", executionId }, consistency);
   if (answer.execution === undefined) throw unknownExecution(executionId);
   // A node that is away is named now: later nobody knows whether there is nothing new, or nobody to tell of it.
   await backend.logs(executionId);

@@ -39,7 +39,11 @@ export function operationRoutes(backend: Backend): readonly Route[] {
     route({
       method: "GET", path: one, permission: "jobs:read", reach: "list", change: false, summary: "How far an operation is",
       query: readQuery, answers: { 200: answers.operation },
-      handle: async ({ param, origin }) => ({ body: presentOperation(await known(backend, param("operation_id"), origin)) }),
+      handle: async ({ param, query, origin }) => {
+        const id = param("operation_id");
+        const { answer, headers } = await read(backend, origin, { kind: "operations", number: Number(id) }, query.consistency);
+        return { body: presentOperation(answer.operations[0] ?? unknown(id)), headers };
+      },
     }),
     route({
       method: "POST", path: `${one}/cancel`, permission: "jobs:trigger", reach: "any", change: true, audit: "command",
@@ -89,14 +93,16 @@ async function beginBackfill(backend: Backend, system: System, { body, param, or
   return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(await known(backend, id, "itself")) };
 }
 
-export async function known(backend: Backend, id: string, reader: Reader): Promise<OperationView> {
-  const { answer } = await read(backend, reader, { kind: "operations", number: Number(id) });
-  const [operation] = answer.operations;
-  if (operation !== undefined) return operation;
+export async function known(backend: Backend, id: string, reader: Reader, namespaces?: readonly string[]): Promise<OperationView> {
+  const { answer } = await read(backend, reader, { kind: "operations", number: Number(id), ...(namespaces && { namespaces }) });
+  return answer.operations[0] ?? unknown(id);
+}
+
+function unknown(id: string): never {
   throw new PawlError("not_found", `there is no operation ${id}; those that ended are shown for a day`, { field: "operation_id" });
 }
 
-async function begin(backend: Backend, { body, origin }: Call<NewOperationBody, unknown>): Promise<Result> {
+async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
   const { action, select: { job_type: jobType, ...others }, all, rate, dry_run: isDry, running, dependants } = body;
   const named: Selection = { ...others, ...(jobType === undefined ? {} : { jobType }) };
   const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSaid(value)));
@@ -109,7 +115,9 @@ async function begin(backend: Backend, { body, origin }: Call<NewOperationBody, 
   }
   const also = { ...(running === "cancel" ? { running } : {}), ...(dependants === undefined ? {} : { dependants }) };
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);
-  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(await known(backend, id, "itself")) };
+  const seen = caller.rights.where("jobs:read");
+  const operation = await known(backend, id, "itself", seen && [...seen]);
+  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(operation) };
 }
 
 /** No labels are no selection. */

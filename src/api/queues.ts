@@ -8,7 +8,7 @@ import { PawlError } from "../base/errors.ts";
 import { parseDuration } from "../base/time.ts";
 import type { QueueSettings, Rate } from "../jobs/tables/groups.ts";
 import { settingNames } from "../jobs/tables/settings.ts";
-import type { Change, ChangeOrigin, Consistency, QueueView } from "../jobs/views.ts";
+import type { Change, ChangeOrigin, QueueView } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import * as answers from "./answers.ts";
@@ -41,7 +41,9 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       method: "GET", path: one, permission: "cluster:read", reach: "list", change: false, summary: `One queue. ${ofSome}`,
       query: readQuery, answers: { 200: answers.queue },
       handle: async ({ param, query, origin }) => {
-        return { body: presentQueue(await known(backend, param("queue"), origin, query.consistency)) };
+        const name = param("queue");
+        const { answer, headers } = await read(backend, origin, { kind: "queues", name, limit: 1 }, query.consistency);
+        return { body: presentQueue(answer.page.items[0] ?? (await unknown(backend, name, origin))), headers };
       },
     }),
     route({
@@ -111,14 +113,16 @@ async function set(backend: Backend, change: Omit<Extract<Change, { kind: "set" 
   await backend.change({ kind: "set", ...change }, origin);
 }
 
-async function found(backend: Backend, name: string, reader: Reader, consistency?: Consistency): Promise<QueueView | undefined> {
-  return (await read(backend, reader, { kind: "queues", name, limit: 1 }, consistency)).answer.page.items[0];
+async function found(backend: Backend, name: string, reader: Reader): Promise<QueueView | undefined> {
+  return (await read(backend, reader, { kind: "queues", name, limit: 1 })).answer.page.items[0];
 }
 
 /** (Q1) */
-async function known(backend: Backend, name: string, reader: Reader = "itself", consistency?: Consistency): Promise<QueueView> {
-  const queue = await found(backend, name, reader, consistency);
-  if (queue !== undefined) return queue;
+async function known(backend: Backend, name: string, reader: Reader = "itself"): Promise<QueueView> {
+  return (await found(backend, name, reader)) ?? unknown(backend, name, reader);
+}
+
+async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "queues", limit: limits.pageMax }, "stale");
   const near = nearest(name, answer.page.items.map((each) => each.name));
   const way = near === undefined ? "a job that names it makes it, or `pawl queue set`" : `did you mean ${near}?`;

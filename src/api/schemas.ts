@@ -224,7 +224,7 @@ const lastStatus = Type.Enum(["completed", "failed", "cancelled", "unknown", "mi
 const RECENT = `With so many of their newest executions, at most ${limits.recentPageMax} jobs on a page`;
 const IDS = `Ids of jobs with commas between them, at most ${limits.listedIdsMax}: only those of them that there are`;
 const LABEL = "A label, like team=a; without = whatever it says";
-const consistency = optional(Type.Enum(["linearizable", "stale"]));
+export const consistency = optional(Type.Enum(["linearizable", "stale"]));
 
 export const readQuery = input({ consistency });
 const page = {
@@ -316,7 +316,9 @@ export const asideQuery = input({
 export const muting = input({
   for: Type.Union([Type.String({ maxLength: 64 }), Type.Null()], { description: "How long, like PT1H; null ends it" }),
 });
-export const logsQuery = input({ follow: optional(Type.Boolean({ description: "As it comes, as server-sent events: output, and end" })) });
+export const logsQuery = input({
+  consistency, follow: optional(Type.Boolean({ description: "As it comes, as server-sent events: output, and end" })),
+});
 /** Of a page that reads its address itself. */
 export const anyQuery = Type.Object({});
 export const newCode = input({ valid_minutes: optional(Type.Integer({ minimum: 1, maximum: 1_440 })) });

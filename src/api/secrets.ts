@@ -12,6 +12,7 @@ import { secretNamesIn } from "../jobs/views/abouts.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { mayRefer } from "../worker/secrets/references.ts";
+import { usualNamespace } from "./access/newjobs.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
 import type { ReadChunk } from "./bulkchunk.ts";
@@ -21,8 +22,6 @@ import type { Reader } from "./reading.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Route } from "./registry.ts";
 import { newSecret, secretQuery, secretsQuery } from "./schemas.ts";
-
-const DEFAULT = "default";
 
 export function secretRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/secrets`;
@@ -43,17 +42,20 @@ export function secretRoutes(backend: Backend): readonly Route[] {
     route({
       method: "GET", path: one, permission: "secrets:write", reach: "list", change: false, summary: "One secret, without its value",
       query: secretQuery, answers: { 200: answers.secret },
-      handle: async ({ param, query: { namespace = DEFAULT, consistency }, origin }) => {
-        const secret = await found(backend, origin, namespace, param("secret"), consistency);
-        if (secret === undefined) throw missing(namespace, param("secret"));
-        return { body: presentSecret(backend, secret) };
+      handle: async ({ param, query, origin, caller }) => {
+        const [namespace, name] = [query.namespace ?? usualNamespace(caller, "secrets:write"), param("secret")];
+        const { answer, headers } = await read(backend, origin, { kind: "secrets", namespace, name, limit: 1 }, query.consistency);
+        const [secret] = answer.page.items;
+        if (secret === undefined) throw missing(namespace, name);
+        return { body: presentSecret(backend, secret), headers };
       },
     }),
     route({
       method: "PUT", path: one, permission: "secrets:write", reach: "body", change: true, audit: "command", isSecret: true,
       summary: "Sets a secret, which jobs of its namespace use from their next start on; no answer ever holds the value",
       body: newSecret, query: secretQuery, answers: { 200: answers.secretSet },
-      handle: async ({ param, query, body: { namespace = query.namespace ?? DEFAULT, value }, origin }) => {
+      handle: async ({ param, query, body, origin, caller }) => {
+        const { namespace = query.namespace ?? usualNamespace(caller, "secrets:write"), value } = body;
         const name = param("secret");
         checkValue(value);
         const sealed = backend.encrypt(namespace, name, value);
@@ -66,7 +68,8 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       method: "DELETE", path: one, permission: "secrets:write", reach: "body", change: true, audit: "command",
       summary: "Deletes a secret; jobs that refer to it fail until it is set again",
       query: secretQuery, answers: { 200: answers.secretDeleted },
-      handle: async ({ param, query: { namespace = DEFAULT }, origin }) => {
+      handle: async ({ param, query, origin, caller }) => {
+        const { namespace = usualNamespace(caller, "secrets:write") } = query;
         const name = param("secret");
         const { index } = await backend.change({ kind: "secret", namespace, name, sealed: undefined }, origin);
         return { body: { status: "deleted", name, namespace }, headers: { "pawl-applied-index": String(index) } };
@@ -88,10 +91,8 @@ function keyed(backend: Backend, origin: ChangeOrigin): ChangeOrigin {
   return { ...origin, bodyHash: hash("sha256", `${backend.clusterKeys()[0]} ${origin.bodyHash}`) };
 }
 
-async function found(
-  backend: Backend, reader: Reader, namespace: string, name: string, consistency?: "linearizable" | "stale",
-): Promise<SecretView | undefined> {
-  return (await read(backend, reader, { kind: "secrets", namespace, name, limit: 1 }, consistency)).answer.page.items[0];
+async function found(backend: Backend, reader: Reader, namespace: string, name: string): Promise<SecretView | undefined> {
+  return (await read(backend, reader, { kind: "secrets", namespace, name, limit: 1 })).answer.page.items[0];
 }
 
 function missing(namespace: string, name: string): PawlError {

@@ -296,12 +296,18 @@ function answerFailures(app: FastifyInstance, routes: readonly Route[], system: 
 }
 
 function fail(request: FastifyRequest, reply: FastifyReply, error: unknown, system: System): FastifyReply {
-  const { problem, headers, unexpected } = problemOf(error, isChange(request));
+  const { problem, headers, unexpected } = problemOf(withStaleHint(error, request), isChange(request));
   if (unexpected) request.log.error({ err: error, method: request.method, url: request.url }, "a request failed");
   if (error instanceof BugError) system.soon(() => raise(error));
   linger(request.raw, system);
   // As bytes: Fastify would add a charset to a text, which this media type does not have.
   return reply.code(problem.status).headers({ ...headers }).type("application/problem+json").send(Buffer.from(JSON.stringify(problem)));
+}
+
+function withStaleHint(error: unknown, request: FastifyRequest): unknown {
+  if (!(error instanceof PawlError) || error.code !== "no_quorum" || request.method !== "GET") return error;
+  if (!("consistency" in (routeOf(request)?.query.properties ?? {}))) return error;
+  return new PawlError(error.code, `${error.message}, or read with ?consistency=stale`, { cause: error });
 }
 
 /** In a turn of its own, so that nothing on the way can hold it up (A17). */

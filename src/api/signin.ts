@@ -132,6 +132,7 @@ function about({ name, number, rights, via, expiresAtMs }: Requester, { callers:
   const grants = known === undefined ? ["admin@*"] : grantsOf(known);
   return {
     name, may: permissions.filter((each) => rights.mayAnywhere(each)), grants, via: via ?? null,
+    may_everywhere: permissions.filter((each) => rights.may(each, "*")),
     expires_at: expiresAtMs === undefined ? null : formatInstant(expiresAtMs),
   };
 }

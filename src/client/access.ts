@@ -45,6 +45,8 @@ export type Me = {
   name: string;
   /** Permissions that one has anywhere; `grants` says where. */
   may: readonly string[];
+  /** Those that count in all namespaces; absent in answers of an older server. */
+  may_everywhere?: readonly string[];
   grants: readonly string[];
   via: string | null;
   expires_at: string | null;

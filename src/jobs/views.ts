@@ -139,7 +139,7 @@ type Question =
   /** The same, by error. */
   | ({ readonly kind: "failures"; readonly filter: DeadLetterQuery } & Within)
   | { readonly kind: "alerts" }
-  | { readonly kind: "operations"; readonly number?: number | undefined }
+  | ({ readonly kind: "operations"; readonly number?: number | undefined } & Within)
   | ({ readonly kind: "due_times" } & DueTimesAsked)
   | { readonly kind: "namespaces" }
   /** Their names, in order; with what is sealed where a face needs it. */

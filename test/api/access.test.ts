@@ -362,3 +362,25 @@ test("a team's alert that names no namespace is about the team's own", async () 
   await by(all.api, token, "PUT", "/jobs/own", { alert: { ...alert, match: { job_id: "etl-*" } } });
   assert.match(JSON.stringify(all.backend.changes.at(-1)?.change), /"update".*"match":{[^}]*"namespace":"a"/);
 });
+
+test("a secret goes to the only namespace in which its caller may keep secrets, and is found there", async () => {
+  const own = await face();
+  own.backend.vault.take(["k".repeat(43)]);
+  const placeOf = async (token: string, method: Method): Promise<string> => {
+    const answer = (await by(own.api, token, method, "/secrets/stripe", method === "PUT" ? { value: "sk_12345678" } : undefined)).json();
+    return answer.namespace ?? answer.detail;
+  };
+  const one = await tokenWith(own, "one", "admin@reports", "submitter@default");
+  for (const method of ["PUT", "GET", "DELETE"] as const) assert.equal(await placeOf(one, method), "reports", method);
+  assert.equal(await placeOf(await tokenWith(own, "two", "admin@b", "admin@a"), "PUT"), "namespace: say in which one: a, b");
+  assert.equal(await placeOf(await tokenWith(own, "both", "admin@a", "admin@default"), "PUT"), "default");
+});
+
+test("a caller learns which permissions count everywhere, and an operation is counted in their namespaces", async () => {
+  const own = await face();
+  const token = await tokenWith(own, "team", "submitter@reports", "metrics:read@*");
+  assert.deepEqual((await by(own.api, token, "GET", "/auth/me")).json().may_everywhere, ["metrics:read"]);
+  assert.equal((await by(own.api, token, "POST", "/operations", { action: "pause", select: {}, all: true })).statusCode, 202);
+  const { query } = own.backend.queries.at(-1) ?? assert.fail();
+  assert.deepEqual(query.kind === "operations" && query.namespaces, ["reports"]);
+});

@@ -22,6 +22,7 @@ import { limits } from "../../src/limits.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
+import { queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 
 type Asked = Extract<Change, { kind: "operate" }>;
@@ -385,4 +386,20 @@ test("H22d: if the leader's clock goes back before the step that resumes a job, 
   const first = cluster.take();
   cluster.apply(first.length > 0 ? first : ((await cluster.step()) ?? []));
   assert.equal(machine.state.jobs.dueAtMs[machine.job("a")], fromMs + 1_000);
+});
+
+test("what is left of an operation doesn't reveal how many jobs other namespaces have", async () => {
+  const cluster = new Cluster();
+  const { machine } = cluster;
+  machine.entry([{ kind: "raiseVersion", to: 2 }]);
+  for (let i = 0; i < 9; i++) {
+    const namespace = i < 2 ? "ours" : "theirs";
+    cluster.change({ kind: "create", jobId: `job-${i}`, spec: spec(hourly, { namespace }, { namespace }) });
+  }
+  cluster.change({ kind: "operate", action: "pause", select: {} });
+  const leftFor = async (namespaces?: readonly string[]): Promise<unknown> => {
+    const answer = await queriesOf(machine).answer({ kind: "operations", namespaces });
+    return answer.kind === "operations" && answer.operations[0]?.left;
+  };
+  assert.deepEqual([await leftFor(), await leftFor(["ours"])], [9, 2]);
 });

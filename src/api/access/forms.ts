@@ -5,6 +5,7 @@ import type { Static, TObject, TProperties } from "typebox";
 import { roles } from "../../jobs/access.ts";
 import { books } from "../../jobs/auditrecord.ts";
 import { limits } from "../../limits.ts";
+import { consistency } from "../schemas.ts";
 
 function input<T extends TProperties>(properties: T): TObject<T> {
   return Type.Object(properties, { additionalProperties: false });
@@ -70,6 +71,7 @@ export const token = Type.Object({
 export const tokens = Type.Array(token);
 
 export const auditQuery = input({
+  consistency,
   book: Type.Optional(Type.Enum([...books], { description: "access: who may do what, and the cluster; work: jobs. access when absent" })),
   principal: Type.Optional(Type.String({ maxLength: 128 })),
   from: Type.Optional(Type.String({ maxLength: 64 })),

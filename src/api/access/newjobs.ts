@@ -3,6 +3,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms } from "../../jobs/access.ts";
+import type { Permission } from "../../jobs/access.ts";
 import type { JobPatch, JobSpec } from "../../definition/spec.ts";
 import { need } from "./callers.ts";
 import type { Requester } from "./callers.ts";
@@ -10,12 +11,18 @@ import type { Requester } from "./callers.ts";
 const DEFAULT = "default";
 
 /** The job in the only namespace in which its maker may write, else in `default`. Throws unprocessable where he has to say which. */
-export function placed<Body extends { readonly namespace?: string | undefined }>(body: Body, { rights }: Requester): Body {
+export function placed<Body extends { readonly namespace?: string | undefined }>(body: Body, caller: Requester): Body {
   if (body.namespace !== undefined) return body;
-  const where = rights.where("jobs:write");
-  if (where === undefined || where.has(DEFAULT) || where.size === 0) return body;
+  const namespace = usualNamespace(caller, "jobs:write");
+  return namespace === DEFAULT ? body : { ...body, namespace };
+}
+
+/** For a request that names none: the only namespace in which the caller has this permission, else `default`. Throws like placed(). */
+export function usualNamespace({ rights }: Requester, permission: Permission): string {
+  const where = rights.where(permission);
+  if (where === undefined || where.has(DEFAULT)) return DEFAULT;
   const [only = DEFAULT, ...others] = [...where].sort();
-  if (others.length === 0) return { ...body, namespace: only };
+  if (others.length === 0) return only;
   const field = "namespace";
   throw new PawlError("unprocessable", `${field}: say in which one: ${[only, ...others].join(", ")}`, { field });
 }

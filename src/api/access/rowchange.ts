@@ -5,15 +5,15 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
-import type { Change, ChangeOrigin } from "../../jobs/views.ts";
+import type { Change, ChangeOrigin, Consistency } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
 import type { People } from "./people.ts";
 
-/** (R1) */
-export async function fresh(backend: Backend): Promise<void> {
-  await read(backend, "itself", { kind: "cluster" });
+/** (R1) Returns the headers that say how fresh the rows are. */
+export async function fresh(backend: Backend, consistency?: Consistency): Promise<Readonly<Record<string, string>>> {
+  return (await read(backend, "itself", { kind: "cluster" }, consistency)).headers;
 }
 
 /** (R2) */
@@ -45,7 +45,8 @@ export async function merged(backend: Backend, origin: ChangeOrigin, next: () =>
     await fresh(backend);
     try {
       await backend.change(next(), origin);
-      return await fresh(backend);
+      await fresh(backend);
+      return;
     } catch (error) {
       if (left === 0 || !(error instanceof PawlError) || error.code !== "conflict") throw error;
     }

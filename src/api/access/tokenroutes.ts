@@ -10,7 +10,7 @@ import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";
 import { PREFIX, route } from "../registry.ts";
 import type { Route } from "../registry.ts";
-import { noQuery } from "../schemas.ts";
+import { noQuery, readQuery } from "../schemas.ts";
 import { need } from "./callers.ts";
 import type { Requester } from "./callers.ts";
 import { newToken } from "./credentials.ts";
@@ -28,11 +28,11 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
   return [
     route({
       ...own, method: "GET", path, change: false, summary: "Tokens, by name: one's own, and those with grants that one may give",
-      answers: { 200: forms.tokens },
-      handle: async ({ caller }) => {
-        await fresh(rows.backend);
+      query: readQuery, answers: { 200: forms.tokens },
+      handle: async ({ caller, query }) => {
+        const headers = await fresh(rows.backend, query.consistency);
         const tokens = [...people.all()].filter((row) => row.kind === "token" && (isOf(row, caller) || sees(caller, row)));
-        return { body: tokens.sort(byName).map((row) => presentToken(rows, row, caller)) };
+        return { body: tokens.sort(byName).map((row) => presentToken(rows, row, caller)), headers };
       },
     }),
     route({

@@ -11,7 +11,7 @@ import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";
 import { PREFIX, route } from "../registry.ts";
 import type { Route } from "../registry.ts";
-import { noQuery } from "../schemas.ts";
+import { noQuery, readQuery } from "../schemas.ts";
 import type { Requester } from "./callers.ts";
 import { newCode } from "./credentials.ts";
 import * as forms from "./forms.ts";
@@ -27,17 +27,18 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
   return [
     route({
       ...own, method: "GET", path, change: false, summary: "Users, by name, and what each may do", answers: { 200: forms.users },
-      handle: async ({ caller }) => {
-        await fresh(rows.backend);
+      query: readQuery,
+      handle: async ({ caller, query }) => {
+        const headers = await fresh(rows.backend, query.consistency);
         const users = [...rows.people.all()].filter((row) => row.kind === "user" && sees(caller, row));
-        return { body: users.sort(byName).map((row) => presentUser(row, caller)) };
+        return { body: users.sort(byName).map((row) => presentUser(row, caller)), headers };
       },
     }),
     route({
-      ...own, method: "GET", path: one, change: false, summary: "One user", answers: { 200: forms.user },
-      handle: async ({ caller, param }) => {
-        await fresh(rows.backend);
-        return { body: presentUser(seen(rows, caller, param("user")), caller) };
+      ...own, method: "GET", path: one, change: false, summary: "One user", answers: { 200: forms.user }, query: readQuery,
+      handle: async ({ caller, param, query }) => {
+        const headers = await fresh(rows.backend, query.consistency);
+        return { body: presentUser(seen(rows, caller, param("user")), caller), headers };
       },
     }),
     route({

@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Past, Turn } from "../../jobs/past.ts";
 import { isTimed } from "../../definition/spec.ts";
-import type { ExecutionView, JobView } from "../../jobs/views.ts";
+import type { Consistency, ExecutionView, JobView } from "../../jobs/views.ts";
 import { timezoneOf } from "../../schedule/schedule.ts";
 import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
@@ -50,7 +50,7 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
         }
         const moment = momentOf(query.at, timezone, nowMs);
         const known = { job, past, nowMs, clock: new Clock(timezone, moment.fromMs) };
-        const cause = causeAt(await found(backend, origin, known, soughtIn(known, moment)), moment);
+        const cause = causeAt(await found(backend, origin, known, soughtIn(known, moment), query.consistency), moment);
         return { body: present(job, cause, moment.fromMs, timezone), headers };
       },
     }),
@@ -80,12 +80,13 @@ function withoutNames(past: Past | undefined): Past | undefined {
 
 type Span = ReturnType<typeof soughtIn>;
 
-async function found(backend: Backend, reader: Reader, known: Omit<Facts, "runs">, span: Span): Promise<Facts> {
+async function found(backend: Backend, reader: Reader, known: Omit<Facts, "runs">, span: Span, consistency?: Consistency): Promise<Facts> {
   const { jobId } = known.job;
   const runs: ExecutionView[] = [];
   let cursor: string | undefined;
   for (let pages = 0; pages < PAGES_MAX && runs.length === 0; pages++) {
-    const { answer } = await read(backend, reader, { kind: "executions", filter: { jobId, ...span }, limit: limits.pageDefault, cursor });
+    const asked = { kind: "executions", filter: { jobId, ...span }, limit: limits.pageDefault, cursor } as const;
+    const { answer } = await read(backend, reader, asked, consistency);
     runs.push(...answer.page.items);
     cursor = answer.page.cursor;
     if (cursor === undefined) break;
@@ -93,7 +94,7 @@ async function found(backend: Backend, reader: Reader, known: Omit<Facts, "runs"
   const skipped = runs.find(({ status, reason }) => status === "skipped" && reason === "overlap");
   if (skipped === undefined) return { ...known, runs, isCut: runs.length === 0 && cursor !== undefined };
   const filter = { jobId, toMs: skipped.scheduledAtMs };
-  const { answer } = await read(backend, reader, { kind: "executions", filter, limit: BESIDE });
+  const { answer } = await read(backend, reader, { kind: "executions", filter, limit: BESIDE }, consistency);
   const beside = answer.page.items.find(({ endAtMs = Infinity, executionId }) => executionId !== "" && endAtMs > skipped.scheduledAtMs);
   return { ...known, runs, beside };
 }

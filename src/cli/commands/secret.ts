@@ -12,6 +12,8 @@ import { secretTable } from "../views.ts";
 
 type OfNamespace = GlobalOptions & { readonly namespace?: string };
 
+const USUAL = "if absent, the only one that you may write in, or else `default`";
+
 const examples = `
 Examples:
   pawl secret set stripe < key.txt                 the line's end at the end of the file is left out
@@ -24,7 +26,7 @@ export function addSecret(program: Command, context: Context): void {
     .command("set")
     .argument("<name>")
     .description("set the value, from standard input or as you type it")
-    .option("--namespace <name>", "whose jobs may use it; `default` when absent")
+    .option("--namespace <name>", `whose jobs may use it; ${USUAL}`)
     .option("--generate", "make one that signs requests, and print it once")
     .addHelpText("after", examples)
     // Refused here, since a refusal of the parser would show it.
@@ -60,7 +62,7 @@ export function addSecret(program: Command, context: Context): void {
     .command("rm")
     .argument("<name>")
     .description("delete it; jobs that refer to it fail until it is set again")
-    .option("--namespace <name>", "whose it is; `default` when absent")
+    .option("--namespace <name>", `whose it is; ${USUAL}`)
     .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<OfNamespace>();
       const done = await context.connect(options).secrets.remove(name, { namespace: options.namespace });

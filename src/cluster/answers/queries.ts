@@ -18,6 +18,7 @@ import type {
   ExecutionFilter,
   ExecutionView,
   JobView,
+  OperationView,
   Page,
   Query,
 } from "../../jobs/views.ts";
@@ -112,7 +113,7 @@ export class Queries {
       case "due_times":
         return { kind: "due_times", found: await dueTimes(this.state, this.history, this.slices, query) };
       case "operations":
-        return { kind: "operations", operations: operationViews(this.state, query.number) };
+        return { kind: "operations", operations: await this.operationsBy(query) };
       case "alerts":
         return { kind: "alerts", alerts: this.followUps.alerts() };
       case "namespaces":
@@ -130,6 +131,16 @@ export class Queries {
       case "events":
         return this.events(read, query.after, query.limit);
     }
+  }
+
+  /** `left` counts the jobs of all namespaces, so a caller who sees only some gets no more than the number of their own. */
+  private async operationsBy({ number, namespaces }: Extract<Query, { kind: "operations" }>): Promise<OperationView[]> {
+    const views = operationViews(this.state, number);
+    if (namespaces === undefined || views.every(({ left }) => left === 0)) return views;
+    const [{ jobs }, letters] = [await this.spaceCounts.of(namespaces), await this.followUps.lettersIn(namespaces)];
+    return views.map((view) => {
+      return view.backfill === undefined ? { ...view, left: Math.min(view.left, view.action === "redrive" ? letters : jobs) } : view;
+    });
   }
 
   private async activityBy({ fromMs, toMs, stepMs, namespaces }: Extract<Query, { kind: "activity" }>): Promise<ActivityView> {

@@ -59,6 +59,7 @@ export function within<Asked extends Query>(state: State, query: Asked): Asked {
     case "failures":
     case "secrets":
     case "audit":
+    case "operations":
     case "queues":
     case "cluster":
     case "activity":

@@ -1,0 +1,66 @@
+// Every route that takes ?consistency=stale answers without a majority and says how old its answer is; the client knows which they are.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { PawlError } from "../../src/base/errors.ts";
+import { stalePathOf } from "../../src/client/stalereads.ts";
+import { ask, face } from "./harness.ts";
+import type { Face } from "./harness.ts";
+
+const HINT = "?consistency=stale";
+
+/** Everything that a path can name exists, and is called "x" or, for an operation, by its number. */
+async function withoutMajority(): Promise<Face & { readonly pathOf: (template: string) => string }> {
+  const own = await face();
+  const { api, backend } = own;
+  backend.vault.take(["k".repeat(43)]);
+  await ask(api, "POST", "/api/v1/jobs", { job_id: "x", job_type: "noop", schedule: { every: "PT1H" } });
+  await ask(api, "POST", "/api/v1/users", { name: "x" });
+  await ask(api, "PUT", "/api/v1/secrets/x", { value: "a value of some length" });
+  await ask(api, "PUT", "/api/v1/queues/x", { weight: 2 });
+  await ask(api, "PUT", "/api/v1/calendars/x", { weekend: ["SUN"] });
+  const operation = (await ask(api, "POST", "/api/v1/operations", { action: "pause", select: {}, all: true })).json().operation_id;
+  const execution = { jobId: "x", jobType: "noop", kind: "scheduled", scheduledAtMs: 1, status: "running", attempt: 1 } as const;
+  backend.executions.set("c-1", { ...execution, executionId: "c-1" });
+  backend.outputs.set("c-1", []);
+  backend.graph = { nodes: [], edges: [], more: 0 };
+  const query = backend.query.bind(backend);
+  backend.query = (asked, consistency) => {
+    return consistency === "stale" ? query(asked, consistency) : Promise.reject(new PawlError("no_quorum", "no majority"));
+  };
+  const pathOf = (template: string): string => {
+    return template.replace("{operation_id}", operation).replace("{execution_id}", "c-1").replace(/\{\w+\}/, "x");
+  };
+  return { ...own, pathOf };
+}
+
+test("a read that needs a majority also has a stale answer, with its age", async () => {
+  const { api, pathOf } = await withoutMajority();
+  const endless = ["/api/v1/events", "/api/v1/live"];
+  for (const route of api.routes.filter(({ method, path }) => method === "GET" && !endless.includes(path))) {
+    const path = pathOf(route.path);
+    const takesStale = "consistency" in route.query.properties;
+    assert.equal(stalePathOf(path) !== undefined, takesStale, `the client and the server disagree about ${path}`);
+    // Output is not part of the state, so it has no age.
+    if (path.endsWith("/logs")) continue;
+    const fresh = await ask(api, "GET", path);
+    assert.equal(fresh.statusCode === 503, takesStale, path);
+    if (!takesStale) continue;
+    assert.ok(fresh.json().detail.endsWith(HINT), path);
+    const stale = await ask(api, "GET", path + HINT);
+    assert.deepEqual([stale.statusCode, stale.headers["pawl-staleness-ms"]], [200, "7"], `${path}: ${stale.body}`);
+  }
+});
+
+test("so have questions that take several reads", async () => {
+  const { api } = await withoutMajority();
+  assert.equal((await ask(api, "GET", `/api/v1/jobs/x/why${HINT}&at=09:00`)).statusCode, 200);
+  const listed = await ask(api, "GET", `/api/v1/executions/c-1/logs${HINT}`);
+  assert.equal(listed.statusCode, 200);
+});
+
+test("a change that has to read first doesn't suggest a stale read", async () => {
+  const { api } = await withoutMajority();
+  const answer = await ask(api, "POST", "/api/v1/nodes/n1/drain", {});
+  assert.deepEqual([answer.statusCode, answer.json().detail], [503, "no majority"]);
+});
