@@ -6,6 +6,7 @@ import type { Door } from "../api/door.ts";
 import type { Place } from "./connection.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Io, Output } from "./output.ts";
+import type { StaleAnswers } from "./staleanswers.ts";
 
 export type GlobalOptions = {
   readonly server?: string | undefined;
@@ -31,6 +32,8 @@ export type Context = ProcessParts & {
   readonly argv: readonly string[];
   readonly io: Io;
   readonly out: Output;
+  /** Absent where every answer is fresh. */
+  readonly stale?: StaleAnswers;
   /** The exit code of this command; 0 unless it says otherwise. */
   exit(code: ExitCode): void;
   /** Writes what went wrong as one line to stderr. */

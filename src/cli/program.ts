@@ -18,6 +18,7 @@ import { inOwnWords } from "./messages.ts";
 import type { Invocation } from "./messages.ts";
 import { output, plain, shownOn } from "./output.ts";
 import type { Io } from "./output.ts";
+import { StaleAnswers } from "./staleanswers.ts";
 import { commandAt, reworded, withGroup } from "./rewording.ts";
 import { instantOfShown, timesFor, withTimes } from "./times.ts";
 
@@ -26,6 +27,7 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
   let code: ExitCode = exitCodes.ok;
   let invocation: Invocation | undefined;
   const clients: Client[] = [];
+  const stale = new StaleAnswers(io);
   let connection: Connection | undefined;
   const open = (given: Connection): Client => {
     connection = given;
@@ -34,7 +36,7 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
       io.stderr.write(`warning: ${server} speaks no TLS, the token goes there in clear text; write http:// where it may\n`);
     };
     const transport = guessed.length === 0 ? {} : { transport: clearTextToo(networkTransport(ca), guessed, warn) };
-    const client = createClient({ ...given, system: io.system, ...transport });
+    const client = createClient({ ...given, system: io.system, stale, ...transport });
     clients.push(client);
     return client;
   };
@@ -49,6 +51,7 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     },
     io,
     out: output(io),
+    stale,
     exit: (given) => void (code = given),
     complain,
     connect: (options) => open(findConnection(options, io.env)),
@@ -59,8 +62,10 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     const root = await program(context, line.words[0] ?? "");
     invocation = reworded(root, line);
     await root.parseAsync([...invocation.argv], { from: "user" });
+    stale.finish();
     return code;
-  } catch (error) {
+  } catch (thrown) {
+    const error = stale.explain(thrown);
     // Commander has told its own refusals already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
     complain(connection === undefined ? error : whoseToken(error, connection));
@@ -112,6 +117,7 @@ async function program(context: Context, name: string): Promise<Command> {
     .showHelpAfterError("(--help shows the usage)")
     .hook("preAction", (_, command) => readShownTimes(command, context.io));
   await addCommands(root, context, name);
+  context.stale?.offerIn(root);
   addHelp(root, (names) => commandAt(root, names));
   root.addHelpText("after", `\nExit codes:\n${exitCodeMeanings.map(([code, text]) => `  ${String(code).padEnd(4)}${text}`).join("\n")}`);
   return root;
