@@ -118,3 +118,23 @@ test("how many jobs a namespace may have is set, taken back, and shown", async (
   assert.equal((await set("many")).code, 2);
   assert.match((await ranWith(["namespace", "ls"], { env: server.env })).stdout, /^NAMESPACE +JOBS +MAY HAVE\nreports +7 +10\n$/);
 });
+
+test("the admin of one namespace gets no false alarm for the records of others, but a real one for a changed record", async (t) => {
+  const verify = async (me: object, body: readonly AuditRecord[]): Promise<string> => {
+    const { env } = await fakeServer(t, { "GET /api/v1/auth/me": { body: me }, "GET /api/v1/audit": { body } });
+    const { code, stdout } = await ranWith(["audit", "verify"], { env });
+    return `${code} ${stdout}`;
+  };
+  const seen = records(5).filter(({ number }) => number !== 3);
+  const team = { grants: ["audit:read@*"], may_everywhere: [] };
+  assert.match(await verify(team, seen), /^0 access: the records of your namespaces match .* needs audit:read@\*\n$/);
+  assert.match(await verify({ grants: ["admin@reports"] }, seen), /^0 /, "an older server names only the grants");
+  const forged = seen.map((each) => (each.number === 2 ? { ...each, principal: "carla" } : each));
+  assert.equal(await verify(team, forged), "1 access: 2 was changed\n");
+  assert.equal(await verify({ grants: [], may_everywhere: ["audit:read"] }, seen), "1 access: 3 is missing\n");
+});
+
+test("rotating the key says that everybody is logged out", async (t) => {
+  const { env } = await fakeServer(t, { "POST /api/v1/cluster/key": { body: { status: "replaced", secrets: 2 } } });
+  assert.match((await ranWith(["cluster", "rotate-key"], { env })).stderr, /^all users are logged out.*`pawl login`/);
+});

@@ -5,7 +5,8 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { AuditRecord } from "../../client/index.ts";
+import type { AuditRecord, Client } from "../../client/index.ts";
+import { Rights } from "../../jobs/access.ts";
 import { hashOf } from "../../jobs/tables/audit.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -21,6 +22,9 @@ type Listing = OfBook & LimitOptions & { readonly by?: string; readonly from?: s
 type OfBook = GlobalOptions & { readonly book?: string };
 
 const BOOK = "access (who may do what, settings, members; when absent) or work (jobs)";
+
+const MISSING = "is missing";
+const FILTERED = "a list has gaps anyway if it was filtered, or made by someone without audit:read@*";
 
 function wholeInstant(text: string | undefined): string | undefined {
   return text !== undefined && /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : text;
@@ -50,13 +54,12 @@ export function addAudit(program: Command, context: Context): void {
     .action(async (file: string | undefined, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<OfBook & { readonly head?: string }>();
       const book = bookOf(options);
-      const records = file === undefined
-        ? context.connect(options).audit.list({ book, limit: limits.pageMax })
-        : recordsIn(file);
-      const found = await verified(records, headOf(options.head));
+      const head = headOf(options.head);
+      const found = file === undefined ? await verifiedAt(context.connect(options), book, head) : await verified(recordsIn(file), head);
       if (options.json) context.out.json({ book: found.book ?? book, ...found });
       else context.out.line(`${found.book ?? book}: ${found.text}`);
       if (!found.whole) context.exit(exitCodes.refused);
+      if (file !== undefined && found.text.endsWith(MISSING)) context.io.stderr.write(`${FILTERED}\n`);
     });
 }
 
@@ -74,19 +77,35 @@ function headOf(text: string | undefined): Head | undefined {
   throw new PawlError("invalid", "--head: expected number:hash, as `pawl audit verify` told it");
 }
 
-type Verdict = { readonly whole: boolean; readonly text: string; readonly book?: Book | undefined; readonly head?: string };
+/** `partial`: only the records of some namespaces were checked. */
+type Verdict = {
+  readonly whole: boolean; readonly text: string; readonly book?: Book | undefined; readonly head?: string; readonly partial?: true;
+};
 
-/** Newest first: each must be as its hash says, and be the one that the next newer one names. */
-export async function verified(records: AsyncIterable<AuditRecord> | Iterable<AuditRecord>, head: Head | undefined): Promise<Verdict> {
+async function verifiedAt({ auth, audit }: Client, book: Book, head: Head | undefined): Promise<Verdict> {
+  const { may_everywhere: everywhere, grants } = await auth.me();
+  const seesAll = everywhere?.includes("audit:read") ?? new Rights(grants).may("audit:read", "*");
+  const found = await verified(audit.list({ book, limit: limits.pageMax }), head, !seesAll);
+  return seesAll ? found : { ...found, partial: true };
+}
+
+/**
+ * Newest first: each must be as its hash says, and be the one that the next newer one names. `hasGaps`: the records of other namespaces
+ * are left out, so only neighbours can be compared.
+ */
+export async function verified(
+  records: AsyncIterable<AuditRecord> | Iterable<AuditRecord>, head: Head | undefined, hasGaps = false,
+): Promise<Verdict> {
   let newest: AuditRecord | undefined;
   let newer: AuditRecord | undefined;
   let hasHead = head === undefined;
   for await (const record of records) {
     const { number, hash, book } = record;
     const wrong = (text: string): Verdict => ({ whole: false, text, book });
-    if (newer !== undefined && number !== newer.number - 1) return wrong(`${newer.number - 1} is missing`);
+    const next = newer?.number === number + 1 ? newer : undefined;
+    if (newer !== next && newer !== undefined && !hasGaps) return wrong(`${newer.number - 1} ${MISSING}`);
     const isOwn = hashOf(record) === hash;
-    if (!isOwn || (newer !== undefined && newer.previous !== hash)) return wrong(`${number} was changed`);
+    if (!isOwn || (next !== undefined && next.previous !== hash)) return wrong(`${number} was changed`);
     if (number === head?.number) {
       if (hash !== head.hash) return wrong(`${number} is not the one that was there`);
       hasHead = true;
@@ -94,11 +113,20 @@ export async function verified(records: AsyncIterable<AuditRecord> | Iterable<Au
     newest ??= record;
     newer = record;
   }
+  if (hasGaps) return partVerdict(newest, hasHead ? undefined : head);
   if (newest === undefined || newer === undefined) return { whole: hasHead, text: hasHead ? "nothing is written down yet" : "all is gone" };
   const { book } = newest;
   if (!hasHead) return { whole: false, text: `${head?.number} is missing`, book };
   const at = `${newest.number}:${newest.hash}`;
   return { whole: true, text: `${newer.number} to ${newest.number} whole, head ${at}`, book, head: at };
+}
+
+function partVerdict(newest: AuditRecord | undefined, lostHead: Head | undefined): Verdict {
+  if (lostHead !== undefined) return { whole: false, text: `${lostHead.number} is not among the records that you can read` };
+  const limit = "finding missing records needs audit:read@*";
+  if (newest === undefined) return { whole: true, text: `your namespaces have no records; ${limit}` };
+  const head = `${newest.number}:${newest.hash}`;
+  return { whole: true, text: `the records of your namespaces match their hashes, head ${head}; ${limit}`, book: newest.book, head };
 }
 
 /** A list, as `ls --json` writes it. */

@@ -2,7 +2,9 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { AlertState, Client } from "../../client/index.ts";
+import type { AlertState, Client, Cluster } from "../../client/index.ts";
+import { checkCodes, checkLine, healthOf, healthWithout } from "../clusterhealth.ts";
+import type { ClusterHealth } from "../clusterhealth.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
@@ -13,21 +15,25 @@ import { showDone } from "./showing.ts";
 
 export function addCluster(program: Command, context: Context): void {
   const cluster = program.command("cluster").description("look at the cluster, change its members, make its certificates");
-  cluster.command("status").description("show members and leader").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const client = context.connect(options);
-    const status = await client.cluster.status();
-    const alerts = await alertsOf(client);
+  const show = cluster.command("status").description("show members and leader");
+  show.option("--check", "for monitoring: print one line, and exit with 0 (ok), 1 (warning), 2 (critical) or 3 (unknown)");
+  show.action(async (_: unknown, command: Command) => {
+    const options = command.optsWithGlobals<GlobalOptions & { readonly check?: boolean }>();
+    if (options.check === true) return check(options, context);
+    const { status, alerts, health } = await observe(options, context);
+    const { oldest, hasNoMajority = false } = context.stale ?? {};
+    const stale = oldest === undefined ? null : { node_id: oldest.node, age_ms: oldest.ageMs };
     const undelivered = alerts.flatMap(({ job_id, error, undelivered }) => (error === null ? [] : [{ job_id, error, undelivered }]));
     const late = alerts.flatMap(({ job_id, error, late }) => (late === undefined || error !== null ? [] : [{ job_id, ...late }]));
     const ending = status.members.flatMap(({ id, certificate }) => (certificate?.expires_soon === true ? [{ id, ...certificate }] : []));
     if (undelivered.length > 0 || ending.length > 0) context.exit(exitCodes.refused);
-    if (options.json) return context.out.json({ ...status, undelivered_alerts: undelivered, late_alerts: late });
+    if (options.json) return context.out.json({ ...status, undelivered_alerts: undelivered, late_alerts: late, health, stale });
     context.out.line(`cluster ${status.name} (${status.cluster_id}): leader ${status.leader_id ?? "none"}, term ${status.term}`);
     const since = context.out.time(status.paused?.at, plain(status.paused?.at));
     if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${since}: nothing starts`);
     const { head, rows } = memberTable(status, context.out.paint);
     context.out.table(head, rows);
+    if (hasNoMajority) context.out.line(context.out.paint("red", missingText(status)));
     for (const each of undelivered) {
       const what = `the alert ${plain(each.job_id)} cannot be delivered: ${plain(each.error)}`;
       context.out.line(context.out.paint("red", what + backlogText(each.undelivered, context.out.time)));
@@ -56,14 +62,43 @@ export function addCluster(program: Command, context: Context): void {
     if (options.json) return context.out.json(answer);
     context.out.line("the clock was set back; due times that were computed from the wrong time are computed again");
   });
-  const rotate = "replace the key that protects secrets, and seal them anew; every member must be reachable";
+  const rotate = "replace the key that protects secrets, and log out all users; every member must be reachable";
   cluster.command("rotate-key").description(rotate).action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const answer = await context.connect(options).cluster.rotateKey();
+    context.io.stderr.write("all users are logged out, because the key also signs logins: they must run `pawl login`; tokens still work\n");
     if (options.json) return context.out.json(answer);
     context.out.line(`the key was replaced, and ${answer.secrets} secrets sealed anew; copy cluster.key to where you keep it`);
   });
   addCerts(cluster, context);
+}
+
+type Observation = { readonly status: Cluster; readonly alerts: readonly AlertState[]; readonly health: ClusterHealth };
+
+async function observe(options: GlobalOptions, context: Context): Promise<Observation> {
+  const client = context.connect(options);
+  const status = await client.cluster.status();
+  const alerts = await alertsOf(client);
+  const { hasNoMajority = false } = context.stale ?? {};
+  return { status, alerts, health: healthOf({ cluster: status, alerts, hasNoMajority, nowMs: context.io.system.wallMs() }) };
+}
+
+async function check(options: GlobalOptions, context: Context): Promise<void> {
+  const { status, health } = await observe(options, context).catch((error: unknown) => {
+    if (!(error instanceof PawlError)) throw error;
+    return { status: undefined, health: healthWithout(error) };
+  });
+  context.stale?.markReported();
+  context.exit(checkCodes[health.class]);
+  if (options.json) context.out.json(health);
+  else context.out.line(checkLine(health, status));
+}
+
+function missingText({ members }: Cluster): string {
+  const voters = members.filter(({ role }) => role !== "learner");
+  const missing = voters.filter(({ state }) => state === "unreachable").map(({ id }) => plain(id));
+  const needed = `${Math.floor(voters.length / 2) + 1} of ${voters.length} voters must be up for jobs to start`;
+  return missing.length === 0 ? `no leader is elected; ${needed}` : `missing: ${missing.join(", ")}; ${needed}`;
 }
 
 /** The members are told whatever becomes of the question: an older server has no alerts. */

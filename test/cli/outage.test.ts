@@ -1,0 +1,118 @@
+// What commands print and how they end when members are missing: stale answers, the most useful failure, and the classes of --check.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { NOW_MS, fakeServer, ranWith } from "./helpers.ts";
+import type { Canned, FakeServer } from "./helpers.ts";
+
+const DAY_MS = 86_400_000;
+const DEAD = "http://127.0.0.1:1";
+const detail = "no majority confirmed the leader in time; ask again, or read with ?consistency=stale";
+const noQuorum: Canned = { status: 503, body: { code: "no_quorum", detail } };
+
+function member(id: string, state = "up", more: object = {}): object {
+  return { id, role: "voter", state, healthy: state === "up", api: "", peer: "", version: "", ...more };
+}
+
+function cluster(members: readonly object[], more: object = {}): object {
+  return { cluster_id: "c1", name: "prod", term: 4, leader_id: "a", paused: null, members, ...more };
+}
+
+/** The one node of three that is left. */
+function survivor(t: TestContext, age = "12000"): Promise<FakeServer> {
+  const headers = { "pawl-staleness-ms": age, "pawl-node": "a" };
+  const stale = (answer: Canned) => (url: string): Canned => (url.includes("consistency=stale") ? { ...answer, headers } : noQuorum);
+  const members = [member("a", "no_leader"), member("b", "unreachable"), member("c", "unreachable")];
+  return fakeServer(t, {
+    "GET /api/v1/cluster": stale({ body: cluster(members, { leader_id: null }) }),
+    "GET /api/v1/queues/mail": stale({ body: { name: "mail" } }),
+    "GET /api/v1/jobs/gone": stale({ status: 404, body: { code: "not_found", detail: "there is no job gone" } }),
+    "PUT /api/v1/queues/mail": noQuorum,
+  });
+}
+
+test("without a majority, cluster status shows what one node knows, its age and who is missing, and still exits with 5", async (t) => {
+  const { env } = await survivor(t);
+  const { code, stdout, stderr } = await ranWith(["cluster", "status"], { env });
+  assert.match(stdout, /^missing: b, c; 2 of 3 voters must be up for jobs to start$/m);
+  assert.deepEqual([code, stderr], [5, "pawl: the cluster has no majority, so this is what a knew 12 s ago\n"]);
+  const json = await ranWith(["cluster", "status", "--json"], { env });
+  const { stale, health } = JSON.parse(json.stdout);
+  assert.deepEqual([json.code, stale, health.class], [5, { node_id: "a", age_ms: 12_000 }, "critical"]);
+  assert.equal(JSON.parse(json.stderr).error.code, "no_quorum");
+  const restarted = await survivor(t, "Infinity");
+  assert.match((await ranWith(["cluster", "status"], { env: restarted.env })).stderr, /hasn't heard from a leader since it started/);
+});
+
+test("a terminal gets the stale answer of a reading command; a script gets it only with --stale", async (t) => {
+  const { env } = await survivor(t);
+  const get = ["queue", "get", "mail"];
+  const atTerminal = await ranWith(get, { env, isTTY: true });
+  assert.deepEqual([atTerminal.code, atTerminal.stdout.includes("mail"), atTerminal.stderr.includes("12 s ago")], [5, true, true]);
+  assert.deepEqual(await ranWith(get, { env }), {
+    code: 5, stdout: "",
+    stderr: "pawl: the cluster has no majority; `pawl cluster status` shows who is missing, and --stale what one node knows\n",
+  });
+  assert.equal((await ranWith([...get, "--json"], { env, isTTY: true })).stdout, "");
+  const asked = await ranWith([...get, "--stale", "--json"], { env });
+  assert.deepEqual([asked.code, JSON.parse(asked.stdout)], [0, { name: "mail" }]);
+  assert.equal(asked.stderr, "warning: this may be out of date: it is what a knew 12 s ago\n");
+  assert.equal((await ranWith(["job", "get", "gone"], { env, isTTY: true })).code, 5, "one node can't know that there is no such job");
+  const gone = await ranWith(["job", "get", "gone", "--stale"], { env });
+  assert.deepEqual([gone.code, gone.stderr], [4, "pawl: as far as one node knows, there is no job gone\n"]);
+});
+
+test("a change never goes by a stale answer, and its message names no query parameter", async (t) => {
+  const server = await survivor(t);
+  for (const argv of [["cluster", "remove", "b"], ["queue", "set", "mail", "--weight", "2"]]) {
+    const { code, stderr } = await ranWith(argv, { env: server.env, isTTY: true });
+    assert.ok(code === 5 || code === 3, stderr);
+    assert.match(stderr, /^pawl: the cluster has no majority; `pawl cluster status` shows who is missing( \(|\n)/);
+  }
+  assert.deepEqual(server.asked.filter(({ url }) => url.includes("stale")), []);
+  assert.equal((await ranWith(["cluster", "remove", "b", "--stale"], { env: server.env })).code, 2);
+});
+
+test("the answer of a living node wins over the failures of dead ones, wherever it is in the list", async (t) => {
+  const { url, env } = await survivor(t);
+  for (const servers of [[url, DEAD], [DEAD, url], [DEAD, url, DEAD], [DEAD, DEAD, DEAD, DEAD, url]]) {
+    const { stderr } = await ranWith(["queue", "get", "mail"], { env: { ...env, PAWL_SERVER: servers.join(",") } });
+    assert.match(stderr, /has no majority/, servers.join(","));
+  }
+});
+
+test("--check prints one line and exits with the class of the worst problem", async (t) => {
+  const expiring = (days: number): object => {
+    const certificate = { file: "node.pem", expires_at: new Date(NOW_MS + days * DAY_MS).toISOString(), expires_soon: true };
+    return member("c", "up", { certificate });
+  };
+  const cases: readonly (readonly [object, string | null, number, string])[] = [
+    [cluster([member("a"), member("b")]), null, 0, "OK - 2 members up, leader a"],
+    [cluster([member("a"), member("b", "unreachable")]), null, 1, "WARNING - b is unreachable"],
+    [cluster([member("b", "snapshot")], { paused: {} }), null, 1, "WARNING - b is catching up; the cluster is paused"],
+    [cluster([member("a")]), "HTTP 500", 1, "WARNING - the alert ops can't be delivered"],
+    [cluster([expiring(29)]), null, 1, "WARNING - node.pem of c expires in 29 d"],
+    [cluster([member("b", "unreachable"), expiring(6)]), null, 2, "CRITICAL - node.pem of c expires in 6 d; b is unreachable"],
+  ];
+  for (const [body, error, code, line] of cases) {
+    const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body }, "GET /api/v1/alerts": { body: [{ job_id: "ops", error }] } });
+    assert.deepEqual(await ranWith(["cluster", "status", "--check"], { env }), { code, stdout: `PAWL ${line}\n`, stderr: "" });
+  }
+  const check = async (env: Record<string, string>): Promise<string> => {
+    const { code, stdout, stderr } = await ranWith(["cluster", "status", "--check"], { env });
+    return `${code} ${stdout}${stderr}`;
+  };
+  const { env } = await survivor(t);
+  assert.equal(await check(env), "2 PAWL CRITICAL - no majority; b is unreachable; c is unreachable\n");
+  assert.match(await check({ ...env, PAWL_SERVER: DEAD }), /^2 PAWL CRITICAL - .*127\.0\.0\.1:1.*\n$/);
+  const refusing = await fakeServer(t, { "GET /api/v1/cluster": { status: 401, body: { code: "unauthorized", detail: "who?" } } });
+  assert.equal(await check(refusing.env), "3 PAWL UNKNOWN - who?\n");
+});
+
+test("without --check, an unreachable member keeps exit code 0", async (t) => {
+  const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body: cluster([member("a"), member("b", "unreachable")]) } });
+  const { code, stdout } = await ranWith(["cluster", "status", "--json"], { env });
+  const problems = [{ class: "warning", code: "member_unreachable", text: "b is unreachable" }];
+  assert.deepEqual([code, JSON.parse(stdout).health, JSON.parse(stdout).stale], [0, { class: "warning", problems }, null]);
+});
