@@ -1,6 +1,5 @@
 // Owns: which cluster a command speaks to, and with which token. The client itself is src/client.
-// (N1) The token of `pawl dev` goes to the servers of `pawl dev` only, never to a server that was named otherwise; that of a login to those
-//      for which it was made.
+// (N1) A token that is found rather than given goes only to the servers that it belongs to: that of `pawl dev`, of a node or of a login.
 // (N2) Beyond this machine a token goes over TLS, unless http:// was written out, or a server that was named without a scheme speaks none
 //      (cleartext.ts).
 
@@ -12,9 +11,10 @@ import { textOfFile } from "../base/textfile.ts";
 import { tokenInFile } from "../config/admin-token.ts";
 import { pathFrom } from "../config/paths.ts";
 import { limits } from "../limits.ts";
-import { NO_TLS } from "./cleartext.ts";
-import { readDevNote } from "./devfile.ts";
+import { withAdvice } from "./cleartext.ts";
 import { findLogin } from "./loginfile.ts";
+import { allNearby, distinct, isReadable } from "./nearby.ts";
+import type { Nearby } from "./nearby.ts";
 
 export type ConnectionOptions = {
   readonly server?: string | undefined;
@@ -35,28 +35,53 @@ export type Connection = Token & Place;
 type Env = Readonly<Record<string, string | undefined>>;
 
 /**
- * Servers from --server, PAWL_SERVER, a running `pawl dev` or the last login; the token from --token-file, PAWL_TOKEN, PAWL_TOKEN_FILE,
- * that `pawl dev` or a login at those servers.
+ * Servers from --server, PAWL_SERVER, or what this machine knows; the token from --token-file, PAWL_TOKEN, PAWL_TOKEN_FILE, `pawl dev`, a
+ * login at those servers, or their token file on this machine.
  */
 export function findConnection(options: ConnectionOptions, env: Env): Connection {
-  const note = readDevNote(env);
-  const named = namedServers(options, env) ?? note?.servers;
-  const login = named !== undefined && named === note?.servers ? undefined : findLogin(env, named);
-  const servers = named ?? login?.servers ?? noServer();
-  const ofDev = note !== undefined && servers.every((server) => note.servers.includes(server));
+  const { servers, near } = locate(options, env);
+  const login = near?.kind === "dev" ? undefined : findLogin(env, servers);
   const ofLogin = login && { token: login.token, tokenFrom: `the login of ${login.name}, which may have ended: \`pawl login\`` };
-  const given = givenToken(options, env) ?? (ofDev ? tokenOf(note.tokenFile, "the running `pawl dev`") : (ofLogin ?? noToken()));
-  const ca = givenCa(options, env, login?.caFile);
+  const given = givenToken(options, env) ?? ofLogin ?? (near === undefined ? noToken() : nearbyToken(near));
+  const ca = givenCa(options, env, login?.caFile ?? near?.caFile);
   const guessed = ca === undefined ? guessedServers(options, env) : [];
   return { servers, ...given, ca, ...(guessed.length > 0 && { guessed }) };
 }
 
 /** For who has no token yet. */
 export function findPlace(options: ConnectionOptions, env: Env): Place & { readonly caFile: string | undefined } {
-  const servers = namedServers(options, env) ?? readDevNote(env)?.servers ?? findLogin(env, undefined)?.servers ?? noServer();
-  const known = findLogin(env, servers)?.caFile;
+  const { servers, near } = locate(options, env);
+  const known = findLogin(env, servers)?.caFile ?? near?.caFile;
   const caFile = options.caFile ?? (env["PAWL_CA_FILE"] || known);
   return { servers, ca: givenCa(options, env, known), caFile: caFile === undefined ? undefined : pathFrom(".", caFile) };
+}
+
+function locate(options: ConnectionOptions, env: Env): { readonly servers: readonly string[]; readonly near: Nearby | undefined } {
+  const nearby = allNearby(env);
+  const servers = namedServers(options, env) ?? foundServers(nearby, env);
+  const near = nearby.find((each) => servers.every((server) => each.servers.includes(server) || each.members?.includes(server)));
+  return { servers, near };
+}
+
+/** `pawl dev` comes before the last login, and the login before nodes of this machine. Among the rest, a command never guesses. */
+function foundServers(nearby: readonly Nearby[], env: Env): readonly string[] {
+  const usable = nearby.filter(({ kind, tokenFile }) => kind !== "service" || isReadable(tokenFile));
+  const login = nearby.some(({ kind }) => kind === "dev") ? undefined : findLogin(env, undefined);
+  const created = usable.filter(({ kind }) => kind === "cluster");
+  const found = distinct(login === undefined ? usable : [{ title: `the login of ${login.name}`, servers: login.servers }, ...created]);
+  if (found.length <= 1) return (found[0] ?? nearby[0])?.servers ?? noServer();
+  const choices = found.map(({ title, servers }) => `--server ${servers[0]} for ${title}`).join(", or ");
+  throw new PawlError("config", `found ${found.length} clusters; choose one with ${choices} (or set PAWL_SERVER)`);
+}
+
+function nearbyToken({ kind, title, tokenFile }: Nearby): Token {
+  if (kind !== "service" || isReadable(tokenFile)) return tokenOf(tokenFile, title);
+  throw new PawlError("config", `found ${title}, but you can't read ${tokenFile}; run this with sudo, or log in: \`pawl login\``);
+}
+
+/** The environment variable whose token is used instead of a login. */
+export function tokenVariable(env: Env): string | undefined {
+  return ["PAWL_TOKEN", "PAWL_TOKEN_FILE"].find((name) => env[name]);
 }
 
 function namedServers(options: ConnectionOptions, env: Env): readonly string[] | undefined {
@@ -81,11 +106,10 @@ function givenCa({ caFile }: ConnectionOptions, env: Env, known: string | undefi
   return file === undefined ? undefined : textOf(file);
 }
 
-/** Says of a token that is not known to the server where it came from, and of a server that speaks no TLS how to ask it. */
+/** Says of a token that is not known to the server where it came from, and of a server that is asked in the wrong way how to ask it. */
 export function whoseToken(error: unknown, { token, tokenFrom }: Token): unknown {
-  if (error instanceof PawlError && error.code === "unavailable" && NO_TLS.test(error.message)) {
-    const how = "it speaks no TLS there; where a token may travel in clear write http:// before the server";
-    return new PawlError(error.code, `${error.message.split(": ", 1)[0]}: ${how}`, { cause: error, outcome: error.outcome });
+  if (error instanceof PawlError && error.code === "unavailable") {
+    return new PawlError(error.code, withAdvice(error.message), { cause: error, outcome: error.outcome });
   }
   if (!(error instanceof PawlError) || error.code !== "unauthorized" || !error.message.includes("token")) return error;
   const { tokenMinChars: least } = limits;

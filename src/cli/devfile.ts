@@ -1,61 +1,141 @@
-// Owns: the note by which the CLI finds a running `pawl dev`: ~/.pawl/dev.json, readable by its owner only.
+// Owns: the notes in ~/.pawl by which commands find a running `pawl dev` or `pawl start`, and the clusters of `pawl cluster init`. They are
+// readable by their owner only, and hold no token. Which one a command uses is decided by nearby.ts.
 // (D1) A note whose process is gone counts as none.
 
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, linkSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-export type DevNote = {
-  readonly pid: number;
+type Reachable = {
   /** "http://127.0.0.1:1234". */
   readonly servers: readonly string[];
   readonly tokenFile: string;
+  readonly caFile?: string | undefined;
 };
 
-function noteFile(env: Env): string {
-  return join(env["HOME"] || homedir(), ".pawl", "dev.json");
+export type DevNote = Reachable & { readonly pid: number };
+/** `members`: the URLs of all members in the node's settings. */
+export type NodeNote = DevNote & { readonly id: string; readonly members: readonly string[] };
+export type ClusterNote = Reachable & { readonly name: string; readonly folder: string };
+
+type Kind = "dev" | "node" | "cluster";
+type Stored = Reachable & { readonly pid?: number; readonly birth?: string };
+
+function folderOf(env: Env): string {
+  return join(env["HOME"] || homedir(), ".pawl");
 }
 
+/** The first `pawl dev` gets dev.json, where older versions look. */
 export function writeDevNote(env: Env, note: DevNote): void {
-  const file = noteFile(env);
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  const fresh = `${file}.${note.pid}`;
-  writeFileSync(fresh, `${JSON.stringify(note)}\n`, { mode: 0o600 });
-  renameSync(fresh, file);
+  const file = writeRunning(env, "dev", note);
+  try {
+    linkSync(file, join(folderOf(env), "dev.json"));
+    rmSync(file);
+  } catch (error) {
+    if (!isOfSystem(error)) throw error;
+  }
 }
 
-/** Takes the note away, unless another `pawl dev` has written its own since. */
 export function removeDevNote(env: Env, pid: number): void {
-  if (parsedNote(env)?.pid === pid) rmSync(noteFile(env), { force: true });
+  remove(env, "dev", (note) => note.pid === pid);
 }
 
 /** The note of a `pawl dev` that is alive (D1). */
 export function readDevNote(env: Env): DevNote | undefined {
-  const note = parsedNote(env);
-  return note !== undefined && isAlive(note.pid) ? note : undefined;
+  return readDevNotes(env)[0];
 }
 
-function parsedNote(env: Env): DevNote | undefined {
-  let value: unknown;
+export function readDevNotes(env: Env): readonly DevNote[] {
+  return notesOf<DevNote>(env, "dev").map(({ note }) => note).filter(isAlive);
+}
+
+/** Returns what removes the note. A node runs without one if its user has no home to write to, or if that is its data directory. */
+export function writeNodeNote(env: Env, note: NodeNote, dataDir: string): () => void {
+  const folder = folderOf(env);
+  if (!existsSync(dirname(folder)) || folder.startsWith(join(dataDir, "/"))) return () => undefined;
   try {
-    value = JSON.parse(readFileSync(noteFile(env), "utf8"));
+    writeRunning(env, "node", note);
   } catch (error) {
-    if (error instanceof SyntaxError || (error instanceof Error && "code" in error)) return undefined;
+    if (!isOfSystem(error)) throw error;
+  }
+  return () => remove(env, "node", ({ pid }) => pid === note.pid);
+}
+
+export function readNodeNotes(env: Env): readonly NodeNote[] {
+  return notesOf<NodeNote>(env, "node").map(({ note }) => note).filter((note) => isAlive(note) && Array.isArray(note.members));
+}
+
+export function clusterNoteFile(env: Env, name: string): string {
+  return join(folderOf(env), `cluster-${name}.json`);
+}
+
+export function writeClusterNote(env: Env, note: ClusterNote): void {
+  write(clusterNoteFile(env, note.name), note);
+}
+
+export function readClusterNotes(env: Env): readonly ClusterNote[] {
+  const notes = notesOf<ClusterNote>(env, "cluster").map(({ note }) => note);
+  return notes.filter(({ name, folder }) => typeof name === "string" && typeof folder === "string");
+}
+
+function writeRunning(env: Env, kind: Kind, note: DevNote): string {
+  remove(env, kind, (other) => other.pid === note.pid || !isAlive(other));
+  const file = join(folderOf(env), `${kind}-${note.pid}.json`);
+  write(file, { ...note, birth: birthOf(note.pid) });
+  return file;
+}
+
+function write(file: string, note: object): void {
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  const fresh = `${file}.${process.pid}`;
+  writeFileSync(fresh, `${JSON.stringify(note)}\n`, { mode: 0o600 });
+  renameSync(fresh, file);
+}
+
+function remove(env: Env, kind: Kind, isMeant: (note: Stored) => boolean): void {
+  for (const { file, note } of notesOf(env, kind)) if (isMeant(note)) tried(() => rmSync(file));
+}
+
+function notesOf<T extends Stored>(env: Env, kind: Kind): { readonly file: string; readonly note: T }[] {
+  const folder = folderOf(env);
+  const names = tried(() => readdirSync(folder))?.filter((name) => name.startsWith(kind) && name.endsWith(".json")) ?? [];
+  return names.sort().flatMap((name) => {
+    const file = join(folder, name);
+    const note = tried((): unknown => JSON.parse(readFileSync(file, "utf8")));
+    return isNote(note) ? [{ file, note: note as T }] : [];
+  });
+}
+
+function tried<T>(run: () => T): T | undefined {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof SyntaxError || isOfSystem(error)) return undefined;
     throw error;
   }
-  return isNote(value) ? value : undefined;
 }
 
-function isNote(value: unknown): value is DevNote {
+function isOfSystem(error: unknown): boolean {
+  return error instanceof Error && "code" in error;
+}
+
+function isNote(value: unknown): value is Stored {
   if (typeof value !== "object" || value === null) return false;
-  const { pid, servers, tokenFile }: Partial<Record<keyof DevNote, unknown>> = value;
+  const { servers, tokenFile }: Partial<Record<keyof Stored, unknown>> = value;
   const named = Array.isArray(servers) && servers.length > 0 && servers.every((server) => typeof server === "string");
-  return Number.isSafeInteger(pid) && (pid as number) > 0 && named && typeof tokenFile === "string";
+  return named && typeof tokenFile === "string";
 }
 
-function isAlive(pid: number): boolean {
+/** When the process started, on Linux. After a crash or a reboot another process may have its number. */
+function birthOf(pid: number): string | undefined {
+  return tried(() => readFileSync(`/proc/${pid}/stat`, "utf8"))?.split(") ").at(-1)?.split(" ")[19];
+}
+
+function isAlive({ pid, birth }: Stored): boolean {
+  if (pid === undefined || !Number.isSafeInteger(pid) || pid <= 0) return false;
+  if (birth !== undefined) return birth === birthOf(pid);
   try {
     return process.kill(pid, 0);
   } catch (error) {

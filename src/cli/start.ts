@@ -10,7 +10,7 @@ import type { Door } from "../api/door.ts";
 import { freeSpaceOf } from "../base/freespace.ts";
 import { loadAlsoFrom, startThread } from "../base/packed.ts";
 import { limits } from "../limits.ts";
-import { loadConfig } from "../config/config.ts";
+import { apiUrlsOf, loadConfig } from "../config/config.ts";
 import type { Config } from "../config/config.ts";
 import { makeAdminToken } from "../config/admin-token.ts";
 import { exposures } from "../config/exposure.ts";
@@ -21,6 +21,7 @@ import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
 import { exitCodes, nodeExitCodeOf } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Context } from "./context.ts";
+import { writeNodeNote } from "./devfile.ts";
 import { answerMeanwhile, doorOf } from "./earlydoor.ts";
 import { fullDiskError, outlastingFullDisks } from "./fulldisk.ts";
 import type { Life, RestartParts } from "./fulldisk.ts";
@@ -52,7 +53,8 @@ export function addStart(program: Command, context: Context): void {
 
 async function start(options: StartOptions, context: Context): Promise<ExitCode> {
   const file = typeof options["config"] === "string" ? options["config"] : undefined;
-  const config = loadConfig({ file, flags: flagsOf(options), env: context.io.env });
+  const sources = { file, flags: flagsOf(options), env: context.io.env };
+  const config = loadConfig(sources);
   if (options["check"] === true) {
     const warning = certificateTerm(config, context.io.system.wallMs())?.warning;
     const told = exposures(config).map(({ text }) => text);
@@ -69,6 +71,7 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
     start: (door) => startOnce(config, door, system),
     openDoor: (refusal) => doorOf(config, refusal),
   };
+  const urls = apiUrlsOf(sources, config.tls !== undefined);
   loadAlsoFrom(config.node.dataDir);
   const node = await parts.start(context.door).catch(async (error: unknown) => {
     return failed((await fullDiskError(error, parts.freeSpace)) ?? error, context);
@@ -76,7 +79,15 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   if (typeof node === "number") return node;
   // Elsewhere stdout holds the log alone, which says the same.
   if (context.io.stdout.isTTY) context.out.line(`node ${config.node.id}: API at ${node.apiAddress}`);
-  return runUntilStopped(toldToSystemd(outlastingFullDisks(node, parts), context), stops, context);
+  const removeNote = leaveNote(config, config.api.port === 0 ? { ...urls, own: node.apiAddress } : urls, context);
+  return runUntilStopped(toldToSystemd(outlastingFullDisks(node, parts), context), stops, context).finally(removeNote);
+}
+
+/** Lets this user's commands find the node. `pawl dev` leaves one note for all of its children. */
+function leaveNote({ node, auth, tls }: Config, { own, members }: ReturnType<typeof apiUrlsOf>, { io: { env } }: Context): () => void {
+  if (env["PAWL_DEV_CHILD"] === "1") return () => undefined;
+  const note = { pid: process.pid, id: node.id, servers: [own], members, tokenFile: auth.adminTokenFile, caFile: tls?.ca };
+  return writeNodeNote(env, note, node.dataDir);
 }
 
 async function startOnce(config: Config, opened: Door | undefined, system: System): Promise<Life> {

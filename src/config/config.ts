@@ -9,7 +9,7 @@ import { availableParallelism } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { formatAddress, isLoopback } from "../base/address.ts";
+import { formatAddress, isLoopback, isUnspecified } from "../base/address.ts";
 import type { Address } from "../base/address.ts";
 import { usableMemoryBytes } from "../base/machine.ts";
 import { parseMailAddress } from "../base/mailaddress.ts";
@@ -28,7 +28,7 @@ import type { KeySpec, LogLevel } from "./keys.ts";
 import { pathFrom } from "./paths.ts";
 import { refuse, shown, written } from "./place.ts";
 import type { Place } from "./place.ts";
-import { checkShape, memberRows, placeIn, pluginRows, requiredSetting, settingOf } from "./settings.ts";
+import { checkShape, memberRows, placeIn, pluginRows, requireAll, requiredSetting, settingOf } from "./settings.ts";
 import type { Row, Setting, Sources } from "./settings.ts";
 import { readToml } from "./toml.ts";
 
@@ -129,6 +129,24 @@ export function clusterOf(given: ConfigSources): { readonly name: string; readon
   return { name, members };
 }
 
+/** Where a command on the node's machine reaches its API, and the APIs of all members. Needs no access to the node's data or token. */
+export function apiUrlsOf(given: ConfigSources, hasTls: boolean): { readonly own: string; readonly members: readonly string[] } {
+  const sources = sourcesOf(given);
+  const rows = checkedMembers(memberRows(sources, keys.members));
+  const id = settingOf<string>(sources, keys.nodeId)?.value;
+  const own = rows.find((row) => row.fields.id === id);
+  const api = listenOf(settingOf(sources, keys.apiListen), own, "api", sources, API_DEFAULT).value;
+  const urlOf = (address: string): string => new URL(`${hasTls || !isLoopback(api.host) ? "https" : "http"}://${address}`).origin;
+  const reached = isUnspecified(api.host) ? (own?.fields.api ?? `127.0.0.1:${api.port}`) : formatAddress(api);
+  return { own: urlOf(reached), members: rows.map(({ fields }) => urlOf(fields.api)) };
+}
+
+/** The user that shell jobs are to run as, whether or not it exists yet. */
+export function shellUserOf(given: ConfigSources): string | undefined {
+  const sources = sourcesOf(given);
+  return settingOf<boolean>(sources, keys.shellEnabled)?.value === true ? settingOf<string>(sources, keys.shellUser)?.value : undefined;
+}
+
 function sourcesOf({ file, flags, env }: ConfigSources): Sources {
   const toml = file === undefined ? undefined : readToml(file);
   if (toml) checkShape(toml);
@@ -139,6 +157,7 @@ function sourcesOf({ file, flags, env }: ConfigSources): Sources {
 /** The settings of a node, complete and checked; throws PawlError("config") with one line (F1). Reads files, writes none. */
 export function loadConfig(given: ConfigSources): Config {
   const sources = sourcesOf(given);
+  requireAll(sources, [keys.nodeId, keys.dataDir, keys.clusterName]);
   const nodeId = requiredSetting(sources, keys.nodeId);
   const name = requiredSetting(sources, keys.clusterName).value;
   settingOf(sources, keys.shards);

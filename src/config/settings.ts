@@ -56,6 +56,18 @@ export function requiredSetting(sources: Sources, key: KeySpec): Setting<string>
   throw new PawlError("config", `${flagOf(key.path)}: missing; write ${otherwise}, or name a file with --config`, { field: key.path });
 }
 
+/** Names all missing keys at once. A single one is left to requiredSetting. */
+export function requireAll(sources: Sources, required: readonly KeySpec[]): void {
+  const missing = required.filter((key) => find(sources, key) === undefined);
+  const [first] = missing;
+  if (first === undefined || missing.length === 1) return;
+  const flags = missing.map((key) => `${flagOf(key.path)} ${key.example}`).join(" ");
+  const { toml } = sources;
+  const problem = `${toml ? `${toml.file}: ` : ""}${missing.map(({ path }) => path).join(", ")}: missing`;
+  const fix = toml ? `add them to this file, or write ${flags}` : `write ${flags}, or name a file with --config`;
+  throw new PawlError("config", `${problem}; ${fix}`, { field: first.path });
+}
+
 /** The place in the file where a key stands or would stand; without a file, its flag. */
 export function placeIn(toml: TomlFile | undefined, path: string): Place {
   return toml ? { kind: "file", file: toml.file, line: toml.lineOf(path) } : { kind: "flag" };

@@ -31,7 +31,8 @@ const tables = "[node], [api], [peer], [cluster], [auth], [worker], [http], [she
 
 type Case = readonly [what: string, text: string, message: string];
 const cases: readonly Case[] = [
-  ["empty", "", 'c.toml:1: [node] id: missing; write id = "node-a", --node-id node-a or PAWL_NODE_ID=node-a'],
+  ["empty", "", "c.toml: node.id, node.data_dir, cluster.name: missing; add them to this file, or write "
+    + "--node-id node-a --node-data-dir ./data/node-a --cluster-name production"],
   ["no data_dir", '\n[node]\nid = "a"\n[cluster]\nname = "x"',
     'c.toml:2: [node] data_dir: missing; write data_dir = "./data/node-a", '
     + "--node-data-dir ./data/node-a or PAWL_NODE_DATA_DIR=./data/node-a"],
@@ -146,7 +147,8 @@ test("flags and variables are named instead of a line", (t) => {
     'PAWL_CLUSTER_MEMBERS: expected id=peer/api,..., got "a:1"; write PAWL_CLUSTER_MEMBERS=a=10.0.0.1:7600/10.0.0.1:7500',
   );
   const missing = refusal(dir, () => load(undefined));
-  assert.equal(missing, "--node-id: missing; write --node-id node-a or PAWL_NODE_ID=node-a, or name a file with --config");
+  const flags = "--node-id node-a --node-data-dir ./data/node-a --cluster-name production";
+  assert.equal(missing, `node.id, node.data_dir, cluster.name: missing; write ${flags}, or name a file with --config`);
 });
 
 test("TLS files must be complete, and beyond loopback a token must be there", (t) => {

@@ -5,6 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { TransportError, networkTransport } from "../../client/transport.ts";
 import type { Transport } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
+import { withAdvice } from "../cleartext.ts";
 import { findPlace } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
@@ -51,7 +52,7 @@ async function troubleOf(transport: Transport, server: string, path: string): Pr
     const said = /"detail":"([^"\\]*)"/.exec(Buffer.concat(parts).toString())?.[1] ?? `it answers ${status}`;
     return `${server}: ${said}`;
   } catch (error) {
-    if (error instanceof TransportError) return error.message;
+    if (error instanceof TransportError) return withAdvice(error.message);
     throw error;
   }
 }

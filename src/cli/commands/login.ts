@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { LoggedIn } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { findPlace } from "../connection.ts";
+import { findPlace, tokenVariable } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedHidden, typedShown } from "../hiddeninput.ts";
 import { findLogin, forgetLogin, keepLogin } from "../loginfile.ts";
@@ -63,6 +63,10 @@ function keep({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, op
   keepLogin(io.env, { servers, name, token, expiresAt, ...(caFile === undefined ? {} : { caFile }) });
   if (options.json) out.json({ name, expires_at: expiresAt, servers });
   else out.line(`logged in as ${plain(name)} at ${servers.join(", ")}, until ${out.time(expiresAt)}`);
+  const variable = tokenVariable(io.env);
+  if (variable === undefined) return;
+  const how = `to work as ${plain(name)}, run: unset PAWL_TOKEN PAWL_TOKEN_FILE`;
+  io.stderr.write(`warning: ${variable} is set and wins over this login; ${how}\n`);
 }
 
 async function logOut(options: GlobalOptions, context: Context): Promise<void> {

@@ -3,6 +3,9 @@
 /** How this program is started: the single executable, or a Node and its script. */
 export type Program = { readonly argv: readonly string[]; readonly isPacked: boolean };
 
+/** How the service is set up: `jobsUser` is the user that shell jobs run as, if they have their own. */
+export type ServiceSetup = Program & { readonly jobsUser?: string | undefined };
+
 export type Form = {
   /** Where the text goes: an absolute path, or a name in the present folder. */
   readonly file: string;
@@ -16,6 +19,21 @@ export const places = {
   settings: "/etc/pawl/pawl.toml",
   token: "/etc/pawl/admin.token",
   environment: "/etc/pawl/environment",
+  /** A copy of the cluster's ca.pem that every user can read. */
+  authority: "/etc/pawl/ca.pem",
+  /** What `pawl install --from` last installed. */
+  receipt: "/etc/pawl/installed.json",
+  unit: "/etc/systemd/system/pawl.service",
+  initScript: "/etc/init.d/pawl",
+  program: "/usr/local/bin/pawl",
   data: "/var/lib/pawl",
   user: "pawl",
+  jobsUser: "pawl-jobs",
+  jobsHome: "/var/lib/pawl-jobs",
 } as const;
+
+/** The NAME=value lines of the environment file. Quotes around a value are removed, and nothing is expanded. */
+export function variablesIn(text: string): Record<string, string> {
+  const lines = [...text.matchAll(/^[ \t]*(?:export )?(\w+)=(["']?)(.*?)\2[ \t\r]*$/gm)];
+  return Object.fromEntries(lines.map(([, name = "", , value = ""]) => [name, value]));
+}
