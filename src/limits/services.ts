@@ -5,4 +5,10 @@ export const serviceLimits = {
   coreLateMax: 2,
   /** How long one message to systemd may take. */
   systemdNotifyMs: 10_000,
+  /** How long `pawl install` waits for a command, such as `systemctl start`. */
+  installCommandMs: 300_000,
+  /** How long `pawl install --from` waits for a cluster whose machines answer. */
+  installWaitMs: 30_000,
+  /** How long it waits if too few of them answer: a firewall may block only their API. */
+  installAloneMs: 5_000,
 } as const;

@@ -59,7 +59,7 @@ const UNIT = "/etc/systemd/system/pawl.service";
 test("a service is made whole, with files that `pawl start` takes, and a second time changes nothing", async (t) => {
   const machine = new Played(t, { has: ["/run/systemd/system", "/usr/sbin/useradd"] });
   const said = await machine.install({ yes: true });
-  assert.match(said, /systemctl daemon-reload && systemctl enable --now pawl\n.*\n.*pawl cluster status --server/);
+  assert.match(said, /systemctl daemon-reload && systemctl enable --now pawl\n.*\n.*pawl cluster status\n/);
   assert.deepEqual(machine.ran, ["useradd --system --user-group --home-dir /var/lib/pawl --shell /usr/sbin/nologin pawl"]);
   const made = ["/etc/pawl", "/etc/pawl/pawl.toml", "/etc/pawl/admin.token", UNIT];
   const modes = made.map((path) => statSync(machine.path(path)).mode & 0o777);

@@ -93,7 +93,7 @@ function usable(folder: string, days: number, { io, out }: Context): MadeBefore 
   return made;
 }
 
-function daysOf(text: string): number {
+export function daysOf(text: string): number {
   if (!/^[1-9]\d{0,4}$/.test(text)) throw new PawlError("invalid", `--days: expected 1 to 99999, got ${JSON.stringify(text)}`);
   return Number(text);
 }

@@ -1,4 +1,5 @@
 // Owns: `pawl install`: shows by what this machine would run a node from now on, asks, and writes it. What that is: src/cli/install.
+// Also `pawl uninstall`; `pawl install --from` is installfrom.ts.
 // (S1) Nothing is changed before a yes, typed or given as --yes.
 
 import type { Command } from "commander";
@@ -9,17 +10,44 @@ import { places } from "../install/form.ts";
 import { Machine } from "../install/machine.ts";
 import { formOf, kindOf, kinds, planOf } from "../install/plan.ts";
 import type { Kind, Plan } from "../install/plan.ts";
+import { removalOf } from "../install/removal.ts";
+import { installFrom } from "./installfrom.ts";
 
 export type InstallOptions = GlobalOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
+type UninstallOptions = GlobalOptions & { readonly purge?: boolean; readonly yes?: boolean };
 
 export function addInstall(program: Command, context: Context): void {
   program
     .command("install")
     .description("have this machine run a node as a service: shows what it would write, and asks")
+    .option("--from <folder>", "install this machine's folder from `pawl cluster init` and start the service, without asking")
     .option("--for <what>", `${kinds.join(", ")}; without it what this machine has`)
     .option("--print", "print the file alone, and change nothing")
     .option("--yes", "do not ask")
-    .action((_: unknown, command: Command) => install(command.optsWithGlobals<InstallOptions>(), context, new Machine()));
+    .action((_: unknown, command: Command) => {
+      const { from, ...options } = command.optsWithGlobals<InstallOptions & { readonly from?: string }>();
+      const machine = new Machine();
+      if (from === undefined) return install(options, context, machine);
+      return installFrom(options.for === undefined ? kindOf(machine) : kindNamed(options.for), { ...options, from }, context, machine);
+    });
+  program
+    .command("uninstall")
+    .description("stop the service and remove it from this machine: shows what it would do, and asks")
+    .option("--purge", "also delete its settings, keys and data, its user and the executable")
+    .option("--yes", "do not ask")
+    .action((_: unknown, command: Command) => uninstall(command.optsWithGlobals<UninstallOptions>(), context, new Machine()));
+}
+
+export async function uninstall(options: UninstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {
+  const { out } = context;
+  const { steps, kept } = removalOf(machine, options.purge === true);
+  if (steps.length > 0) {
+    if (options.json !== true) for (const line of ["This will:", ...steps.map(({ what }) => `  - ${what}`)]) out.line(line);
+    await allowed({ needsRoot: true }, options, context, machine);
+    for (const step of steps) step.run();
+  }
+  if (options.json === true) return out.json({ done: steps.map(({ what }) => what), left: kept });
+  out.line(`${steps.length > 0 ? "Done." : "No service is installed."}${kept.length > 0 ? ` Still there: ${kept.join(", ")}` : ""}`);
 }
 
 export async function install(options: InstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {
@@ -55,7 +83,9 @@ function tell({ form, steps, left }: Plan, { out }: Pick<Context, "out">): void 
 }
 
 /** (S1) */
-async function allowed({ needsRoot }: Plan, { yes }: InstallOptions, { io }: Pick<Context, "io">, machine: Machine): Promise<void> {
+async function allowed(
+  { needsRoot }: Pick<Plan, "needsRoot">, { yes }: InstallOptions, { io }: Pick<Context, "io">, machine: Machine,
+): Promise<void> {
   if (needsRoot && !machine.isRoot) throw new PawlError("forbidden", "nothing was changed: this needs root; run it again with sudo");
   if (yes === true) return;
   const answer = await typedShown(io, "Do this? [y/N] ");
@@ -63,8 +93,7 @@ async function allowed({ needsRoot }: Plan, { yes }: InstallOptions, { io }: Pic
   if (!/^y(es)?$/i.test(answer.trim())) throw new PawlError("conflict", "nothing was changed");
 }
 
-/** With settings of this command the API is at its usual place. */
 function nextOf({ form, steps, needsRoot }: Plan): readonly string[] {
   const isNew = needsRoot && steps.some(({ what }) => what.includes(places.settings));
-  return isNew ? [...form.next, `pawl cluster status --server http://127.0.0.1:7500 --token-file ${places.token}`] : form.next;
+  return isNew ? [...form.next, "pawl cluster status"] : form.next;
 }

@@ -1,13 +1,18 @@
 // Owns: what `pawl install` sees of the machine, and changes on it.
-// (M1) Nothing that is there is ever written over.
+// (M1) Only `replace` and `remove` touch a file that is there.
 
 import { spawnSync } from "node:child_process";
-import { chmodSync, copyFileSync, constants, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { hostname } from "node:os";
+import { lookup } from "node:dns/promises";
+import {
+  chmodSync, chownSync, copyFileSync, existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync,
+} from "node:fs";
+import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
+import { isLoopback } from "../../base/address.ts";
 import { packed } from "../../base/packed.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
+import { serviceLimits } from "../../limits/services.ts";
 import type { Program } from "./form.ts";
 
 export class Machine {
@@ -28,7 +33,7 @@ export class Machine {
   }
 
   /** A relative path begins in the present folder. */
-  private at(path: string): string {
+  at(path: string): string {
     return path.startsWith("/") ? join(this.root, path) : path;
   }
 
@@ -48,11 +53,63 @@ export class Machine {
     });
   }
 
-  copyProgram(path: string): void {
-    attempt(path, "written", () => {
-      copyFileSync(this.program.argv[0] as string, this.at(path), constants.COPYFILE_EXCL);
-      chmodSync(this.at(path), 0o755);
+  /** Creates the folder if there is none. */
+  makeFolder(path: string, mode: number): void {
+    if (this.has(path)) return;
+    attempt(path, "created", () => {
+      mkdirSync(this.at(path), { recursive: true, mode });
+      chmodSync(this.at(path), mode);
     });
+  }
+
+  /** A running node sees the old text or the new one. The file gets the owner of its folder. */
+  replace(path: string, text: string, mode: number): void {
+    const fresh = `${this.at(path)}.new`;
+    attempt(path, "written", () => {
+      mkdirSync(dirname(fresh), { recursive: true });
+      rmSync(fresh, { force: true });
+      writeFileSync(fresh, text, { flag: "wx", mode: 0o600, flush: true });
+      const { uid, gid } = statSync(dirname(fresh));
+      chmodSync(fresh, mode);
+      chownSync(fresh, uid, gid);
+      renameSync(fresh, this.at(path));
+    });
+  }
+
+  remove(path: string): void {
+    attempt(path, "removed", () => rmSync(this.at(path), { recursive: true, force: true }));
+  }
+
+  /** A link, as npm makes them, is no file. */
+  hasFile(path: string): boolean {
+    return lstatSync(this.at(path), { throwIfNoEntry: false })?.isFile() === true;
+  }
+
+  isThisProgram(path: string): boolean {
+    return attempt(path, "read", () => readFileSync(this.at(path)).equals(readFileSync(this.program.argv[0] as string)));
+  }
+
+  /** An interrupted copy must not pass for the program. */
+  copyProgram(path: string): void {
+    const fresh = `${this.at(path)}.new`;
+    attempt(path, "written", () => {
+      mkdirSync(dirname(fresh), { recursive: true });
+      copyFileSync(this.program.argv[0] as string, fresh);
+      chmodSync(fresh, 0o755);
+      renameSync(fresh, this.at(path));
+    });
+  }
+
+  /** Without loopback and link-local addresses. */
+  get addresses(): readonly string[] {
+    const all = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
+    return all.filter((address) => !isLoopback(address) && !address.startsWith("fe80:"));
+  }
+
+  /** Whether an address or host name leads to this machine. */
+  async isAt(host: string): Promise<boolean> {
+    const found = await lookup(host, { all: true }).catch(() => []);
+    return found.some(({ address }) => isLoopback(address) || this.addresses.includes(address));
   }
 
   makeToken(path: string): void {
@@ -63,15 +120,21 @@ export class Machine {
     return spawnSync("id", ["-u", name]).status === 0;
   }
 
+  /** What a command prints, or undefined if it fails. */
+  ask([command = "", ...args]: readonly string[]): string | undefined {
+    const { status, stdout } = spawnSync(command, args, { encoding: "utf8", timeout: serviceLimits.installCommandMs });
+    return status === 0 ? stdout : undefined;
+  }
+
   run([command = "", ...args]: readonly string[]): void {
-    const { status, stderr, error } = spawnSync(command, args, { encoding: "utf8" });
+    const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout: serviceLimits.installCommandMs });
     if (status === 0) return;
-    const why = error === undefined ? stderr.trim().split("\n", 1)[0] : "it cannot be started";
+    const why = error === undefined ? stderr.trim().split("\n", 1)[0] : signal === null ? "it cannot be started" : "it takes too long";
     throw new PawlError("conflict", `\`${[command, ...args].join(" ")}\` failed: ${why}; do that by hand, then run this again`);
   }
 }
 
-function ownProgram(): Program {
+export function ownProgram(): Program {
   if (packed !== undefined) return { argv: [process.execPath], isPacked: true };
   return { argv: [process.execPath, process.argv[1] ?? ""], isPacked: false };
 }

@@ -1,11 +1,11 @@
 // Owns: the script by which OpenRC runs a node. docs/install/pawl.initd shows it.
 
 import { places } from "./form.ts";
-import type { Form, Program } from "./form.ts";
+import type { Form, ServiceSetup } from "./form.ts";
 
-export function openrcForm(program: Program): Form {
+export function openrcForm(program: ServiceSetup): Form {
   return {
-    file: "/etc/init.d/pawl",
+    file: places.initScript,
     mode: 0o755,
     text: script(program),
     next: ["rc-update add pawl default && rc-service pawl start", "rc-service pawl status", "tail /var/log/pawl/pawl.log"],
@@ -17,7 +17,13 @@ const ARENAS = `# glibc would keep memory that nothing uses.
 export MALLOC_ARENA_MAX=2
 `;
 
-function script({ argv: [command, ...more], isPacked }: Program): string {
+function forJobs(user: string): string {
+  return `# Needed to start shell jobs as ${user} (OpenRC 0.45 or newer). The jobs inherit none of these.
+: "\${capabilities:=^cap_chown,^cap_dac_read_search,^cap_kill,^cap_setgid,^cap_setuid}"
+`;
+}
+
+function script({ argv: [command, ...more], isPacked, jobsUser }: ServiceSetup): string {
   const first = more.map((word) => `${word} `).join("");
   return `#!/sbin/openrc-run
 # A node of Pawl, as \`pawl install\` writes it. Change what is set here in /etc/conf.d/pawl: an update leaves that alone.
@@ -32,17 +38,22 @@ supervisor="supervise-daemon"
 : "\${output_log:=/var/log/pawl/pawl.log}"
 : "\${error_log:=/var/log/pawl/pawl.log}"
 : "\${rc_ulimit:=-n 65536}"
-: "\${umask:=077}"
+: "\${umask:=${jobsUser === undefined ? "077" : "022"}}"
 : "\${respawn_delay:=3}"
 : "\${respawn_max:=0}"
 # To stop takes 30 s at most; what jobs have started is ended by Pawl.
 : "\${retry:=TERM/45/KILL/5}"
-
+${jobsUser === undefined ? "" : forJobs(jobsUser)}
 # Settings of this machine alone, and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
+# The file is read, not run, so a password may contain $ and other characters of the shell.
 if [ -r ${places.environment} ]; then
-	set -a
-	. ${places.environment}
-	set +a
+	while read -r line || [ -n "$line" ]; do
+		line=\${line#export }
+		case $line in [A-Za-z_]*=*) ;; *) continue ;; esac
+		value=\${line#*=}
+		case $value in \\"*\\" | \\'*\\') value=\${value#?}; value=\${value%?} ;; esac
+		export "\${line%%=*}=$value"
+	done < ${places.environment}
 fi
 ${isPacked ? ARENAS : ""}
 depend() {

@@ -4,7 +4,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";
 import { places } from "./form.ts";
-import type { Form, Program } from "./form.ts";
+import type { Form, ServiceSetup } from "./form.ts";
 import { kubernetesForm } from "./kubernetes.ts";
 import type { Machine } from "./machine.ts";
 import { openrcForm } from "./openrc.ts";
@@ -18,7 +18,7 @@ export type Plan = {
   readonly form: Form; readonly steps: readonly InstallStep[]; readonly left: readonly string[]; readonly needsRoot: boolean;
 };
 
-const USUAL = "/usr/local/bin/pawl";
+const USUAL = places.program;
 /** Where a service of another user cannot look, or what is gone with the next start of the machine. */
 const HIDDEN = /^\/(home|root|run|tmp|var\/tmp)\//;
 
@@ -29,7 +29,7 @@ export function kindOf(machine: Machine): Kind {
   throw new PawlError("config", `neither systemd nor OpenRC runs here; choose with --for ${kinds.join(", --for ")}`);
 }
 
-export function formOf(kind: Kind, program: Program): Form {
+export function formOf(kind: Kind, program: ServiceSetup): Form {
   const lasting = program.isPacked && HIDDEN.test(program.argv[0] ?? "") ? { ...program, argv: [USUAL] } : program;
   return { systemd: systemdForm, openrc: openrcForm, docker: dockerForm, kubernetes: kubernetesForm }[kind](lasting);
 }
@@ -46,7 +46,7 @@ export function planOf(kind: Kind, machine: Machine): Plan {
   return { form, steps, left, needsRoot: isService };
 }
 
-function programSteps(machine: Machine): readonly InstallStep[] {
+export function programSteps(machine: Machine): readonly InstallStep[] {
   const { argv, isPacked } = machine.program;
   const odd = argv.find((path) => !/^[\w./+@-]+$/.test(path) || (!isPacked && HIDDEN.test(path)));
   if (odd !== undefined) {
@@ -58,11 +58,8 @@ function programSteps(machine: Machine): readonly InstallStep[] {
 }
 
 function ownSteps(machine: Machine): readonly InstallStep[] {
-  const { settings, token, user } = places;
-  const steps: InstallStep[] = [];
-  if (!machine.hasUser(user)) {
-    for (const argv of userCommands(machine)) steps.push({ what: `run ${argv.join(" ")}`, run: () => machine.run(argv) });
-  }
+  const { settings, token, user, data } = places;
+  const steps = userSteps(machine, user, data);
   if (!machine.has(settings)) {
     const text = settingsOf(machine.nodeId);
     steps.push({ what: `write ${settings}, for a node of its own`, run: () => machine.write(settings, text, 0o644) });
@@ -73,13 +70,17 @@ function ownSteps(machine: Machine): readonly InstallStep[] {
   return steps;
 }
 
-/** BusyBox has other commands. */
-function userCommands(machine: Machine): readonly (readonly string[])[] {
-  const { user, data } = places;
-  if (machine.has("/usr/sbin/useradd")) {
-    return [["useradd", "--system", "--user-group", "--home-dir", data, "--shell", "/usr/sbin/nologin", user]];
-  }
-  return [["addgroup", "-S", user], ["adduser", "-S", "-D", "-H", "-h", data, "-s", "/sbin/nologin", "-G", user, user]];
+export function commandStep(machine: Machine, argv: readonly string[]): InstallStep {
+  return { what: `run ${argv.join(" ")}`, run: () => machine.run(argv) };
+}
+
+/** A system user with a group of the same name. BusyBox has other commands. */
+export function userSteps(machine: Machine, user: string, home: string): InstallStep[] {
+  if (machine.hasUser(user)) return [];
+  const commands = machine.has("/usr/sbin/useradd")
+    ? [["useradd", "--system", "--user-group", "--home-dir", home, "--shell", "/usr/sbin/nologin", user]]
+    : [["addgroup", "-S", user], ["adduser", "-S", "-D", "-H", "-h", home, "-s", "/sbin/nologin", "-G", user, user]];
+  return commands.map((argv) => commandStep(machine, argv));
 }
 
 function settingsOf(id: string): string {

@@ -1,11 +1,11 @@
 // Owns: the unit by which systemd runs a node. docs/install/pawl.service shows it.
 
 import { places } from "./form.ts";
-import type { Form, Program } from "./form.ts";
+import type { Form, ServiceSetup } from "./form.ts";
 
-export function systemdForm(program: Program): Form {
+export function systemdForm(program: ServiceSetup): Form {
   return {
-    file: "/etc/systemd/system/pawl.service",
+    file: places.unit,
     mode: 0o644,
     text: unit(program),
     next: ["systemctl daemon-reload && systemctl enable --now pawl", "systemctl status pawl"],
@@ -46,7 +46,16 @@ SystemCallErrorNumber=EPERM
 UMask=0077
 `;
 
-function unit({ argv, isPacked }: Program): string {
+/** A sandbox would also confine the jobs, and a process that may change its user can leave it anyway. */
+function forJobs(user: string): string {
+  return `# Shell jobs run as ${user}, and may do what that user may do, as under cron. They can't read the node's token, keys or data.
+# Pawl needs these capabilities to start and stop them. The jobs inherit none of them.
+AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
+UMask=0022
+`;
+}
+
+function unit({ argv, isPacked, jobsUser }: ServiceSetup): string {
   return `# A node of Pawl, as \`pawl install\` writes it. Change it with \`systemctl edit pawl\`: what stands there wins, and stays.
 
 [Unit]
@@ -86,7 +95,7 @@ OOMPolicy=continue
 # Control groups for commands: nothing that they start is left behind.
 Delegate=yes
 
-${HARDENED}
+${jobsUser === undefined ? HARDENED : forJobs(jobsUser)}
 [Install]
 WantedBy=multi-user.target
 `;

@@ -1,0 +1,80 @@
+// Owns: `pawl install --from`: installs a machine's folder, starts the service and reports on the cluster. It asks no question, so that it
+// can run over ssh.
+
+import { PawlError } from "../../base/errors.ts";
+import { pathFrom } from "../../config/paths.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { arrivalOf } from "../install/arrival.ts";
+import type { Arrival } from "../install/arrival.ts";
+import { places } from "../install/form.ts";
+import { formFor, planFrom, readFolder } from "../install/fromfolder.ts";
+import type { FolderPlan, MachineFolder } from "../install/fromfolder.ts";
+import type { Machine } from "../install/machine.ts";
+import { managers } from "../install/managers.ts";
+import type { ManagerKind } from "../install/managers.ts";
+import type { Kind } from "../install/plan.ts";
+
+type Options = GlobalOptions & { readonly from: string; readonly print?: boolean };
+
+export async function installFrom(
+  kind: Kind, options: Options, context: Pick<Context, "io" | "out" | "open">, machine: Machine,
+): Promise<void> {
+  const { io, out } = context;
+  if (kind !== "systemd" && kind !== "openrc") throw new PawlError("invalid", `--from works with systemd and OpenRC, not --for ${kind}`);
+  if (!machine.isRoot && options.print !== true) throw new PawlError("forbidden", "this needs root; run it again with sudo");
+  const folder = readFolder(pathFrom(".", options.from), io.system.wallMs());
+  if (options.print === true) return out.line(formFor(kind, folder, machine).text.trimEnd());
+  const isFirst = !machine.has(places.receipt);
+  const plan = await planFrom(kind, folder, machine);
+  for (const step of plan.steps) step.run();
+  if (plan.start !== undefined) start(kind, plan.start, machine);
+  plan.writeReceipt();
+  if (options.json !== true) for (const line of [...changesOf(plan, folder, isFirst), ...plan.left]) out.line(line);
+  const arrival = await arrivalOf(folder, context);
+  if (arrival.state === "stuck") throw stuck(kind, folder, machine);
+  if (options.json !== true) return out.line(sentenceOf(arrival));
+  const done = [...plan.steps.map(({ what }) => what), ...(plan.start === undefined ? [] : [`${plan.start} the service`])];
+  out.json({ node: folder.config.node.id, done, left: plan.left, cluster: arrival.state, waiting_for: arrival.missing });
+}
+
+function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): void {
+  try {
+    machine.run(managers[kind][how]);
+  } catch (error) {
+    const reason = lastComplaint(kind, machine);
+    if (reason === undefined) throw error;
+    throw new PawlError("conflict", `the service is installed, but didn't start: ${reason}. Fix that and run this again`, { cause: error });
+  }
+}
+
+/** The node's last refusal, warning or error in its log. */
+function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined {
+  const log = machine.ask(managers[kind].log) ?? "";
+  const last = [...log.matchAll(/^pawl: (.*)$|^\{"level":"?(?:[456]0|warn|error|fatal)\b.*"msg":"(.*)"\}$/gm)].at(-1);
+  return last?.[1] ?? last?.[2];
+}
+
+function stuck(kind: ManagerKind, { config: { node, peer } }: MachineFolder, machine: Machine): PawlError {
+  const reason = lastComplaint(kind, machine);
+  const logged = reason === undefined ? "" : ` Its last warning: ${reason}.`;
+  const next = `Check that the machines reach each other on port ${peer.port}, and read the log: ${managers[kind].log.join(" ")}`;
+  return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster.${logged} ${next}`);
+}
+
+function changesOf({ start: how, hasNewCertificates }: FolderPlan, { config, jobsUser }: MachineFolder, isFirst: boolean): string[] {
+  const { id } = config.node;
+  if (isFirst) {
+    const jobs = jobsUser === undefined ? [] : [`Shell jobs run as the user ${jobsUser}.`];
+    return [`Installed and started ${id}. Its settings are in ${places.settings}, its data in ${places.data}.`, ...jobs];
+  }
+  if (how !== undefined) return [how === "start" ? `Started ${id}.` : `Installed the new settings and restarted ${id}.`];
+  return [hasNewCertificates ? `Installed new certificates. ${id} switches to them without a restart.` : `${id} is already installed.`];
+}
+
+function sentenceOf({ state, members, missing }: Arrival): string {
+  const names = new Intl.ListFormat("en").format(missing);
+  const majority = Math.floor(members / 2) + 1;
+  if (state === "waiting") return `Waiting for ${names}. The cluster starts when ${majority} of ${members} machines run.`;
+  if (missing.length > 0) return `The cluster is up with ${members - missing.length} of ${members} machines. Still waiting for ${names}.`;
+  return members === 1 ? "The cluster is up." : `The cluster is up with all ${members} machines.`;
+}
