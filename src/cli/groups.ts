@@ -9,7 +9,7 @@ type Group = { readonly names: readonly string[]; readonly load: () => Promise<A
 const groups: readonly Group[] = [
   { names: ["dev"], load: async () => (await import("./dev.ts")).addDev },
   { names: ["start"], load: async () => (await import("./start.ts")).addStart },
-  { names: ["install"], load: async () => (await import("./commands/install.ts")).addInstall },
+  { names: ["install", "uninstall"], load: async () => (await import("./commands/install.ts")).addInstall },
   { names: ["worker"], load: async () => (await import("./commands/worker.ts")).addWorker },
   { names: ["job"], load: async () => (await import("./commands/job.ts")).addJob },
   { names: ["execution"], load: async () => (await import("./commands/execution.ts")).addExecution },

@@ -7,6 +7,7 @@ import { commandSections, examples, optionSections } from "./helpsections.ts";
 /** Commands that ask no server, so that who it is does not matter to them. */
 const alone: ReadonlySet<string> = new Set([
   "dev", "start", "install", "schedule next", "cluster certs", "backup verify", "restore", "recover", "licenses", "completion", "help",
+  "cluster init", "uninstall",
 ]);
 const ofConnection: ReadonlySet<string | undefined> = new Set(["--server", "--token-file", "--ca-file"]);
 

@@ -102,7 +102,7 @@ async function program(context: Context, name: string): Promise<Command> {
   const root = new Command("pawl")
     .description("a clustered job scheduler")
     .version(version, "-V, --version")
-    .option("--server <urls>", "servers to ask, comma separated (PAWL_SERVER); a running `pawl dev` is found by itself")
+    .option("--server <urls>", "servers to ask, comma separated (PAWL_SERVER); a cluster on this machine is found by itself")
     .option("--token-file <file>", "file of the bearer token (PAWL_TOKEN, PAWL_TOKEN_FILE); a login of `pawl login` is found by itself")
     .option("--ca-file <file>", "certificate authority to trust for https (PAWL_CA_FILE)")
     .option("--json", "print results and errors as JSON")

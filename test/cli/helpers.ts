@@ -54,7 +54,7 @@ export async function ranWith(argv: readonly string[], options: RunOptions = {})
   const io = {
     stdout: { isTTY, write },
     stderr: { isTTY, write: (text: string) => (said.stderr += text) },
-    env: { HOME: "/nonexistent", ...env },
+    env: { HOME: "/nonexistent", PAWL_SERVICE_ROOT: "/nonexistent", ...env },
     system,
     input: async function* () {
       yield Buffer.from(input, encoding);

@@ -10,6 +10,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
 import { backlogText, haltText, lateText, memberTable } from "../views.ts";
 import { addCerts } from "./certs.ts";
+import { addInit } from "./init.ts";
 import { addMembers } from "./members.ts";
 import { showDone } from "./showing.ts";
 
@@ -46,6 +47,7 @@ export function addCluster(program: Command, context: Context): void {
       context.out.line(context.out.paint("red", what));
     }
   });
+  addInit(cluster, context);
   addMembers(cluster, context);
   addPause(cluster, context);
   const confirm = "say that the leader's clock is right, when it waits for that after a gap of more than 400 days";
