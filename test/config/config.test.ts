@@ -156,8 +156,8 @@ test("http.ca_file: certificates as people have them, beside the settings; anyth
 test("the example has every key, none besides, and is accepted on each of its machines", (t) => {
   const dir = folder(t);
   const text = readFileSync(example, "utf8");
-  // What must exist before a node starts is shown, and not set: the file works as soon as its addresses are right.
-  const unset = /^# (?=\[\[plugins\]\]$|(?:type|module|ca_file|user|url|socket|dashboard_url|timezone) = "|mounts = \[)/gm;
+  // Whatever has a default is a comment.
+  const unset = /^# (?=\[\[plugins\]\]$|[a-z_]+ = )/gm;
   const shown = text.replaceAll(unset, "");
   assert.notEqual(shown, text);
   const written = new Set([...keyLines(shown).keys()].map((path) => path.replaceAll(/\.\d+(?=\.|$)/g, "")));
@@ -171,8 +171,8 @@ test("the example has every key, none besides, and is accepted on each of its ma
     const config = load(file, { flags: { "node-id": id, "data-dir": join(dir, id) } });
     assert.equal(config.node.id, id);
     assert.deepEqual(config.cluster.members.map((member) => member.id), ["node-a", "node-b", "node-c"]);
-    assert.deepEqual(config.worker, { slots: 100, tags: ["eu"], cpu: 8, memoryMb: 16_384, outputMib: 1_024 });
-    assert.deepEqual(config.http.allowAddresses, ["10.20.0.0/16"]);
+    assert.deepEqual(config.worker, { slots: 100, tags: [], ...ofMachine });
+    assert.deepEqual(config.http.allowAddresses, []);
     assert.deepEqual(config.plugins, []);
   }
 });
