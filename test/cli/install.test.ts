@@ -1,58 +1,14 @@
 // `pawl install` on machines of its own: folders that stand for "/", whose commands are written down and not run.
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
-import type { TestContext } from "node:test";
-import { install } from "../../src/cli/commands/install.ts";
-import type { InstallOptions } from "../../src/cli/commands/install.ts";
-import { Machine } from "../../src/cli/install/machine.ts";
-import { output } from "../../src/cli/output.ts";
+import { variablesIn } from "../../src/cli/install/form.ts";
 import { loadConfig } from "../../src/config/config.ts";
-import { folder, ranWith, stillSystem } from "./helpers.ts";
-
-class Played extends Machine {
-  readonly ran: string[] = [];
-  private readonly folder: string;
-
-  constructor(t: TestContext, { argv = ["/usr/local/bin/pawl"], isPacked = true, isRoot = true, has = ["/run/systemd/system"] } = {}) {
-    const root = folder(t);
-    super({ argv, isPacked }, isRoot, root);
-    this.folder = root;
-    for (const path of has) mkdirSync(join(root, path), { recursive: true });
-  }
-
-  override hasUser(): boolean {
-    return this.ran.length > 0;
-  }
-
-  override run(argv: readonly string[]): void {
-    this.ran.push(argv.join(" "));
-  }
-
-  path(path: string): string {
-    return join(this.folder, path);
-  }
-
-  put(path: string, text: string): void {
-    mkdirSync(dirname(this.path(path)), { recursive: true });
-    writeFileSync(this.path(path), text);
-  }
-
-  /** What it says; `typed` comes from a terminal. */
-  async install(options: InstallOptions, typed?: string): Promise<string> {
-    let said = "";
-    const sink = { write: (text: string | Uint8Array) => (said += String(text)) };
-    const keys = async function* (): AsyncGenerator<Uint8Array> {
-      yield Buffer.from(`${typed}\r`);
-    };
-    const terminal = typed === undefined ? keys() : Object.assign(keys(), { isTTY: true, setRawMode: () => undefined });
-    const io = { stdout: sink, stderr: sink, env: {}, system: stillSystem, input: () => terminal };
-    await install(options, { io, out: output(io) }, this);
-    return said;
-  }
-}
+import { folder, ranWith } from "./helpers.ts";
+import { Played } from "./played.ts";
 
 const UNIT = "/etc/systemd/system/pawl.service";
 
@@ -117,4 +73,15 @@ test("--print writes the file alone, and an unknown kind is refused", async () =
   assert.deepEqual([printed.code, printed.stderr, printed.stdout.startsWith("#!/sbin/openrc-run\n")], [0, "", true]);
   const wrong = await ranWith(["install", "--for", "launchd"]);
   assert.deepEqual([wrong.code, wrong.stderr], [2, 'pawl: --for: expected systemd, openrc, docker, kubernetes, got "launchd"\n']);
+});
+
+test("the OpenRC script takes the environment file literally, as commands do", async (t) => {
+  const file = join(folder(t), "environment");
+  const values = { A: "smtp://u:pa$word`id`;&@h", B: "Pawl <p@example.com>", C: "a$b", D: "last=one" };
+  const text = `# NO=1\nA=${values.A}\n\n  B="${values.B}"\nexport C='${values.C}'\nD=${values.D}`;
+  writeFileSync(file, text);
+  const script = (await ranWith(["install", "--for", "openrc", "--print"])).stdout.replaceAll("/etc/pawl/environment", file);
+  const printed = execFileSync("/bin/sh", ["-c", `${script}\nfor name in A B C D; do printenv $name; done`], { encoding: "utf8" });
+  assert.equal(printed, `${Object.values(values).join("\n")}\n`);
+  assert.deepEqual(variablesIn(text), values);
 });

@@ -17,7 +17,7 @@ import { clusterNoteFile, readClusterNotes, writeClusterNote } from "../devfile.
 import { typedHidden } from "../hiddeninput.ts";
 import { createFolder, planIn, serversOf, updateFolder } from "../install/clusterfolder.ts";
 import type { ClusterPlan, PlannedMachine } from "../install/clusterfolder.ts";
-import { ownProgram } from "../install/machine.ts";
+import { Machine, ownProgram } from "../install/machine.ts";
 import type { Io } from "../output.ts";
 import { daysOf } from "./certs.ts";
 
@@ -76,7 +76,7 @@ async function init(words: readonly string[], options: Options, context: Context
   const status = before === undefined ? "created" : writing.renew ? "renewed" : isChanged ? "updated" : "exists";
   const folders = plan.machines.map(({ id, host }) => ({ id, host, folder: join(folder, id) }));
   if (options.json === true) context.out.json({ status, name: plan.name, folder, servers: serversOf(plan), machines: folders });
-  else tell(status, folder, plan, writing.program.isPacked, context);
+  else tell(status, folder, plan, context);
 }
 
 function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
@@ -184,17 +184,27 @@ function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void 
   }
 }
 
-function tell(status: string, folder: string, { name, machines }: ClusterPlan, isPacked: boolean, { out }: Context): void {
+function tell(status: string, folder: string, { name, machines }: ClusterPlan, { out }: Context): void {
   const near = relative(".", folder);
   const shown = near === "" || near.startsWith("..") ? folder : near;
   const titles: Readonly<Record<string, string>> = {
     created: `Created the cluster ${name}`, renewed: `Renewed the certificates of the cluster ${name}`,
     updated: `Changed the settings of the cluster ${name}`, exists: `The cluster ${name} already exists`,
   };
-  out.line(`${titles[status]} in ${shown}/. Copy each folder to its machine and install it there:`);
-  const rows = machines.map(({ id, host }) => [`${shown}/${id}`, host, `sudo ${isPacked ? `${id}/` : ""}pawl install --from ${id}`]);
-  out.table(["FOLDER", "MACHINE", "COMMAND"], rows);
-  if (!isPacked) out.line("Each machine needs Pawl. Run this with the single executable, and the folders contain it.");
+  const { addresses, program: { isPacked } } = new Machine();
+  const isHere = ({ host }: PlannedMachine): boolean => isLoopback(host) || addresses.includes(host);
+  const commandOf = (machine: PlannedMachine): string => {
+    const from = isHere(machine) ? join(shown, machine.id) : machine.id;
+    return `sudo ${isPacked ? `${from}/` : ""}pawl install --from ${from}`;
+  };
+  if (machines.every(isHere)) {
+    out.line(`${titles[status]} in ${shown}/. Install it:`);
+    for (const machine of machines) out.line(`  ${commandOf(machine)}`);
+  } else {
+    out.line(`${titles[status]} in ${shown}/. Copy each folder to its machine and install it there:`);
+    out.table(["FOLDER", "MACHINE", "COMMAND"], machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]));
+    if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
+  }
   if (status !== "created") return;
   if (machines.length === 2) out.line("warning: two machines stop working when either one fails; three survive the loss of one.");
   out.line(`Keep ${shown}/ private and back it up: it holds the admin token and the key that signs certificates.`);

@@ -47,18 +47,18 @@ function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): v
   }
 }
 
-/** The node's last refusal, warning or error in its log. */
+/** The node's last refusal, warning or error since systemd last started it. */
 function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined {
-  const log = machine.ask(managers[kind].log) ?? "";
+  const log = machine.ask(managers[kind].log)?.split(/^Starting /m).at(-1) ?? "";
   const last = [...log.matchAll(/^pawl: (.*)$|^\{"level":"?(?:[456]0|warn|error|fatal)\b.*"msg":"(.*)"\}$/gm)].at(-1);
   return last?.[1] ?? last?.[2];
 }
 
 function stuck(kind: ManagerKind, { config: { node, peer } }: MachineFolder, machine: Machine): PawlError {
   const reason = lastComplaint(kind, machine);
-  const logged = reason === undefined ? "" : ` Its last warning: ${reason}.`;
-  const next = `Check that the machines reach each other on port ${peer.port}, and read the log: ${managers[kind].log.join(" ")}`;
-  return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster.${logged} ${next}`);
+  const hint = reason === undefined ? `Check that the machines reach each other on port ${peer.port}` : `Its last warning: ${reason}`;
+  const log = managers[kind].log.join(" ");
+  return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster. ${hint}. To read its log: ${log}`);
 }
 
 function changesOf({ start: how, hasNewCertificates }: FolderPlan, { config, jobsUser }: MachineFolder, isFirst: boolean): string[] {

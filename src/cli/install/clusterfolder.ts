@@ -145,6 +145,7 @@ function settingsOf({ name, machines, apiPort, peerPort, shell, emailFrom }: Clu
   return [
     `# Settings of ${own.id}. \`pawl start --help\` lists all settings. Restart the service after a change.`,
     `[node]\nid = "${own.id}"\ndata_dir = "${places.data}"\n`,
+    `[auth]\nadmin_token_file = "${places.token}"\n`,
     ...(isName ? [`[api]\nlisten = "0.0.0.0:${apiPort}"\n`, `[peer]\nlisten = "0.0.0.0:${peerPort}"\n`] : []),
     ...(shell ? [`[shell]\nenabled = true\nuser = "${places.jobsUser}"\n`] : []),
     ...(emailFrom === undefined ? [] : [`[email]\n# The mail server is in ${places.environment}.\nfrom = ${JSON.stringify(emailFrom)}\n`]),

@@ -77,9 +77,12 @@ export function commandStep(machine: Machine, argv: readonly string[]): InstallS
 /** A system user with a group of the same name. BusyBox has other commands. */
 export function userSteps(machine: Machine, user: string, home: string): InstallStep[] {
   if (machine.hasUser(user)) return [];
+  // Some systems keep the group when its user is deleted.
+  const hasGroup = `\n${machine.read("/etc/group")}`.includes(`\n${user}:`);
+  const addGroup = hasGroup ? [] : [["addgroup", "-S", user]];
   const commands = machine.has("/usr/sbin/useradd")
-    ? [["useradd", "--system", "--user-group", "--home-dir", home, "--shell", "/usr/sbin/nologin", user]]
-    : [["addgroup", "-S", user], ["adduser", "-S", "-D", "-H", "-h", home, "-s", "/sbin/nologin", "-G", user, user]];
+    ? [["useradd", "--system", hasGroup ? `--gid=${user}` : "--user-group", "--home-dir", home, "--shell", "/usr/sbin/nologin", user]]
+    : [...addGroup, ["adduser", "-S", "-D", "-H", "-h", home, "-s", "/sbin/nologin", "-G", user, user]];
   return commands.map((argv) => commandStep(machine, argv));
 }
 

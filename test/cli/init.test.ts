@@ -1,0 +1,151 @@
+// `pawl cluster init`, and what `pawl install --from` makes of its folders. test/process/threemachines.test.ts starts them for real.
+
+import assert from "node:assert/strict";
+import { appendFileSync, cpSync, existsSync, readFileSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { findConnection } from "../../src/cli/connection.ts";
+import { planFrom, readFolder } from "../../src/cli/install/fromfolder.ts";
+import type { FolderPlan } from "../../src/cli/install/fromfolder.ts";
+import { removalOf } from "../../src/cli/install/removal.ts";
+import { NOW_MS, folder, ranWith, stillSystem } from "./helpers.ts";
+import type { Ran } from "./helpers.ts";
+import { Played } from "./played.ts";
+
+const THREE = ["web1=10.0.0.1", "web2=10.0.0.2", "web3=10.0.0.3"];
+const MAIL = ["--email-url", "smtp://pawl:it's$ecret@mail.example.com", "--email-from", "Pawl <pawl@example.com>"];
+const LATER_MS = NOW_MS + 60_000;
+
+type Admin = { readonly home: string; readonly out: string; init(...words: string[]): Promise<Ran>; read(path: string): string };
+
+async function adminOf(t: TestContext, ...first: string[]): Promise<Admin> {
+  const home = folder(t);
+  const out = join(home, "cluster");
+  const made = await ranWith(["cluster", "init", "--out", out, ...first], { env: { HOME: home } });
+  assert.equal(made.code, 0, made.stderr);
+  const system = { ...stillSystem, wallMs: () => LATER_MS };
+  const init = (...words: string[]): Promise<Ran> => ranWith(["cluster", "init", ...words], { env: { HOME: home }, system });
+  return { home, out, init, read: (path) => readFileSync(join(out, path), "utf8") };
+}
+
+function machineOf(t: TestContext): Played {
+  return new Played(t, { argv: ["/usr/bin/node", "/usr/lib/pawl"], isPacked: false });
+}
+
+async function installed(machine: Played, from: string): Promise<FolderPlan> {
+  const plan = await planFrom("systemd", readFolder(from, LATER_MS), machine);
+  for (const step of plan.steps) step.run();
+  plan.writeReceipt();
+  return plan;
+}
+
+test("each machine gets a private folder without the CA's key, and commands find the cluster", async (t) => {
+  const { home, out, read } = await adminOf(t, ...THREE, ...MAIL, "--shell");
+  assert.deepEqual(readdirSync(join(out, "web2")), ["admin.token", "ca.pem", "environment", "node-key.pem", "node.pem", "pawl.toml"]);
+  assert.deepEqual([out, join(out, "web2")].map((path) => statSync(path).mode & 0o777), [0o700, 0o700]);
+  const { config, server, jobsUser } = readFolder(join(out, "web2"), NOW_MS);
+  assert.deepEqual([server, jobsUser, config.email?.server.login?.password], ["https://10.0.0.2:7500", "pawl-jobs", "it's$ecret"]);
+  assert.doesNotMatch(read("web2/pawl.toml"), /ecret/);
+  const { servers, token, ca } = findConnection({}, { HOME: home, PAWL_SERVICE_ROOT: home });
+  assert.deepEqual([servers.length, `${token}\n`, ca], [3, read("web2/admin.token"), read("web2/ca.pem")]);
+});
+
+test("host names and IPv6 addresses work", async (t) => {
+  const { out } = await adminOf(t, "a=A.example.com", "b=[fd00::2]", "c=fd00:0::3", "--api-port", "8500");
+  const named = readFolder(join(out, "a"), NOW_MS);
+  assert.deepEqual([named.server, named.config.peer.host], ["https://a.example.com:8500", "0.0.0.0"]);
+  assert.equal(readFolder(join(out, "c"), NOW_MS).server, "https://[fd00::3]:8500");
+});
+
+test("init never makes a second cluster by accident (I1)", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const { home, out } = admin;
+  const identity = (): string[] => ["ca-key.pem", "admin.token", "web1/node.pem"].map((path) => admin.read(path));
+  const before = identity();
+  rmSync(join(out, "web3"), { recursive: true });
+  assert.match((await admin.init(...THREE.toReversed())).stdout, /^The cluster pawl already exists/);
+  assert.equal(readFolder(join(out, "web3"), LATER_MS).tls.ca, admin.read("ca.pem"));
+  const other = ["--out", join(home, "other")];
+  for (const words of [[...THREE, ...other], [...THREE, ...other, "--name", "b"], ["web1=10.0.0.9"], [...THREE, "--api-port", "8500"]]) {
+    assert.equal((await admin.init(...words)).code, 1, words.join(" "));
+  }
+  assert.deepEqual([identity(), readdirSync(home)], [before, [".pawl", "cluster"]]);
+  renameSync(out, join(home, "moved"));
+  assert.match((await admin.init(...THREE)).stderr, /which is gone; if you moved it, name it with --out/);
+  assert.equal((await admin.init("--out", join(home, "moved"))).code, 0);
+  assert.equal((await admin.init("s=10.1.0.1", "--name", "staging", ...other)).code, 0);
+  assert.throws(() => findConnection({}, { HOME: home, PAWL_SERVICE_ROOT: home }), /found 2 clusters.* pawl in .* staging in /);
+});
+
+test("wrong arguments are refused, and nothing is written", async (t) => {
+  const home = folder(t);
+  const cases: readonly (readonly [readonly string[], RegExp])[] = [
+    [[], /name the machines/], [["web1"], /expected NAME=ADDRESS/], [["../a=10.0.0.1"], /a name has/], [["a="], /IP address or host name/],
+    [["a=10.0.0.1:7500"], /leave out the port/], [["a=10.0.0.300"], /IP address/], [["a=0.0.0.0"], /IP address/],
+    [["a=10.0.0.1", "A=10.0.0.2"], /two machines have the name a/], [["a=10.0.0.1", "b=10.0.0.1"], /the address 10/],
+    [["a=127.0.0.1", "b=10.0.0.2"], /can't reach a/], [["ca.pem=10.0.0.1"], /can't end in/], [["--renew"], /no cluster to renew/],
+    [[...THREE, "--email-url", "smtp://h"], /both/], [[...THREE, "--email-url", "smtp://u@h", "--email-from", "a@b.c"], /no password/],
+    [[...THREE, "--api-port", "80"], /1024/], [[...THREE, "--name", "a b"], /--name/],
+  ];
+  for (const [words, message] of cases) {
+    const { code, stderr } = await ranWith(["cluster", "init", "--out", join(home, "c"), ...words], { env: { HOME: home } });
+    assert.deepEqual([code, message.test(stderr)], [2, true], `${words.join(" ")}: ${stderr}`);
+  }
+  assert.deepEqual(readdirSync(home), []);
+});
+
+test("a renewal needs no restart, keeps edits, and is not undone by an old folder", async (t) => {
+  const admin = await adminOf(t, ...THREE, ...MAIL);
+  const [machine, web1, old] = [machineOf(t), join(admin.out, "web1"), join(admin.home, "old")];
+  assert.equal((await installed(machine, web1)).start, "start");
+  const secret = ["/etc/pawl/environment", "/etc/pawl/admin.token", "/var/lib/pawl/tls/node-key.pem"];
+  assert.deepEqual(secret.map((path) => statSync(machine.path(path)).mode & 0o777), [0o600, 0o600, 0o600]);
+  assert.deepEqual((await installed(machine, web1)).steps, []);
+  cpSync(web1, old, { recursive: true });
+  appendFileSync(machine.path("/etc/pawl/pawl.toml"), "# mine\n");
+  assert.equal((await admin.init("--renew")).code, 0);
+  const { start, hasNewCertificates, left } = await installed(machine, web1);
+  assert.deepEqual([start, hasNewCertificates, left], [undefined, true, ["Kept your changes to /etc/pawl/pawl.toml."]]);
+  assert.deepEqual((await installed(machine, old)).steps, []);
+  assert.equal(machine.read("/var/lib/pawl/tls/node.pem"), admin.read("web1/node.pem"));
+});
+
+test("changed settings restart the service, and never overwrite an edit (R2)", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const [machine, web1] = [machineOf(t), join(admin.out, "web1")];
+  await installed(machine, web1);
+  assert.match((await admin.init("--shell")).stdout, /^Changed the settings/);
+  assert.equal((await installed(machine, web1)).start, "restart");
+  assert.match(machine.read("/etc/systemd/system/pawl.service") ?? "", /^AmbientCapabilities=/m);
+  appendFileSync(machine.path("/etc/pawl/pawl.toml"), "# mine\n");
+  await admin.init(...MAIL);
+  await assert.rejects(installed(machine, web1), /pawl\.toml has changes that installing would overwrite/);
+  appendFileSync(join(admin.out, "web3", "pawl.toml"), "# mine\n");
+  assert.match((await admin.init("--no-shell")).stderr, /web3\/pawl\.toml has been edited/);
+  assert.match(admin.read("web1/pawl.toml"), /\[shell\]/);
+});
+
+test("a folder of another machine or cluster is refused before anything is changed (R1)", async (t) => {
+  const [{ out }, other] = [await adminOf(t, ...THREE), await adminOf(t, ...THREE)];
+  const machine = machineOf(t);
+  await assert.rejects(installed(machine, join(out, "web2")), /is for web2 at 10\.0\.0\.2, but this machine is web1/);
+  await assert.rejects(installed(machine, out), /folder of the whole cluster/);
+  assert.deepEqual([readdirSync(machine.path("/")), machine.ran], [["run"], []]);
+  await installed(machine, join(out, "web1"));
+  await assert.rejects(installed(machine, join(other.out, "web1")), /belongs to another cluster/);
+  const single = machineOf(t);
+  single.put("/var/lib/pawl/identity.json", '{"cluster":"pawl","node":"web1","incarnation":1}');
+  await assert.rejects(installed(single, join(out, "web1")), /belongs to another cluster/);
+});
+
+test("uninstall keeps the data unless it is to purge them", async (t) => {
+  const machine = machineOf(t);
+  await installed(machine, join((await adminOf(t, ...THREE)).out, "web1"));
+  const paths = ["/etc/systemd/system/pawl.service", "/etc/pawl", "/var/lib/pawl"];
+  for (const [purge, expected] of [[false, [false, true, true]], [true, [false, false, false]]] as const) {
+    for (const step of removalOf(machine, purge).steps) step.run();
+    assert.deepEqual(paths.map((path) => existsSync(machine.path(path))), expected);
+  }
+  assert.ok(machine.ran.includes("systemctl disable --now pawl"));
+});

@@ -1,0 +1,132 @@
+// Which cluster a command finds on this machine, and what it says about a server that it asks in the wrong way.
+
+import assert from "node:assert/strict";
+import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { withAdvice } from "../../src/cli/cleartext.ts";
+import { findConnection, findPlace } from "../../src/cli/connection.ts";
+import { removeDevNote, writeClusterNote, writeDevNote, writeNodeNote } from "../../src/cli/devfile.ts";
+import { keepLogin } from "../../src/cli/loginfile.ts";
+import { fakeServer, folder, ranWith } from "./helpers.ts";
+import { Played } from "./played.ts";
+
+const urlOf = (port: number): string => `http://127.0.0.1:${port}`;
+
+class Here {
+  readonly machine: Played;
+  readonly env: { readonly HOME: string; readonly PAWL_SERVICE_ROOT: string };
+
+  constructor(t: TestContext) {
+    this.machine = new Played(t);
+    this.env = { HOME: folder(t), PAWL_SERVICE_ROOT: this.machine.path("/") };
+  }
+
+  /** The token is the port's number. */
+  note(port: number, pid = process.pid): { pid: number; servers: string[]; tokenFile: string } {
+    const tokenFile = join(this.env.HOME, `${port}.token`);
+    writeFileSync(tokenFile, String(port));
+    return { pid, servers: [urlOf(port)], tokenFile };
+  }
+
+  startNode(port: number, pid = process.pid, members: readonly number[] = []): () => void {
+    return writeNodeNote(this.env, { ...this.note(port, pid), id: `n${port}`, members: members.map(urlOf) }, "/data");
+  }
+
+  logIn(port: number): void {
+    keepLogin(this.env, { servers: [urlOf(port)], name: "anna", token: "of-anna", expiresAt: "" });
+  }
+
+  found(server?: string): string {
+    const { servers, token } = findConnection({ server }, this.env);
+    return `${servers.join(",")} ${token}`;
+  }
+}
+
+test("a running node is found, and its token goes nowhere else (N1)", (t) => {
+  const here = new Here(t);
+  const stop = here.startNode(1);
+  assert.equal(here.found(), `${urlOf(1)} 1`);
+  assert.throws(() => here.found("2"), /no token/);
+  stop();
+  assert.throws(() => here.found(), /no server/);
+});
+
+test("two clusters are named and none is used; nodes of one cluster count once", (t) => {
+  const here = new Here(t);
+  here.startNode(1, process.pid, [1, 2]);
+  const stop = here.startNode(2, process.ppid, [1, 2]);
+  assert.match(here.found(), /:(\d) \1$/);
+  stop();
+  writeDevNote(here.env, here.note(3));
+  const choices = `--server ${urlOf(3)} for the running \`pawl dev\`, or --server ${urlOf(1)} for the running node n1`;
+  assert.throws(() => here.found(), { code: "config", message: `found 2 clusters; choose one with ${choices} (or set PAWL_SERVER)` });
+  assert.deepEqual([here.found("1"), here.found("3")], [`${urlOf(1)} 1`, `${urlOf(3)} 3`]);
+});
+
+test("of two pawl dev, the one that is left is found", (t) => {
+  const here = new Here(t);
+  writeDevNote(here.env, here.note(1));
+  writeDevNote(here.env, here.note(2, process.ppid));
+  assert.throws(() => here.found(), /found 2 clusters/);
+  removeDevNote(here.env, process.pid);
+  assert.equal(here.found(), `${urlOf(2)} 2`);
+});
+
+test("a login goes where it went, and is not silently preferred to a cluster that was created here", (t) => {
+  const here = new Here(t);
+  here.logIn(9);
+  here.startNode(1);
+  assert.equal(here.found(), `${urlOf(9)} of-anna`);
+  writeClusterNote(here.env, { ...here.note(2), name: "shop", folder: "/shop" });
+  assert.throws(() => here.found(), /the login of anna, or .* the cluster shop/);
+  here.logIn(2);
+  assert.equal(here.found(), `${urlOf(2)} of-anna`);
+});
+
+test("a note counts as none once another process has its number, and is never put into a data directory", (t) => {
+  const here = new Here(t);
+  writeNodeNote(here.env, { ...here.note(1), id: "a", members: [] }, here.env.HOME);
+  assert.deepEqual(readdirSync(here.env.HOME), ["1.token"]);
+  here.startNode(1);
+  const file = join(here.env.HOME, ".pawl", `node-${process.pid}.json`);
+  writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, "utf8")) as object), birth: "earlier" }));
+  assert.throws(() => here.found(), /no server/);
+});
+
+test("the service is found by its settings; without its token one can still log in, or use pawl dev", async (t) => {
+  const here = new Here(t);
+  const { machine, env } = here;
+  await machine.install({ yes: true });
+  assert.equal(here.found(), `${urlOf(7500)} ${machine.read("/etc/pawl/admin.token")?.trim()}`);
+  machine.put("/etc/pawl/environment", "PAWL_API_LISTEN=0.0.0.0:8500\n");
+  machine.put("/var/lib/pawl/tls/ca.pem", "pem");
+  rmSync(machine.path("/etc/pawl/admin.token"));
+  assert.throws(() => here.found(), /run this with sudo, or log in: `pawl login`/);
+  const { servers, ca } = findPlace({}, env);
+  assert.deepEqual([servers, ca], [["https://127.0.0.1:8500"], "pem"]);
+  writeDevNote(env, here.note(1));
+  assert.equal(here.found(), `${urlOf(1)} 1`);
+});
+
+test("login warns when an environment variable wins over it", async (t) => {
+  const body = { name: "hugo", expires_at: "2026-12-21T09:30:00.000Z", token: "pawl_s_1" };
+  const server = await fakeServer(t, { "POST /api/v1/auth/login": { body } });
+  const env = { HOME: folder(t), PAWL_TOKEN_FILE: "admin.token" };
+  const { code, stderr } = await ranWith(["login", "hugo", "--server", server.url], { env, input: "secret words\n" });
+  assert.equal(code, 0);
+  assert.match(stderr, /^warning: PAWL_TOKEN_FILE is set and wins over this login; to work as hugo, run: unset /);
+});
+
+test("a wrong scheme, port or CA is answered with what helps", () => {
+  const cases = [
+    ["https://a:1: unable to verify the first certificate; if the root CA is installed locally, try running Node.js", /PAWL_CA_FILE$/],
+    ["http://a:1: other side closed", /write https:\/\/$/],
+    ["http://a:1: Response does not match the HTTP/1.1 protocol (Expected HTTP/)", /not the one for other nodes$/],
+    ["https://a:1: error:0A000460:SSL routines:tlsv1 alert no application protocol\n", /not the one for other nodes$/],
+    ["https://a:1: other side closed", /^https:\/\/a:1: other side closed$/],
+    ["https://a:1: self-signed certificate; https://b:2: connect ECONNREFUSED", /PAWL_CA_FILE; https:\/\/b:2: connect ECONNREFUSED$/],
+  ] as const;
+  for (const [message, advice] of cases) assert.match(withAdvice(message), advice);
+});
