@@ -1,0 +1,136 @@
+// Types the commands of docs/three-machines.md on empty machines with the real systemd, and compares what they print with the page. Then it
+// checks what the page promises beyond them. The machines and the stand-ins for ssh, scp and sudo: test/support/lan.
+
+import assert from "node:assert/strict";
+import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Cluster } from "../../src/client/index.ts";
+import { blocksOf, pageAt, root } from "../docs/pages.ts";
+import { ADMIN, Lan, lanObstacle } from "../support/lan/lan.ts";
+import { until } from "../support/processes.ts";
+
+const page = pageAt("docs/three-machines.md");
+const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
+const MACHINES = { web1: "10.0.0.1", web2: "10.0.0.2", web3: "10.0.0.3" };
+const AS_ANNA = "setpriv --reuid 1000 --regid 1000 --clear-groups env HOME=/tmp";
+const PRIVATE = [
+  "/etc/pawl/admin.token", "/etc/pawl/environment", "/var/lib/pawl/tls/node-key.pem", "/var/lib/pawl/cluster.key",
+  "/run/credentials/pawl.service/admin.token", "/proc/$PPID/environ",
+];
+
+const commands = blocksOf(page, "console").flatMap((block) => block.split(/^\$ /m).slice(1)).map((part) => {
+  const [line = "", ...printed] = part.split("\n");
+  return { line, printed: printed.join("\n") };
+});
+
+/** Without what differs from run to run: times, ids, and which machine happened to do the work. */
+function steady(text: string): string {
+  return text
+    .replaceAll(/\b[a-z0-9]{8}-[a-z0-9]{1,4}\b/g, "ID")
+    .replaceAll(/(runs next at|failed at) .*?(?= after|$)/gm, "$1 TIME")
+    .replaceAll(/on node web\d|10\.0\.0\.\d(?=:7500\/executions)/g, "SOMEWHERE")
+    .trim();
+}
+
+async function lanOf(t: TestContext, machines: Readonly<Record<string, string>>): Promise<Lan | undefined> {
+  const obstacle = lanObstacle();
+  if (obstacle !== undefined) return void t.diagnostic(`not tried: ${obstacle}`);
+  const lan = new Lan();
+  t.after(() => lan.stop());
+  await lan.start(machines);
+  return lan;
+}
+
+async function typed(lan: Lan, machine: string, line: string, code = 0): Promise<string> {
+  const said = await lan.type(machine, line);
+  assert.equal(said.code, code, `${machine}$ ${line}\n${said.text}`);
+  return said.text;
+}
+
+async function statusOf(lan: Lan): Promise<Cluster> {
+  return JSON.parse(await typed(lan, ADMIN, "pawl cluster status --json")) as Cluster;
+}
+
+async function assertMail(lan: Lan, at: number): Promise<void> {
+  const { login, to, raw } = await until("the mail has arrived", 60_000, () => lan.mails[at]);
+  const [head = "", body = ""] = raw.replaceAll("=\r\n", "").replaceAll("\r\n", "\n").split(/\n\n(.*)/s);
+  assert.deepEqual([login, to], ["pawl:secret", ["ops@example.com"]]);
+  assert.equal(steady(`${/^Subject: .*/m.exec(head)?.[0]}\n\n${body}`), steady(blocksOf(page, "text")[0] ?? ""));
+}
+
+async function typeThePage(lan: Lan): Promise<void> {
+  // The build is what `npm run test:all` has just done.
+  mkdirSync(lan.path(ADMIN, "/var/built"));
+  copyFileSync(executable, lan.path(ADMIN, "/var/built/pawl"));
+  lan.addCommand(ADMIN, "npm", '[ "$*" = "run build:binary" ] && mv /var/built dist.binary && echo ...');
+  assert.ok(commands.length >= 5 && commands.length <= 10, `the page has ${commands.length} commands`);
+  for (const { line, printed } of commands) assert.equal(steady(await typed(lan, ADMIN, line)), steady(printed), line);
+  await assertMail(lan, 0);
+}
+
+async function checkJobs(lan: Lan): Promise<void> {
+  const script = `exec > /tmp/probe.new 2>&1; id -un; umask; grep -E "CapEff|CapAmb|NoNewPrivs" /proc/self/status; touch ~/own && echo wrote
+    for file in ${PRIVATE.join(" ")}; do cat $file 2>&1 | grep -c "Permission denied"; done; mv /tmp/probe.new /tmp/probe`;
+  await typed(lan, ADMIN, `pawl job add --id probe --in 1s -- sh -c '${script}'`);
+  const read = await until("the job has run", 30_000, async () => {
+    const all = await Promise.all(Object.keys(MACHINES).map((name) => lan.type(name, "cat /tmp/probe")));
+    return all.find(({ code }) => code === 0)?.text;
+  });
+  const rights = "CapEff:\t0000000000000000\nCapAmb:\t0000000000000000\nNoNewPrivs:\t0";
+  assert.equal(read, `pawl-jobs\n0022\n${rights}\nwrote\n${"1\n".repeat(PRIVATE.length)}`);
+  assert.match(await typed(lan, "web2", "sudo pawl job ls"), /nightly/);
+  assert.match(await typed(lan, "web2", `${AS_ANNA} pawl job ls`, 2), /run this with sudo, or log in/);
+  assert.equal(await typed(lan, "web2", "systemctl is-enabled pawl"), "enabled\n");
+}
+
+async function checkRenewal(lan: Lan): Promise<void> {
+  const ends = async (): Promise<unknown[]> => (await statusOf(lan)).members.map(({ certificate }) => certificate?.expires_at);
+  const [before, pid] = [await ends(), await typed(lan, "web1", "systemctl show -p MainPID pawl")];
+  await typed(lan, ADMIN, "cd /tmp && pawl cluster init --renew --days 900 && scp -qr ~/pawl-cluster/web1 web1:");
+  assert.match(await typed(lan, "web1", "sudo web1/pawl install --from web1"), /^Installed new certificates\..*\n.* all 3 machines\.\n$/);
+  await until("web1 uses its new certificate", 30_000, async () => (await ends())[0] !== before[0]);
+  assert.match(await typed(lan, "web1", "sudo web1/pawl install --from web1"), /^web1 is already installed\./);
+  assert.equal(await typed(lan, "web1", "systemctl show -p MainPID pawl"), pid);
+}
+
+async function checkFailover(lan: Lan): Promise<void> {
+  const leader = (await statusOf(lan)).leader_id ?? assert.fail("no leader");
+  // The page's alert would hold a second message back for five minutes.
+  await typed(lan, ADMIN, "pawl alert add again --on failed --email ops@example.com");
+  lan.pullPlug(leader);
+  await until("another machine leads", 60_000, async () => {
+    const { text } = await lan.type(ADMIN, "pawl cluster status --json");
+    return ![undefined, leader].includes(/"leader_id": "(\w+)"/.exec(text)?.[1]);
+  });
+  await typed(lan, ADMIN, commands.at(-1)?.line ?? "");
+  await assertMail(lan, 1);
+}
+
+test("the page leads from empty machines to a mail about a failed job, even after the leader is killed", async (t) => {
+  const lan = await lanOf(t, MACHINES);
+  if (lan === undefined) return;
+  await typeThePage(lan);
+  await checkJobs(lan);
+  await checkRenewal(lan);
+  await checkFailover(lan);
+});
+
+test("one machine: a sandboxed service, shell jobs turned on later, removal, and a plain install after it", async (t) => {
+  const lan = await lanOf(t, { one: "10.0.0.1" });
+  if (lan === undefined) return;
+  copyFileSync(executable, lan.path("one", "/root/pawl"));
+  const install = /sudo .*/.exec(await typed(lan, "one", "./pawl cluster init here=127.0.0.1"))?.[0] ?? "";
+  assert.match(await typed(lan, "one", install), /\nThe cluster is up\.\n$/);
+  assert.match(readFileSync(lan.path("one", "/etc/systemd/system/pawl.service"), "utf8"), /^ProtectSystem=strict$/m);
+  await typed(lan, "one", "pawl cluster init --shell");
+  assert.match(await typed(lan, "one", install), /restarted here/);
+  await typed(lan, "one", "pawl job add --in 1s -- touch /tmp/ran");
+  await until("the job has run", 30_000, async () => (await lan.type("one", "test -e /tmp/ran")).code === 0);
+  await typed(lan, "one", "sudo pawl uninstall --purge --yes && rm -r pawl-cluster");
+  const remains = "ls -A /etc/systemd/system/*.wants /usr/local/bin /var/lib; grep -c ^pawl: /etc/passwd; test ! -e /etc/pawl";
+  assert.doesNotMatch(await typed(lan, "one", remains), /^(pawl|pawl\.service|1)$/m);
+  const next = (await typed(lan, "one", "sudo ./pawl install --yes")).split("Next:\n")[1] ?? "";
+  await until("the commands that it names show a leader", 30_000, async () => /leader one/.test((await lan.type("one", next)).text));
+});

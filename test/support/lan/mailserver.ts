@@ -1,0 +1,19 @@
+// The mail server of a test network, and the process that keeps its namespace alive. It prints each mail as a line of JSON, and ends with
+// its standard input.
+
+import { text } from "node:stream/consumers";
+import { SMTPServer } from "smtp-server";
+
+const server = new SMTPServer({
+  allowInsecureAuth: true, disabledCommands: ["STARTTLS"], disableReverseLookup: true, logger: false,
+  onAuth: ({ username, password }, _, done) => done(null, { user: `${username}:${password}` }),
+  onData: (stream, { user, envelope }, done) => {
+    void text(stream).then((raw) => {
+      process.stdout.write(`${JSON.stringify({ login: user, to: envelope.rcptTo.map(({ address }) => address), raw })}\n`);
+      done();
+    });
+  },
+});
+server.on("error", (error) => process.stderr.write(`${error.message}\n`));
+server.listen(587, "0.0.0.0", () => process.stdout.write("booted\n"));
+process.stdin.on("close", () => process.exit(0)).resume();
