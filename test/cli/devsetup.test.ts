@@ -84,6 +84,9 @@ test("a connection is to `pawl dev` only with its servers and its token (B1)", (
   assert.deepEqual(devBehind({ servers: [own], token: TOKEN }, env), { pid: process.pid, folder: env.HOME });
   assert.equal(devBehind({ servers: [own], token: "that-of-a-cluster-on-the-same-port" }, env), undefined);
   assert.equal(devBehind({ servers: [own, other], token: TOKEN }, env), undefined);
+  writeDevNote(env, { pid: process.ppid, servers: [other], tokenFile: join(env.HOME, "admin.token") });
+  const pids = [own, other].map((server) => devBehind({ servers: [server], token: TOKEN }, env)?.pid);
+  assert.deepEqual(pids, [process.pid, process.ppid], "with two running, each is recognized");
   assert.equal(devBehind({ servers: [own], token: TOKEN }, { HOME: folder(t) }), undefined);
 });
 

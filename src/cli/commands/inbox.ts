@@ -7,7 +7,6 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { durationText, typedDuration } from "../durations.ts";
 import { plain } from "../output.ts";
-import { shortInstant } from "../views.ts";
 
 type Options = GlobalOptions & { readonly wait?: string };
 type Wanted = number | "latest" | "all";
@@ -70,13 +69,13 @@ async function listed(client: Client, after: number | undefined): Promise<Listed
 function showList(mails: readonly ListedMail[], { out }: Context): void {
   if (mails.length === 0) return out.line("The inbox is empty. Mail from email jobs and alerts arrives here.");
   const rows = mails.map(({ mail_id: id, received_at: at, to, subject }) => {
-    return [String(id), shortInstant(at), plain(to.length > 1 ? `${to[0]} and ${to.length - 1} more` : to[0]), plain(subject)];
+    return [String(id), out.time(at), plain(to.length > 1 ? `${to[0]} and ${to.length - 1} more` : to[0]), plain(subject)];
   });
   out.table(["MAIL", "RECEIVED", "TO", "SUBJECT"], rows);
 }
 
 function showMail(mail: Mail, { out }: Context): void {
-  const headers = { From: mail.from, To: mail.to.join(", "), Date: shortInstant(mail.received_at), Subject: mail.subject };
+  const headers = { From: mail.from, To: mail.to.join(", "), Date: out.time(mail.received_at), Subject: mail.subject };
   for (const [name, value] of Object.entries(headers)) out.line(`${`${name}:`.padEnd("Subject: ".length)}${plain(value)}`);
   out.line();
   out.line(mail.text.trimEnd());

@@ -8,7 +8,7 @@ import { tokenInFile } from "../../config/admin-token.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Connection } from "../connection.ts";
-import { readDevNote } from "../devfile.ts";
+import { readDevNotes } from "../devfile.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -16,8 +16,8 @@ export type RunningDev = { readonly pid: number; readonly folder: string };
 
 /** (B1) */
 export function devBehind({ servers, token }: Pick<Connection, "servers" | "token">, env: Env): RunningDev | undefined {
-  const note = readDevNote(env);
-  if (note === undefined || !servers.every((server) => note.servers.includes(server))) return undefined;
+  const note = readDevNotes(env).find((each) => servers.every((server) => each.servers.includes(server)));
+  if (note === undefined) return undefined;
   try {
     return tokenInFile(note.tokenFile) === token ? { pid: note.pid, folder: dirname(note.tokenFile) } : undefined;
   } catch (error) {
