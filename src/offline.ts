@@ -135,7 +135,10 @@ export async function resync(
   config: Config, keep: boolean, system: System, demoted: () => Promise<number>,
 ): Promise<string | undefined> {
   const { dataDir, id } = config.node;
-  if (!isClaimed(dataDir)) throw new PawlError("config", `${dataDir} holds no node: to have one, start it with \`pawl start --join\``);
+  // Certificates alone are what a member has after its disk was replaced. Without them, the directory is probably the wrong one.
+  if (!isClaimed(dataDir) && config.tls === undefined) {
+    throw new PawlError("config", `${dataDir} holds no node: to have one, start it with \`pawl start --join\``);
+  }
   return onDirectory(config, system, async (use) => {
     const term = await demoted();
     const aside = keep ? asideOf(dataDir, system) : undefined;
