@@ -36,7 +36,7 @@ function machineOf(t: TestContext): Played {
 async function installed(machine: Played, from: string): Promise<FolderPlan> {
   const plan = await planFrom("systemd", readFolder(from, LATER_MS), machine);
   for (const step of plan.steps) step.run();
-  plan.writeReceipt();
+  plan.finish();
   return plan;
 }
 
@@ -124,6 +124,16 @@ test("changed settings restart the service, and never overwrite an edit (R2)", a
   appendFileSync(join(admin.out, "web3", "pawl.toml"), "# mine\n");
   assert.match((await admin.init("--no-shell")).stderr, /web3\/pawl\.toml has been edited/);
   assert.match(admin.read("web1/pawl.toml"), /\[shell\]/);
+});
+
+test("an install whose service didn't start is completed by the next one, with other settings too (R3)", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const [machine, web1] = [machineOf(t), join(admin.out, "web1")];
+  for (const step of (await planFrom("systemd", readFolder(web1, LATER_MS), machine)).steps) step.run();
+  assert.equal((await planFrom("systemd", readFolder(web1, LATER_MS), machine)).start, "restart");
+  await admin.init("--shell");
+  assert.equal((await installed(machine, web1)).isFirst, true);
+  assert.equal(machine.read("/etc/pawl/pawl.toml"), admin.read("web1/pawl.toml"));
 });
 
 test("a folder of another machine or cluster is refused before anything is changed (R1)", async (t) => {

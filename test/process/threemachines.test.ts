@@ -95,6 +95,14 @@ async function checkRenewal(lan: Lan): Promise<void> {
   assert.equal(await typed(lan, "web1", "systemctl show -p MainPID pawl"), pid);
 }
 
+async function checkLostDisk(lan: Lan): Promise<void> {
+  await typed(lan, "web3", "sudo pawl uninstall --purge --yes");
+  await typed(lan, ADMIN, "scp -qr pawl-cluster/web3 web3:");
+  assert.match(await typed(lan, "web3", "sudo web3/pawl install --from web3", 1), /its data is gone.*pawl resync/);
+  assert.match(await typed(lan, "web3", `set -e\n${blocksOf(page, "bash")[0]}`), /The cluster is up with all 3 machines\.\n$/);
+  await until("web3 votes again", 60_000, async () => (await statusOf(lan)).members.every(({ role }) => role !== "learner"));
+}
+
 async function checkFailover(lan: Lan): Promise<void> {
   const leader = (await statusOf(lan)).leader_id ?? assert.fail("no leader");
   // The page's alert would hold a second message back for five minutes.
@@ -114,13 +122,19 @@ test("the page leads from empty machines to a mail about a failed job, even afte
   await typeThePage(lan);
   await checkJobs(lan);
   await checkRenewal(lan);
+  await checkLostDisk(lan);
   await checkFailover(lan);
 });
 
-test("one machine: a sandboxed service, shell jobs turned on later, removal, and a plain install after it", async (t) => {
+test("one machine: pawl start, a sandboxed service, shell jobs turned on later, removal, and a plain install after it", async (t) => {
   const lan = await lanOf(t, { one: "10.0.0.1" });
   if (lan === undefined) return;
   copyFileSync(executable, lan.path("one", "/root/pawl"));
+  const flags = /write (.*), or name/.exec(await typed(lan, "one", "./pawl start", 2))?.[1];
+  const pid = await typed(lan, "one", `./pawl start ${flags} > /dev/null 2>&1 & echo $!`);
+  await until("a command finds the node", 30_000, async () => (await lan.type("one", "./pawl job ls")).code === 0);
+  await typed(lan, "one", `kill ${pid}`);
+  await until("the node is gone", 40_000, async () => /no server/.test((await lan.type("one", "./pawl job ls")).text));
   const install = /sudo .*/.exec(await typed(lan, "one", "./pawl cluster init here=127.0.0.1"))?.[0] ?? "";
   assert.match(await typed(lan, "one", install), /\nThe cluster is up\.\n$/);
   assert.match(readFileSync(lan.path("one", "/etc/systemd/system/pawl.service"), "utf8"), /^ProtectSystem=strict$/m);

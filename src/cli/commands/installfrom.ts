@@ -4,7 +4,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { pathFrom } from "../../config/paths.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { arrivalOf } from "../install/arrival.ts";
+import { arrivalOf, hasServed } from "../install/arrival.ts";
 import type { Arrival } from "../install/arrival.ts";
 import { places } from "../install/form.ts";
 import { formFor, planFrom, readFolder } from "../install/fromfolder.ts";
@@ -24,12 +24,15 @@ export async function installFrom(
   if (!machine.isRoot && options.print !== true) throw new PawlError("forbidden", "this needs root; run it again with sudo");
   const folder = readFolder(pathFrom(".", options.from), io.system.wallMs());
   if (options.print === true) return out.line(formFor(kind, folder, machine).text.trimEnd());
-  const isFirst = !machine.has(places.receipt);
   const plan = await planFrom(kind, folder, machine);
   for (const step of plan.steps) step.run();
+  if (!machine.has(`${places.data}/identity.json`) && (await hasServed(folder))) {
+    const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}\`, then run this again`;
+    throw new PawlError("conflict", `${folder.config.node.id} has been part of this cluster, but its data is gone. ${how}`);
+  }
   if (plan.start !== undefined) start(kind, plan.start, machine);
-  plan.writeReceipt();
-  if (options.json !== true) for (const line of [...changesOf(plan, folder, isFirst), ...plan.left]) out.line(line);
+  plan.finish();
+  if (options.json !== true) for (const line of [...changesOf(plan, folder), ...plan.left]) out.line(line);
   const arrival = await arrivalOf(folder, context);
   if (arrival.state === "stuck") throw stuck(kind, folder, machine);
   if (options.json !== true) return out.line(sentenceOf(arrival));
@@ -38,6 +41,7 @@ export async function installFrom(
 }
 
 function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): void {
+  for (const argv of managers[kind].enable) machine.run(argv);
   try {
     machine.run(managers[kind][how]);
   } catch (error) {
@@ -61,7 +65,7 @@ function stuck(kind: ManagerKind, { config: { node, peer } }: MachineFolder, mac
   return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster. ${hint}. To read its log: ${log}`);
 }
 
-function changesOf({ start: how, hasNewCertificates }: FolderPlan, { config, jobsUser }: MachineFolder, isFirst: boolean): string[] {
+function changesOf({ start: how, hasNewCertificates, isFirst }: FolderPlan, { config, jobsUser }: MachineFolder): string[] {
   const { id } = config.node;
   if (isFirst) {
     const jobs = jobsUser === undefined ? [] : [`Shell jobs run as the user ${jobsUser}.`];

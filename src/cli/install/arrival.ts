@@ -1,4 +1,4 @@
-// Owns: what `pawl install --from` learns about the cluster after it has started the node: whether it is up, and who is missing.
+// Owns: what `pawl install --from` learns from the cluster: whether it knows this node, whether it is up, and who is missing.
 // It waits only for machines that answer, so the first one returns although the others aren't installed yet.
 
 import { PawlError } from "../../base/errors.ts";
@@ -13,6 +13,8 @@ import type { MachineFolder } from "./fromfolder.ts";
 
 /** `stuck`: enough machines answer, or this one doesn't, and still the node isn't part of a working cluster. */
 export type Arrival = { readonly state: "up" | "waiting" | "stuck"; readonly members: number; readonly missing: readonly string[] };
+
+type Known = { readonly node_id: string; readonly kind: string };
 
 export async function arrivalOf(folder: MachineFolder, { io, open }: Pick<Context, "io" | "open">): Promise<Arrival> {
   const { config: { node, cluster: { members } }, server, tls: { ca }, token } = folder;
@@ -51,12 +53,29 @@ function unanswered(error: unknown): undefined {
   throw error;
 }
 
+/** Whether another member has seen this node at work. Such a node must not vote again with an empty data directory. */
+export async function hasServed({ config: { node, cluster }, tls: { ca }, token }: MachineFolder): Promise<boolean> {
+  const transport = networkTransport(ca);
+  const headers = { authorization: `Bearer ${token}` };
+  const others = cluster.members.filter(({ id }) => id !== node.id);
+  const asked = others.map(({ api }) => answerOf(transport, `https://${api}`, "/api/v1/nodes?consistency=stale", headers));
+  const answers = await Promise.all(asked).finally(() => transport.close());
+  const lists = answers.flatMap((answer) => (answer?.status === 200 ? (JSON.parse(answer.text) as readonly Known[]) : []));
+  return lists.some(({ node_id: id, kind }) => id === node.id && kind === "member");
+}
+
 /** Undefined if nobody answers. */
 async function readiness(transport: Transport, server: string): Promise<boolean | undefined> {
+  const answer = await answerOf(transport, server, "/readyz", {});
+  return answer && answer.status === 200;
+}
+
+async function answerOf(
+  transport: Transport, server: string, path: string, headers: Readonly<Record<string, string>>,
+): Promise<{ readonly status: number; readonly text: string } | undefined> {
   try {
-    const response = await transport.send({ server, method: "GET", path: "/readyz", headers: {} });
-    await textOf(response);
-    return response.status === 200;
+    const response = await transport.send({ server, method: "GET", path, headers });
+    return { status: response.status, text: await textOf(response) };
   } catch (error) {
     if (error instanceof TransportError) return undefined;
     throw error;

@@ -1,7 +1,7 @@
 // Owns: what `pawl install --from` changes on a machine, given a folder of `pawl cluster init`.
 // (R1) Everything that can be refused is refused before the first change.
 // (R2) A file is replaced only if it still is what was last installed, so edits on the machine survive. The receipt has the hashes.
-// (R3) The receipt is written after the restart, so a run that broke off is completed by the next one.
+// (R3) The receipt is marked as pending until the service has started, so the next run completes one that broke off.
 
 import { X509Certificate, createHash } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
@@ -39,7 +39,10 @@ export type FolderPlan = {
   /** Starts the service, or restarts it if what it reads at startup has changed. Undefined if it runs as it should. */
   readonly start: "start" | "restart" | undefined;
   readonly hasNewCertificates: boolean;
-  writeReceipt(): void;
+  /** Whether the service has never started here. */
+  readonly isFirst: boolean;
+  /** To be called once the service has started. */
+  finish(): void;
 };
 
 type Wanted = Pick<Form, "file" | "text" | "mode">;
@@ -92,13 +95,16 @@ export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine
   const certificates = certificateSteps(folder, machine, left);
   const files = wanted.flatMap((each) => fileSteps(each, receipt, machine, left));
   const hashes = Object.fromEntries(wanted.map(({ file, text }) => [file, hashOf(text)]));
-  const isChanged = files.length > 0 || wanted.some(({ file }) => receipt?.[file] !== hashes[file]);
+  const isChanged = files.length > 0 || receipt?.["pending"] !== undefined || wanted.some(({ file }) => receipt?.[file] !== hashes[file]);
   const isRunning = machine.ask(manager.isRunning) !== undefined;
   const start = isRunning ? (isChanged ? "restart" : undefined) : "start";
-  const enabling = start === undefined ? [] : manager.enable.map((argv) => commandStep(machine, argv));
-  const steps = [...executableSteps(machine, receipt, left), ...accountSteps(folder, machine), ...certificates, ...files, ...enabling];
-  const writeReceipt = (): void => machine.replace(places.receipt, `${JSON.stringify(hashes, undefined, 2)}\n`, 0o600);
-  return { steps, left, start, hasNewCertificates: certificates.length > 0, writeReceipt };
+  const isFirst = receipt === undefined || receipt["pending"] === "install";
+  const record = (pending?: string): void =>
+    machine.replace(places.receipt, `${JSON.stringify({ ...hashes, pending }, undefined, 2)}\n`, 0o600);
+  const recording = { what: `write ${places.receipt}`, run: () => record(isFirst ? "install" : "restart") };
+  const steps = [...executableSteps(machine, receipt, left), ...accountSteps(folder, machine), ...certificates, ...files];
+  if (start !== undefined) steps.push(recording);
+  return { steps, left, start, hasNewCertificates: certificates.length > 0, isFirst, finish: () => record() };
 }
 
 async function refuseStrangers({ path, config: { node, cluster }, tls }: MachineFolder, machine: Machine, isNew: boolean): Promise<void> {

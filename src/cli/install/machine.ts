@@ -15,6 +15,8 @@ import { makeAdminToken } from "../../config/admin-token.ts";
 import { serviceLimits } from "../../limits/services.ts";
 import type { Program } from "./form.ts";
 
+const STDERR_LINES = 4;
+
 export class Machine {
   readonly program: Program;
   readonly isRoot: boolean;
@@ -129,7 +131,8 @@ export class Machine {
   run([command = "", ...args]: readonly string[]): void {
     const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout: serviceLimits.installCommandMs });
     if (status === 0) return;
-    const why = error === undefined ? stderr.trim().split("\n", 1)[0] : signal === null ? "it cannot be started" : "it takes too long";
+    const said = (): string => stderr.trim().split("\n").slice(-STDERR_LINES).join(" ");
+    const why = error === undefined ? said() : signal === null ? "it cannot be started" : "it takes too long";
     throw new PawlError("conflict", `\`${[command, ...args].join(" ")}\` failed: ${why}; do that by hand, then run this again`);
   }
 }

@@ -17,10 +17,10 @@ const ARENAS = `# glibc would keep memory that nothing uses.
 export MALLOC_ARENA_MAX=2
 `;
 
-function forJobs(user: string): string {
-  return `# Needed to start shell jobs as ${user} (OpenRC 0.45 or newer). The jobs inherit none of these.
-: "\${capabilities:=^cap_chown,^cap_dac_read_search,^cap_kill,^cap_setgid,^cap_setuid}"
-`;
+/** Not every build of OpenRC can pass on capabilities. */
+function userLines(jobsUser: string | undefined): string {
+  if (jobsUser === undefined) return `: "\${command_user:=${places.user}:${places.user}}"`;
+  return `# The node needs root to start shell jobs as ${jobsUser}.\n: "\${command_user:=root:root}"`;
 }
 
 function script({ argv: [command, ...more], isPacked, jobsUser }: ServiceSetup): string {
@@ -34,7 +34,7 @@ description="Pawl, a clustered job scheduler"
 supervisor="supervise-daemon"
 : "\${command:=${command}}"
 : "\${command_args:=${first}start --config ${places.settings} --auth-admin-token-file ${places.token}}"
-: "\${command_user:=${places.user}:${places.user}}"
+${userLines(jobsUser)}
 : "\${output_log:=/var/log/pawl/pawl.log}"
 : "\${error_log:=/var/log/pawl/pawl.log}"
 : "\${rc_ulimit:=-n 65536}"
@@ -43,7 +43,7 @@ supervisor="supervise-daemon"
 : "\${respawn_max:=0}"
 # To stop takes 30 s at most; what jobs have started is ended by Pawl.
 : "\${retry:=TERM/45/KILL/5}"
-${jobsUser === undefined ? "" : forJobs(jobsUser)}
+
 # Settings of this machine alone, and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
 # The file is read, not run, so a password may contain $ and other characters of the shell.
 if [ -r ${places.environment} ]; then

@@ -9,6 +9,7 @@ cd "$root"
 mkdir -p dev etc/systemd/system old proc root run sys usr var/lib var/log
 mkdir -m 1777 tmp var/tmp
 for link in bin lib lib64 sbin; do ln -s "usr/$link" "$link"; done
+ln -s ../run var/run
 mount --bind -o ro /usr usr
 for empty in local lib/systemd/system lib/systemd/system-generators; do mount -t tmpfs -o mode=755 empty "usr/$empty"; done
 mkdir usr/local/bin
