@@ -128,7 +128,7 @@ async function runNode(file) {
   const [api, peer] = [await freePort(), await freePort()];
   const settings = { NODE_ID: "a", CLUSTER_NAME: "build", NODE_DATA_DIR: join(work, "data"), AUTH_ADMIN_TOKEN_FILE: token, API_LISTEN: `127.0.0.1:${api}`, PEER_LISTEN: `127.0.0.1:${peer}` };
   const env = Object.fromEntries(Object.entries(settings).map(([name, value]) => [`PAWL_${name}`, value]));
-  const child = spawn(file, ["start"], { env, stdio: ["ignore", "ignore", "inherit"] });
+  const child = spawn(file, ["start"], { env: { ...env, HOME: work }, stdio: ["ignore", "ignore", "inherit"] });
   const ended = once(child, "exit");
   const pause = (ms) => new Promise((done) => setTimeout(done, ms));
   for (let tries = 1; !(await fetch(`http://127.0.0.1:${api}/readyz`).catch(() => undefined))?.ok; tries++) {
