@@ -136,7 +136,9 @@ export function apiUrlsOf(given: ConfigSources, hasTls: boolean): { readonly own
   const id = settingOf<string>(sources, keys.nodeId)?.value;
   const own = rows.find((row) => row.fields.id === id);
   const api = listenOf(settingOf(sources, keys.apiListen), own, "api", sources, API_DEFAULT).value;
-  const urlOf = (address: string): string => new URL(`${hasTls || !isLoopback(api.host) ? "https" : "http"}://${address}`).origin;
+  const scheme = hasTls || !isLoopback(api.host) ? "https" : "http";
+  // Settings accept host names that URLs don't, such as node.1.
+  const urlOf = (address: string): string => URL.parse(`${scheme}://${address}`)?.origin ?? `${scheme}://${address}`;
   const reached = isUnspecified(api.host) ? (own?.fields.api ?? `127.0.0.1:${api.port}`) : formatAddress(api);
   return { own: urlOf(reached), members: rows.map(({ fields }) => urlOf(fields.api)) };
 }

@@ -100,7 +100,7 @@ test("the service is found by its settings; without its token one can still log 
   const { machine, env } = here;
   await machine.install({ yes: true });
   assert.equal(here.found(), `${urlOf(7500)} ${machine.read("/etc/pawl/admin.token")?.trim()}`);
-  machine.put("/etc/pawl/environment", "PAWL_API_LISTEN=0.0.0.0:8500\n");
+  machine.put("/etc/pawl/environment", "PAWL_API_LISTEN=0.0.0.0:8500\nPAWL_CLUSTER_MEMBERS=b=node.1:1/node.1:2\n");
   machine.put("/var/lib/pawl/tls/ca.pem", "pem");
   rmSync(machine.path("/etc/pawl/admin.token"));
   assert.throws(() => here.found(), /run this with sudo, or log in: `pawl login`/);
