@@ -25,6 +25,7 @@ type Options = GlobalOptions & {
   readonly name?: string;
   readonly out?: string;
   readonly shell?: boolean;
+  readonly shellUser?: string;
   readonly emailUrl?: string;
   readonly emailFrom?: string;
   readonly apiPort?: string;
@@ -42,6 +43,7 @@ export function addInit(cluster: Command, context: Context): void {
     .description("set up a cluster: write one folder per machine, for `pawl install --from`")
     .argument("[machines...]", "NAME=ADDRESS for each machine")
     .option("--shell", "allow shell jobs; they run as the user pawl-jobs")
+    .option("--shell-user <user>", "allow shell jobs, and run them as this user, who must exist on each machine")
     .option("--no-shell", "turn shell jobs off again")
     .option("--email-url <url>", "mail server, like smtp://user@mail.example.com:587; asks for the password (PAWL_EMAIL_URL)")
     .option("--email-from <address>", "sender of mails (PAWL_EMAIL_FROM)")
@@ -123,13 +125,15 @@ async function planOf(options: Options, given: readonly PlannedMachine[], before
   const peerPort = portOf(options.peerPort, "--peer-port") ?? base.peerPort;
   if (apiPort === peerPort) throw new PawlError("invalid", "--api-port and --peer-port must differ");
   const sources = { toml: undefined, env: io.env, flags: { "email-url": options.emailUrl, "email-from": options.emailFrom } };
+  const user = settingOf<string>({ toml: undefined, env: {}, flags: { "shell-user": options.shellUser } }, keys.shellUser)?.value;
+  const shell = { shell: options.shell ?? (user !== undefined || base.shell), shellUser: user ?? before?.shellUser };
   const url = settingOf<string>(sources, keys.emailUrl)?.value;
   const emailFrom = settingOf<string>(sources, keys.emailFrom)?.value ?? before?.emailFrom;
   if (((url ?? before?.emailUrl) === undefined) !== (emailFrom === undefined)) {
     throw new PawlError("config", "mail needs both --email-url and --email-from");
   }
   const emailUrl = url === undefined ? before?.emailUrl : await withPassword(new URL(url), io);
-  return { name: options.name ?? base.name, machines, apiPort, peerPort, shell: options.shell ?? base.shell, emailUrl, emailFrom };
+  return { name: options.name ?? base.name, machines, apiPort, peerPort, ...shell, emailUrl, emailFrom };
 }
 
 /** The service's user can't listen below 1024. */

@@ -24,6 +24,7 @@ export type ClusterPlan = {
   readonly apiPort: number;
   readonly peerPort: number;
   readonly shell: boolean;
+  readonly shellUser?: string | undefined;
   readonly emailUrl?: string | undefined;
   readonly emailFrom?: string | undefined;
 };
@@ -135,7 +136,7 @@ function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<
   return new Map([["pawl.toml", settingsOf(plan, machine)], ["environment", environment]]);
 }
 
-function settingsOf({ name, machines, apiPort, peerPort, shell, emailFrom }: ClusterPlan, own: PlannedMachine): string {
+function settingsOf({ name, machines, apiPort, peerPort, shell, shellUser, emailFrom }: ClusterPlan, own: PlannedMachine): string {
   const members = machines.map(({ id, host }) => {
     const [peer, api] = [peerPort, apiPort].map((port) => formatAddress({ host, port }));
     return `[[cluster.members]]\nid = "${id}"\npeer = "${peer}"\napi = "${api}"\n`;
@@ -147,7 +148,7 @@ function settingsOf({ name, machines, apiPort, peerPort, shell, emailFrom }: Clu
     `[node]\nid = "${own.id}"\ndata_dir = "${places.data}"\n`,
     `[auth]\nadmin_token_file = "${places.token}"\n`,
     ...(isName ? [`[api]\nlisten = "0.0.0.0:${apiPort}"\n`, `[peer]\nlisten = "0.0.0.0:${peerPort}"\n`] : []),
-    ...(shell ? [`[shell]\nenabled = true\nuser = "${places.jobsUser}"\n`] : []),
+    ...(shell ? [`[shell]\nenabled = true\nuser = "${shellUser ?? places.jobsUser}"\n`] : []),
     ...(emailFrom === undefined ? [] : [`[email]\n# The mail server is in ${places.environment}.\nfrom = ${JSON.stringify(emailFrom)}\n`]),
     `[cluster]\nname = "${name}"\n`,
     ...members,
