@@ -123,7 +123,7 @@ export const hints = byTyped({
   "It exists as soon as a job names it, as in: pawl job add --queue NAME": "queue add, queue create",
   "It exists as soon as a job names it, as in: pawl job add --namespace NAME": "namespace add, namespace create",
   "To take a node out of service: pawl node drain ID. To remove a member: pawl cluster remove ID": "node rm, node delete, node remove",
-  "To add a member: pawl cluster add ID. To set up a cluster, see pawl cluster --help": "cluster create, cluster new",
+  "To add a member: pawl cluster add ID. To set up a cluster: pawl cluster init": "cluster create, cluster new",
   "To remove a member: pawl cluster remove ID": "cluster rm, cluster delete",
   "To show one job: pawl job get JOB. To filter the list, use --prefix": "job ls NAME",
   "To run a container once: pawl job add --image IMAGE -- COMMAND": "job trigger --rm, job trigger -d, job trigger -i, job trigger --image",

@@ -46,6 +46,8 @@ export function addCluster(program: Command, context: Context): void {
       const what = `${plain(file)} of ${plain(id)} ends at ${context.out.time(at)}; for new certificates: ${plain(command)}`;
       context.out.line(context.out.paint("red", what));
     }
+    const isRenewable = ending.some(({ file }) => file === "node.pem");
+    if (isRenewable) context.out.line("If the cluster came from `pawl cluster init`, run `pawl cluster init --renew` instead.");
   });
   addInit(cluster, context);
   addMembers(cluster, context);

@@ -5,7 +5,7 @@ import { delimiter, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { packed } from "../../base/packed.ts";
 
-export type Invocation = {
+export type OwnCommand = {
   /** "pawl", or a path such as "bin/pawl". */
   readonly command: string;
   /** The command that installs it. Undefined if it is installed, or is a dependency of some project. */
@@ -21,7 +21,7 @@ export function thisInstallation(): Installation {
   return { kind: existsSync(join(root, "src")) ? "clone" : "package", program: join(root, "bin", "pawl") };
 }
 
-export function invocationOf({ kind, program }: Installation, path: string | undefined, cwd: string): Invocation {
+export function invocationOf({ kind, program }: Installation, path: string | undefined, cwd: string): OwnCommand {
   // npm and npx add these folders for their own scripts only, so another terminal won't have them.
   const folders = (path ?? "").split(delimiter).filter((folder) => folder !== "" && !folder.endsWith(join("node_modules", ".bin")));
   if (folders.some((folder) => isProgram(join(folder, "pawl")))) return { command: "pawl", install: undefined };

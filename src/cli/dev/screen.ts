@@ -4,7 +4,7 @@ import type { ListedMail } from "../../client/index.ts";
 import { roughDuration } from "../durations.ts";
 import { plain, statusText, tableLines } from "../output.ts";
 import type { Paint } from "../output.ts";
-import type { Invocation } from "./invocation.ts";
+import type { OwnCommand } from "./invocation.ts";
 import { hasEnded } from "./live.ts";
 import type { Attempt } from "./live.ts";
 import type { DevPlan } from "./plan.ts";
@@ -22,7 +22,7 @@ export type Picture = {
   /** A link that opens the dashboard signed in. */
   readonly page?: string | undefined;
   readonly plan: Pick<DevPlan, "folder" | "isTemporary" | "tokenFile" | "shell" | "hasInbox" | "takenPorts">;
-  readonly invocation: Invocation;
+  readonly invocation: OwnCommand;
   readonly newestMail: ListedMail | undefined;
   readonly attempts: readonly Attempt[];
   readonly notice: string | undefined;

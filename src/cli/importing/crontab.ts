@@ -96,7 +96,7 @@ class Reader {
     if (name === "SHELL") this.shell = value;
     else if (name === "CRON_TZ") this.timezone = value;
     else if (name === "MAILTO") {
-      if (value !== "") told("not taken over: no mail is sent; `pawl execution logs` shows the output");
+      if (value !== "") told("not taken over; to get mail about failures: `pawl alert add --on failed --email ADDRESS`");
     } else if (name === "RANDOM_DELAY") told("not taken over: jobs begin at their time");
     else if (!/^[A-Za-z_]\w*$/.test(name) || name.startsWith("PAWL_")) told("not taken over: no variable of a command has such a name");
     else if (!ofCron.has(name)) this.variables.set(name, value);

@@ -22,6 +22,11 @@ export function EndingCertificates({ cluster }: { readonly cluster: Cluster | un
       ))}
       <p>Make new ones where the authority is kept, and copy each node its own:</p>
       <Command text={first.renew_with} />
+      {first.file === "node.pem" ? (
+        <p>
+          If the cluster came from <code>pawl cluster init</code>, run <code>pawl cluster init --renew</code> instead.
+        </p>
+      ) : null}
     </div>
   );
 }
