@@ -21,7 +21,7 @@ const deep = [
   "api/passwords.",
   ...[
     "chaos", "children", "credentials", "disk", "executable", "following", "import", "lasting", "members", "package", "pause", "recovery",
-    "rejoining", "returning", "roles", "snapshot", "threemachines", "tls",
+    "rejoining", "returning", "roles", "snapshot", "startpages", "threemachines", "tls",
   ].map((name) => `process/${name}.`),
 ];
 

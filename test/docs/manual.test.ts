@@ -171,7 +171,7 @@ test("every setting, variable and code that the manual names exists", () => {
 });
 
 test("every file that the manual names exists", () => {
-  const made = /^(cluster\.toml|node-\w\.toml|admin\.token|certs\/|tls\/|dist\/|damaged-)/;
+  const made = /^(cluster\.toml|node-\w\.toml|admin\.token|certs\/|pawl-cluster\/|tls\/|dist\/|damaged-)/;
   const isFile = (piece: string): boolean => /^[\w.-][\w./-]*(\.(ts|md|toml)|\/)$/.test(piece) && !made.test(piece);
   const files = pages.flatMap(codePieces).filter(isFile);
   assert.ok(files.length > 15, `only ${files.length} files were found`);

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Cluster } from "../../src/client/index.ts";
+import { commandsOf, steady } from "../docs/console.ts";
 import { blocksOf, pageAt, root } from "../docs/pages.ts";
 import { ADMIN, Lan, lanObstacle } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
@@ -20,19 +21,7 @@ const PRIVATE = [
   "/run/credentials/pawl.service/admin.token", "/proc/$PPID/environ",
 ];
 
-const commands = blocksOf(page, "console").flatMap((block) => block.split(/^\$ /m).slice(1)).map((part) => {
-  const [line = "", ...printed] = part.split("\n");
-  return { line, printed: printed.join("\n") };
-});
-
-/** Without what differs from run to run: times, ids, and which machine happened to do the work. */
-function steady(text: string): string {
-  return text
-    .replaceAll(/\b[a-z0-9]{8}-[a-z0-9]{1,4}\b/g, "ID")
-    .replaceAll(/(runs next at|failed at) .*?(?= after|$)/gm, "$1 TIME")
-    .replaceAll(/on node web\d|10\.0\.0\.\d(?=:7500\/executions)/g, "SOMEWHERE")
-    .trim();
-}
+const commands = commandsOf(page);
 
 async function lanOf(t: TestContext, machines: Readonly<Record<string, string>>): Promise<Lan | undefined> {
   const obstacle = lanObstacle();

@@ -1,0 +1,39 @@
+// The console blocks of a page: the commands that a reader types, and whether what they print is what the page shows.
+
+import { blocksOf } from "./pages.ts";
+import type { Page } from "./pages.ts";
+
+export type ShownCommand = { readonly line: string; readonly printed: string };
+
+/** A command goes on after a backslash, and until its single quotes are closed. */
+const COMMAND = /^((?:'[^']*'|\\\n|[^'\n])*)\n([\s\S]*)$/;
+
+export function commandsOf(page: Page): ShownCommand[] {
+  return blocksOf(page, "console").flatMap((block) => block.split(/^\$ /m).slice(1)).map((part) => {
+    const [, line = "", printed = ""] = COMMAND.exec(part) ?? [];
+    return { line, printed };
+  });
+}
+
+const DAY = String.raw`(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(?:\d{4}-\d\d-\d\d|\d\d?[ /][A-Z][a-z]{2}[ /]\d{4})`;
+/** What differs from run to run. */
+const VARYING: readonly (readonly [RegExp, string])[] = [
+  [/\b[a-z0-9]{8}-[a-z0-9]{1,4}\b(?!-)/g, "ID"],
+  [new RegExp(DAY, "g"), "DAY"],
+  [/\d\d:\d\d(?::\d\d)?(?:\.\d+)?(?: CES?T)?/g, "TIME"],
+  [/\b\d[\d.]* (?:ms|s|min|h|d)\b(?: \d+ (?:s|min|h)\b)?/g, "DURATION"],
+  [/\d+(?= +node-[abc]\b)/g, "TOKEN"],
+  [/\bnode-[abc]\b|(?<=on node )web\d|[\d.]+:750\d(?=\/executions)/g, "NODE"],
+  [/[ \t]+/g, " "],
+  [/ ?\r?\n/g, "\n"],
+];
+
+export function steady(text: string): string {
+  return VARYING.reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();
+}
+
+/** A line of three dots stands for any number of lines. */
+export function isAsShown(text: string, printed: string): boolean {
+  const parts = `${steady(printed)}\n`.split(/^\.\.\.\n/m).map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"));
+  return new RegExp(`^${parts.join("(?:.*\\n)*")}$`).test(`${steady(text)}\n`);
+}
