@@ -10,7 +10,7 @@ import { sendable } from "./cluster/port.ts";
 import type { CoreOptions, CoreToFace, FaceToCore } from "./cluster/port.ts";
 import type { PeerTransport } from "./cluster/transport.ts";
 import { readAdminToken } from "./config/admin-token.ts";
-import { noteJoinedCluster } from "./config/identity.ts";
+import { noteAccepted, noteJoinedCluster } from "./config/identity.ts";
 import { Timings } from "./cluster/figures/timings.ts";
 import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { maxStateVersion } from "./jobs/versions.ts";
@@ -28,10 +28,11 @@ import { ThreadMetrics } from "./threads/threadmetrics.ts";
 /** What this build reads; told to the other nodes, so that nothing newer is written before all can read it. */
 const capabilities = { stateVersion: maxStateVersion, entryKinds };
 
-function identityOf({ cluster, node, incarnation, version, joining, place }: CoreOptions): LinkIdentity {
+function identityOf({ cluster, node, incarnation, version, joining, place, isNew }: CoreOptions): LinkIdentity {
   const digits = (): string => Math.floor(realSystem.random() * 2 ** 32).toString(16).padStart(8, "0");
   const birth = digits() + digits();
-  return { cluster, clusterId: "", node, incarnation, birth, version, capabilities, membership: joining ? noMembership : 0, place };
+  const membership = joining ? noMembership : 0;
+  return { cluster, clusterId: "", node, incarnation, birth, version, capabilities, membership, place, isNew };
 }
 
 /** None while its file cannot be read. */
@@ -46,6 +47,13 @@ function adminTokens(file: string | undefined): readonly string[] {
 
 /** Who is told what of the links. */
 function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, dataDir: string): LinkEvents {
+  const noted = (note: () => void): void => {
+    try {
+      note();
+    } catch (error) {
+      host.fail(error as Error);
+    }
+  };
   return {
     frame: (from, _lane, message) => {
       if (!clusterKey.take(from, message) && !terms.take(from, message)) host.frame(from, message);
@@ -58,13 +66,8 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
       host.linkDown(peer);
       terms.down(peer);
     },
-    joined: (clusterId) => {
-      try {
-        noteJoinedCluster(dataDir, clusterId.startsWith(RESTORED_PREFIX) ? clusterId : undefined);
-      } catch (error) {
-        host.fail(error as Error);
-      }
-    },
+    joined: (clusterId) => noted(() => noteJoinedCluster(dataDir, clusterId.startsWith(RESTORED_PREFIX) ? clusterId : undefined)),
+    accepted: () => noted(() => noteAccepted(dataDir)),
     reached: () => host.peers.reachedAsListed(),
     refused: (_peer, reason, isByPeer) => {
       if (isByPeer) host.peers.refused(reason);

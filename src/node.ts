@@ -208,7 +208,7 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
   }
 }
 
-function coreOptions(config: Config, { incarnation, joined, joinedClusterId }: Claim, types: readonly string[]): CoreOptions {
+function coreOptions(config: Config, { incarnation, joined, joinedClusterId, isNew }: Claim, types: readonly string[]): CoreOptions {
   return {
     node: config.node.id,
     incarnation,
@@ -217,6 +217,7 @@ function coreOptions(config: Config, { incarnation, joined, joinedClusterId }: C
     version,
     joining: joined,
     joinedClusterId,
+    isNew,
     members: config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api })),
     listen: config.peer,
     place: placeOf(config),

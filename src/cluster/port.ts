@@ -131,6 +131,8 @@ export type CoreOptions = {
   readonly joining: boolean;
   /** Of the restored cluster that it has joined. A state with another id is from before the restore. */
   readonly joinedClusterId?: string | undefined;
+  /** No other node has accepted this data directory yet. */
+  readonly isNew?: true | undefined;
   readonly logKeepBytes: number;
   readonly logMemoryBytes: number;
   readonly members: readonly { readonly id: string; readonly host: string; readonly port: number; readonly api: string }[];

@@ -5,6 +5,7 @@
 // (I3) A directory that was made to join stays one that joined: its membership comes from the cluster, never from settings. Its
 //      incarnations begin with the seconds since 1970, above those of any directory that the node had before.
 // (I4) A node that joins a restored cluster notes that cluster's id: the first state that it gets may still have the old one.
+// (I5) A founder's directory is new until another node has accepted it, however often it starts.
 
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -16,6 +17,8 @@ type Identity = {
   readonly node: string;
   readonly incarnation: number;
   readonly joined?: true;
+  /** (I5) */
+  readonly isNew?: true | undefined;
   /** (I4) */
   readonly joinedClusterId?: string | undefined;
 };
@@ -25,6 +28,8 @@ export type Claim = {
   readonly incarnation: number;
   /** (I3) */
   readonly joined: boolean;
+  /** (I5) */
+  readonly isNew?: true;
   /** (I4) */
   readonly joinedClusterId?: string;
 };
@@ -77,7 +82,7 @@ export function claimIdentity(dataDir: string, clusterName: string, nodeId: stri
 }
 
 function unstarted(cluster: string, node: string, joinAtMs: number | undefined): Identity {
-  if (joinAtMs === undefined) return { cluster, node, incarnation: 0 };
+  if (joinAtMs === undefined) return { cluster, node, incarnation: 0, isNew: true };
   return { cluster, node, incarnation: Math.max(0, Math.floor(joinAtMs / 1000)), joined: true };
 }
 
@@ -108,11 +113,17 @@ export function noteJoinedCluster(dataDir: string, joinedClusterId: string | und
   if (known && known.joinedClusterId !== joinedClusterId) attempt(dataDir, () => write(dataDir, { ...known, joinedClusterId }));
 }
 
+/** (I5) */
+export function noteAccepted(dataDir: string): void {
+  const known = readIdentity(dataDir);
+  if (known?.isNew) attempt(dataDir, () => write(dataDir, { ...known, isNew: undefined }));
+}
+
 function raise(dataDir: string, before: Identity): Claim {
-  const { joinedClusterId } = before;
+  const { joinedClusterId, isNew } = before;
   const incarnation = before.incarnation + 1;
   write(dataDir, { ...before, incarnation });
-  return { incarnation, joined: before.joined === true, ...(joinedClusterId !== undefined && { joinedClusterId }) };
+  return { incarnation, joined: before.joined === true, ...(isNew && { isNew }), ...(joinedClusterId !== undefined && { joinedClusterId }) };
 }
 
 function write(dataDir: string, identity: Identity): void {
@@ -138,10 +149,10 @@ function damaged(file: string): never {
 function parseIdentity(text: string): Identity | undefined {
   try {
     const value: Partial<Record<keyof Identity, unknown>> | null = JSON.parse(text);
-    const { cluster, node, incarnation, joined, joinedClusterId } = value ?? {};
+    const { cluster, node, incarnation, joined, joinedClusterId, isNew } = value ?? {};
     const named = typeof cluster === "string" && typeof node === "string";
     if (!named || !Number.isSafeInteger(incarnation) || (joined !== undefined && joined !== true)) return undefined;
-    const noted = typeof joinedClusterId === "string" ? { joinedClusterId } : {};
+    const noted = { ...(typeof joinedClusterId === "string" && { joinedClusterId }), ...(isNew === true && { isNew: true as const }) };
     return { cluster, node, incarnation: incarnation as number, ...(joined ? { joined } : {}), ...noted };
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;

@@ -8,6 +8,7 @@
 // (I4) One process at a time is a node. The births that processes draw tell them apart: while one is connected, another one runs on a copy
 //      of its directory and is refused, however often either has started. A node that starts again has ended before.
 // (I5) Where a node says that it is reached is believed once it was reached there: what decides is the connection, not the word.
+// (I6) A new data directory is refused under a name that the replicated state knows: the old one was wiped, with its votes and its log.
 
 import type { IncomingHttpHeaders } from "node:http2";
 import { formatAddress } from "../base/address.ts";
@@ -29,6 +30,8 @@ export type LinkIdentity = {
   readonly node: string;
   /** Raised at each start of the node's process. */
   readonly incarnation: number;
+  /** It would found a cluster, and no node has accepted its data directory yet. An older Pawl doesn't say. */
+  readonly isNew?: true | undefined;
   /** Drawn by the process when it starts; 16 hex digits. */
   readonly birth: string;
   readonly version: string;
@@ -111,6 +114,8 @@ export interface Acquaintances {
   isMember(node: string): boolean;
   /** The highest incarnation that was ever met; undefined for a node that is unheard of. */
   newest(node: string): number | undefined;
+  /** Whether the replicated state knows it. */
+  hasTakenPart(node: string): boolean;
   /** What a node that is connected now said of itself, in either direction. */
   connected(node: string): LinkIdentity | undefined;
   /** What the other members say of a node that claims to know more than this one. */
@@ -154,6 +159,7 @@ export function identityHeaders(identity: LinkIdentity): Record<string, string> 
     "pawl-state-version": String(identity.capabilities.stateVersion),
     "pawl-entry-kinds": String(identity.capabilities.entryKinds),
     "pawl-membership": String(identity.membership),
+    ...(identity.isNew && { "pawl-new": "1" }),
     ...(place === undefined ? {} : { "pawl-address": formatAddress(place.address), "pawl-api": place.api }),
   };
 }
@@ -180,7 +186,7 @@ export function readIdentity(headers: IncomingHttpHeaders): LinkIdentity | undef
   if (incarnation === undefined || stateVersion === undefined || entryKinds === undefined || membership === undefined) return undefined;
   const place = readPlace(headers);
   const told = { cluster, clusterId, node, incarnation, birth, version, capabilities: { stateVersion, entryKinds }, membership };
-  return place === undefined ? told : { ...told, place };
+  return { ...told, ...(place && { place }), ...(headers["pawl-new"] === "1" && { isNew: true }) };
 }
 
 function readPlace(headers: IncomingHttpHeaders): LinkIdentity["place"] {
@@ -262,8 +268,8 @@ export function whyRefuseAnswer(
 }
 
 /** A process that started earlier than one that was met is not believed, and none while another one is connected (I4). */
-function whyRefuseProcess({ node, incarnation, birth }: LinkIdentity, known: Acquaintances): RefusalReason | undefined {
-  if (incarnation < (known.newest(node) ?? 0)) return "stale_incarnation";
+function whyRefuseProcess({ node, incarnation, birth, isNew }: LinkIdentity, known: Acquaintances): RefusalReason | undefined {
+  if (incarnation < (known.newest(node) ?? 0) || (isNew && known.hasTakenPart(node))) return "stale_incarnation";
   const first = known.connected(node);
   return first !== undefined && first.birth !== birth ? "copied_directory" : undefined;
 }

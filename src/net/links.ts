@@ -35,6 +35,8 @@ export interface LinkEvents {
   down(peer: string): void;
   /** This node is new, and has taken the cluster id of a member. It has sent that member nothing yet. */
   joined?(clusterId: string): void;
+  /** Another node has accepted this node's new data directory, and has been sent nothing yet (identity.ts I6). */
+  accepted?(): void;
   /** Another node reached this one where its settings say that it is (identity.ts I5). */
   reached(): void;
   /** The peer did not accept this node (`isByPeer`), or was not who it should be; tried again after a while. */
@@ -93,6 +95,7 @@ export class Links {
     const known = {
       isMember: (id: string) => this.isMember(id),
       newest: (id: string) => higher(this.newest.get(id), knownIncarnation(id)),
+      hasTakenPart: (id: string) => knownIncarnation(id) !== undefined,
       connected: (id: string) => this.acceptor.connected(id) ?? this.peers.get(id)?.lanes.control.identity,
       wordOf: (id: string) => this.vouching.wordOf(id),
     };
@@ -280,6 +283,10 @@ export class Links {
     if (own.clusterId === "" && own.membership === noMembership && identity.clusterId !== "") {
       this.setClusterId(identity.clusterId);
       this.events.joined?.(identity.clusterId);
+    }
+    if (own.isNew) {
+      this.events.accepted?.();
+      this.context.identity = { ...this.context.identity, isNew: undefined };
     }
     this.meet(identity);
     const peer = this.peers.get(outbound.peer.id);

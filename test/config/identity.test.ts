@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { checkIdentity, claimIdentity } from "../../src/config/identity.ts";
+import { checkIdentity, claimIdentity, noteAccepted } from "../../src/config/identity.ts";
 import { folder, load, put, refusal } from "./helpers.ts";
 
 test("each start raises the incarnation, and the directory stays its first owner's (I1, I2)", (t) => {
@@ -57,7 +57,10 @@ test("a directory that was made to join stays one that joined, and counts from t
   assert.deepEqual(claimIdentity(joined, "prod", "a", 1_700_000_000_999), { incarnation: 1_700_000_001, joined: true });
   assert.deepEqual(claimIdentity(joined, "prod", "a"), { incarnation: 1_700_000_002, joined: true });
   assert.deepEqual(claimIdentity(joined, "prod", "a", 1_900_000_000_000), { incarnation: 1_700_000_003, joined: true });
-  assert.deepEqual(claimIdentity(founded, "prod", "a"), { incarnation: 1, joined: false });
+  assert.deepEqual(claimIdentity(founded, "prod", "a"), { incarnation: 1, joined: false, isNew: true });
+  assert.deepEqual(claimIdentity(founded, "prod", "a"), { incarnation: 2, joined: false, isNew: true });
+  noteAccepted(founded);
+  assert.deepEqual(claimIdentity(founded, "prod", "a"), { incarnation: 3, joined: false });
   const before = readFileSync(join(founded, "identity.json"), "utf8");
   assert.equal(
     refusal(dir, () => claimIdentity(founded, "prod", "a", 1_700_000_000_000)),

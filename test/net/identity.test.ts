@@ -17,6 +17,7 @@ function knowing(newest: Record<string, number> = {}, connected?: LinkIdentity, 
   return {
     isMember: (node) => members.has(node),
     newest: (node) => newest[node],
+    hasTakenPart: (node) => newest[node] !== undefined,
     connected: (node) => (connected?.node === node ? connected : undefined),
     wordOf: () => word,
   };
@@ -27,6 +28,8 @@ test("the acceptor's reasons", () => {
     ["all well", {}, undefined],
     ["id not known there", { claims: { clusterId: "" } }, undefined],
     ["same incarnation again", { claims: { incarnation: 7 } }, undefined],
+    ["a new directory of one that has taken part", { claims: { incarnation: 8, isNew: true } }, "stale_incarnation"],
+    ["a new directory of one that has not", { claims: { node: "c", isNew: true } }, undefined],
     ["other cluster", { claims: { cluster: "Test" } }, "wrong_cluster"],
     ["other cluster id", { claims: { clusterId: "c2" } }, "wrong_cluster_id"],
     ["itself", { claims: { node: "b" } }, "own_node"],

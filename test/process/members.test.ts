@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { ClusterMember } from "../../src/client/index.ts";
-import { freePorts, layOut, ran, RealNode, until } from "../support/processes.ts";
+import { freePorts, layOut, ran, RealNode, TOKEN, until } from "../support/processes.ts";
 import type { RealCluster } from "../support/processes.ts";
 
 type Joining = { readonly node: RealNode; readonly peer: string; readonly api: string };
@@ -59,4 +59,24 @@ test("a node joins, votes, leads, starts again, is wiped and refused, and is rem
   const left = (await cluster.client.cluster.status()).members;
   assert.deepEqual(left.map(({ id, role }) => `${id} ${role === "learner"}`), ["a false", "b false", "c false"]);
   await until("d is not listed", 30_000, async () => (await cluster.client.nodes.list()).every(({ node_id: id }) => id !== "d"));
+});
+
+test("a founder that is wiped after its first start is refused, however often it starts again", async (t) => {
+  const { nodes, client } = await layOut(t, ["a", "b", "c"]);
+  for (const node of nodes) node.start();
+  for (const node of nodes) await node.ready();
+  await until("all three run jobs", 30_000, async () => (await client.nodes.list()).length === 3);
+  const c = nodes[2] ?? assert.fail();
+  await c.kill("SIGKILL");
+  const authorization = `Bearer ${TOKEN}`;
+  // Now both of the others have applied that c took part.
+  for (const { api } of nodes.slice(0, 2)) {
+    await until(`${api} is up to date`, 30_000, async () => (await fetch(`${api}/api/v1/nodes`, { headers: { authorization } })).ok);
+  }
+  rmSync(c.dataDir, { recursive: true });
+  for (const start of [1, 2]) {
+    c.start();
+    await until(`start ${start} is refused`, 10_000, () => c.process?.stdout.includes("the directory was wiped") === true);
+    await c.kill("SIGKILL");
+  }
 });
