@@ -1,7 +1,7 @@
 // Owns: the clusters that this machine knows without being told: `pawl dev`, those of `pawl cluster init`, nodes of `pawl start`, and the
 // installed service. connection.ts weighs them against flags and logins.
 
-import { accessSync, constants, existsSync, readFileSync } from "node:fs";
+import { accessSync, constants, existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../base/errors.ts";
 import { apiUrlsOf } from "../config/config.ts";
@@ -9,6 +9,9 @@ import { readClusterNotes, readDevNotes, readNodeNotes } from "./devfile.ts";
 import { places, variablesIn } from "./install/form.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
+
+/** systemd and OpenRC keep these links while the service runs. */
+const RUNNING = ["/run/systemd/units/invocation:pawl.service", "/run/openrc/started/pawl"];
 
 export type Nearby = {
   readonly kind: "dev" | "cluster" | "node" | "service";
@@ -55,6 +58,8 @@ function service(root: string): readonly Nearby[] {
   const caFile = [places.authority, `${places.data}/tls/ca.pem`].map(at).findLast(isReadable);
   try {
     const { own, members } = apiUrlsOf({ file: at(places.settings), flags: {}, env }, caFile !== undefined);
+    // Without TLS, the token would go to whoever has taken the port of a stopped service.
+    if (own.startsWith("http:") && !RUNNING.some((path) => lstatSync(at(path), { throwIfNoEntry: false }) !== undefined)) return [];
     return [{ kind: "service", title: "the service on this machine", servers: [own], members, tokenFile: at(places.token), caFile }];
   } catch (error) {
     if (error instanceof PawlError) return [];

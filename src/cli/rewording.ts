@@ -25,7 +25,7 @@ export type TypedLine = {
 const globalsWithValue: Words = ["--server", "--token-file", "--ca-file", "-n", "--namespace", ...formatOptions];
 const READING_VERBS: Words = ["get", "describe", "show"];
 /** In `pawl logs audit`, "audit" is a job rather than the group of commands. */
-const JOB_VERBS: Words = ["logs", "log", "run", "trigger", "why", "history"];
+const JOB_VERBS: Words = ["logs", "log", "run", "trigger", "why", "history", "pause", "resume"];
 const COMMAND_WORDS = 2;
 
 /** `groups`: the names of the root's real commands. */

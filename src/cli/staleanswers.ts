@@ -45,7 +45,8 @@ export class StaleAnswers implements StaleReads {
         if (!readingCommands.has(name)) continue;
         command.option("--stale", "accept what one node knows, which may be out of date; works without a majority");
         command.hook("preAction", () => {
-          const isForPeople = this.io.stdout.isTTY === true && command.optsWithGlobals()["json"] !== true;
+          const { json, out } = command.optsWithGlobals<{ json?: boolean; out?: string }>();
+          const isForPeople = this.io.stdout.isTTY === true && json !== true && out === undefined;
           if (command.opts()["stale"] === true) this.mode = "always";
           else this.mode = isForPeople || name === STATUS ? "fallback" : "with_flag";
         });

@@ -123,7 +123,8 @@ function raise(dataDir: string, before: Identity): Claim {
   const { joinedClusterId, isNew } = before;
   const incarnation = before.incarnation + 1;
   write(dataDir, { ...before, incarnation });
-  return { incarnation, joined: before.joined === true, ...(isNew && { isNew }), ...(joinedClusterId !== undefined && { joinedClusterId }) };
+  const joined = before.joined === true;
+  return { incarnation, joined, ...(isNew && { isNew }), ...(joinedClusterId !== undefined && { joinedClusterId }) };
 }
 
 function write(dataDir: string, identity: Identity): void {

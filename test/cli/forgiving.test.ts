@@ -30,6 +30,7 @@ test("plurals and synonyms do exactly what the real command does", async (t) => 
     "job ls --namespace a --label b=c": ["-n a get jobs -l b=c", "jobs -n=a --selector=b=c"],
     "job get x": ["job describe x", "get job x", "describe job/x", "inspect x", "job status x"],
     "job get jobs": ["job show jobs", "get job jobs"],
+    "job pause cluster": ["pause cluster"],
     "job trigger x": ["job run x", "run x", "run job x"],
     "job rm x": ["job delete x", "delete job x", "jobs remove x", "delete job/x"],
     "job logs audit": ["logs audit"],

@@ -99,6 +99,8 @@ test("the service is found by its settings; without its token one can still log 
   const here = new Here(t);
   const { machine, env } = here;
   await machine.install({ yes: true });
+  assert.throws(() => here.found(), /no server/, "while it is stopped, anybody may listen on its port");
+  machine.put("/run/systemd/units/invocation:pawl.service", "");
   assert.equal(here.found(), `${urlOf(7500)} ${machine.read("/etc/pawl/admin.token")?.trim()}`);
   machine.put("/etc/pawl/environment", "PAWL_API_LISTEN=0.0.0.0:8500\nPAWL_CLUSTER_MEMBERS=b=node.1:1/node.1:2\n");
   machine.put("/var/lib/pawl/tls/ca.pem", "pem");

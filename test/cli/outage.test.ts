@@ -1,9 +1,11 @@
 // What commands print and how they end when members are missing: stale answers, the most useful failure, and the classes of --check.
 
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { NOW_MS, fakeServer, ranWith } from "./helpers.ts";
+import { NOW_MS, fakeServer, folder, ranWith } from "./helpers.ts";
 import type { Canned, FakeServer } from "./helpers.ts";
 
 const DAY_MS = 86_400_000;
@@ -115,4 +117,12 @@ test("without --check, an unreachable member keeps exit code 0", async (t) => {
   const { code, stdout } = await ranWith(["cluster", "status", "--json"], { env });
   const problems = [{ class: "warning", code: "member_unreachable", text: "b is unreachable" }];
   assert.deepEqual([code, JSON.parse(stdout).health, JSON.parse(stdout).stale], [0, { class: "warning", problems }, null]);
+});
+
+test("an export never replaces a file with stale jobs unasked", async (t) => {
+  const { env } = await fakeServer(t, { "GET /api/v1/jobs": (url) => (url.includes("consistency=stale") ? { body: [] } : noQuorum) });
+  const file = join(folder(t), "jobs.ndjson");
+  writeFileSync(file, "yesterday");
+  assert.equal((await ranWith(["job", "export", "--out", file], { env, isTTY: true })).code, 5);
+  assert.equal(readFileSync(file, "utf8"), "yesterday");
 });

@@ -49,6 +49,7 @@ type Wanted = Pick<Form, "file" | "text" | "mode">;
 type Receipt = Readonly<Record<string, string>>;
 
 const FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
 const TLS = `${places.data}/tls`;
 const PURGE = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
 
@@ -173,7 +174,8 @@ function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string
   const ca = machine.read(`${TLS}/ca.pem`) ?? tls.ca;
   const files = [
     { file: `${TLS}/ca.pem`, text: ca, mode: 0o644 },
-    { file: places.authority, text: ca, mode: 0o644 },
+    // The node's user can make its ca.pem a link to any file.
+    { file: places.authority, text: ca.match(CERTIFICATE)?.join("") ?? "", mode: 0o644 },
     { file: `${TLS}/node-key.pem`, text: tls.key, mode: 0o600 },
     { file: `${TLS}/node.pem`, text: tls.cert, mode: 0o644 },
   ];

@@ -4,7 +4,8 @@
 import { spawnSync } from "node:child_process";
 import { lookup } from "node:dns/promises";
 import {
-  chmodSync, chownSync, copyFileSync, existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync,
+  chmodSync, closeSync, existsSync, fchmodSync, fchownSync, fsyncSync, lstatSync, mkdirSync, openSync, readFileSync, readdirSync,
+  realpathSync, renameSync, rmSync, statSync, writeFileSync,
 } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
@@ -16,6 +17,8 @@ import { serviceLimits } from "../../limits/services.ts";
 import type { Program } from "./form.ts";
 
 const STDERR_LINES = 4;
+
+type Owner = { readonly uid: number; readonly gid: number };
 
 export class Machine {
   readonly program: Program;
@@ -64,22 +67,41 @@ export class Machine {
     });
   }
 
-  /** A running node sees the old text or the new one. The file gets the owner of its folder. */
-  replace(path: string, text: string, mode: number): void {
+  /** A running node sees the old text or the new one. By default, the file gets the owner of its folder. */
+  replace(path: string, content: string | Uint8Array, mode: number, owner?: Owner): void {
     const fresh = `${this.at(path)}.new`;
     attempt(path, "written", () => {
       mkdirSync(dirname(fresh), { recursive: true });
       rmSync(fresh, { force: true });
-      writeFileSync(fresh, text, { flag: "wx", mode: 0o600, flush: true });
-      const { uid, gid } = statSync(dirname(fresh));
-      chmodSync(fresh, mode);
-      chownSync(fresh, uid, gid);
+      // By descriptor: the folder's owner could put a link in the file's place meanwhile.
+      const fd = openSync(fresh, "wx", 0o600);
+      try {
+        const { uid, gid } = owner ?? statSync(dirname(fresh));
+        writeFileSync(fd, content);
+        fchmodSync(fd, mode);
+        fchownSync(fd, uid, gid);
+        fsyncSync(fd);
+      } finally {
+        closeSync(fd);
+      }
       renameSync(fresh, this.at(path));
     });
   }
 
   remove(path: string): void {
-    attempt(path, "removed", () => rmSync(this.at(path), { recursive: true, force: true }));
+    const at = this.at(path);
+    attempt(path, "removed", () => {
+      const stats = lstatSync(at, { throwIfNoEntry: false });
+      // A mount point can only be emptied.
+      const isMounted = stats?.isDirectory() === true && stats.dev !== statSync(dirname(at)).dev;
+      const all = isMounted ? readdirSync(at).map((name) => join(at, name)) : [at];
+      for (const each of all) rmSync(each, { recursive: true, force: true });
+    });
+  }
+
+  /** Where a link leads; undefined for anything else. */
+  targetOf(path: string): string | undefined {
+    return this.has(path) && lstatSync(this.at(path)).isSymbolicLink() ? realpathSync(this.at(path)) : undefined;
   }
 
   /** A link, as npm makes them, is no file. */
@@ -91,15 +113,11 @@ export class Machine {
     return attempt(path, "read", () => readFileSync(this.at(path)).equals(readFileSync(this.program.argv[0] as string)));
   }
 
-  /** An interrupted copy must not pass for the program. */
+  /** Not by copyFile, which keeps the owner: whoever uploaded the program could then change what root runs. */
   copyProgram(path: string): void {
-    const fresh = `${this.at(path)}.new`;
-    attempt(path, "written", () => {
-      mkdirSync(dirname(fresh), { recursive: true });
-      copyFileSync(this.program.argv[0] as string, fresh);
-      chmodSync(fresh, 0o755);
-      renameSync(fresh, this.at(path));
-    });
+    const source = this.program.argv[0] as string;
+    const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
+    this.replace(path, attempt(source, "read", () => readFileSync(source)), 0o755, self);
   }
 
   /** Without loopback and link-local addresses. */

@@ -18,5 +18,7 @@ export function removalOf(machine: Machine, purge: boolean): { readonly steps: r
   const ofJobs = machine.has(places.jobsHome) ? [places.jobsHome] : [];
   if (!purge) return { steps: service, kept: [...files, ...ofJobs] };
   const user = machine.hasUser(places.user) ? [[machine.has("/usr/sbin/userdel") ? "userdel" : "deluser", places.user]] : [];
-  return { steps: [...service, ...commands(user), ...files.map(deletion)], kept: ofJobs };
+  // What a link leads to may hold more than Pawl's files.
+  const linked = files.flatMap((path) => machine.targetOf(path) ?? []);
+  return { steps: [...service, ...commands(user), ...files.map(deletion)], kept: [...linked, ...ofJobs] };
 }
