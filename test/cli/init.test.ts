@@ -1,7 +1,7 @@
 // `pawl cluster init`, and what `pawl install --from` makes of its folders. test/process/threemachines.test.ts starts them for real.
 
 import assert from "node:assert/strict";
-import { appendFileSync, cpSync, existsSync, readFileSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
+import { appendFileSync, chownSync, cpSync, existsSync, readFileSync, readdirSync, realpathSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
@@ -158,4 +158,35 @@ test("uninstall keeps the data unless it is to purge them", async (t) => {
     assert.deepEqual(paths.map((path) => existsSync(machine.path(path))), expected);
   }
   assert.ok(machine.ran.includes("systemctl disable --now pawl"));
+});
+
+test("a purge names the data that a link leads to, and leaves it", (t) => {
+  const machine = machineOf(t);
+  machine.put("/mnt/disk/identity.json", "");
+  machine.put("/var/lib/other", "");
+  symlinkSync(machine.path("/mnt/disk"), machine.path("/var/lib/pawl"));
+  const { steps, kept } = removalOf(machine, true);
+  for (const step of steps) step.run();
+  const left = ["/var/lib/pawl", "/mnt/disk/identity.json"].map((path) => machine.has(path));
+  assert.deepEqual([kept, left], [[realpathSync(machine.path("/mnt/disk"))], [false, true]]);
+});
+
+test("the installed program belongs to whoever installs it, and only certificates become readable by all", async (t) => {
+  const source = join(folder(t), "pawl");
+  writeFileSync(source, "program");
+  if (process.getuid?.() === 0) chownSync(source, 1234, 1234);
+  const machine = new Played(t, { argv: [source] });
+  const from = join((await adminOf(t, ...THREE)).out, "web1");
+  const ca = readFileSync(join(from, "ca.pem"), "utf8");
+  machine.put("/var/lib/pawl/tls/ca.pem", `${ca}root:secret\n`);
+  await installed(machine, from);
+  assert.deepEqual([statSync(machine.path("/usr/local/bin/pawl")).uid, machine.read("/etc/pawl/ca.pem")], [process.getuid?.(), ca]);
+});
+
+test("what jobs may do is kept when init runs again, and each machine has its name as a tag", async (t) => {
+  const admin = await adminOf(t, ...THREE, "--shell-user", "anna", "--http-allow-addresses", "127.0.0.1/32");
+  assert.equal((await admin.init("--renew")).code, 0);
+  assert.match(admin.read("web1/pawl.toml"), /tags = \["web1"\].*allow_addresses = \["127.0.0.1\/32"\].*enabled = true\nuser = "anna"/s);
+  await assert.rejects(installed(machineOf(t), join(admin.out, "web1")), /no user anna/);
+  assert.equal((await admin.init("--shell-user", 'a"b')).code, 2);
 });

@@ -64,3 +64,22 @@ test("job ls still lists the jobs of a server that can't send their recent runs"
   assert.match((await ranWith(["job", "ls"], { env })).stdout, /^a +scheduled$/m);
   assert.equal(asked.length, 2);
 });
+
+test("job logs of a run without output is no error", async (t) => {
+  const { env } = await fakeServer(t, {
+    "GET /api/v1/jobs/a": job, "GET /api/v1/executions": { body: [run("c-1", "completed")] },
+    "GET /api/v1/executions/c-1/logs": { status: 404, body: { code: "not_found", detail: "no output is kept of execution c-1" } },
+  });
+  const { code, stdout, stderr } = await ranWith(["job", "logs", "a"], { env });
+  assert.deepEqual([code, stdout, stderr.split("\n")[1]], [0, "", "It printed nothing, or its output is no longer kept."]);
+  assert.equal((await ranWith(["job", "logs", "a", "--json"], { env })).stdout, "[]\n");
+});
+
+test("a terminal sees where each attempt begins and ends; a pipe gets the output alone", async (t) => {
+  const parts = [1, 2].map((attempt) => ({ attempt, stream: "stdout", text: "out", truncated: false }));
+  const { env } = await fakeServer(t, { "GET /api/v1/executions/c-1/logs": { body: parts } });
+  const logs = ["execution", "logs", "c-1"];
+  assert.deepEqual(await ranWith(logs, { env }), { code: 0, stdout: "outout", stderr: "" });
+  const stderr = "--- attempt 1 ---\n--- attempt 2 ---\n";
+  assert.deepEqual(await ranWith(logs, { env, isTTY: true }), { code: 0, stdout: "out\nout\n", stderr });
+});

@@ -125,7 +125,8 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
   const ending = await fakeServer(t, { "GET /api/v1/cluster": { body } });
   const { code, stdout } = await ranWith(["cluster", "status"], { env: ending.env });
   const line = "node.pem of soon-true ends at 2026-12-01 00:00:00Z; for new certificates: pawl cluster certs --renew";
-  assert.deepEqual([code, stdout.trimEnd().split("\n").slice(4)], [1, [line]]);
+  const hint = "If the cluster came from `pawl cluster init`, run `pawl cluster init --renew` instead.";
+  assert.deepEqual([code, stdout.trimEnd().split("\n").slice(4)], [1, [line, hint]]);
 });
 
 test("a terminal shows what a text would make it do, but for lines, tabs and colours; a pipe gets all of it (O2)", async (t) => {
@@ -139,7 +140,7 @@ test("a terminal shows what a text would make it do, but for lines, tabs and col
   });
   const told = async (isTTY: boolean, ...argv: string[]) => ranWith(argv, { env: server.env, isTTY });
   assert.equal((await told(false, "execution", "logs", "c1-a")).stdout, text);
-  assert.equal((await told(true, "execution", "logs", "c1-a")).stdout, `${shown}\u001b[0m`);
+  assert.equal((await told(true, "execution", "logs", "c1-a")).stdout, `${shown}\n\u001b[0m`);
   const json = (await told(true, "execution", "get", "c1-a", "--json")).stdout;
   assert.deepEqual([JSON.parse(json), json.includes("\u009b")], [{ job_id: name }, false]);
   assert.ok((await told(true, "execution", "get", "c1-b")).stderr.includes("there is no x\\u009b2J\\u202e"));

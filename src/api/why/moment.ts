@@ -19,7 +19,7 @@ export type Moment = {
 
 /** "09:00" is today's, "2026-12-20T09:00" that of the zone, an instant with an offset is what it says. */
 export function momentOf(text: string, timezone: string, nowMs: number): Moment {
-  if (!/^\d/.test(text)) throw unreadable(text);
+  if (!/^\d+[-:]/.test(text)) throw unreadable(text);
   const localMs = localOf(text, timezone, nowMs);
   if (localMs === undefined) return around(queryInstant(text, FIELD));
   const atMs = instantOfLocal(localMs, timezone);

@@ -26,6 +26,7 @@ type Options = GlobalOptions & {
   readonly out?: string;
   readonly shell?: boolean;
   readonly shellUser?: string;
+  readonly httpAllowAddresses?: string;
   readonly emailUrl?: string;
   readonly emailFrom?: string;
   readonly apiPort?: string;
@@ -34,7 +35,8 @@ type Options = GlobalOptions & {
   readonly renew?: boolean;
 };
 
-const USUAL = { name: "pawl", apiPort: 7500, peerPort: 7600, shell: false } as const;
+const USUAL = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
+const NO_PASSWORD = "--email-url has no password, and there is no terminal to ask at; write 'smtp://user:password@host' in single quotes";
 const EXAMPLE = "pawl cluster init web1=10.0.0.1 web2=10.0.0.2 web3=10.0.0.3";
 
 export function addInit(cluster: Command, context: Context): void {
@@ -45,6 +47,7 @@ export function addInit(cluster: Command, context: Context): void {
     .option("--shell", "allow shell jobs; they run as the user pawl-jobs")
     .option("--shell-user <user>", "allow shell jobs, and run them as this user, who must exist on each machine")
     .option("--no-shell", "turn shell jobs off again")
+    .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call, like 127.0.0.1/32,10.0.0.0/24")
     .option("--email-url <url>", "mail server, like smtp://user@mail.example.com:587; asks for the password (PAWL_EMAIL_URL)")
     .option("--email-from <address>", "sender of mails (PAWL_EMAIL_FROM)")
     .option("--name <name>", `name of the cluster (default: ${USUAL.name})`)
@@ -125,15 +128,25 @@ async function planOf(options: Options, given: readonly PlannedMachine[], before
   const peerPort = portOf(options.peerPort, "--peer-port") ?? base.peerPort;
   if (apiPort === peerPort) throw new PawlError("invalid", "--api-port and --peer-port must differ");
   const sources = { toml: undefined, env: io.env, flags: { "email-url": options.emailUrl, "email-from": options.emailFrom } };
-  const user = settingOf<string>({ toml: undefined, env: {}, flags: { "shell-user": options.shellUser } }, keys.shellUser)?.value;
-  const shell = { shell: options.shell ?? (user !== undefined || base.shell), shellUser: user ?? before?.shellUser };
   const url = settingOf<string>(sources, keys.emailUrl)?.value;
   const emailFrom = settingOf<string>(sources, keys.emailFrom)?.value ?? before?.emailFrom;
   if (((url ?? before?.emailUrl) === undefined) !== (emailFrom === undefined)) {
     throw new PawlError("config", "mail needs both --email-url and --email-from");
   }
   const emailUrl = url === undefined ? before?.emailUrl : await withPassword(new URL(url), io);
-  return { name: options.name ?? base.name, machines, apiPort, peerPort, ...shell, emailUrl, emailFrom };
+  return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom };
+}
+
+/** What jobs may do. Only flags count: the environment of this shell is meant for this machine. */
+function rightsOf(options: Options, before: ClusterPlan | undefined): Pick<ClusterPlan, "shell" | "shellUser" | "allowAddresses"> {
+  const flags = { "shell-user": options.shellUser, "http-allow-addresses": options.httpAllowAddresses };
+  const sources = { toml: undefined, env: {}, flags };
+  const user = settingOf<string>(sources, keys.shellUser)?.value;
+  return {
+    shell: options.shell ?? (user !== undefined || before?.shell === true),
+    shellUser: user ?? before?.shellUser,
+    allowAddresses: settingOf<readonly string[]>(sources, keys.allowAddresses)?.value ?? before?.allowAddresses,
+  };
 }
 
 /** The service's user can't listen below 1024. */
@@ -147,7 +160,7 @@ function portOf(text: string | undefined, flag: string): number | undefined {
 async function withPassword(url: URL, io: Io): Promise<string> {
   if (url.username === "" || url.password !== "") return url.href;
   const password = await typedHidden(io, `Password for ${url.hostname}: `);
-  if (password === undefined) throw new PawlError("config", "--email-url has a user but no password; write smtp://user:password@host");
+  if (password === undefined) throw new PawlError("config", NO_PASSWORD);
   url.password = encodeURIComponent(password);
   return url.href;
 }

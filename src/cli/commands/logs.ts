@@ -60,7 +60,11 @@ async function jobLogs(id: string, options: Options, context: Context): Promise<
     const when = run.start_time === null ? `due ${out.time(run.scheduled_at)}` : `started ${out.time(run.start_time)}`;
     io.stderr.write(`${plain(`run ${run.execution_id}, ${when}, ${run.detail ?? run.status}${error}`)}\n`);
   }
-  await print(run.execution_id, client, options, context);
+  await print(run.execution_id, client, options, context).catch((error: unknown) => {
+    if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
+    if (options.json === true) out.json([]);
+    else io.stderr.write("It printed nothing, or its output is no longer kept.\n");
+  });
 }
 
 /** `pawl job trigger` prints a run's id, so people paste that one too. If there is no such run either, the job's error stands. */
@@ -108,7 +112,14 @@ async function print(id: string, client: Client, options: Options, context: Cont
   if (options.follow === true) return follow(id, client, options, context);
   const parts = await client.executions.logs(id);
   if (options.json) return context.out.json(parts);
-  for (const { stream, text } of parts) write(stream, text, context.io);
+  const { io } = context;
+  // Pipes get the job's own bytes and nothing else.
+  const isForPeople = io.stdout.isTTY === true && io.stderr.isTTY === true;
+  const hasSeveral = parts.some(({ attempt }) => attempt !== parts[0]?.attempt);
+  for (const [at, { attempt, stream, text }] of parts.entries()) {
+    if (isForPeople && hasSeveral && attempt !== parts[at - 1]?.attempt) io.stderr.write(`--- attempt ${attempt} ---\n`);
+    write(stream, isForPeople && /[^\n]$/.test(text) ? `${text}\n` : text, io);
+  }
 }
 
 function write(stream: Output["stream"], text: string, io: Io): void {

@@ -91,10 +91,12 @@ function tellCode(made: UserCode, options: GlobalOptions, { io, out }: Context):
   if (options.json) return out.json(made);
   const { name, code } = made;
   if (code === null) return out.line(`${name} is there, but the code was told to nobody: \`pawl user code ${name}\` makes another`);
-  const [server = ""] = findConnection(options, io.env).servers;
+  const { servers, ca } = findConnection(options, io.env);
+  const [server = ""] = servers;
   out.line(`${name} can log in once with this code within an hour; it asks for a new password:`);
-  out.line(`  pawl login --server ${server} --code ${code}`);
+  out.line(`  pawl login --server ${servers.join(",")} --code ${code}${ca === undefined ? "" : " --ca-file ca.pem"}`);
   out.line(`  ${server}/login#${code}`);
+  if (ca !== undefined) out.line("They also need a copy of the cluster's ca.pem, which is no secret.");
 }
 
 function rowOf({ name, grants, made_at: at, made_by: by, has_password: hasPassword }: User, { time }: Display): string[] {

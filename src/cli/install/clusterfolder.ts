@@ -25,6 +25,7 @@ export type ClusterPlan = {
   readonly peerPort: number;
   readonly shell: boolean;
   readonly shellUser?: string | undefined;
+  readonly allowAddresses?: readonly string[] | undefined;
   readonly emailUrl?: string | undefined;
   readonly emailFrom?: string | undefined;
 };
@@ -136,7 +137,8 @@ function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<
   return new Map([["pawl.toml", settingsOf(plan, machine)], ["environment", environment]]);
 }
 
-function settingsOf({ name, machines, apiPort, peerPort, shell, shellUser, emailFrom }: ClusterPlan, own: PlannedMachine): string {
+function settingsOf(plan: ClusterPlan, own: PlannedMachine): string {
+  const { name, machines, apiPort, peerPort, shell, shellUser, allowAddresses, emailFrom } = plan;
   const members = machines.map(({ id, host }) => {
     const [peer, api] = [peerPort, apiPort].map((port) => formatAddress({ host, port }));
     return `[[cluster.members]]\nid = "${id}"\npeer = "${peer}"\napi = "${api}"\n`;
@@ -148,6 +150,8 @@ function settingsOf({ name, machines, apiPort, peerPort, shell, shellUser, email
     `[node]\nid = "${own.id}"\ndata_dir = "${places.data}"\n`,
     `[auth]\nadmin_token_file = "${places.token}"\n`,
     ...(isName ? [`[api]\nlisten = "0.0.0.0:${apiPort}"\n`, `[peer]\nlisten = "0.0.0.0:${peerPort}"\n`] : []),
+    `[worker]\n# A job with --tag ${own.id} runs only here.\ntags = ["${own.id}"]\n`,
+    ...(allowAddresses === undefined ? [] : [`[http]\nallow_addresses = ${JSON.stringify(allowAddresses)}\n`]),
     ...(shell ? [`[shell]\nenabled = true\nuser = "${shellUser ?? places.jobsUser}"\n`] : []),
     ...(emailFrom === undefined ? [] : [`[email]\n# The mail server is in ${places.environment}.\nfrom = ${JSON.stringify(emailFrom)}\n`]),
     `[cluster]\nname = "${name}"\n`,
