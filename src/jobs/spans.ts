@@ -10,7 +10,15 @@ export type End = DueSpan & { readonly ordinal: number; readonly ending: number 
 /** For runs whose origin is unknown, such as those from before version 3. They match each other, and no numbered run. */
 export const unnumbered: DueSpan = { from: 0, to: 0 };
 
-export const noEnd: End = { ordinal: 0, ending: 0, ...unnumbered };
+/** A class, because a constant must not share its shape with data (docs/decisions/0030). */
+class NoEnd {
+  readonly ordinal = 0;
+  readonly ending = 0;
+  readonly from = 0;
+  readonly to = 0;
+}
+
+export const noEnd: End = new NoEnd();
 
 /** Two ends of one job as one. The end for the newer run stays, or `second` on a tie, and counts for both. */
 export function merged(first: End, second: End): End {
