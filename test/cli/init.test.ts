@@ -1,7 +1,10 @@
 // `pawl cluster init`, and what `pawl install --from` makes of its folders. test/process/threemachines.test.ts starts them for real.
 
 import assert from "node:assert/strict";
-import { appendFileSync, chownSync, cpSync, existsSync, readFileSync, readdirSync, realpathSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync, chownSync, cpSync, existsSync, readFileSync, readdirSync,
+  realpathSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
