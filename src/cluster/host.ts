@@ -243,7 +243,7 @@ export class Host {
     const { replica } = this.assembled;
     const { halt } = replica.state.settings;
     const { leader, commit, applied, role, term } = replica.raft.status();
-    const ready = leader !== undefined && this.clusterId !== "" && applied >= commit && Number.isFinite(replica.ageMs());
+    const ready = leader !== undefined && this.clusterId !== "" && applied >= commit && replica.hasCaughtUp;
     const note = halt === undefined ? "" : `the cluster is ${haltText("paused", halt)}`;
     const reason = leader === undefined ? "no leader is known" : ready ? note : "catching up with the log";
     const now = `${ready}/${leader}/${role}/${term}/${reason}`;

@@ -420,6 +420,7 @@ export class Replica {
     if (nowMs >= this.expiryDueMs) {
       this.expiryDueMs = nowMs + limits.heartbeatMs;
       const lost = this.contact.isLost(raft, nowMs);
+      if (this.leadership && !this.confirming && leader === this.id) this.freshness.led(nowMs - this.contact.silentMs(status, nowMs));
       proposals.expire(nowMs, lost, leader === this.id && !this.leadership ? undefined : leader);
     }
     if (this.leadership) {
@@ -460,7 +461,11 @@ export class Replica {
     return this.leadership !== undefined;
   }
 
-  /** How old the state is: milliseconds since a leader spoke of a commit index that is applied here; 0 on the leader. */
+  get hasCaughtUp(): boolean {
+    return this.leadership !== undefined || this.freshness.hasCaughtUp;
+  }
+
+  /** How old the state is: since a leader spoke of a commit index that is applied here, or since this one led; 0 on the leader. */
   ageMs(): number {
     return this.leadership ? 0 : this.freshness.ageMs(this.parts.system.monotonicMs());
   }

@@ -25,3 +25,12 @@ test("the word of a leader that has committed nothing of its own term says nothi
   assert.equal(fresh.applied(9, inTerm3), false);
   assert.equal(fresh.ageMs(150), Number.POSITIVE_INFINITY);
 });
+
+test("a former leader knows what it knew when it last heard a majority, but has yet to catch up", () => {
+  const fresh = new Freshness();
+  fresh.led(100);
+  assert.deepEqual([fresh.ageMs(150), fresh.hasCaughtUp], [50, false]);
+  fresh.heard(9, 3, 200);
+  assert.equal(fresh.applied(9, inTerm3), true);
+  assert.deepEqual([fresh.ageMs(210), fresh.hasCaughtUp], [10, true]);
+});

@@ -80,3 +80,18 @@ test("a founder that is wiped after its first start is refused, however often it
     await c.kill("SIGKILL");
   }
 });
+
+test("a leader that has lost its followers says how old its knowledge is", async (t) => {
+  const { nodes, client, folder } = await layOut(t, ["a", "b", "c"]);
+  for (const node of nodes) node.start();
+  for (const node of nodes) await node.ready();
+  const { leader_id: id } = await client.cluster.status();
+  const leader = nodes.find((node) => node.id === id) ?? assert.fail("no leader");
+  await Promise.all(nodes.filter((node) => node !== leader).map((node) => node.kill("SIGKILL")));
+  const argv = ["cluster", "status", "--server", leader.api, "--token-file", join(folder, "admin.token")];
+  const { stderr } = await until("it has stepped down", 30_000, async () => {
+    const done = await ran(argv, 30_000);
+    return done.stdout.includes("no_leader") && done;
+  });
+  assert.match(stderr, /this is what \w knew .* ago/);
+});

@@ -128,6 +128,9 @@ export class SimNode {
   attached: AttachedWorkers | undefined;
   starting = false;
   heard: Heard[] = [];
+  /** When this process last stopped leading. */
+  ledUntilMs = Number.NEGATIVE_INFINITY;
+  private isLeader = false;
   private wall = { stepMs: 0, driftRate: 0, sinceMs: 0 };
   private incarnation = 0;
   private births = 0;
@@ -190,6 +193,7 @@ export class SimNode {
     this.starting = true;
     this.incarnation++;
     this.heard = [];
+    [this.ledUntilMs, this.isLeader] = [Number.NEGATIVE_INFINITY, false];
     const system = world.systemOf(process, () => this.wallOffsetMs(), seeded(Math.floor(world.random() * 2 ** 32)));
     this.system = system;
     if (this.blankTerm !== undefined) await layBlank(this.storage, this.id, this.blankTerm);
@@ -248,7 +252,11 @@ export class SimNode {
         fatal: (error) => {
           if (process.alive) this.hooks.fatal(this, error);
         },
-        role: (status) => this.hooks.role(this, `${status.role} of term ${status.term}`),
+        role: ({ role, term }) => {
+          if (this.isLeader) this.ledUntilMs = this.world.nowMs;
+          this.isLeader = role === "leader";
+          this.hooks.role(this, `${role} of term ${term}`);
+        },
         members: (at) => this.membersAre(at),
         events: () => undefined,
         alarm: () => undefined,

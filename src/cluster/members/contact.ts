@@ -48,6 +48,7 @@ export class Freshness {
   private freshMs = Number.NEGATIVE_INFINITY;
   /** The word that waits for its index to be applied. */
   private told: Told | undefined;
+  private ledMs = Number.NEGATIVE_INFINITY;
 
   /** The leader of the present term said that the log is committed up to `commit`. */
   heard(commit: number, term: number, nowMs: number): void {
@@ -68,7 +69,16 @@ export class Freshness {
     return this.told?.atMs ?? Number.POSITIVE_INFINITY;
   }
 
+  /** This replica leads, and heard a majority at that time. */
+  led(atMs: number): void {
+    this.ledMs = atMs;
+  }
+
+  get hasCaughtUp(): boolean {
+    return this.freshMs !== Number.NEGATIVE_INFINITY;
+  }
+
   ageMs(nowMs: number): number {
-    return nowMs - this.freshMs;
+    return nowMs - Math.max(this.freshMs, this.ledMs);
   }
 }
