@@ -15,12 +15,14 @@ export function commandsOf(page: Page): ShownCommand[] {
   });
 }
 
-const DAY = String.raw`(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(?:\d{4}-\d\d-\d\d|\d\d?[ /][A-Z][a-z]{2}[ /]\d{4})`;
+const DAY = String.raw`(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(?:\d{4}-\d\d-\d\d|\d\d?[ /][A-Z][a-z]{2,3}[ /]\d{4})`;
 /** What differs from run to run. */
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\b[a-z0-9]{8}-[a-z0-9]{1,4}\b(?!-)/g, "ID"],
   [new RegExp(DAY, "g"), "DAY"],
   [/\d\d:\d\d(?::\d\d)?(?:\.\d+)?(?: CES?T)?/g, "TIME"],
+  // `job why` leaves out the day if it is today.
+  [/DAY TIME/g, "TIME"],
   [/\b\d[\d.]* (?:ms|s|min|h|d)\b(?: \d+ (?:s|min|h)\b)?/g, "DURATION"],
   [/\d+(?= +node-[abc]\b)/g, "TOKEN"],
   [/\bnode-[abc]\b|(?<=on node )web\d|[\d.]+:750\d(?=\/executions)/g, "NODE"],

@@ -21,7 +21,7 @@ const AS_ANNA = `setpriv --reuid 1000 --regid 1000 --clear-groups env -C ${HOME}
 const PROGRAMS = ["curl", "jq", "python3", "php", "ruby"];
 const CRONTABS: Readonly<Record<string, string>> = {
   "README.md": `0 3 * * * ${HOME}/bin/backup.sh\n`,
-  "docs/replace-cron.md": `MAILTO=anna@example.com\n0 3 * * * ${HOME}/bin/backup.sh\n*/15 * * * * df -h /\n@reboot ${HOME}/bin/tunnel.sh\n`,
+  "docs/replace-cron.md": `MAILTO=anna@example.com\n0 3 * * * ${HOME}/bin/backup.sh\n0 8 * * 1 df -h /\n@reboot ${HOME}/bin/tunnel.sh\n`,
 };
 /** These run until they are stopped. The second command succeeds once they are ready. */
 const SERVERS: readonly (readonly [RegExp, string])[] = [
