@@ -172,8 +172,8 @@ export class Readers {
     const heardMs = beganMs - ageMs / process.rate;
     const untilMs = heardMs + nowMs - beganMs + lateMs;
     const frames = hasLed ? [] : node.heard.filter(({ atMs }) => atMs > heardMs - lateMs && atMs < untilMs);
-    const hadLed = node.ledUntilMs > heardMs - lateMs;
-    demand(hasLed || hadLed || frames.length > 0, "stale read", `${node.id} says that it heard a leader ${ageMs.toFixed(1)} ms ago, and did not`);
+    const isKnown = hasLed || frames.length > 0 || node.ledUntilMs > heardMs - lateMs;
+    demand(isKnown, "stale read", `${node.id} says that it heard a leader ${ageMs.toFixed(1)} ms ago, and did not`);
     const sentMs = frames.reduce((earliest, frame) => Math.min(earliest, frame.sentMs), heardMs);
     const due = this.judge.appliedBy(sentMs - DEPOSED_MS);
     const text = `${node.id} answers at ${appliedIndex} and says ${ageMs.toFixed(0)} ms, at that time ${due} was applied somewhere`;
