@@ -37,9 +37,10 @@ function run(command, args, what) {
   }
 }
 
-/** `npm ci` or `npm install` in this clone runs this, and has just installed its packages. */
+/** `npm ci` or `npm install` in this clone runs this, and has just installed its packages. `npm install --global .` hasn't. */
 function isInstalled() {
   const { npm_lifecycle_event: event, npm_command: command, npm_config_local_prefix: folder } = process.env;
+  if (process.env.npm_config_global === "true" || process.env.npm_config_location === "global") return false;
   return event === "prepare" && ["ci", "install"].includes(command) && existsSync(folder ?? "") && realpathSync(folder) === realpathSync(root);
 }
 

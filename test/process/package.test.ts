@@ -95,6 +95,16 @@ test("a clone that was never built builds itself before it is packed", async (t)
   assert.ok(pages.includes("package/dist/dashboard/index.html"));
 });
 
+test("`npm install --global .` in a fresh clone installs the clone's packages", async (t) => {
+  const [clone, tools] = [temporaryFolder(t), temporaryFolder(t)];
+  for (const name of ["bin", "package.json", "package-lock.json"]) cpSync(join(root, name), join(clone, name), { recursive: true });
+  // The outer npm is the real one. The inner one would download, so it only says what it was asked.
+  writeFileSync(join(tools, "npm"), '#!/bin/sh\necho "asked for npm $*" >&2; exit 1\n', { mode: 0o755 });
+  const script = 'real=$(command -v npm); PATH="$0:$PATH" "$real" install --global --offline .';
+  const env = { PATH: process.env["PATH"], HOME: tools, npm_config_prefix: tools };
+  await assert.rejects(run("sh", ["-c", script, tools], { cwd: clone, env }), /asked for npm ci .*--global=false/);
+});
+
 test("the package holds what it needs and runs in an empty project", async (t) => {
   const folder = temporaryFolder(t);
   const project = await projectWith(await pack(root, folder), folder);
