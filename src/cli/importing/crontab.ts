@@ -114,6 +114,10 @@ class Reader {
     if (command === "") return this.refuse(origin, "there is no command behind the user");
     const { run, input } = withInput(command);
     const jobId = this.names.of(run, `${user} ${run} ${input ?? ""}`);
+    // Ids never change, or a second import would add the job again.
+    if (/^(?:\$\w+|\$\{\w+\}|~|\.)\//.test(run)) {
+      this.notes.push(`line ${origin.line}: its job is called ${jobId}; to name it after its program, write out the program's full path`);
+    }
     if (user !== "") this.users.set(user, (this.users.get(user) ?? 0) + 1);
     const description = Array.from(this.remark.join(" ")).slice(0, limits.descriptionMaxChars / 2).join("");
     this.jobs.push({

@@ -94,3 +94,9 @@ test("prose, settings and tables are no crontabs", () => {
   assert.deepEqual(texts.filter(isCrontab), []);
   assert.ok(isCrontab("\n# x\nMAILTO=a\n@daily b"));
 });
+
+test("a job that can't be named after its program says how to get a better name", () => {
+  const text = "0 3 * * * $HOME/bin/backup.sh >> log 2>&1\n0 4 * * * /home/anna/bin/backup.sh >> ~/log\n";
+  const { notes } = readCrontab(text, { timezone: "UTC", userColumn: false, prefix: "" });
+  assert.deepEqual(notes.map((note) => /^line \d: .* full path$/.test(note) && note[5]), ["1"]);
+});
