@@ -7,7 +7,7 @@ import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
 import type { FromWorkers } from "../../src/cluster/attachedworkers.ts";
 import { watching } from "../../src/cluster/watching.ts";
 import type { HeldAttempt } from "../../src/jobs/attach.ts";
-import { ResultCursor } from "../../src/jobs/items.ts";
+import { ResultCursor, resultOutcome } from "../../src/jobs/items.ts";
 import { limits } from "../../src/limits.ts";
 import type { ToWorker, WorkerHello } from "../../src/worker/remote/messages.ts";
 import { at, HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
@@ -113,6 +113,22 @@ test("a start that the member cannot pass on is reported until the log has it, a
   member.nowMs += limits.resultResendMs;
   member.beat(1);
   assert.deepEqual(member.results(), []);
+});
+
+test("a worker's success is reported until the log has it, and then the worker may forget it", () => {
+  const member = attached();
+  const { sequence, token } = member.run("job");
+  const batch = {
+    count: 1, sequences: Float64Array.of(sequence), tokens: Float64Array.of(token), outcomes: Uint8Array.of(resultOutcome.completed),
+    startAtMs: Float64Array.of(NOON), endAtMs: Float64Array.of(NOON), texts: undefined,
+  };
+  member.attached.receive([{ kind: "results", connection: 1, batch }]);
+  member.settle();
+  assert.deepEqual([member.results(), member.told("forget")], [[token], []]);
+  member.machine.result(member.machine.only("job"), "completed");
+  member.nowMs += limits.resultResendMs;
+  member.beat(1);
+  assert.deepEqual([member.results(), member.told("forget")], [[], [{ kind: "forget", connection: 1, tokens: [token] }]]);
 });
 
 test("what a worker brings along goes on, though the member takes up a snapshot before it is attached; what is void then, it stops", () => {

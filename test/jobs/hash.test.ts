@@ -89,6 +89,15 @@ test("what many entries change is summed in between, and changes again afterward
   assert.equal(table.takeChanged().length, count);
 });
 
+test("an entry may touch many rows first and change them afterwards", () => {
+  const count = 20_000;
+  const values = new Uint32Array(count + 1);
+  const table = new ColumnTable("t", count, [values], 4096);
+  for (let row = 1; row <= count; row++) table.touch(row);
+  values.fill(7, 1);
+  assert.equal(table.sum().text(), rehashed(table).text());
+});
+
 function lived(): Machine {
   const machine = new Machine();
   machine.create("a", spec(everySecond), NOON);
