@@ -61,14 +61,15 @@ async function typeThePage(lan: Lan): Promise<void> {
 
 async function checkJobs(lan: Lan): Promise<void> {
   const script = `exec > /tmp/probe.new 2>&1; id -un; umask; grep -E "CapEff|CapAmb|NoNewPrivs" /proc/self/status; touch ~/own && echo wrote
+    echo 1 > $PAWL_RESULT && find /tmp > /dev/null && echo searched
     for file in ${PRIVATE.join(" ")}; do cat $file 2>&1 | grep -c "Permission denied"; done; mv /tmp/probe.new /tmp/probe`;
-  await typed(lan, ADMIN, `pawl job add --id probe --in 1s -- sh -c '${script}'`);
+  await typed(lan, ADMIN, `pawl job add --id probe --keep-result --in 1s -- sh -c '${script}'`);
   const read = await until("the job has run", 30_000, async () => {
     const all = await Promise.all(Object.keys(MACHINES).map((name) => lan.type(name, "cat /tmp/probe")));
     return all.find(({ code }) => code === 0)?.text;
   });
   const rights = "CapEff:\t0000000000000000\nCapAmb:\t0000000000000000\nNoNewPrivs:\t0";
-  assert.equal(read, `pawl-jobs\n0022\n${rights}\nwrote\n${"1\n".repeat(PRIVATE.length)}`);
+  assert.equal(read, `pawl-jobs\n0022\n${rights}\nwrote\nsearched\n${"1\n".repeat(PRIVATE.length)}`);
   assert.match(await typed(lan, "web2", "sudo pawl job ls"), /nightly/);
   assert.match(await typed(lan, "web2", `${AS_ANNA} pawl job ls`, 2), /run this with sudo, or log in/);
   assert.equal(await typed(lan, "web2", "systemctl is-enabled pawl"), "enabled\n");

@@ -52,6 +52,8 @@ function forJobs(user: string): string {
 # Pawl needs these capabilities to start and stop them. The jobs inherit none of them.
 AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
 UMask=0022
+# For the results and checkpoints of jobs.
+RuntimeDirectory=pawl
 `;
 }
 

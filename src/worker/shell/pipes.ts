@@ -86,9 +86,16 @@ export class Pipes {
   }
 }
 
+/** systemd's for this service, if jobs can pass through it. In /tmp, a folder that can't be listed makes a job's `find /tmp` fail. */
+function runtimeFolder(): string | undefined {
+  const folder = process.env["RUNTIME_DIRECTORY"];
+  const stats = folder ? fs.statSync(folder, { throwIfNoEntry: false }) : undefined;
+  return stats !== undefined && stats.uid === process.geteuid?.() && (stats.mode & fs.constants.S_IXOTH) !== 0 ? folder : undefined;
+}
+
 /** Only the account's group can enter it: the names in it are easy to guess. It goes with this process. */
 function folderFor({ name, gid }: Account): string {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-results-"));
+  const folder = fs.mkdtempSync(path.join(runtimeFolder() ?? os.tmpdir(), "pawl-results-"));
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
   // A child that has the group needs no CAP_CHOWN for this.
   if (spawnSync("chgrp", [String(gid), folder], { gid, stdio: "ignore" }).status !== 0) {
