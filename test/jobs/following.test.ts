@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { decodeAbout } from "../../src/jobs/about.ts";
 import type { About } from "../../src/jobs/about.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
@@ -152,7 +153,8 @@ for (const schedule of ["at", "every"] as const) test(`a wide fan is told by sev
     told = due;
     const other = machine.restarted();
     for (const each of [machine, other]) each.entry([{ kind: "tell" }]);
-    assert.deepEqual(other.image(), machine.image());
+    // Not deepEqual: describing how two such images differ takes more memory than there is.
+    assert.ok(isDeepStrictEqual(other.image(), machine.image()), "a restart changes what the fan is told");
     assert.ok(entries < 10);
   }
   assert.ok(Array.from({ length: count }, (_, i) => i).every((i) => isDue(machine, `b-${i}`)));
