@@ -256,6 +256,7 @@ export const limits = {
   endedReadCheckMs: 10_000,
   recentRowsMaxBytes: 4 * MIB,
   definitionBlocksKeptMaxBytes: 16 * MIB,
+  oneShotBlocksKeptTimes: 4,
   dataFilesOpenMax: 64,
   /** Of values that are kept apart from their keys: definitions of sixteen jobs with any payload. */
   valueApartBytes: 1.5 * KIB,

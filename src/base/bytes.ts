@@ -115,19 +115,32 @@ export class ByteWriter {
   }
 
   string(value: string): void {
-    if (value.length <= SHORT_TEXT_CHARS && this.shortText(value)) return;
-    if (value.length > PLACED_TEXT_CHARS) return this.bytes(utf8.encode(value));
     const lengthAt = this.room(4);
-    const at = this.room(value.length * UTF8_MAX_BYTES);
-    const { written } = utf8.encodeInto(value, this.buffer.subarray(at));
-    this.view.setUint32(lengthAt, written, true);
-    this.length = at + written;
+    this.patchU32(lengthAt, this.text(value));
+  }
+
+  /** The UTF-8 form alone; returns its length. */
+  text(value: string): number {
+    const at = this.length;
+    if (value.length <= SHORT_TEXT_CHARS && this.shortText(value)) return value.length;
+    if (value.length > PLACED_TEXT_CHARS) this.raw(utf8.encode(value));
+    else {
+      this.room(value.length * UTF8_MAX_BYTES);
+      this.length = at + utf8.encodeInto(value, this.buffer.subarray(at)).written;
+    }
+    return this.length - at;
+  }
+
+  /** A few bytes out of others, for which a view would cost more than the copy. */
+  part(bytes: Uint8Array, from: number, length: number): void {
+    const at = this.room(length);
+    const { buffer } = this;
+    for (let i = 0; i < length; i++) buffer[at + i] = bytes[from + i] as number;
   }
 
   /** False, and nothing written, when the text is not all ASCII. */
   private shortText(value: string): boolean {
     const start = this.length;
-    this.u32(value.length);
     let at = this.room(value.length);
     const { buffer } = this;
     for (let i = 0; i < value.length; i++) {
@@ -139,6 +152,10 @@ export class ByteWriter {
       buffer[at++] = unit;
     }
     return true;
+  }
+
+  patchU16(at: number, value: number): void {
+    this.view.setUint16(at, value, true);
   }
 
   /** Writes a u32 at an earlier place, for lengths known only afterwards. */
@@ -236,8 +253,25 @@ export class ByteReader {
   }
 
   string(): string {
-    return text.decode(this.bytes());
+    const length = this.u32();
+    const at = this.need(length);
+    return shortAscii(this.data, at, length) ?? text.decode(this.data.subarray(at, at + length));
   }
+}
+
+/** One list of character codes for each length. */
+const codesByLength = Array.from({ length: SHORT_TEXT_CHARS + 1 }, (_, length) => Array.from({ length }, () => 0));
+
+/** Undefined for a text that is long or not ASCII. Ids mostly are neither, and the decoder takes three times as long for them. */
+export function shortAscii(bytes: Uint8Array, at: number, length: number): string | undefined {
+  const codes = codesByLength[length];
+  if (codes === undefined) return undefined;
+  for (let i = 0; i < length; i++) {
+    const code = bytes[at + i] as number;
+    if (code > 0x7f) return undefined;
+    codes[i] = code;
+  }
+  return String.fromCharCode(...codes);
 }
 
 export function utf8Bytes(value: string): Uint8Array {

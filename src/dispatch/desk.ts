@@ -227,7 +227,7 @@ export class LeaderDesk {
     const early = new ResultWriter();
     while (item.next()) {
       if (item.token > this.state.tokenCounter) {
-        early.add(item.sequence, item.token, item.outcome, item.startAtMs, item.endAtMs, item.retryAtMs, item.text);
+        early.copy(item, item.startAtMs, item.endAtMs);
         continue;
       }
       const slot = live.find(item.sequence);
@@ -248,6 +248,11 @@ export class LeaderDesk {
       const laterMs = isGivenBack ? this.io.later(waitMs) : 0;
       const retryAtMs = runs && failed ? this.io.retryAt(slot, nowMs, waitMs) : laterMs;
       const { startAtMs, endAtMs } = runs ? runTimes(item, live.startedAtMs[slot] as number) : item;
+      if (runs && item.isNamed && this.state.version > 2) {
+        this.results.copy(item, startAtMs, endAtMs);
+        this.packIfFull();
+        continue;
+      }
       const isKeptAlive = runs && failed && retryAtMs > 0 && retryBeyondLast(this.state, slot) !== undefined;
       const outcome = isKeptAlive ? resultOutcome.notStarted : item.outcome;
       this.addResult(item.sequence, item.token, outcome, startAtMs, endAtMs, retryAtMs, item.text);
@@ -293,6 +298,10 @@ export class LeaderDesk {
     text: string,
   ): void {
     this.results.add(sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text);
+    this.packIfFull();
+  }
+
+  private packIfFull(): void {
     if (this.results.count >= limits.entryItemsMin || this.results.bytes >= LOT_MAX_BYTES) this.pack();
   }
 

@@ -51,6 +51,7 @@ export const commandKind = {
   step: 61,
   finish: 62,
   save: 70,
+  archive: 80,
 } as const;
 
 /** Scope of an Idempotency-Key and hash of the body it came with; hex texts. `nameScope` reaches the log through keyForLog() only. */
@@ -180,6 +181,8 @@ export type Command =
   | { readonly kind: "record"; readonly key: KeyUse | undefined }
   /** Those who run after others and have not heard of all their ends hear of more (apply/following.ts). */
   | { readonly kind: "tell" }
+  /** Up to so many finished jobs get their cold rows (tables/endedrows.ts). */
+  | { readonly kind: "archive"; readonly most: number }
   /** Executions that should have completed between these moments, for one alert. */
   | {
       readonly kind: "notice";
@@ -295,6 +298,8 @@ function encodeBody(out: ByteWriter, command: Command): void {
       return encodeAccess(out, command);
     case "tell":
       return;
+    case "archive":
+      return out.u32(command.most);
     case "notice":
       out.u32(command.alert);
       out.f64(command.fromMs);

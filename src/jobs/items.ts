@@ -1,7 +1,7 @@
 // Owns: the packed items of the two hot commands. A plan item fires a due time, starts an execution or records a range of missed due
 // times; a result item says what became of an attempt. Fixed fields, little-endian, no object per item on the way through the log.
 
-import { ByteWriter, lenientText, utf8Bytes } from "../base/bytes.ts";
+import { ByteWriter, lenientText, shortAscii } from "../base/bytes.ts";
 
 export const planType = { due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8 } as const;
 
@@ -190,7 +190,8 @@ export class PlanCursor {
 
 /** How an attempt ended. The numbers are part of the log's format, and have no gaps. */
 export const resultOutcome = { completed: 0, failed: 1, timeout: 2, cancelled: 3, notStarted: 4 } as const;
-const OUTCOMES = Object.keys(resultOutcome).length;
+/** From version 3 of the state on: completed, with the id of its job in place of a text. */
+const NAMED = Object.keys(resultOutcome).length;
 /** Bytes of a result item before its text: the error, or the result of an attempt that completed. */
 const RESULT_BYTES = 41;
 
@@ -204,6 +205,25 @@ export class ResultWriter {
    * what a node sends to its leader, how early it may be at most, by the same clock as `endAtMs`; 0 where nothing was asked for.
    */
   add(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string): void {
+    this.head(sequence, token, outcome, startAtMs, endAtMs, retryAtMs);
+    const { out } = this;
+    out.u16(0);
+    if (text !== "") out.patchU16(out.length - 2, out.text(text));
+  }
+
+  /** A one-shot has completed without a result. */
+  addNamed(sequence: number, token: number, startAtMs: number, endAtMs: number, jobId: string): void {
+    this.add(sequence, token, NAMED, startAtMs, endAtMs, 0, jobId);
+  }
+
+  /** The item that a cursor stands on, with these times. */
+  copy(item: ResultCursor, startAtMs: number, endAtMs: number): void {
+    if (!item.isNamed) return this.add(item.sequence, item.token, item.outcome, startAtMs, endAtMs, item.retryAtMs, item.text);
+    this.head(item.sequence, item.token, NAMED, startAtMs, endAtMs, 0);
+    item.copyId(this.out);
+  }
+
+  private head(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number): void {
     this.count++;
     const { out } = this;
     out.u48(sequence);
@@ -212,10 +232,6 @@ export class ResultWriter {
     out.f64(startAtMs);
     out.f64(endAtMs);
     out.f64(retryAtMs);
-    if (text === "") return out.u16(0);
-    const bytes = utf8Bytes(text);
-    out.u16(bytes.length);
-    out.raw(bytes);
   }
 
   get bytes(): number {
@@ -233,7 +249,7 @@ export function resultsAreWhole(items: Uint8Array): boolean {
   const view = new DataView(items.buffer, items.byteOffset, items.byteLength);
   let at = 0;
   while (at + RESULT_BYTES <= items.length) {
-    if (view.getUint8(at + 14) >= OUTCOMES) return false;
+    if (view.getUint8(at + 14) > NAMED) return false;
     at += RESULT_BYTES + view.getUint16(at + RESULT_BYTES - 2, true);
   }
   return at === items.length;
@@ -247,6 +263,8 @@ export class ResultCursor {
   endAtMs = 0;
   retryAtMs = 0;
   text = "";
+  /** Bytes of the job's id, where the item has it. */
+  private idLength = 0;
   private readonly items: Uint8Array;
   private readonly view: DataView;
   private at = 0;
@@ -261,13 +279,31 @@ export class ResultCursor {
     if (at >= view.byteLength) return false;
     this.sequence = view.getUint32(at, true) + view.getUint16(at + 4, true) * 2 ** 32;
     this.token = view.getFloat64(at + 6, true);
-    this.outcome = view.getUint8(at + 14);
+    const code = view.getUint8(at + 14);
+    this.outcome = code === NAMED ? resultOutcome.completed : code;
     this.startAtMs = view.getFloat64(at + 15, true);
     this.endAtMs = view.getFloat64(at + 23, true);
     this.retryAtMs = view.getFloat64(at + 31, true);
     const length = view.getUint16(at + 39, true);
-    this.text = length === 0 ? "" : lenientText(this.items.subarray(at + 41, at + 41 + length));
+    this.idLength = code === NAMED ? length : 0;
+    this.text = length === this.idLength ? "" : lenientText(this.items.subarray(at + 41, at + 41 + length));
     this.at = at + 41 + length;
     return true;
+  }
+
+  get isNamed(): boolean {
+    return this.idLength > 0;
+  }
+
+  /** "" where the item has none. */
+  jobId(): string {
+    const { items, at, idLength } = this;
+    if (idLength === 0) return "";
+    return shortAscii(items, at - idLength, idLength) ?? lenientText(items.subarray(at - idLength, at));
+  }
+
+  copyId(out: ByteWriter): void {
+    out.u16(this.idLength);
+    out.part(this.items, this.at - this.idLength, this.idLength);
   }
 }

@@ -155,7 +155,7 @@ export class State {
   /** Ids of jobs that left lately, by number and generation, to name them in events. Bounded, not state. */
   readonly departed: Departed;
   /** Of definitions, by number, read lately (definitionrows.ts). Memory of this process, not state. */
-  readonly blocks = new Kept<number, Block>(limits.definitionBlocksKeptMaxBytes, ({ bytes }) => bytes.length);
+  readonly blocks = new Kept<number, Block>(limits.definitionBlocksKeptMaxBytes, ({ weight }) => weight);
 
   /** Of jobs that ended, in memory of this process (endedrows.ts). */
   readonly endedIds = new EndedIds(limits.endedIdsMax);
@@ -408,6 +408,7 @@ export class State {
         if (schedule !== 0 && isStopped(this, used[i] as number)) this.calendars.stop(used[i] as number);
       }
       jobs.ids.addAll(jobs.withFlag(jobFlags.used, from, Math.min(end, from + REBUILD_ROWS), jobFlags.deleted));
+      this.parkFinished(jobs.withFlag(jobFlags.finished, from, Math.min(end, from + REBUILD_ROWS)));
       for (let i = 0; i < used.length; i++) this.armUnlessLate(used[i] as number, late);
       yield;
     }
@@ -418,6 +419,15 @@ export class State {
       this.armJob(late[i] as number);
       if (i % REBUILD_ROWS === 0) yield;
     }
+  }
+
+  private parkFinished(finished: Uint32Array): void {
+    const { pool, ids } = this.jobs;
+    for (const job of finished) {
+      pool.add(job);
+      pool.park(job);
+    }
+    ids.addAll(finished);
   }
 
   /** Jobs that are due already are armed last, when time stands before them. */

@@ -33,7 +33,7 @@ const LAST_OF_FIRST = commandKind.createMany;
 /** What this build knows. A kind that is added later goes behind the others, with the version that it came with. */
 export const ownVersions: Versions = {
   max: 3,
-  commands: new Map(since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST))),
+  commands: new Map([...since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST)), [commandKind.archive, 3]]),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield])),
 };
 

@@ -12,6 +12,15 @@ export const retentionLimits = {
   forgetKeysPerSecond: 8_000,
   agingBytesPerSecond: 16 * MIB,
 
+  /** Finished one-shots wait for their cold rows while entries have so many starts and results, and so long after the last such entry. */
+  archiveBusyItems: 192,
+  archiveCalmMs: 250,
+  /** They wait no longer than this, however busy the cluster is. */
+  archiveDelayMaxMs: 60_000,
+  /** So many that have waited are archived in one entry, and never more than the second. */
+  archiveJobs: 512,
+  archiveJobsMax: 4_096,
+
   /** Of rows that were deleted in one part of the state: their room is worth taking back. */
   deadBytesMin: 32 * MIB,
   /** For a byte that was deleted, so many are looked through and written anew at most. */

@@ -14,6 +14,8 @@ export class AttemptTable {
   count = 0;
   sequence = new Float64Array(FIRST_ROWS);
   token = new Float64Array(FIRST_ROWS);
+  /** Of a one-shot, the id of its job; else "". */
+  readonly jobId: string[] = [];
   /** Row + 1 by hash, open addressing with linear probing; 0 where there is none. */
   private places = new Uint32Array(FIRST_ROWS * PLACES_PER_ROW);
 
@@ -33,7 +35,7 @@ export class AttemptTable {
   }
 
   /** The row of an execution with this token; one with another token gives way. */
-  put(sequence: number, token: number): number {
+  put(sequence: number, token: number, jobId = ""): number {
     if (this.count === this.sequence.length) this.grow();
     const at = this.placeOf(sequence);
     let row = (this.places[at] as number) - 1;
@@ -43,6 +45,7 @@ export class AttemptTable {
       this.sequence[row] = sequence;
     }
     this.token[row] = token;
+    this.jobId[row] = jobId;
     return row;
   }
 
@@ -55,6 +58,7 @@ export class AttemptTable {
       this.places[this.placeOf(this.sequence[last] as number)] = row + 1;
       this.move(last, row);
     }
+    this.jobId[last] = "";
     this.count = last;
   }
 
@@ -75,6 +79,7 @@ export class AttemptTable {
   protected move(from: number, to: number): void {
     this.sequence[to] = this.sequence[from] as number;
     this.token[to] = this.token[from] as number;
+    this.jobId[to] = this.jobId[from] as string;
   }
 
   protected grow(): void {
@@ -112,7 +117,7 @@ export class FinishedAttempts extends AttemptTable {
   /** By sequence, where there is one. */
   private readonly texts = new Map<number, string>();
 
-  finish(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string): void {
+  finish(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string): number {
     const row = this.put(sequence, token);
     this.outcome[row] = outcome;
     this.startAtMs[row] = startAtMs;
@@ -121,6 +126,7 @@ export class FinishedAttempts extends AttemptTable {
     this.sentAtMs[row] = Number.NEGATIVE_INFINITY;
     if (text !== "") this.texts.set(sequence, text);
     else if (this.texts.size > 0) this.texts.delete(sequence);
+    return row;
   }
 
   text(row: number): string {

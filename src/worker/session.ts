@@ -17,6 +17,7 @@ import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import type { HistoryRow } from "../jobs/history.ts";
 import { startAbout } from "../jobs/views/abouts.ts";
 import type { RecordOf } from "../jobs/views/abouts.ts";
+import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
@@ -296,11 +297,13 @@ export class WorkerSession {
       if (holds(this.running, sequence, token) || holds(this.finished, sequence, token)) continue;
       const isStartable = alive && live.state[slot] === liveState.running;
       const isNeeded = isStartable && (needsDetails(this.state.classOfLive(slot)) || live.hasCheckpoint(slot));
-      const definition = isNeeded ? pinned(this.state, slot) : undefined;
+      const isNamed = isStartable && this.state.version > 2 && this.state.jobs.has(live.job[slot] as number, jobFlags.oneShot);
+      const definition = isNeeded || isNamed ? pinned(this.state, slot) : undefined;
       if (isStartable && (definition !== undefined || !isNeeded)) {
-        this.running.void[this.running.put(sequence, token)] = 0;
+        const row = this.running.put(sequence, token, isNamed ? definition?.jobId : "");
+        this.running.void[row] = 0;
         startable.push(slot);
-        definitions.push(definition);
+        definitions.push(isNeeded ? definition : undefined);
       } else this.finish(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");
     }
     this.arrivals = [];
@@ -319,6 +322,7 @@ export class WorkerSession {
       const row = running.find(sequence);
       const isHeld = row >= 0 && running.token[row] === token;
       const isVoid = isHeld && running.void[row] === 1;
+      const jobId = isHeld ? running.jobId[row] : "";
       if (isHeld) running.remove(row);
       if (!isHeld || isVoid) {
         this.io.forget?.(sequence, token);
@@ -332,6 +336,7 @@ export class WorkerSession {
         batch.endAtMs[i] as number,
         batch.retryAtMs?.[i] ?? 0,
         batch.texts?.[i] ?? "",
+        jobId,
       );
     }
     this.sendFresh(nowMs);
@@ -339,8 +344,10 @@ export class WorkerSession {
 
   private finish(
     sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string,
+    jobId = "",
   ): void {
-    this.finished.finish(sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text);
+    const row = this.finished.finish(sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text);
+    if (outcome === resultOutcome.completed && text === "") this.finished.jobId[row] = jobId;
     this.fresh.push(sequence);
     this.io.ended?.(token);
   }
@@ -370,7 +377,9 @@ export class WorkerSession {
       if (nowMs !== Number.POSITIVE_INFINITY) sentAtMs[at] = nowMs;
       const text = finished.text(at);
       const [started, ended, retry] = [startAtMs[at] as number, endAtMs[at] as number, retryAtMs[at] as number];
-      writer.add(sequence, token[at] as number, outcome[at] as number, started, ended, retry, text);
+      const jobId = finished.jobId[at] as string;
+      if (jobId !== "") writer.addNamed(sequence, token[at] as number, started, ended, jobId);
+      else writer.add(sequence, token[at] as number, outcome[at] as number, started, ended, retry, text);
     }
     if (writer.count > 0) this.io.toLeader({ kind: "results", session: this.session, items: writer.take() });
   }

@@ -8,7 +8,7 @@ import { Clock } from "../../src/api/why/moment.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";
-import { coldKeys } from "../../src/jobs/tables/cold.ts";
+import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { showEnded, showJob, showLive, showRecord } from "../../src/jobs/views/show.ts";
@@ -77,8 +77,8 @@ export class Causes {
   private view({ id, uid }: Told): JobView | undefined {
     const { state } = this;
     const job = findJob(state, id);
-    const stored = job === 0 ? state.cold.get(coldKeys.ended(id)) : undefined;
-    const view = job === 0 ? stored && showEnded(state, stored, undefined) : showJob(state, job, undefined);
+    const ended = job === 0 ? findEnded(state, id) : undefined;
+    const view = job === 0 ? ended && showEnded(state, ended, undefined) : showJob(state, job, undefined);
     return view?.uid === uid ? { ...view, byMany: turnsByMany(state, job, view) } : undefined;
   }
 

@@ -21,8 +21,8 @@
 
 import { checksum } from "../../src/base/checksum.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import { coldKeys } from "../../src/jobs/tables/cold.ts";
-import { decodeDefinition, decodeEnded, specOf } from "../../src/jobs/definition.ts";
+import { findEnded } from "../../src/jobs/tables/endedrows.ts";
+import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
@@ -277,9 +277,9 @@ export class Judge {
   }
 
   private ended(jobId: string): Seen | undefined {
-    const stored = this.reference.state.cold.get(coldKeys.ended(jobId));
-    if (!stored) return undefined;
-    const { revision, definition } = decodeEnded(stored);
+    const ended = findEnded(this.reference.state, jobId);
+    if (!ended) return undefined;
+    const { revision, definition } = ended;
     const { description, paused } = specOf(decodeDefinition(definition));
     return { revision, tag: description, paused, gone: false };
   }

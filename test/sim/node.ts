@@ -48,7 +48,9 @@ const valueSizes = { valueApartBytes: 60, valueFileBytes: 1_500, valueSalvageByt
 const scrubs = { scrubFirstStepMs: 30, scrubStepMs: 150, scrubRestMs: 3_000 };
 /** What takes hours on a real node. */
 const lookouts = { lookoutMs: 1_000, troubleMs: 5_000 };
-const pace: Pace = { firstMarkMs: 1_500, markMs: 4_000, ...lookouts, ...scrubs, ...upkeep, ...logSizes, ...valueSizes };
+/** Two starts or results in an entry are a peak, so that one-shots stay finished through faults, snapshots and changes. */
+const archiving = { archiveBusyItems: 2, archiveCalmMs: 1_500, archiveDelayMaxMs: 6_000, archiveJobs: 1 };
+const pace: Pace = { firstMarkMs: 1_500, markMs: 4_000, ...lookouts, ...scrubs, ...upkeep, ...archiving, ...logSizes, ...valueSizes };
 
 export type DiskWeather = {
   writeMs: number;

@@ -1,5 +1,6 @@
-// Owns: one job, jobs by their ids, and lists of jobs page by page: those in the table by number, then those that ended by id. How the
-// table is looked through is tablesearch.ts's, how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes slices.ts's.
+// Owns: one job, jobs by their ids, and lists of jobs page by page: those in the table by number, the finished ones by number, then the
+// archived ones by id: jobs only ever move on in that order, so that none is missed. How the table is looked through is tablesearch.ts's,
+// how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes slices.ts's.
 // (J1) A page is short, even empty, before the end, when its read has had its share (slices.ts, S2) or many rows did not fit: its cursor
 //      says how far it came.
 // (J2) A cursor is a place: a number of the table, which stays a job's for as long as it is there, or an id. One that was made up begins
@@ -7,8 +8,10 @@
 
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { isListedByStatus } from "../../jobs/tables/endedrows.ts";
+import { endedOfFinished, findEnded, isListedByStatus } from "../../jobs/tables/endedrows.ts";
 import { decodeDefinition, decodeEnded } from "../../jobs/definition.ts";
+import type { Ended } from "../../jobs/definition.ts";
+import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { endings } from "../../jobs/history.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
@@ -46,7 +49,7 @@ export class JobList {
 
   one(jobId: string): JobView | undefined {
     const job = findJob(this.state, jobId);
-    const ended = job === 0 ? this.state.cold.get(coldKeys.ended(jobId)) : undefined;
+    const ended = job === 0 ? findEnded(this.state, jobId) : undefined;
     const view = job !== 0 ? this.show(job) : ended && this.showEnded(ended);
     const upstreams = view && upstreamsOf(this.state, job, view.spec);
     if (view === undefined) return undefined;
@@ -61,7 +64,7 @@ export class JobList {
 
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {
     if (filter.jobIds !== undefined) return this.named(read, filter.jobIds, filter, limit, cursor);
-    const [place, at] = cursorOf(cursor, "n", "e");
+    const [place, at] = cursorOf(cursor, "n", "f", "e");
     const items: JobView[] = [];
     if (place === "n") {
       const seen = await this.inTable(read, filter, limit, Number(at ?? 0), items);
@@ -69,6 +72,8 @@ export class JobList {
       if (!isEnd || (items.length >= limit && mayHaveEnded(filter))) return { items, cursor: `n:${seen}` };
     }
     if (!mayHaveEnded(filter)) return { items };
+    const seen = place === "e" ? undefined : await this.finished(read, filter, limit, place === "f" ? Number(at) : 0, items);
+    if (seen !== undefined) return { items, cursor: `f:${seen}` };
     const after = await this.ended(read, filter, limit, place === "e" ? (at ?? "") : "", items);
     return after === undefined ? { items } : { items, cursor: `e:${after}` };
   }
@@ -95,7 +100,7 @@ export class JobList {
       const view = scan.mayFind && scan.next(job, job + 1) === job ? this.show(job) : undefined;
       return view && isIn(view, filter) && hasTraits(view.spec, filter) ? view : undefined;
     }
-    const ended = mayHaveEnded(filter) ? this.state.cold.get(coldKeys.ended(jobId)) : undefined;
+    const ended = mayHaveEnded(filter) ? findEnded(this.state, jobId) : undefined;
     const view = ended && this.showEnded(ended);
     return view && endedFits(view, filter) ? view : undefined;
   }
@@ -118,9 +123,28 @@ export class JobList {
     return { ...view, waitingFor: jobWaitsFor(this.state, job) };
   }
 
-  private showEnded(stored: Uint8Array): JobView {
-    const { ordinal } = decodeEnded(stored);
-    return showEnded(this.state, stored, ordinal === 0 ? undefined : this.history.record(ordinal));
+  private showEnded(ended: Ended): JobView {
+    return showEnded(this.state, ended, ended.ordinal === 0 ? undefined : this.history.record(ended.ordinal));
+  }
+
+  private addIfFits(ended: Ended, filter: JobFilter, items: JobView[]): void {
+    const view = mayFit(ended, filter) ? this.showEnded(ended) : undefined;
+    if (view && endedFits(view, filter)) items.push(view);
+  }
+
+  /** Fills `items` from the finished jobs behind a number; returns the number to go on behind, undefined when there is room for more. */
+  private async finished(read: Read, filter: JobFilter, limit: number, after: number, items: JobView[]): Promise<number | undefined> {
+    const { pool } = this.state.jobs;
+    if (pool.parkedCount === 0 || (filter.status ?? "completed") !== "completed") return undefined;
+    let [seen, isOver] = [Math.min(after, pool.end), false];
+    await read.run(() => {
+      const job = pool.nextParked(seen);
+      if (job === 0) return (isOver = true);
+      seen = job;
+      if (definitionOf(this.state, job).jobId.startsWith(filter.prefix ?? "")) this.addIfFits(endedOfFinished(this.state, job), filter, items);
+      return items.length >= limit;
+    });
+    return isOver ? undefined : seen;
   }
 
   /** Fills `items` from one page of the stored rows behind an id; returns the id to go on behind, undefined at the end. */
@@ -136,8 +160,7 @@ export class JobList {
       await read.run(() => {
         const [key, value] = rows[looked++] as [string, Uint8Array];
         const stored = !listed ? value : this.state.cold.get(coldKeys.ended(key.slice(prefix.length)));
-        const view = stored && mayFit(stored, filter) ? this.showEnded(stored) : undefined;
-        if (view && endedFits(view, filter)) items.push(view);
+        if (stored) this.addIfFits(decodeEnded(stored), filter, items);
         return items.length >= limit || looked === rows.length;
       });
     if (looked === rows.length && rows.length < asked) return undefined;
@@ -157,8 +180,8 @@ function isSelective({ status, jobType, queue, namespaces, label, owner, startFr
 }
 
 /** Told by its definition alone: to show a job takes a record of the history too. */
-function mayFit(stored: Uint8Array, filter: JobFilter): boolean {
-  return !asksForTraits(filter) || mayHaveTraits(decodeDefinition(decodeEnded(stored).definition));
+function mayFit({ definition }: Ended, filter: JobFilter): boolean {
+  return !asksForTraits(filter) || mayHaveTraits(decodeDefinition(definition));
 }
 
 function isIn({ spec }: JobView, { namespaces }: JobFilter): boolean {

@@ -241,7 +241,7 @@ export class Queries {
 
   private nameOf(job: number, generation: number): string | undefined {
     const { jobs, departed } = this.state;
-    if (jobs.pool.has(job) && jobs.generation[job] === generation) return this.owners.now(job);
+    if ((jobs.pool.has(job) || jobs.pool.isParked(job)) && jobs.generation[job] === generation) return this.owners.now(job);
     return departed.get(job, generation);
   }
 }

@@ -32,6 +32,7 @@ import { givenBackUntil, retryAt } from "../../planner/retry.ts";
 import { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { TrustedClock } from "../time/clock.ts";
+import { Archiving } from "./archiving.ts";
 import { EntryCost } from "./entrycost.ts";
 import { Housekeeping } from "../upkeep/housekeeping.ts";
 import type { HousekeepingIo, HousekeepingParts } from "../upkeep/housekeeping.ts";
@@ -60,6 +61,7 @@ export type Draft = {
   readonly isFull: boolean;
   /** Of an operation on many jobs. */
   readonly hasStep: boolean;
+  readonly archives: boolean;
 };
 
 export type LeadershipIo = Pick<DeskIo, "send" | "refuse" | "counts"> &
@@ -73,6 +75,7 @@ export class Leadership {
   readonly desk: LeaderDesk;
   private readonly steward: LeadershipIo["steward"];
   private readonly housekeeping: Housekeeping;
+  private readonly archiving: Archiving;
   private readonly lookout: Lookout;
   private readonly timings: Timings;
   private readonly state: State;
@@ -139,6 +142,7 @@ export class Leadership {
     });
     const usable = (session: number): boolean => this.desk.usable(session, system.monotonicMs());
     this.housekeeping = new Housekeeping(io.housekeeping, { ...io, propose: (command) => this.desk.add(command) }, nowMs);
+    this.archiving = new Archiving(state, io.housekeeping.pace, nowMs);
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
     this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs);
@@ -222,7 +226,7 @@ export class Leadership {
 
   /** When the next entry may be proposed; Infinity when only something new can make one (L2). */
   nextEntryMs(waiting: boolean): number {
-    const isWaiting = waiting || this.operations.isReady;
+    const isWaiting = waiting || this.operations.isReady || this.archiving.isReady(this.system.monotonicMs());
     return Math.min(this.entryWaitsMs(isWaiting), this.operations.nextWakeMs(this.system.monotonicMs()));
   }
 
@@ -277,7 +281,7 @@ export class Leadership {
     const { waiting } = this;
     // What is on its way may bring due times that have passed by then, as after a pause of this process.
     if (!hasDue && this.proposals.entriesInFlight === 0) this.clock.rests();
-    if (waiting === 0 && !hasDue) return false;
+    if (waiting === 0 && !hasDue && !this.archiving.isReady(nowMs)) return false;
     if (this.steward.isLowering) return false;
     if (this.isHeld) return false;
     if (nowMs < this.pacedUntilMs && waiting < limits.entryItemsMax) return false;
@@ -298,8 +302,10 @@ export class Leadership {
     this.clock.proposed(draft.clockMs, nowMs);
     this.proposals.proposed(taken.index, taken.term, draft.changes, (appliedInMs) => {
       if (appliedInMs !== undefined) this.committed(draft, this.system.monotonicMs() - nowMs, appliedInMs);
+      if (draft.archives) this.archiving.settled();
       this.settle(draft, appliedInMs);
     });
+    this.archiving.proposed(nowMs, draft.planItems, draft.archives);
     this.noteWaits(draft, nowMs);
     this.count(draft.items, nowMs);
     this.lastWasFull = draft.isFull;
@@ -360,6 +366,8 @@ export class Leadership {
     const results = startsFirst || isEarly ? undefined : this.desk.takeResultItems(most);
     const resultCount = before - this.desk.resultsWaiting;
     if (results) out.command({ kind: "results", items: results });
+    const archive = this.archiving.command(nowMs, resultCount);
+    if (archive) out.command(archive);
     const commands = this.desk.takeCommands();
     for (const command of commands) out.command(command);
     const changesFrom = out.bytes.length;
@@ -385,6 +393,7 @@ export class Leadership {
     const hasStep = steps.length > 0;
     return {
       data, clockMs: reading.nowMs, changes: out.changes, commands, results, planned, items, planItems, changeBytes, isFull, hasStep,
+      archives: archive !== undefined,
     };
   }
 

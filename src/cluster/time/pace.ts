@@ -19,6 +19,11 @@ export type Pace = {
   readonly troubleMs: number;
   /** In leaders' time, from one drop of days of history to the next. */
   readonly historyDropMs: number;
+  /** As in src/cluster/leading/archiving.ts. */
+  readonly archiveBusyItems: number;
+  readonly archiveCalmMs: number;
+  readonly archiveDelayMaxMs: number;
+  readonly archiveJobs: number;
   /** Of a checkpoint that is put together: as in src/storage/state.ts. */
   readonly batchSliceBytes: number;
   readonly batchTurnsMax: number;
@@ -42,6 +47,10 @@ export const usualPace: Pace = {
   lookoutMs: limits.lookoutMs,
   troubleMs: limits.troubleMs,
   historyDropMs: limits.historyDropEveryMs,
+  archiveBusyItems: limits.archiveBusyItems,
+  archiveCalmMs: limits.archiveCalmMs,
+  archiveDelayMaxMs: limits.archiveDelayMaxMs,
+  archiveJobs: limits.archiveJobs,
   batchSliceBytes: limits.batchSliceBytes,
   batchTurnsMax: limits.batchTurnsMax,
   logSegmentBytes: limits.logSegmentBytes,

@@ -23,6 +23,7 @@ import { applyBegin, applyFinish, applyStep } from "./applyoperations.ts";
 import { applyRestored } from "./applyrestored.ts";
 import { applyLowerClock, applyRedue } from "./applyclock.ts";
 import { applyDropHistory, applyForget } from "./applyretention.ts";
+import { archiveFinished } from "../tables/endedrows.ts";
 import { keysAreFull, rememberKey, seenKey, turnKeys } from "../tables/keys.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
@@ -74,8 +75,8 @@ export function applyEntry(state: State, index: number, data: Uint8Array): Repli
   state.live.bySession.forget();
   scheduleAlerts(state);
   if (state.version > 1) state.audit.turn(state.clockMs);
-  state.jobs.rows.keepUp();
-  state.live.rows.keepUp();
+  state.jobs.rows.keepUp(state.live.pool.count);
+  state.live.rows.keepUp(state.live.pool.count);
   return replies;
 }
 
@@ -102,6 +103,7 @@ function applyUpkeep(state: State, kind: number, body: ByteReader): void {
   if (kind === commandKind.redue) return applyRedue(state, body);
   if (kind === commandKind.refresh) return applyRefresh(state, body);
   if (kind === commandKind.forget) return applyForget(state, body);
+  if (kind === commandKind.archive) return archiveFinished(state, body.u32());
   if (kind === commandKind.tell) return goOnTelling(state);
   if (kind === commandKind.notice) return applyNotice(state, body);
   if (kind === commandKind.mark) return state.watcher.marked?.(body.u48(), state.hash());

@@ -10,7 +10,7 @@ import { Bulk } from "../bulk.ts";
 import { splitText, untimedIn } from "../../definition/stored.ts";
 import { BLOCK_JOBS, definitionOf, addBlock, addDefinition } from "../tables/definitionrows.ts";
 import type { Origin } from "../tables/definitionrows.ts";
-import { forgetEnded, mayHaveEnded } from "../tables/endedrows.ts";
+import { forgetEnded, makeRoom, mayHaveEnded } from "../tables/endedrows.ts";
 import type { Interned } from "../tables/interned.ts";
 import { fillRow, isTaken, quotaProblem, roomFor, tableIsFull } from "./newjob.ts";
 import { limitRuns } from "../tables/runcounts.ts";
@@ -53,6 +53,7 @@ class Maker {
 
   run(): readonly RefusedJob[] {
     const refusals: RefusedJob[] = [];
+    makeRoom(this.state, this.bulk.count);
     for (let i = 0; i < this.bulk.count; i++) {
       const reply = this.make(i);
       if (reply?.kind === "refused") refusals.push({ at: i, code: reply.code, message: reply.message });
@@ -126,6 +127,7 @@ class Maker {
     const [known = 0, generation] = this.found.get(jobId) ?? [];
     if (jobs.pool.has(known) && jobs.generation[known] === generation) return known;
     const job = jobs.ids.find(hashText(jobId), (each) => {
+      if (!jobs.pool.has(each)) return false;
       const place = this.places[this.numbers.indexOf(each)];
       return (place === undefined ? definitionOf(this.state, each).jobId : this.bulk.jobId(place)) === jobId;
     });

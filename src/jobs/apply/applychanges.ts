@@ -16,7 +16,7 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf, addDefinition } from "../tables/definitionrows.ts";
-import { changeEnded, findEnded, forgetEnded } from "../tables/endedrows.ts";
+import { changeEnded, findEnded, forgetEnded, makeRoom } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { countDropped } from "./alerting.ts";
 import { calendarProblem } from "./applycalendars.ts";
@@ -38,7 +38,8 @@ import { setAnew } from "../unsure.ts";
 
 /** The job with this id, 0 when there is none in the table. */
 export function findJob(state: State, jobId: string): number {
-  return state.jobs.ids.find(hashText(jobId), (job) => definitionOf(state, job).jobId === jobId);
+  const { ids, pool } = state.jobs;
+  return ids.find(hashText(jobId), (job) => pool.has(job) && definitionOf(state, job).jobId === jobId);
 }
 
 export function applyCreate(state: State, body: ByteReader, index: number): Reply {
@@ -51,6 +52,7 @@ export function applyCreate(state: State, body: ByteReader, index: number): Repl
     isTaken(state, find(jobId), jobId) ?? notAnInstant(nextDueMs) ?? roomForNew(state, fields) ?? tieProblem(state, jobId, when, find) ??
     calendarProblem(state, fields.scheduleText, fields.paused || nextDueMs !== 0);
   if (problem) return problem;
+  makeRoom(state, 1);
   const job = state.jobs.pool.take();
   if (job === 0) return tableIsFull(state);
   forgetEnded(state, jobId);

@@ -28,9 +28,31 @@ import type { State } from "../state.ts";
 import { awaitsRefresh } from "../refresh.ts";
 import { isUnsure } from "../unsure.ts";
 
+/** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
+const PREFETCH_ITEMS = 128;
+const upcoming = new Uint32Array(PREFETCH_ITEMS);
+
+function prefetch({ jobs }: State, count: number): void {
+  for (let i = 0; i < count; i++) if (jobs.pool.has(upcoming[i] as number)) jobs.prefetch(upcoming[i] as number);
+}
+
+function prefetchPlan(state: State, ahead: PlanCursor): void {
+  let count = 0;
+  while (count < PREFETCH_ITEMS && ahead.next()) upcoming[count++] = ahead.job;
+  prefetch(state, count);
+}
+
+function prefetchResults(state: State, ahead: ResultCursor): void {
+  const { live } = state;
+  let count = 0;
+  while (count < PREFETCH_ITEMS && ahead.next()) upcoming[count++] = live.job[live.find(ahead.sequence)] as number;
+  prefetch(state, count);
+}
+
 export function applyPlan(state: State, items: Uint8Array): void {
-  const item = new PlanCursor(items);
-  while (item.next()) {
+  const [item, ahead] = [new PlanCursor(items), new PlanCursor(items)];
+  for (let at = 0; item.next(); at++) {
+    if (at % PREFETCH_ITEMS === 0) prefetchPlan(state, ahead);
     if (item.type === planType.start) applyStart(state, item);
     else if (item.type === planType.due || item.type === planType.turn || item.type === planType.owed) applyDue(state, item);
     else if (item.type === planType.range) applyUnrun(state, item, "missed", "misfire");
@@ -152,8 +174,9 @@ function applyStart(state: State, item: PlanCursor): void {
 }
 
 export function applyResults(state: State, items: Uint8Array): void {
-  const item = new ResultCursor(items);
-  while (item.next()) {
+  const [item, ahead] = [new ResultCursor(items), new ResultCursor(items)];
+  for (let at = 0; item.next(); at++) {
+    if (at % PREFETCH_ITEMS === 0) prefetchResults(state, ahead);
     const slot = state.live.find(item.sequence);
     if (slot !== 0 && state.live.token[slot] === item.token && state.occupies(slot)) settle(state, slot, item);
     state.watcher.settled(item.sequence, item.token);
@@ -168,7 +191,7 @@ function settle(state: State, slot: number, item: ResultCursor): void {
     const isKept = item.text !== "" && state.version > 1;
     if (isKept) keepResult(state, item.sequence, item.text);
     state.links.keptOf = isKept ? item.sequence : 0;
-    return endExecution(state, slot, ending.completed, item.endAtMs, "", item.startAtMs);
+    return endExecution(state, slot, ending.completed, item.endAtMs, "", item.startAtMs, item.jobId());
   }
   // Whose worker was silent may have begun all the same, and does not know that it is over.
   if (outcome === resultOutcome.notStarted) {

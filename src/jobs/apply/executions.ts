@@ -18,13 +18,14 @@ import { timeRun } from "../tables/classes.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { utf8Bytes } from "../../base/bytes.ts";
+import { hashText } from "../../base/checksum.ts";
 import { decodeDefinition, encodeLeft } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { definitionOf, dropDefinition } from "../tables/definitionrows.ts";
-import { addEnded, changeEnded, findEnded } from "../tables/endedrows.ts";
+import { addEnded, changeEnded, findEnded, freeNumber } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { endings, origins } from "../history.ts";
-import { jobFlags } from "../tables/jobtable.ts";
+import { ENDING_MASK, jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
 import { limitRuns } from "../tables/runcounts.ts";
 import type { NodeRow } from "../tables/nodes.ts";
@@ -178,7 +179,10 @@ export function cancelLive(state: State, slot: number): "cancelled" | "cancellin
   return "cancelled";
 }
 
-/** Ends an execution: one history record (X1), its slot and, where it was the last, its job's row become free. */
+/**
+ * Ends an execution: one history record (X1), its slot and, where it was the last, its job's row become free. `jobId`: what the node that
+ * completed a one-shot said it is called, which spares every replica reading its definition.
+ */
 export function endExecution(
   state: State,
   slot: number,
@@ -186,10 +190,12 @@ export function endExecution(
   endAtMs: number,
   note: string,
   startAtMs = state.live.startedAtMs[slot] as number,
+  jobId = "",
 ): void {
   const { live, jobs, record } = state;
   const job = live.job[slot] as number;
-  const leaving = leavingWith(state, job, 1);
+  const isFinishing = jobId !== "" && mayFinish(state, job, jobId);
+  const leaving = isFinishing ? undefined : leavingWith(state, job, 1);
   const node = state.nodes.withSession(live.session[slot] as number);
   record.sequence = live.sequence[slot] as number;
   record.origin = live.originOf(slot);
@@ -206,7 +212,7 @@ export function endExecution(
   record.jobType = state.classOfLive(slot).jobType;
   record.note = note;
   if (record.startAtMs > 0) timeRun(state.classOf(job), record.endAtMs - record.startAtMs);
-  appendRecord(state, job, leaving);
+  appendRecord(state, job, isFinishing ? jobId : leaving?.jobId);
   const { ordinal, sequence } = record;
   const span = jobs.has(job, jobFlags.followed) ? spanOf(state, job, sequence) : unnumbered;
   if (state.links.spans.size > 0) state.links.spans.delete(sequence);
@@ -225,6 +231,7 @@ export function endExecution(
   live.rows.touch(slot);
   live.pool.free(slot);
   if (version !== jobs.revision[job]) dropVersion(state, job, version);
+  if (isFinishing) return finish(state, job);
   if (leaving) return leave(state, job, leaving);
   if (!jobs.has(job, jobFlags.followed)) return;
   tellFollowers(state, job, { ordinal, ending: how + (state.links.keptOf === sequence ? KEPT : 0), from: span.from, to: span.to });
@@ -247,7 +254,7 @@ export function recordUnrun(state: State, job: number, how: number, fromMs: numb
   record.rangeCount = count;
   record.jobType = state.classOf(job).spec.jobType;
   record.note = reason;
-  appendRecord(state, job, leaving);
+  appendRecord(state, job, leaving?.jobId);
   const { ordinal } = record;
   noteUnrun(state, job, leaving);
   const space = countIn(state, job, endingEvent[how] as number);
@@ -258,13 +265,13 @@ export function recordUnrun(state: State, job: number, how: number, fromMs: numb
   }
 }
 
-/** `leaving` is the definition of a job that leaves the table with this record (X3). */
-function appendRecord(state: State, job: number, leaving: Definition | undefined): void {
+/** `leavingId` is the id of a job that leaves the table with this record (X3). */
+function appendRecord(state: State, job: number, leavingId: string | undefined): void {
   const { record, jobs } = state;
   record.job = job;
   record.ordinal = ++state.lastOrdinal;
   record.previous = jobs.history(job);
-  record.jobId = leaving !== undefined && record.previous === 0 ? leaving.jobId : "";
+  record.jobId = leavingId !== undefined && record.previous === 0 ? leavingId : "";
   jobs.setHistory(job, record.ordinal);
   jobs.setLastEnding(job, record.ending);
   jobs.rows.touch(job);
@@ -360,6 +367,25 @@ function leavingWith(state: State, job: number, live: number): Definition | unde
   return isOver(state, job) && !jobs.has(job, jobFlags.followed) ? definitionOf(state, job) : undefined;
 }
 
+const PLAIN_ONE_SHOT = jobFlags.used | jobFlags.oneShot;
+const BESIDE_THE_POINT = jobFlags.inBlock | jobFlags.anew | ENDING_MASK;
+
+/** Whether a job leaves with its first record, and nothing but its cold row is left to be done about it (endedrows.ts, E4). */
+function mayFinish({ jobs, version, clockMs }: State, job: number, jobId: string): boolean {
+  if (version < 3 || ((jobs.flags[job] as number) & ~BESIDE_THE_POINT) !== PLAIN_ONE_SHOT) return false;
+  const afterMs = clockMs - (jobs.lastAtMs[job] as number);
+  const isLast = jobs.liveCount[job] === 1 && jobs.dueAtMs[job] === 0 && jobs.history(job) === 0;
+  return isLast && afterMs >>> 0 === afterMs && hashText(jobId) === jobs.idHash[job];
+}
+
+function finish(state: State, job: number): void {
+  const { jobs } = state;
+  releasePolicies(state, job);
+  jobs.endedAfterMs[job] = state.clockMs - (jobs.lastAtMs[job] as number);
+  jobs.flags[job] = jobFlags.finished | ((jobs.flags[job] as number) & jobFlags.inBlock);
+  jobs.pool.park(job);
+}
+
 function leave(state: State, job: number, definition: Definition): void {
   const { jobs } = state;
   const endsWithLast = jobs.has(job, jobFlags.oneShot | jobFlags.follows);
@@ -400,22 +426,20 @@ function freeJob(state: State, job: number, definition: Definition): void {
     state.cold[isBack ? "put" : "add"](coldKeys.left(job, newest), encodeLeft({ leftAtMs: state.clockMs, jobId }));
   }
   if (jobs.has(job, jobFlags.deleted)) completeEnded(state, definition, newest);
-  state.departed.add(job, jobs.generation[job] as number, jobId);
   state.timers.disarm(job);
-  dropDefinition(state, job, jobs.revision[job] as number);
+  releasePolicies(state, job);
+  freeNumber(state, job, jobId);
+}
+
+function releasePolicies(state: State, job: number): void {
+  const { jobs } = state;
   state.classes.release(jobs.class[job] as number);
   if (jobs.schedule[job] !== 0) state.schedules.release(jobs.schedule[job] as number);
   limitRuns(state, job, undefined);
   jobs.dueAtMs[job] = 0;
-  jobs.lastAtMs[job] = 0;
-  jobs.schedule[job] = 0;
   jobs.class[job] = 0;
   jobs.setLastEnding(job, -1);
-  jobs.flags[job] = 0;
-  jobs.idHash[job] = 0;
-  jobs.setHistory(job, 0);
   jobs.rows.touch(job);
-  jobs.pool.free(job);
 }
 
 /** `node` is the number of the node that runs it; 0 for none. */

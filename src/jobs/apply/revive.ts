@@ -12,7 +12,7 @@ import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { addDefinition } from "../tables/definitionrows.ts";
-import { forgetEnded } from "../tables/endedrows.ts";
+import { forgetEnded, makeRoom } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { layRow, roomFor, tableIsFull } from "./newjob.ts";
 
@@ -26,6 +26,7 @@ export function revive(state: State, ended: Ended): number {
   const { revision, lastScheduledAtMs, ordinal, definition: stored } = ended;
   const { jobs, classes } = state;
   const definition = decodeDefinition(stored);
+  makeRoom(state, 1);
   const job = jobs.pool.take();
   assert(job !== 0, "there is room for a job that comes back");
   const shared = classes.acquire(classText(specOf(definition).class));

@@ -19,6 +19,7 @@ const ALIGN = 8;
 const CHANGED = 1;
 const SUMMED = 2;
 const WAITING_ROWS = 8_192;
+const RUNNING_ROWS_MAX = 16_384;
 const REHASH_ROWS = 2_048;
 
 export class ColumnTable {
@@ -82,9 +83,15 @@ export class ColumnTable {
     this.unsummedCount -= count;
   }
 
-  /** To be called between entries: takes many changed rows into the sum (C3). */
-  keepUp(): void {
-    while (this.unsummedCount >= WAITING_ROWS) this.sumFirst(REHASH_ROWS);
+  /** To be called between entries: takes many changed rows into the sum (C3). `running`: about so many will change again soon. */
+  keepUp(running = 0): void {
+    const waiting = WAITING_ROWS + Math.min(running, RUNNING_ROWS_MAX);
+    while (this.unsummedCount >= waiting) this.sumFirst(REHASH_ROWS);
+  }
+
+  /** Reads what `touch` will write (JobTable.prefetch). */
+  peek(row: number): number {
+    return this.dirty[row] as number;
   }
 
   /** Brings the sum up to date after rows were laid back. */

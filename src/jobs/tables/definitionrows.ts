@@ -4,10 +4,12 @@
 //      of it that needs it: until then it also holds definitions that nobody needs any more.
 // (D2) A block never changes until it goes, so one that was read lately is kept by its number: each of its jobs needs it when it ends,
 //      and jobs that were made together often end together, though seldom one behind the other.
+// (D3) More is kept of one-shots: a peak reads their blocks in no order, and they go with their jobs.
 // A row of a database costs about 10 us in all, most of it for the row, not for its bytes: jobs that come by the hundred thousand share it.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
 import { coldKeys } from "./cold.ts";
 import type { ColdRows } from "./cold.ts";
 import { decodeDefinition, encodeDefinition } from "../definition.ts";
@@ -29,15 +31,17 @@ export type Origin = { readonly uid: number; readonly createdAtMs: number };
 
 /** A block as it is read: where each of its jobs begins is looked for once. */
 export class Block {
-  readonly bytes: Uint8Array;
+  /** What it counts as among those that are kept (D3). */
+  readonly weight: number;
+  private readonly input: ByteReader;
   private readonly uid: number;
   private readonly createdAtMs: number;
   private readonly begins = new Uint32Array(BLOCK_JOBS);
 
-  constructor(bytes: Uint8Array) {
-    const input = new ByteReader(bytes);
+  constructor(bytes: Uint8Array, isOfOneShot = false) {
+    const input = (this.input = new ByteReader(bytes));
     input.u8();
-    this.bytes = bytes;
+    this.weight = bytes.length / (isOfOneShot ? limits.oneShotBlocksKeptTimes : 1);
     this.uid = input.u48();
     this.createdAtMs = input.f64();
     for (let place = 0; place < BLOCK_JOBS; place++) {
@@ -47,7 +51,8 @@ export class Block {
   }
 
   definition(place: number): Definition {
-    const input = new ByteReader(this.bytes, this.begins[place]);
+    const { input } = this;
+    input.at = this.begins[place] as number;
     return { uid: this.uid, createdAtMs: this.createdAtMs, jobId: input.string(), specJson: input.bytes() };
   }
 }
@@ -61,16 +66,17 @@ export function findDefinition(state: Definitions, job: number, version: number)
     const stored = state.cold.get(coldKeys.definition(job, version));
     return stored && decodeDefinition(stored);
   }
-  return findBlock(state, blockOf(job))?.definition(job % BLOCK_JOBS);
+  return findBlock(state, job)?.definition(job % BLOCK_JOBS);
 }
 
 /** (D2) */
-function findBlock(state: Definitions, number: number): Block | undefined {
+function findBlock(state: Definitions, job: number): Block | undefined {
+  const number = blockOf(job);
   const kept = state.blocks.get(number);
   if (kept !== undefined) return kept;
-  const stored = state.cold.get(coldKeys.definitionBlock(number));
+  const stored = state.cold.get(coldKeys.definitionBlock(number), "once");
   if (stored === undefined) return undefined;
-  const block = new Block(stored);
+  const block = new Block(stored, state.jobs.has(job, jobFlags.oneShot));
   state.blocks.add(number, block);
   return block;
 }

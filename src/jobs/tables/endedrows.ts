@@ -4,22 +4,82 @@
 // (E2) While a job is in the table there is none under its id: what an earlier job with it left goes when the new one is made. So the end
 //      of a job looks for nothing.
 // (E3) Those that ended as nearly all do are found by id alone: a list of them is a list of all, with few left out.
+// (E4) A one-shot that completes is first only finished: its row and its definition stay where they are, and its number is parked. It has
+//      ended for everybody who asks. Archiving writes its cold row, which costs more than all else that it does, and may wait out a peak.
 
 import { hashText } from "../../base/checksum.ts";
 import { coldKeys } from "./cold.ts";
-import { decodeEnded, encodeEnded, encodeEndedNow } from "../definition.ts";
+import { decodeEnded, encodeDefinition, encodeEnded, encodeEndedNow } from "../definition.ts";
 import type { Definition, Ended, EndedFacts } from "../definition.ts";
 import type { State } from "../state.ts";
+import { definitionOf, dropDefinition } from "./definitionrows.ts";
 
 const NOTHING = new Uint8Array(0);
 
 export function findEnded(state: State, jobId: string): Ended | undefined {
-  if (!mayHaveEnded(state, hashText(jobId))) return undefined;
+  const idHash = hashText(jobId);
+  const finished = findFinished(state, jobId, idHash);
+  if (finished !== 0) return endedOfFinished(state, finished);
+  if (!mayHaveEnded(state, idHash)) return undefined;
   const stored = state.cold.get(coldKeys.ended(jobId));
   return stored && decodeEnded(stored);
 }
 
-/** Whether a job with this hash of its id may have ended (E1). */
+function findFinished(state: State, jobId: string, idHash: number): number {
+  const { pool, ids } = state.jobs;
+  return pool.parkedCount === 0 ? 0 : ids.find(idHash, (job) => pool.isParked(job) && definitionOf(state, job).jobId === jobId);
+}
+
+/** What the cold row of a finished job will say (E4). */
+export function endedOfFinished(state: State, job: number): Ended {
+  return { ...factsOfFinished(state, job), definition: encodeDefinition(definitionOf(state, job)) };
+}
+
+function factsOfFinished({ jobs }: State, job: number): EndedFacts {
+  const lastScheduledAtMs = jobs.lastAtMs[job] as number;
+  const endedAtMs = lastScheduledAtMs + (jobs.endedAfterMs[job] as number);
+  return { status: "completed", revision: jobs.revision[job] as number, lastScheduledAtMs, endedAtMs, ordinal: jobs.history(job) };
+}
+
+/** Archives up to `most` finished jobs. The lowest numbers go first, so that a block of definitions is read once. */
+export function archiveFinished(state: State, most: number): void {
+  const { pool } = state.jobs;
+  for (let left = Math.min(most, pool.parkedCount); left > 0; left--) archive(state, pool.nextParked(0));
+}
+
+/** Finished jobs never take the room of so many new ones. */
+export function makeRoom(state: State, count: number): void {
+  archiveFinished(state, count - state.jobs.pool.room);
+}
+
+function archive(state: State, job: number): void {
+  const definition = definitionOf(state, job);
+  addEnded(state, factsOfFinished(state, job), definition);
+  state.jobs.ids.remove(job);
+  freeNumber(state, job, definition.jobId);
+}
+
+/** The last of a job leaves the table, and its number may be used again. */
+export function freeNumber(state: State, job: number, jobId: string): void {
+  const { jobs } = state;
+  state.departed.add(job, jobs.generation[job] as number, jobId);
+  dropDefinition(state, job, jobs.revision[job] as number);
+  jobs.lastAtMs[job] = 0;
+  jobs.schedule[job] = 0;
+  jobs.flags[job] = 0;
+  jobs.idHash[job] = 0;
+  jobs.setHistory(job, 0);
+  jobs.rows.touch(job);
+  jobs.pool.free(job);
+}
+
+/** Before what is kept of a job changes. */
+function archiveIfFinished(state: State, jobId: string): void {
+  const job = findFinished(state, jobId, hashText(jobId));
+  if (job !== 0) archive(state, job);
+}
+
+/** Whether an archived job may have this hash of its id (E1). */
 export function mayHaveEnded(state: State, idHash: number): boolean {
   return state.endedJobs > 0 && state.endedIds.mayHave(idHash);
 }
@@ -40,6 +100,7 @@ export function addEnded(state: State, facts: EndedFacts, definition: Definition
 
 /** What is kept of an ended job changes. */
 export function changeEnded(state: State, jobId: string, before: Ended, ended: Ended): void {
+  archiveIfFinished(state, jobId);
   state.cold.put(coldKeys.ended(jobId), encodeEnded(ended));
   if (before.status === ended.status) return;
   if (isListedByStatus(before.status)) state.cold.del(coldKeys.endedBy(before.status, jobId));
@@ -50,6 +111,7 @@ export function changeEnded(state: State, jobId: string, before: Ended, ended: E
 export function forgetEnded(state: State, jobId: string): Ended | undefined {
   const earlier = findEnded(state, jobId);
   if (!earlier) return undefined;
+  archiveIfFinished(state, jobId);
   state.cold.del(coldKeys.ended(jobId));
   if (isListedByStatus(earlier.status)) state.cold.del(coldKeys.endedBy(earlier.status, jobId));
   state.endedJobs--;

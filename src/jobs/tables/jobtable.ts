@@ -26,6 +26,8 @@ export const jobFlags = {
   follows: 64,
   /** Others run after it. */
   followed: 128,
+  /** From version 3 on, in place of `used`: a one-shot that has completed and is not archived yet (endedrows.ts). */
+  finished: 0x0800,
   /** Its schedule makes only so many executions (runcounts.ts). */
   counted: 0x1000,
   /** It had ended, and came back into the table: earlier records are under another number. */
@@ -37,9 +39,9 @@ export const jobFlags = {
 } as const;
 
 const TWO_32 = 2 ** 32;
-/** Four bits of the flags: index of the newest record's ending, plus one; 0 for none. */
+/** Three bits of the flags: index of the newest record's ending, plus one; 0 for none. */
 const ENDING_SHIFT = 8;
-export const ENDING_MASK = 0x0f00;
+export const ENDING_MASK = 0x0700;
 
 const FAILED = endings.indexOf("failed");
 const UNKNOWN = endings.indexOf("unknown");
@@ -62,6 +64,8 @@ export class JobTable {
   /** Due time that was turned into a record last; due times never go back behind it. */
   readonly lastAtMs: Float64Array;
   readonly schedule: Uint32Array;
+  /** The same column in a finished row, which has no schedule: how long after `lastAtMs` the job ended. */
+  readonly endedAfterMs: Uint32Array;
   readonly class: Uint32Array;
   readonly revision: Uint32Array;
   readonly generation: Uint16Array;
@@ -75,6 +79,9 @@ export class JobTable {
   /** Derived: how many attempts run, of jobs whose policy bounds them (classes.ts). */
   readonly running: Uint32Array;
 
+  /** Nobody reads it: it keeps the compiler from dropping `prefetch`. */
+  private readonly prefetched = new Int32Array(1);
+
   /** Derived: jobs whose newest record says that it failed, or that nobody knows how it ended. */
   failing = 0;
   /** Derived: what searches need to know of parts of the table. */
@@ -85,7 +92,7 @@ export class JobTable {
     const size = capacity + 1;
     this.dueAtMs = dueAtMs.subarray(0, size);
     this.lastAtMs = new Float64Array(size);
-    this.schedule = new Uint32Array(size);
+    this.schedule = this.endedAfterMs = new Uint32Array(size);
     this.class = new Uint32Array(size);
     this.revision = new Uint32Array(size);
     this.generation = new Uint16Array(size);
@@ -104,6 +111,18 @@ export class JobTable {
     this.rows = new ColumnTable("jobs", capacity, stored, limits.pageBytes);
     this.pool = new NumberPool(capacity);
     this.ids = new NumberIndex(this.idHash);
+  }
+
+  /**
+   * Brings a row into the processor's cache. Its columns lie in a dozen places, and apply would wait for one after the other: a loop
+   * that does only this waits for many at once.
+   */
+  prefetch(job: number): void {
+    const times = (this.dueAtMs[job] as number) + (this.lastAtMs[job] as number) > 0 ? 1 : 0;
+    const policy = (this.schedule[job] as number) | (this.class[job] as number) | (this.flags[job] as number);
+    const identity = (this.revision[job] as number) | (this.generation[job] as number) | (this.idHash[job] as number);
+    const runs = (this.historyLow[job] as number) | (this.historyHigh[job] as number) | (this.liveHead[job] as number);
+    this.prefetched[0] = times | policy | identity | runs | (this.liveCount[job] as number) | this.rows.peek(job);
   }
 
   /** Ordinal of the job's newest history record; 0 for none. */

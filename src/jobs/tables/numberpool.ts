@@ -1,5 +1,6 @@
 // Owns: which dense numbers are in use. The next number is always the lowest free one: a rule over the state, not over the
 // history of this process, so that replicas with different pasts give equal numbers (H2a).
+// A number may be parked: its owner is gone, and nobody else gets it yet. Only the methods that say so see it.
 // Three levels of bitmap, one bit per number, per word of 32 and per 1,024: finding the lowest free one reads a few words.
 
 import { assert, BugError } from "../../base/errors.ts";
@@ -7,9 +8,14 @@ import { assert, BugError } from "../../base/errors.ts";
 export class NumberPool {
   readonly capacity: number;
   count = 0;
+  parkedCount = 0;
   /** No number above it was ever in use. */
   private highest = 0;
+  /** No number below it is parked. */
+  private lowestParked = 0;
+  /** Parked ones too. */
   private readonly used: Uint32Array;
+  private readonly parked: Uint32Array;
   /** Bit set: all 32 numbers of that word are in use. */
   private readonly full: Uint32Array;
   private readonly fuller: Uint32Array;
@@ -18,6 +24,7 @@ export class NumberPool {
   constructor(capacity: number) {
     this.capacity = capacity;
     this.used = new Uint32Array((capacity >>> 5) + 1);
+    this.parked = new Uint32Array(this.used.length);
     this.full = new Uint32Array((this.used.length >>> 5) + 1);
     this.fuller = new Uint32Array((this.full.length >>> 5) + 1);
     this.mark(0);
@@ -29,12 +36,47 @@ export class NumberPool {
   }
 
   has(number: number): boolean {
-    return ((this.used[number >>> 5] as number) & (1 << (number & 31))) !== 0;
+    return (this.inUse(number >>> 5) & (1 << (number & 31))) !== 0;
+  }
+
+  private inUse(word: number): number {
+    return (this.used[word] as number) & ~(this.parked[word] as number);
+  }
+
+  /** How many `take` can give. */
+  get room(): number {
+    return this.capacity - this.count - this.parkedCount;
+  }
+
+  isParked(number: number): boolean {
+    return ((this.parked[number >>> 5] as number) & (1 << (number & 31))) !== 0;
+  }
+
+  /** A number in use stays taken until it is freed. */
+  park(number: number): void {
+    if (!this.has(number)) throw new BugError(`number ${number} is not in use`);
+    this.parked[number >>> 5] = (this.parked[number >>> 5] as number) | (1 << (number & 31));
+    if (this.parkedCount++ === 0 || number < this.lowestParked) this.lowestParked = number;
+    this.count--;
+  }
+
+  /** The lowest parked number above `number`, 0 if none. */
+  nextParked(number: number): number {
+    if (this.parkedCount === 0) return 0;
+    const isFirst = number < this.lowestParked;
+    for (let at = Math.max(number + 1, this.lowestParked); at <= this.highest; at = ((at >>> 5) + 1) << 5) {
+      const rest = (this.parked[at >>> 5] as number) >>> (at & 31);
+      if (rest === 0) continue;
+      const found = at + (31 - Math.clz32(rest & -rest));
+      if (isFirst) this.lowestParked = found;
+      return found;
+    }
+    return 0;
   }
 
   /** The lowest free number, taken; 0 when all are in use. */
   take(): number {
-    if (this.count >= this.capacity) return 0;
+    if (this.room <= 0) return 0;
     const top = firstNotFull(this.fuller);
     const middle = (top << 5) + lowestZero(this.full, top);
     const word = (middle << 5) + lowestZeroOfWord(this.full[middle] as number);
@@ -63,7 +105,13 @@ export class NumberPool {
     this.fuller[top] = (this.fuller[top] as number) | (1 << (middle & 31));
   }
 
+  /** One in use, or a parked one. */
   free(number: number): void {
+    if (this.isParked(number)) {
+      this.parked[number >>> 5] = (this.parked[number >>> 5] as number) & ~(1 << (number & 31));
+      this.parkedCount--;
+      this.count++;
+    }
     if (number < 1 || !this.has(number)) throw new BugError(`number ${number} is not in use`);
     const word = number >>> 5;
     const middle = word >>> 5;
@@ -78,7 +126,7 @@ export class NumberPool {
   nextUsed(number: number): number {
     let at = number + 1;
     while (at <= this.highest) {
-      const rest = (this.used[at >>> 5] as number) >>> (at & 31);
+      const rest = this.inUse(at >>> 5) >>> (at & 31);
       if (rest !== 0) return at + (31 - Math.clz32(rest & -rest));
       at = ((at >>> 5) + 1) << 5;
     }

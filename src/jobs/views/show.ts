@@ -5,8 +5,8 @@ import { utf8Text } from "../../base/bytes.ts";
 import { executionId, tokenText } from "../../base/token.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { runCountOf } from "../tables/runcounts.ts";
-import { decodeDefinition, decodeEnded, specOf } from "../definition.ts";
-import type { Definition } from "../definition.ts";
+import { decodeDefinition, specOf } from "../definition.ts";
+import type { Definition, Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { originName } from "../apply/executions.ts";
 import { endings } from "../history.ts";
@@ -56,8 +56,7 @@ export function showJob(state: State, job: number, lastEnded: HistoryRow | undef
   };
 }
 
-export function showEnded(state: State, stored: Uint8Array, last: HistoryRow | undefined): JobView {
-  const ended = decodeEnded(stored);
+export function showEnded(state: State, ended: Ended, last: HistoryRow | undefined): JobView {
   const definition = decodeDefinition(ended.definition);
   return {
     jobId: definition.jobId,
