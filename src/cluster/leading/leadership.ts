@@ -8,6 +8,8 @@
 // (L4) While each entry is full of starts, results wait, for a while: whoever is due should start before the ends of others are put down.
 // (L5) Nothing ends later than the entry that says so, and after an outage the clock of entries stands where it stood before, until the
 //      wall clocks of others are known. Results wait for that in the first moments of a leadership, or they would end too early.
+// (L6) Once a peak has lasted longer than that, only throughput counts: entries are larger, and results catch up, so that few executions
+//      are live and their rows stay in the processor's cache.
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { LeaderDesk } from "../../dispatch/desk.ts";
@@ -96,6 +98,8 @@ export class Leadership {
   private startsMore = false;
   /** Since when there were results at every look. */
   private resultsSinceMs = Number.NEGATIVE_INFINITY;
+  /** Since when every entry was full of starts. */
+  private peakSinceMs = Number.POSITIVE_INFINITY;
   private readonly cost = new EntryCost();
   private founding: Founding | undefined;
   private reduedFrom = 0;
@@ -360,10 +364,11 @@ export class Leadership {
     const out = new EntryWriter(this.state, this.entryBytes);
     beginEntry(out.bytes, { clockMs: reading.nowMs, elapsedMs: nowMs - this.lastElapsedAtMs });
     const before = this.desk.resultsWaiting;
-    const most = this.cost.items;
-    const startsFirst = this.startsFirst(nowMs);
+    const isLongPeak = this.isLongPeak(nowMs);
+    const most = isLongPeak ? Math.min(limits.entryItemsMax, limits.entryPeakTimes * this.cost.items) : this.cost.items;
+    const startsFirst = !isLongPeak && this.startsFirst(nowMs);
     const isEarly = nowMs - this.beganAtMs < limits.clockDistrustMs && this.clock.isBehind;
-    const results = startsFirst || isEarly ? undefined : this.desk.takeResultItems(most);
+    const results = startsFirst || isEarly ? undefined : this.desk.takeResultItems(isLongPeak ? 2 * most : most);
     const resultCount = before - this.desk.resultsWaiting;
     if (results) out.command({ kind: "results", items: results });
     const archive = this.archiving.command(nowMs, resultCount);
@@ -404,6 +409,12 @@ export class Leadership {
   private startsFirst(nowMs: number): boolean {
     if (this.desk.resultsWaiting === 0) this.resultsSinceMs = nowMs;
     return this.startsMore && nowMs - this.resultsSinceMs < limits.resultsBehindStartsMs;
+  }
+
+  /** (L6) */
+  private isLongPeak(nowMs: number): boolean {
+    if (!this.startsMore) this.peakSinceMs = nowMs;
+    return nowMs - this.peakSinceMs > limits.resultsBehindStartsMs;
   }
 
   private takeChanges(out: EntryWriter, clockMs: number): void {
