@@ -1,7 +1,7 @@
 // Owns: the list of benchmarks. Each measures either "full", as docs/benchmarks.md reports it, or "smoke", a moment that shows that
 // the measurement itself works. Beside each lies a text of the same name that says what is measured and what is not.
 
-import { benchBurst } from "./burst.ts";
+import { benchBurst, benchReminders } from "./burst.ts";
 import { benchChains } from "./chains.ts";
 import { benchCommits } from "./commits.ts";
 import { benchDashboard } from "./dashboard.ts";
@@ -40,6 +40,7 @@ export const benches: readonly Bench[] = [
   { name: "peak", about: "100,000 executions a second for a minute", run: benchPeak },
   { name: "quiet", about: "lateness at 1,000 executions a second", run: benchQuiet },
   { name: "burst", about: "a million jobs due in one second", run: benchBurst },
+  { name: "reminders", about: "bursts with payloads, handlers and http requests", run: benchReminders },
   { name: "waiting", about: "a million due jobs that no node can take", run: benchWaiting },
   { name: "chains", about: "jobs that run after others", run: benchChains },
   { name: "operations", about: "ten million jobs paused by one command", run: benchOperations },

@@ -17,6 +17,8 @@ export type Loading = {
   /** Number of the first one. */
   readonly from?: number;
   readonly atMs?: number;
+  /** Of http jobs. */
+  readonly url?: string;
 };
 
 export type Loaded = {
@@ -31,10 +33,10 @@ export type Loaded = {
 
 /** Resolves when all of them are durable. `nodes` are those that are asked. */
 export async function load(cluster: BenchCluster, nodes: readonly BenchNode[], loading: Loading): Promise<Loaded> {
-  const { kind, count, from = 0, atMs = Date.now() } = loading;
+  const { kind, count, from = 0, atMs = Date.now(), url = "" } = loading;
   const linesPerRequest = Math.min(LINES_PER_REQUEST, Math.ceil(count / (nodes.length * PARALLEL)));
   const servers = nodes.map(({ api }) => api);
-  const order: Order = { servers, token: cluster.token, kind, from, to: from + count, atMs, parallel: PARALLEL, linesPerRequest };
+  const order: Order = { servers, token: cluster.token, kind, from, to: from + count, atMs, url, parallel: PARALLEL, linesPerRequest };
   const tookMs: number[] = [];
   const breaks: string[] = [];
   let lines = 0;

@@ -14,6 +14,7 @@ export type Order = {
   readonly from: number;
   readonly to: number;
   readonly atMs: number;
+  readonly url: string;
   /** Requests under way at each server. */
   readonly parallel: number;
   readonly linesPerRequest: number;
@@ -40,7 +41,7 @@ let resumed = 0;
 async function send(pool: Pool, made: Lines, from: number, to: number, breaks: string[]): Promise<number> {
   const headers = { authorization: `Bearer ${order.token}`, "content-type": "application/x-ndjson" };
   const path = "/api/v1/jobs/batch?results=errors";
-  const lines = made.make(order.kind, from, to, order.atMs);
+  const lines = made.make(order.kind, from, to, order.atMs, order.url);
   const { statusCode, body } = await pool.request({ path, method: "POST", headers, body: lines });
   const answers = (await body.text()).trim().split("\n");
   if (statusCode !== 200) throw new Error(`a bulk request was answered ${statusCode} ${answers.join(" ").slice(0, 500)}`);

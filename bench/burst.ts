@@ -6,17 +6,22 @@
 
 import { setTimeout as wait } from "node:timers/promises";
 import { load } from "./bulkload.ts";
+import type { Loading } from "./bulkload.ts";
 import { BenchCluster } from "./cluster.ts";
 import type { BenchNode } from "./cluster.ts";
 import { type BenchOptions, type Figure, known, say, type Scale } from "./figure.ts";
 import { burstPriority } from "./mix.ts";
+import type { Kind } from "./mix.ts";
 import { scrape } from "./scrape.ts";
 import { memoryFigures } from "./sustained.ts";
-import { during, latenessMs, loopFigures } from "./window.ts";
+import { startTarget } from "./target.ts";
+import { during, latenessMs, loopFigures, totalUs } from "./window.ts";
+import type { Window } from "./window.ts";
 
-const LOADED_PER_SECOND_MIN = 20_000;
+const LOADED_PER_SECOND_MIN = 40_000;
 const DRAINED_MAX_MS = 300_000;
 const LOOK_EVERY_MS = 100;
+const TENANT_JOBS = 100;
 const PAGE = 1000;
 const SECOND_MS = 1000;
 
@@ -25,21 +30,20 @@ export async function benchBurst(scale: Scale, { jobs = 1_000_000 }: BenchOption
   const cluster = await BenchCluster.start({ nodes: scale === "full" ? 3 : 1 });
   try {
     const nodes = await cluster.leaderFirst();
-    const marginMs = scale === "full" ? 5_000 + (count / LOADED_PER_SECOND_MIN) * 1000 : 1_500;
-    const dueMs = Math.ceil((Date.now() + marginMs) / 1000) * 1000;
-    await load(cluster, nodes, { kind: "burst", count, atMs: dueMs });
-    const lateMs = Math.max(0, Date.now() - dueMs);
-    say(lateMs === 0 ? `all are due in ${dueMs - Date.now()} ms` : `the last was loaded ${lateMs} ms late`);
-    await wait(Math.max(0, dueMs - 200 - Date.now()));
-    const { result: drainedMs, window } = await during(cluster, nodes, () => drained(cluster, nodes[0] as BenchNode, count));
+    const dueMs = dueAfterLoading(scale, count);
+    await load(cluster, nodes, { kind: "tenant", count: TENANT_JOBS, atMs: dueMs });
+    const { lateMs, seconds, window, archiving } = await peak(cluster, nodes, { kind: "burst", count, atMs: dueMs }, TENANT_JOBS);
     const order = await orderOf(cluster, nodes[0] as BenchNode);
-    const took = (drainedMs - dueMs) / 1000;
     return [
       ...known([
         { figure: "jobs due in one second", value: count, unit: "jobs" },
         { figure: "loaded after it was due, longest", value: lateMs, unit: "ms", aim: "<= 0" },
-        { figure: "all have completed after", value: took, unit: "s" },
-        { figure: "drained", value: count / took, unit: "/s" },
+        { figure: "all have completed after", value: seconds, unit: "s", aim: "<= 17" },
+        { figure: "drained", value: count / seconds, unit: "/s", aim: ">= 60000" },
+        { figure: "processor time of all nodes until then", value: totalUs(window), unit: "us/job", aim: "<= 30" },
+        { figure: "all are archived after another", value: archiving.seconds, unit: "s" },
+        { figure: "processor time of that", value: archiving.us, unit: "us/job" },
+        { figure: `${TENANT_JOBS} jobs of another namespace, lateness, largest`, value: order.tenantLateMs, unit: "ms", aim: "<= 1000" },
         { figure: "executions with another end", value: window.otherEndings, unit: "executions", aim: "<= 0" },
         { figure: "executions in the history", value: order.executions, unit: "executions", aim: `>= ${count}` },
         { figure: "starts that were overtaken", value: order.overtaken, unit: "starts", aim: "<= 0" },
@@ -56,33 +60,106 @@ export async function benchBurst(scale: Scale, { jobs = 1_000_000 }: BenchOption
   }
 }
 
-/** The wall time at which `count` have completed. */
-async function drained(cluster: BenchCluster, leader: BenchNode, count: number): Promise<number> {
+/** `share`: of the number of jobs that is asked for. */
+const variants: readonly { readonly of: string; readonly kind: Kind; readonly share: number }[] = [
+  { of: "no-ops that recur, for comparison", kind: "daily", share: 1 },
+  { of: "no-ops", kind: "burst", share: 1 },
+  { of: "no-ops, all in the same millisecond", kind: "instant", share: 1 },
+  { of: "a handler, 300 bytes", kind: "handler", share: 1 },
+  { of: "http, 300 bytes", kind: "http", share: 0.2 },
+];
+
+export async function benchReminders(scale: Scale, { jobs = 300_000 }: BenchOptions): Promise<Figure[]> {
+  const figures: Figure[] = [];
+  const target = await startTarget();
+  try {
+    for (const { of, kind, share } of variants) {
+      const count = scale === "full" ? Math.round(jobs * share) : 50;
+      for (const each of await variantFigures(scale, { kind, count, url: target.url })) figures.push({ of, ...each });
+    }
+    return figures;
+  } finally {
+    await target.stop();
+  }
+}
+
+async function variantFigures(scale: Scale, loading: Loading): Promise<Figure[]> {
+  const { count } = loading;
+  const cluster = await BenchCluster.start({ nodes: scale === "full" ? 3 : 1, env: { PAWL_HTTP_ALLOW_ADDRESSES: "127.0.0.1/32" } });
+  try {
+    const nodes = await cluster.leaderFirst();
+    const { lateMs, seconds, window, archiving } = await peak(cluster, nodes, { ...loading, atMs: dueAfterLoading(scale, count) });
+    if (lateMs > 0 && scale === "full") throw new Error(`the last job was loaded ${lateMs} ms after it was due`);
+    return known([
+      { figure: "due", value: count, unit: "jobs" },
+      { figure: "drained", value: count / seconds, unit: "/s" },
+      { figure: "processor time until then", value: totalUs(window), unit: "us/job" },
+      { figure: "and of archiving", value: archiving.us, unit: "us/job" },
+    ]);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+function dueAfterLoading(scale: Scale, count: number): number {
+  const marginMs = scale === "full" ? 3_000 + (count / LOADED_PER_SECOND_MIN) * 1000 : 1_000;
+  return Math.ceil((Date.now() + marginMs) / 1000) * 1000;
+}
+
+/** `seconds`: from the first due time to the last completion. */
+type Peak = {
+  readonly lateMs: number;
+  readonly seconds: number;
+  readonly window: Window;
+  readonly archiving: { readonly seconds: number; readonly us: number | undefined };
+};
+
+/** Loads the jobs, then watches until they and so many others have completed, and until all are archived. */
+async function peak(
+  cluster: BenchCluster, nodes: readonly BenchNode[], loading: Loading & { readonly atMs: number }, others = 0,
+): Promise<Peak> {
+  const { count, atMs } = loading;
+  await load(cluster, nodes, loading);
+  const lateMs = Math.max(0, Date.now() - atMs);
+  say(lateMs === 0 ? `all are due in ${atMs - Date.now()} ms` : `the last was loaded ${lateMs} ms late`);
+  await wait(Math.max(0, atMs - 200 - Date.now()));
+  const until = (metric: string, value: number) => (): Promise<number> => reached(cluster, nodes[0] as BenchNode, metric, value);
+  const { result: drainedMs, window } = await during(cluster, nodes, until('pawl_executions_total{status="completed"}', count + others));
+  const { seconds, cores } = (await during(cluster, nodes, until("pawl_jobs_unarchived", 0))).window;
+  return { lateMs, seconds: (drainedMs - atMs) / 1000, window, archiving: { seconds, us: cores && (cores * seconds * 1e6) / count } };
+}
+
+/** The wall time at which a metric of the leader has this value. */
+async function reached(cluster: BenchCluster, leader: BenchNode, metric: string, wanted: number): Promise<number> {
   const sinceMs = performance.now();
   for (;;) {
-    const completed = (await scrape(cluster, leader)).get('pawl_executions_total{status="completed"}') ?? 0;
-    if (completed >= count) return Date.now();
-    if (performance.now() - sinceMs > DRAINED_MAX_MS) throw new Error(`${completed} of ${count} have completed`);
+    const value = (await scrape(cluster, leader)).get(metric) ?? 0;
+    if (value === wanted) return Date.now();
+    if (performance.now() - sinceMs > DRAINED_MAX_MS) throw new Error(`${metric} is ${value}, not ${wanted}`);
     await wait(LOOK_EVERY_MS);
   }
 }
 
-type Order = { readonly executions: number; readonly overtaken: number };
+type Order = { readonly executions: number; readonly overtaken: number; readonly tenantLateMs: number };
 type Start = { readonly token: bigint; readonly dueMs: number; readonly rank: number };
-type Shown = { readonly job_id: string; readonly scheduled_at: string; readonly fencing_token: string };
+type Shown = { readonly job_id: string; readonly scheduled_at: string; readonly start_time: string; readonly fencing_token: string };
 
 /** Reads the whole history. */
 async function orderOf(cluster: BenchCluster, node: BenchNode): Promise<Order> {
   const starts: Start[] = [];
+  let tenantLateMs = 0;
   const headers = { authorization: `Bearer ${cluster.token}` };
   for (let path: string | undefined = `/api/v1/executions?limit=${PAGE}`; path !== undefined; ) {
     const response: Response = await fetch(node.api + path, { headers });
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
-    for (const each of (await response.json()) as Shown[]) starts.push(startOf(each));
+    for (const each of (await response.json()) as Shown[]) {
+      if (each.job_id.startsWith("burst-")) starts.push(startOf(each));
+      else tenantLateMs = Math.max(tenantLateMs, Date.parse(each.start_time) - Date.parse(each.scheduled_at));
+    }
     path = /<([^>]+)>; rel="next"/.exec(response.headers.get("link") ?? "")?.[1];
   }
   starts.sort((a, b) => (a.token < b.token ? -1 : 1));
-  return { executions: starts.length, overtaken: overtaken(starts) };
+  return { executions: starts.length, overtaken: overtaken(starts), tenantLateMs };
 }
 
 /** Its rank is its place in the order of what is due at once: priority first, then due time. */

@@ -31,13 +31,14 @@ function payloadOf(which: number): string {
 
 /**
  * What is loaded: `mix` for the figures with many schedules, `ticks` for those of executions, `burst` for what is due at once, `absent`
- * for what no node can take.
+ * for what no node can take. The others are like a burst: `instant` all in the same millisecond, `daily` recurring, `handler` and `http`
+ * with a payload, `tenant` in a namespace of their own.
  */
-export type Kind = "mix" | "ticks" | "burst" | "distant" | "absent";
+export type Kind = "mix" | "ticks" | "burst" | "instant" | "daily" | "handler" | "http" | "tenant" | "distant" | "absent";
 
 type Line = {
   /** The n-th job up to `tail`. `atMs` is the time of the run; of a burst, the second in which all are due. */
-  readonly head: (at: number, atMs: number) => string;
+  readonly head: (at: number, atMs: number, url: string) => string;
   /** Jobs get them in turn. */
   readonly tails: readonly string[];
 };
@@ -51,12 +52,19 @@ const line: Readonly<Record<Kind, Line>> = {
     head: (at) => `{"job_id":"tick-${at}","schedule":{"every":"PT1S","anchor":"${instant(EPOCH_MS + ((at * 617) % 1000))}"}`,
     tails: [',"job_type":"noop"}\n'],
   },
-  burst: {
-    head: (at, atMs) => {
-      const priority = burstPriority(at);
-      const due = instant(atMs + ((at * 617) % 1000));
-      return `{"job_id":"burst-${priority}-${at}","priority":"${PRIORITIES[priority]}","schedule_time":"${due}"`;
-    },
+  burst: { head: burstHead, tails: [',"job_type":"noop"}\n'] },
+  instant: { head: (at, atMs) => `{${burstName(at)},"schedule_time":"${instant(atMs)}"`, tails: [',"job_type":"noop"}\n'] },
+  daily: {
+    head: (at, atMs) => `{${burstName(at)},"schedule":{"every":"PT24H","anchor":"${burstDue(at, atMs)}"}`,
+    tails: [',"job_type":"noop"}\n'],
+  },
+  handler: { head: burstHead, tails: payloads.map((payload) => `,"job_type":"${WORK}","payload":${payload}}\n`) },
+  http: {
+    head: (at, atMs, url) => `${burstHead(at, atMs)},"job_type":"http","payload":{"url":"${url}"`,
+    tails: payloads.map((payload) => `,"method":"POST","body":${JSON.stringify(payload)}}}\n`),
+  },
+  tenant: {
+    head: (at, atMs) => `{"job_id":"tenant-${at}","namespace":"tenant","schedule_time":"${burstDue(at, atMs)}"`,
     tails: [',"job_type":"noop"}\n'],
   },
   absent: {
@@ -69,12 +77,25 @@ const line: Readonly<Record<Kind, Line>> = {
   },
 };
 
+function burstHead(at: number, atMs: number): string {
+  return `{${burstName(at)},"schedule_time":"${burstDue(at, atMs)}"`;
+}
+
+function burstName(at: number): string {
+  const priority = burstPriority(at);
+  return `"job_id":"burst-${priority}-${at}","priority":"${PRIORITIES[priority]}"`;
+}
+
+function burstDue(at: number, atMs: number): string {
+  return instant(atMs + ((at * 617) % 1000));
+}
+
 /** Makes lines in the same memory again and again: what was made before is gone. */
 export class Lines {
   private memory = Buffer.alloc(0);
 
   /** The lines of the jobs from `from` to before `to`: about 1 us each. */
-  make(kind: Kind, from: number, to: number, atMs: number): Buffer {
+  make(kind: Kind, from: number, to: number, atMs: number, url = ""): Buffer {
     const { head, tails } = line[kind];
     const ends = tails.map((tail) => Buffer.from(tail));
     const most = (to - from) * (HEAD_MAX_BYTES + Math.max(...ends.map((end) => end.length)));
@@ -82,7 +103,7 @@ export class Lines {
     const { memory } = this;
     let bytes = 0;
     for (let at = from; at < to; at++) {
-      bytes += memory.write(head(at, atMs), bytes, "latin1");
+      bytes += memory.write(head(at, atMs, url), bytes, "latin1");
       const end = ends[tailOf(at) % ends.length] as Buffer;
       memory.set(end, bytes);
       bytes += end.length;

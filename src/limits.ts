@@ -182,7 +182,7 @@ export const limits = {
   /** What the planned items of an entry may cost the leader to apply, and as much its results: they become fewer until it is so. */
   entryApplyMs: 3,
   /** In a long peak, so many times that. */
-  entryPeakTimes: 3,
+  entryPeakTimes: 4,
   /** Entries that are applied in one turn, one at least. */
   applySliceMs: 5,
   entryPaceMinMs: 2,

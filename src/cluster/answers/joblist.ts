@@ -141,7 +141,8 @@ export class JobList {
       const job = pool.nextParked(seen);
       if (job === 0) return (isOver = true);
       seen = job;
-      if (definitionOf(this.state, job).jobId.startsWith(filter.prefix ?? "")) this.addIfFits(endedOfFinished(this.state, job), filter, items);
+      const { jobId } = definitionOf(this.state, job);
+      if (jobId.startsWith(filter.prefix ?? "")) this.addIfFits(endedOfFinished(this.state, job), filter, items);
       return items.length >= limit;
     });
     return isOver ? undefined : seen;

@@ -8,6 +8,7 @@
 //      ended for everybody who asks. Archiving writes its cold row, which costs more than all else that it does, and may wait out a peak.
 
 import { hashText } from "../../base/checksum.ts";
+import { limits } from "../../limits.ts";
 import { coldKeys } from "./cold.ts";
 import { decodeEnded, encodeDefinition, encodeEnded, encodeEndedNow } from "../definition.ts";
 import type { Definition, Ended, EndedFacts } from "../definition.ts";
@@ -62,7 +63,8 @@ function archive(state: State, job: number): void {
 /** The last of a job leaves the table, and its number may be used again. */
 export function freeNumber(state: State, job: number, jobId: string): void {
   const { jobs } = state;
-  state.departed.add(job, jobs.generation[job] as number, jobId);
+  const isSoonPushedOut = jobs.pool.isParked(job) && jobs.pool.parkedCount > limits.departedMax;
+  if (!isSoonPushedOut) state.departed.add(job, jobs.generation[job] as number, jobId);
   dropDefinition(state, job, jobs.revision[job] as number);
   jobs.lastAtMs[job] = 0;
   jobs.schedule[job] = 0;
