@@ -260,8 +260,7 @@ function encodeBody(out: ByteWriter, command: Command): void {
       out.string(command.idSpace);
       out.u32(command.jobsMax);
       out.u32(command.liveMax);
-      out.u8(command.shard);
-      return;
+      return out.u8(command.shard);
     case "nodeUp":
     case "attach":
     case "nodeLost":
@@ -298,8 +297,6 @@ function encodeBody(out: ByteWriter, command: Command): void {
       return encodeAccess(out, command);
     case "tell":
       return;
-    case "archive":
-      return out.u32(command.most);
     case "notice":
       out.u32(command.alert);
       out.f64(command.fromMs);
@@ -320,6 +317,7 @@ function encodeBody(out: ByteWriter, command: Command): void {
     case "mark":
     case "dropHistory":
     case "forget":
+    case "archive":
       return encodeUpkeep(out, command);
     default:
       return encodeSmall(out, command);
@@ -393,10 +391,11 @@ function encodeRedue(out: ByteWriter, command: Extract<Command, { kind: "redue" 
   }
 }
 
-type Upkeep = Extract<Command, { kind: "restored" | "raiseVersion" | "mark" | "dropHistory" | "forget" }>;
+type Upkeep = Extract<Command, { kind: "restored" | "raiseVersion" | "mark" | "dropHistory" | "forget" | "archive" }>;
 
 function encodeUpkeep(out: ByteWriter, command: Upkeep): void {
   if (command.kind === "raiseVersion") return out.u32(command.to);
+  if (command.kind === "archive") return out.u32(command.most);
   if (command.kind === "mark") return out.u48(command.number);
   if (command.kind === "dropHistory") return out.u32(command.beforeDay);
   if (command.kind === "forget") {

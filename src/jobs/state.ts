@@ -408,7 +408,7 @@ export class State {
         if (schedule !== 0 && isStopped(this, used[i] as number)) this.calendars.stop(used[i] as number);
       }
       jobs.ids.addAll(jobs.withFlag(jobFlags.used, from, Math.min(end, from + REBUILD_ROWS), jobFlags.deleted));
-      this.parkFinished(jobs.withFlag(jobFlags.finished, from, Math.min(end, from + REBUILD_ROWS)));
+      jobs.parkAll(jobs.withFlag(jobFlags.finished, from, Math.min(end, from + REBUILD_ROWS)));
       for (let i = 0; i < used.length; i++) this.armUnlessLate(used[i] as number, late);
       yield;
     }
@@ -419,15 +419,6 @@ export class State {
       this.armJob(late[i] as number);
       if (i % REBUILD_ROWS === 0) yield;
     }
-  }
-
-  private parkFinished(finished: Uint32Array): void {
-    const { pool, ids } = this.jobs;
-    for (const job of finished) {
-      pool.add(job);
-      pool.park(job);
-    }
-    ids.addAll(finished);
   }
 
   /** Jobs that are due already are armed last, when time stands before them. */

@@ -288,15 +288,16 @@ class Starting extends Leading {
   }
 }
 
-test("results wait while entries are full of starts, but no longer than a moment (L4)", () => {
-  const starting = new Starting(2.5);
+test("results wait while entries are full of starts, but no longer than a moment; then entries grow (L4, L6)", () => {
+  const starting = new Starting(2 + limits.entryPeakTimes);
+  const sizeOf = (entry: number): number => starting.entries[entry]?.length ?? 0;
   starting.result(1);
   assert.equal(starting.next(), true, "it is not known yet that there is so much to start");
-  starting.nowMs += limits.resultsBehindStartsMs;
-  assert.equal(starting.next(), false);
   starting.result(2);
+  assert.equal(starting.next(), false);
   starting.nowMs += limits.resultsBehindStartsMs;
   assert.equal(starting.next(), true, "they have waited long enough");
+  assert.equal(Math.round(sizeOf(2) / sizeOf(1)), limits.entryPeakTimes);
 });
 
 test("results wait for no starts when there are none (L4)", () => {

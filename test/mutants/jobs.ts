@@ -244,8 +244,8 @@ export const jobs: readonly Mutant[] = [
   }),
   mutant("H2b", "the last record of a job names it, and those before it are nobody's", jobsRegressions, {
     file: "src/jobs/apply/executions.ts",
-    find: "leaving !== undefined && record.previous === 0 ?",
-    put: "leaving !== undefined ?",
+    find: "leavingId !== undefined && record.previous === 0 ?",
+    put: "leavingId !== undefined ?",
   }),
   mutant("H10f", "an ended job is forgotten while its history is kept", plannerRetention, {
     file: "src/jobs/apply/applyretention.ts",

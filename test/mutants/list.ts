@@ -6,6 +6,7 @@ import { calendars } from "./calendars.ts";
 import { chains } from "./chains.ts";
 import { claims } from "./claims.ts";
 import { elections } from "./elections.ts";
+import { finished } from "./finished.ts";
 import { followers } from "./following.ts";
 import { hashes } from "./hashes.ts";
 import { jobs } from "./jobs.ts";
@@ -28,6 +29,7 @@ export const mutants: readonly Mutant[] = [
   ...storage,
   ...hashes,
   ...jobs,
+  ...finished,
   ...restoring,
   ...leading,
   ...working,

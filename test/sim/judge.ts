@@ -14,6 +14,7 @@
 //   I13                  followers.ts: jobs that run after others, dead letters, alerts
 //   I14                  tokens.ts: nothing is done for who was taken away, and what is done is written down
 //   I15                  checkpoints.ts: an attempt goes on where those before it got to
+//   I16                  finished.ts: one-shots that wait to be archived
 //   I16                  manyjobs.ts: an operation changes each of its jobs once
 //   I17                  chainjudge.ts: a run follows its run
 //   I18                  turns.ts: only so many later runs go before one that has waited long
@@ -21,6 +22,7 @@
 
 import { checksum } from "../../src/base/checksum.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
+import { finishedHaveEnded } from "./finished.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
 import { PawlError } from "../../src/base/errors.ts";
@@ -294,6 +296,7 @@ export class Judge {
   /** I3: the counts of the nodes are those of the rows. */
   private counts(state: State, where: string): void {
     groupsAgree(state, where);
+    finishedHaveEnded(state, where);
     const { live, nodes } = state;
     for (const row of nodes.rows) {
       let count = 0;

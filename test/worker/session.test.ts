@@ -348,3 +348,16 @@ test("after a snapshot an attempt that is still its execution's newest is carrie
   assert.deepEqual([pair.machine.stateOf(held), pair.machine.stateOf(missed)], ["running", "queued"]);
   assert.deepEqual([pair.starts.length, pair.stops.length], [1, 0]);
 });
+
+test("from version 3 on, the result of a one-shot that completed names its job all the way into the entry", () => {
+  for (const [version, outcome, finished] of [[2, "completed", 0], [3, "completed", 1], [3, "cancelled", 0]] as const) {
+    const pair = joined();
+    pair.machine.entry([{ kind: "raiseVersion", to: version }]);
+    pair.report(pair.run("job"), outcome);
+    const sent = pair.sent.at(-1);
+    const item = new ResultCursor(sent?.kind === "results" ? sent.items : assert.fail("no result was sent"));
+    assert.deepEqual([item.next(), item.jobId()], [true, finished === 1 ? "job" : ""]);
+    pair.applyDesk();
+    assert.deepEqual([pair.machine.state.jobs.pool.parkedCount, pair.machine.history.at(-1)?.how], [finished, outcome]);
+  }
+});

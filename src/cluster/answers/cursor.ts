@@ -2,11 +2,16 @@
 
 import { PawlError } from "../../base/errors.ts";
 
-/** A part's letter, and the place in it: a number, in part "h" also two with a dot, or an id in part "e". None without a cursor. */
+/** What a place looks like in parts where it isn't one number. "f" and "g" begin with a span of ordinals; "e" and "g" end with an id. */
+const places: Readonly<Record<string, RegExp>> = {
+  e: /^.{1,256}$/s, f: /^(?:\d{1,16}\.){2}\d{1,16}$/, g: /^(?:\d{1,16}\.){2}.{1,256}$/s, h: /^\d{1,16}(?:\.\d{1,16})?$/,
+};
+
+/** A part's letter, and the place in it. None without a cursor. */
 export function cursorOf(cursor: string | undefined, first: string, ...others: string[]): [string, string | undefined] {
   if (cursor === undefined) return [first, undefined];
-  const [, part, place] = /^(\w):(.{1,256})$/s.exec(cursor) ?? [];
-  const isPlace = part === "e" || (part === "h" ? /^\d{1,16}(?:\.\d{1,16})?$/ : /^\d{1,16}$/).test(place ?? "");
+  const [, part, place] = /^(\w):(.+)$/s.exec(cursor) ?? [];
+  const isPlace = (places[part ?? ""] ?? /^\d{1,16}$/).test(place ?? "");
   if (part !== undefined && (part === first || others.includes(part)) && isPlace) return [part, place];
   throw new PawlError("invalid", "cursor: not one that a page of this list ended with", { field: "cursor" });
 }

@@ -1,17 +1,17 @@
-// Owns: one job, jobs by their ids, and lists of jobs page by page: those in the table by number, the finished ones by number, then the
-// archived ones by id: jobs only ever move on in that order, so that none is missed. How the table is looked through is tablesearch.ts's,
-// how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes slices.ts's.
+// Owns: one job, jobs by their ids, and lists of jobs page by page: those in the table by number, then those that ended by id. How the
+// table is looked through is tablesearch.ts's, how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes slices.ts's.
 // (J1) A page is short, even empty, before the end, when its read has had its share (slices.ts, S2) or many rows did not fit: its cursor
 //      says how far it came.
 // (J2) A cursor is a place: a number of the table, which stays a job's for as long as it is there, or an id. One that was made up begins
 //      somewhere else and does no harm.
+// (J3) Finished jobs have no row by id yet (endedrows.ts, E4). While there are any, a list fixes the span of the history that they are in,
+//      and takes the jobs that its records name from there, not from their rows: each comes once, whenever it is archived.
 
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { endedOfFinished, findEnded, isListedByStatus } from "../../jobs/tables/endedrows.ts";
+import { findEnded, isListedByStatus } from "../../jobs/tables/endedrows.ts";
 import { decodeDefinition, decodeEnded } from "../../jobs/definition.ts";
 import type { Ended } from "../../jobs/definition.ts";
-import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { endings } from "../../jobs/history.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
@@ -31,6 +31,11 @@ import { asksForTraits, hasTraits, TableSearch } from "./tablesearch.ts";
 /** Rows of ended jobs that one answer looks through for those that fit. */
 const LOOKED_ROWS = 512;
 const DAY_MS = 86_400_000;
+const RECORDS_PER_STEP = 32;
+
+/** Ordinals, both included (J3). */
+type Span = { readonly from: number; readonly to: number };
+const noSpan: Span = { from: 1, to: 0 };
 
 export class JobList {
   private readonly state: State;
@@ -64,7 +69,7 @@ export class JobList {
 
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {
     if (filter.jobIds !== undefined) return this.named(read, filter.jobIds, filter, limit, cursor);
-    const [place, at] = cursorOf(cursor, "n", "f", "e");
+    const [place, at] = cursorOf(cursor, "n", "f", "g", "e");
     const items: JobView[] = [];
     if (place === "n") {
       const seen = await this.inTable(read, filter, limit, Number(at ?? 0), items);
@@ -72,10 +77,25 @@ export class JobList {
       if (!isEnd || (items.length >= limit && mayHaveEnded(filter))) return { items, cursor: `n:${seen}` };
     }
     if (!mayHaveEnded(filter)) return { items };
-    const seen = place === "e" ? undefined : await this.finished(read, filter, limit, place === "f" ? Number(at) : 0, items);
-    if (seen !== undefined) return { items, cursor: `f:${seen}` };
-    const after = await this.ended(read, filter, limit, place === "e" ? (at ?? "") : "", items);
-    return after === undefined ? { items } : { items, cursor: `e:${after}` };
+    const { span, rest } = place === "f" || place === "g" ? spanIn(at as string) : { span: this.spanOf(place, filter), rest: at ?? "" };
+    const spanText = `${span.from}.${span.to}.`;
+    if (span !== noSpan && place !== "g") {
+      const next = await this.finished(read, filter, limit, place === "f" ? Number(rest) : span.from, span, items);
+      if (next !== undefined) return { items, cursor: `f:${spanText}${next}` };
+    }
+    const after = await this.ended(read, filter, limit, place === "e" || place === "g" ? rest : "", span, items);
+    return after === undefined ? { items } : { items, cursor: span === noSpan ? `e:${after}` : `g:${spanText}${after}` };
+  }
+
+  /** Of a list that has just left the table (J3). */
+  private spanOf(place: string, { status = "completed" }: JobFilter): Span {
+    const { jobs, lastOrdinal } = this.state;
+    return place === "n" && jobs.pool.parkedCount > 0 && status === "completed" ? { from: jobs.finishedFrom, to: lastOrdinal } : noSpan;
+  }
+
+  /** The id that a record of the span has; "" for none. */
+  private namedIn({ from, to }: Span, ordinal: number): string {
+    return ordinal >= from && ordinal <= to ? (this.history.record(ordinal)?.jobId ?? "") : "";
   }
 
   /** Those of `jobIds` that there are and that fit. */
@@ -132,24 +152,30 @@ export class JobList {
     if (view && endedFits(view, filter)) items.push(view);
   }
 
-  /** Fills `items` from the finished jobs behind a number; returns the number to go on behind, undefined when there is room for more. */
-  private async finished(read: Read, filter: JobFilter, limit: number, after: number, items: JobView[]): Promise<number | undefined> {
-    const { pool } = this.state.jobs;
-    if (pool.parkedCount === 0 || (filter.status ?? "completed") !== "completed") return undefined;
-    let [seen, isOver] = [Math.min(after, pool.end), false];
+  /** Fills `items` from the records of the span; returns the ordinal to go on with, undefined when there is room for more behind it. */
+  private async finished(
+    read: Read, filter: JobFilter, limit: number, from: number, span: Span, items: JobView[],
+  ): Promise<number | undefined> {
+    const last = Math.min(span.to, this.state.lastOrdinal);
+    let next = from;
     await read.run(() => {
-      const job = pool.nextParked(seen);
-      if (job === 0) return (isOver = true);
-      seen = job;
-      const { jobId } = definitionOf(this.state, job);
-      if (jobId.startsWith(filter.prefix ?? "")) this.addIfFits(endedOfFinished(this.state, job), filter, items);
-      return items.length >= limit;
+      for (const end = Math.min(last, next + RECORDS_PER_STEP); next <= end; ) {
+        const ordinal = next++;
+        const jobId = this.namedIn(span, ordinal);
+        const ended = jobId !== "" && jobId.startsWith(filter.prefix ?? "") ? findEnded(this.state, jobId) : undefined;
+        if (ended?.ordinal !== ordinal) continue;
+        this.addIfFits(ended, filter, items);
+        break;
+      }
+      return next > last || items.length >= limit;
     });
-    return isOver ? undefined : seen;
+    return next > last && items.length < limit ? undefined : next;
   }
 
   /** Fills `items` from one page of the stored rows behind an id; returns the id to go on behind, undefined at the end. */
-  private async ended(read: Read, filter: JobFilter, limit: number, after: string, items: JobView[]): Promise<string | undefined> {
+  private async ended(
+    read: Read, filter: JobFilter, limit: number, after: string, span: Span, items: JobView[],
+  ): Promise<string | undefined> {
     const { status, prefix: named = "" } = filter;
     const listed = status !== undefined && isListedByStatus(status);
     const prefix = listed ? coldKeys.endedBy(status, "") : coldKeys.ended("");
@@ -161,12 +187,18 @@ export class JobList {
       await read.run(() => {
         const [key, value] = rows[looked++] as [string, Uint8Array];
         const stored = !listed ? value : this.state.cold.get(coldKeys.ended(key.slice(prefix.length)));
-        if (stored) this.addIfFits(decodeEnded(stored), filter, items);
+        const ended = stored && decodeEnded(stored);
+        if (ended && this.namedIn(span, ended.ordinal) === "") this.addIfFits(ended, filter, items);
         return items.length >= limit || looked === rows.length;
       });
     if (looked === rows.length && rows.length < asked) return undefined;
     return (rows[looked - 1] as [string, Uint8Array])[0].slice(prefix.length);
   }
+}
+
+function spanIn(place: string): { readonly span: Span; readonly rest: string } {
+  const [from, to, ...rest] = place.split(".");
+  return { span: { from: Math.max(1, Number(from)), to: Number(to) }, rest: rest.join(".") };
 }
 
 function mayHaveEnded({ status, lastStatus }: JobFilter): boolean {

@@ -96,8 +96,6 @@ export class Leadership {
   private lastWasFull = false;
   /** The last entry was full, and all that was planned in it starts at once. */
   private startsMore = false;
-  /** Since when there were results at every look. */
-  private resultsSinceMs = Number.NEGATIVE_INFINITY;
   /** Since when every entry was full of starts. */
   private peakSinceMs = Number.POSITIVE_INFINITY;
   private readonly cost = new EntryCost();
@@ -366,7 +364,8 @@ export class Leadership {
     const before = this.desk.resultsWaiting;
     const isLongPeak = this.isLongPeak(nowMs);
     const most = isLongPeak ? Math.min(limits.entryItemsMax, limits.entryPeakTimes * this.cost.items) : this.cost.items;
-    const startsFirst = !isLongPeak && this.startsFirst(nowMs);
+    // (L4) Of ten thousand jobs that are due at one instant the last ones started 40 % sooner for it.
+    const startsFirst = this.startsMore && !isLongPeak;
     const isEarly = nowMs - this.beganAtMs < limits.clockDistrustMs && this.clock.isBehind;
     const results = startsFirst || isEarly ? undefined : this.desk.takeResultItems(isLongPeak ? 2 * most : most);
     const resultCount = before - this.desk.resultsWaiting;
@@ -402,19 +401,10 @@ export class Leadership {
     };
   }
 
-  /**
-   * Whether results wait for the next entry, since this one will be full of starts (L4). An end costs several times what a start costs:
-   * of ten thousand jobs that are due at one instant the last ones started 40 % sooner for it.
-   */
-  private startsFirst(nowMs: number): boolean {
-    if (this.desk.resultsWaiting === 0) this.resultsSinceMs = nowMs;
-    return this.startsMore && nowMs - this.resultsSinceMs < limits.resultsBehindStartsMs;
-  }
-
   /** (L6) */
   private isLongPeak(nowMs: number): boolean {
     if (!this.startsMore) this.peakSinceMs = nowMs;
-    return nowMs - this.peakSinceMs > limits.resultsBehindStartsMs;
+    return nowMs - this.peakSinceMs >= limits.resultsBehindStartsMs;
   }
 
   private takeChanges(out: EntryWriter, clockMs: number): void {

@@ -383,7 +383,7 @@ function finish(state: State, job: number): void {
   releasePolicies(state, job);
   jobs.endedAfterMs[job] = state.clockMs - (jobs.lastAtMs[job] as number);
   jobs.flags[job] = jobFlags.finished | ((jobs.flags[job] as number) & jobFlags.inBlock);
-  jobs.pool.park(job);
+  jobs.park(job);
 }
 
 function leave(state: State, job: number, definition: Definition): void {

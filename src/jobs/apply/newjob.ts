@@ -26,7 +26,8 @@ export type NewRow = {
  * that repeats a submit must not make the job run again (H2e).
  */
 export function isTaken(state: State, found: number, jobId: string): Reply | undefined {
-  if (found !== 0 && state.jobs.pool.has(found)) return refused("exists", `job ${jobId} exists; update it with PUT or choose another job_id`);
+  const isInTable = found !== 0 && state.jobs.pool.has(found);
+  if (isInTable) return refused("exists", `job ${jobId} exists; update it with PUT or choose another job_id`);
   const ended = findEnded(state, jobId);
   if (!ended || ended.status === "cancelled") return undefined;
   return refused("exists", `job ${jobId} has run and ended; DELETE it before its id is used again`);

@@ -20,7 +20,7 @@ const NOTHING = new Uint8Array(0);
 export function findEnded(state: State, jobId: string): Ended | undefined {
   const idHash = hashText(jobId);
   const finished = findFinished(state, jobId, idHash);
-  if (finished !== 0) return endedOfFinished(state, finished);
+  if (finished !== 0) return { ...factsOfFinished(state, finished), definition: encodeDefinition(definitionOf(state, finished)) };
   if (!mayHaveEnded(state, idHash)) return undefined;
   const stored = state.cold.get(coldKeys.ended(jobId));
   return stored && decodeEnded(stored);
@@ -31,11 +31,7 @@ function findFinished(state: State, jobId: string, idHash: number): number {
   return pool.parkedCount === 0 ? 0 : ids.find(idHash, (job) => pool.isParked(job) && definitionOf(state, job).jobId === jobId);
 }
 
-/** What the cold row of a finished job will say (E4). */
-export function endedOfFinished(state: State, job: number): Ended {
-  return { ...factsOfFinished(state, job), definition: encodeDefinition(definitionOf(state, job)) };
-}
-
+/** What its cold row will say (E4). */
 function factsOfFinished({ jobs }: State, job: number): EndedFacts {
   const lastScheduledAtMs = jobs.lastAtMs[job] as number;
   const endedAtMs = lastScheduledAtMs + (jobs.endedAfterMs[job] as number);
@@ -45,7 +41,7 @@ function factsOfFinished({ jobs }: State, job: number): EndedFacts {
 /** Archives up to `most` finished jobs. The lowest numbers go first, so that a block of definitions is read once. */
 export function archiveFinished(state: State, most: number): void {
   const { pool } = state.jobs;
-  for (let left = Math.min(most, pool.parkedCount); left > 0; left--) archive(state, pool.nextParked(0));
+  for (let left = Math.min(most, pool.parkedCount); left > 0; left--) archive(state, pool.firstParked());
 }
 
 /** Finished jobs never take the room of so many new ones. */

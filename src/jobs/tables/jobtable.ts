@@ -84,6 +84,8 @@ export class JobTable {
 
   /** Derived: jobs whose newest record says that it failed, or that nobody knows how it ended. */
   failing = 0;
+  /** Derived: no finished job has an earlier history record. */
+  finishedFrom = 0;
   /** Derived: what searches need to know of parts of the table. */
   readonly parts: TableParts;
 
@@ -133,6 +135,22 @@ export class JobTable {
   setHistory(job: number, ordinal: number): void {
     this.historyLow[job] = ordinal % TWO_32;
     this.historyHigh[job] = Math.floor(ordinal / TWO_32);
+  }
+
+  /** A row with the flag `finished` is no job of the table any more. */
+  park(job: number): void {
+    const ordinal = this.history(job);
+    if (this.pool.parkedCount === 0 || ordinal < this.finishedFrom) this.finishedFrom = ordinal;
+    this.pool.park(job);
+  }
+
+  /** Load: rows with the flag `finished`. */
+  parkAll(rows: Uint32Array): void {
+    for (const job of rows) {
+      this.pool.add(job);
+      this.park(job);
+    }
+    this.ids.addAll(rows);
   }
 
   /** How the job's newest record ended, an index into `endings`; -1 when it has none. */

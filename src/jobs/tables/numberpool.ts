@@ -57,21 +57,15 @@ export class NumberPool {
     if (!this.has(number)) throw new BugError(`number ${number} is not in use`);
     this.parked[number >>> 5] = (this.parked[number >>> 5] as number) | (1 << (number & 31));
     if (this.parkedCount++ === 0 || number < this.lowestParked) this.lowestParked = number;
-    this.count--;
+    this.count -= 1;
   }
 
-  /** The lowest parked number above `number`, 0 if none. */
-  nextParked(number: number): number {
-    if (this.parkedCount === 0) return 0;
-    const isFirst = number < this.lowestParked;
-    for (let at = Math.max(number + 1, this.lowestParked); at <= this.highest; at = ((at >>> 5) + 1) << 5) {
-      const rest = (this.parked[at >>> 5] as number) >>> (at & 31);
-      if (rest === 0) continue;
-      const found = at + (31 - Math.clz32(rest & -rest));
-      if (isFirst) this.lowestParked = found;
-      return found;
-    }
-    return 0;
+  /** The lowest parked number, of which there must be one. */
+  firstParked(): number {
+    assert(this.parkedCount > 0, "no number is parked");
+    let word = this.lowestParked >>> 5;
+    while (this.parked[word] === 0) word++;
+    return (this.lowestParked = (word << 5) + lowestZeroOfWord(~(this.parked[word] as number)));
   }
 
   /** The lowest free number, taken; 0 when all are in use. */

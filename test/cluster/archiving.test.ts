@@ -1,0 +1,40 @@
+// When a leader has finished one-shots archived.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Archiving } from "../../src/cluster/leading/archiving.ts";
+import { limits } from "../../src/limits.ts";
+import { Machine } from "../jobs/machine.ts";
+
+const { archiveBusyItems: BUSY, archiveCalmMs: CALM_MS, archiveDelayMaxMs: DELAY_MAX_MS, archiveJobs: JOBS } = limits;
+
+function leading(version: number, finished: number): Archiving {
+  const { state } = new Machine();
+  state.raiseVersion(version);
+  for (let i = 0; i < finished; i++) state.jobs.pool.park(state.jobs.pool.take());
+  return new Archiving(state, limits, 0);
+}
+
+test("in calm times jobs are archived in the entry that ends them, and no entry is made for it", () => {
+  const archiving = leading(3, 0);
+  assert.deepEqual([archiving.isReady(0), archiving.command(0, 0)], [false, undefined]);
+  assert.deepEqual(archiving.command(0, 5), { kind: "archive", most: 10 });
+  assert.equal(leading(2, 0).command(0, 5), undefined, "older members don't know the command");
+});
+
+test("they wait until a peak is over, then one entry at a time takes some", () => {
+  const archiving = leading(3, 1);
+  archiving.proposed(0, BUSY, false);
+  assert.deepEqual([archiving.isReady(CALM_MS - 1), archiving.command(CALM_MS - 1, 5)], [false, undefined]);
+  assert.deepEqual([archiving.isReady(CALM_MS), archiving.command(CALM_MS, 0)], [true, { kind: "archive", most: JOBS }]);
+  archiving.proposed(CALM_MS, 0, true);
+  assert.equal(archiving.isReady(CALM_MS), false);
+  archiving.settled();
+  assert.equal(archiving.isReady(CALM_MS), true);
+});
+
+test("in a peak without end, more are archived than come once they have waited too long", () => {
+  const archiving = leading(3, 1);
+  assert.equal(archiving.command(DELAY_MAX_MS - 1, BUSY), undefined);
+  assert.deepEqual(archiving.command(DELAY_MAX_MS, BUSY), { kind: "archive", most: 2 * BUSY + JOBS });
+});

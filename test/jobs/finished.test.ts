@@ -1,0 +1,160 @@
+// A finished one-shot is to everybody what an archived one is. The model is a replica whose results have no names, so that its jobs get
+// their cold rows as they end.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Queries } from "../../src/cluster/answers/queries.ts";
+import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
+import type { Command } from "../../src/jobs/command.ts";
+import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
+import type { Capacity } from "../../src/jobs/state.ts";
+import { findEnded } from "../../src/jobs/tables/endedrows.ts";
+import type { JobFilter, JobView } from "../../src/jobs/views.ts";
+import { queriesOf } from "../cluster/answering.ts";
+import fc from "../support/fc.ts";
+import { at, fieldsOf, Machine, NOON, SECOND, spec } from "./machine.ts";
+
+const once = spec(at(NOON));
+
+function begun(capacity?: Capacity, version = 3): Machine {
+  const machine = new Machine(capacity);
+  machine.entry([{ kind: "raiseVersion", to: version }]);
+  machine.up("n");
+  return machine;
+}
+
+function batchOf(jobIds: readonly string[]): Command {
+  const writer = new BulkWriter();
+  for (const jobId of jobIds) writer.add(jobId, once);
+  const batch = writer.take();
+  const bulk = new Bulk(batch);
+  for (let i = 0; i < jobIds.length; i++) bulk.setDueMs(i, NOON);
+  return { kind: "createMany", key: undefined, batch };
+}
+
+/** Runs a job that is due. Its result has `name` as the job's id, or none. */
+function run(machine: Machine, jobId: string, name: string | undefined): void {
+  machine.fire(jobId, 0, 1);
+  const { live } = machine.state;
+  const slot = machine.only(jobId);
+  const [sequence = 0, token = 0] = [live.sequence[slot], live.token[slot]];
+  const results = new ResultWriter();
+  machine.clockMs += SECOND;
+  if (name === undefined) results.add(sequence, token, resultOutcome.completed, NOON, machine.clockMs, 0, "");
+  else results.addNamed(sequence, token, NOON, machine.clockMs, name);
+  machine.entry([{ kind: "results", items: results.take() }]);
+}
+
+async function listed(queries: Queries, filter: JobFilter, limit: number, between?: () => void): Promise<JobView[]> {
+  const jobs: JobView[] = [];
+  let cursor: string | undefined;
+  do {
+    const answer = await queries.answer({ kind: "jobs", filter, limit, cursor });
+    assert.ok(answer.kind === "jobs" && answer.page.items.length <= limit);
+    jobs.push(...answer.page.items);
+    cursor = answer.page.cursor;
+    between?.();
+  } while (cursor !== undefined);
+  return jobs.toSorted((one, other) => one.jobId.localeCompare(other.jobId));
+}
+
+const idsOf = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `j\u00f6b.${from + i}`);
+const IDS = 60;
+const kinds = ["create", "batch", "run", "run", "run", "cancel", "follow", "archive", "restart"] as const;
+type Step = { readonly kind: (typeof kinds)[number]; readonly from: number; readonly count: number };
+
+/** Returns what callers are told. */
+function take(machine: Machine, { kind, from, count }: Step, isNamed: boolean): unknown {
+  const [jobId = ""] = idsOf(1, from);
+  if (kind === "create") return machine.create(jobId, once, NOON);
+  if (kind === "batch") return machine.one(batchOf(idsOf(count, from)));
+  if (kind === "archive") return machine.entry([{ kind, most: count }]);
+  if (kind === "cancel") return machine.one({ kind, key: undefined, ref: machine.ref(jobId), jobId, cancelRunning: false });
+  if (kind === "follow") {
+    const after = fieldsOf(spec({ kind: "after", upstreams: [{ jobId, on: "success" }] }));
+    return machine.one({ kind: "create", key: undefined, jobId: `after-${from}`, nextDueMs: 0, ...after });
+  }
+  const due = idsOf(count, from).filter((each) => machine.state.jobs.dueAtMs[machine.job(each)] === NOON);
+  for (const each of due) run(machine, each, isNamed ? each : undefined);
+  return due;
+}
+
+const filters: JobFilter[] = [{}, { status: "completed" }, { status: "cancelled" }, { prefix: "j\u00f6b.1" }, { lastStatus: "completed" }];
+
+async function seenIn(machine: Machine): Promise<unknown> {
+  const { state } = machine;
+  const queries = queriesOf(machine);
+  const executions = await queries.answer({ kind: "executions", filter: {}, limit: 1_000 });
+  const events = await queries.answer({ kind: "events", after: { index: 0, at: 0 }, limit: 10_000 });
+  return {
+    lists: await Promise.all(filters.map((filter) => listed(queries, filter, 7))),
+    ended: idsOf(2 * IDS).map((jobId) => findEnded(state, jobId)),
+    counts: [state.jobs.pool.count, state.groups.space("default").jobs, state.classes.size],
+    executions,
+    events,
+  };
+}
+
+test("H2e: whenever finished jobs are archived, callers are told the same, in a full table and after restarts too", async () => {
+  const step = fc.record({ kind: fc.constantFrom(...kinds), from: fc.nat(IDS), count: fc.integer({ min: 1, max: 40 }) });
+  let finished = 0;
+  await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+    const capacity = { jobsMax: 48, liveMax: 10 };
+    let [machine, model] = [begun(capacity), begun(capacity)];
+    const steady = begun(capacity);
+    for (const each of [{ kind: "batch", from: 0, count: 40 } as const, ...steps]) {
+      if (each.kind === "restart") [machine, model] = [restarted(machine), restarted(model)];
+      else {
+        assert.deepEqual(take(machine, each, true), take(model, each, false));
+        take(steady, each, true);
+      }
+    }
+    finished += machine.state.jobs.pool.parkedCount;
+    assert.deepEqual(machine.image(), steady.image(), "a restart changes nothing");
+    assert.deepEqual(await seenIn(machine), await seenIn(model));
+    for (const each of [machine, model]) each.entry([{ kind: "archive", most: capacity.jobsMax }]);
+    assert.deepEqual(await seenIn(machine), await seenIn(model));
+  }), { numRuns: 60, examples: [[[{ kind: "run", from: 0, count: 40 }]]] });
+  assert.ok(finished > 0);
+});
+
+function restarted(machine: Machine): Machine {
+  const other = machine.restarted();
+  other.history.push(...machine.history);
+  return other;
+}
+
+test("H16.15: a completed job is listed once, whenever it is archived between the pages", async () => {
+  for (const [limit, most] of [[1, 1], [2, 5], [3, 1], [5, 2], [20, 20], [30, 0]] as const) {
+    const machine = begun();
+    const jobIds = idsOf(20);
+    machine.one(batchOf(jobIds));
+    for (const [i, jobId] of jobIds.toReversed().entries()) run(machine, jobId, i % 5 === 0 ? undefined : jobId);
+    const jobs = await listed(queriesOf(machine), {}, limit, () => void machine.entry([{ kind: "archive", most }]));
+    assert.deepEqual(jobs.map(({ jobId }) => jobId).toSorted(), jobIds.toSorted(), `pages of ${limit}`);
+  }
+});
+
+test("a job finishes without a cold row being read or written", (context) => {
+  const machine = begun();
+  machine.one(batchOf(idsOf(3)));
+  const [jobId = ""] = idsOf(1);
+  machine.fire(jobId, 0, 1);
+  const results = new ResultWriter();
+  results.addNamed(machine.state.lastSequence, machine.state.tokenCounter, NOON, NOON, jobId);
+  const spies = (["get", "put", "add", "del"] as const).map((method) => context.mock.method(machine.cold, method));
+  machine.entry([{ kind: "results", items: results.take() }]);
+  assert.deepEqual(spies.map((spy) => spy.mock.callCount()), [0, 0, 0, 0]);
+  assert.equal(machine.history.at(-1)?.jobId, jobId);
+});
+
+test("a job is archived as it ends when the name is another job's, the state is older, or it is 50 days late", () => {
+  for (const [name, version, lateMs] of [["other", 3, 0], ["job", 2, 0], ["job", 3, 2 ** 32]] as const) {
+    const machine = begun(undefined, version);
+    machine.create("job", once, NOON);
+    machine.clockMs += lateMs;
+    run(machine, "job", name);
+    const seen = [machine.state.jobs.pool.parkedCount, machine.history.at(-1)?.jobId, findEnded(machine.state, "job")?.endedAtMs];
+    assert.deepEqual(seen, [0, "job", machine.clockMs]);
+  }
+});

@@ -1,0 +1,40 @@
+// Mutants of one-shots that are finished and not archived yet.
+
+import { mutant, SEEDS } from "./mutant.ts";
+import type { Mutant } from "./mutant.ts";
+
+const jobsFinished = "test/jobs/finished.test.ts";
+const endedRows = "src/jobs/tables/endedrows.ts";
+
+export const finished: readonly Mutant[] = [
+  mutant("H2e", "a finished job is unknown until it is archived", SEEDS, {
+    file: endedRows,
+    find: "return pool.parkedCount === 0 ? 0 :",
+    put: "return pool.parkedCount >= 0 ? 0 :",
+  }),
+  mutant("H2a", "a restart frees the numbers of finished jobs", SEEDS, {
+    file: "src/jobs/state.ts",
+    find: "jobs.parkAll(jobs.withFlag(jobFlags.finished, from,",
+    put: "jobs.parkAll(jobs.withFlag(0x10000, from,",
+  }),
+  mutant("H2e", "a finished job that is deleted stays completed", jobsFinished, {
+    file: endedRows,
+    find: "  archiveIfFinished(state, jobId);\n  state.cold.put(",
+    put: "  state.cold.put(",
+  }),
+  mutant("H2c", "finished jobs take the room of new ones", jobsFinished, {
+    file: endedRows,
+    find: "count - state.jobs.pool.room",
+    put: "0 * count",
+  }),
+  mutant("H2b", "a record gets whatever name the result has for a finished job", jobsFinished, {
+    file: "src/jobs/apply/executions.ts",
+    find: " && hashText(jobId) === jobs.idHash[job]",
+    put: " && hashText(jobId) >= 0",
+  }),
+  mutant("H16.15", "a finished job that is archived between two pages is listed twice", jobsFinished, {
+    file: "src/cluster/answers/joblist.ts",
+    find: ' && this.namedIn(span, ended.ordinal) === ""',
+    put: "",
+  }),
+];
