@@ -383,6 +383,9 @@ export const limits = {
   circuitsMax: 4_096,
   /** Who closes a kept connection later than so long after a request left has been at work for it. */
   staleConnectionMs: 2_000,
+  /** Connections to one target that are opened without delay, and the pace beyond that; see worker/http/connections.ts. */
+  connectionsAtOnce: 128,
+  requestsPerTurn: 32,
   /**
    * Names that are looked up at once. Where others wait for one that takes longer than `nameSlowMs`, a process apart helps, until it has
    * had nothing to do for so long. On a busy machine its start takes a second: sooner it would cost more than it helps.
