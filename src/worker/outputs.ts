@@ -24,6 +24,8 @@ export type Written = { readonly attempt: number; readonly stream: OutputStream;
 /** What an empty capture is taken to cost, so that many tiny ones are bounded as well. */
 const CAPTURE_COST_BYTES = 512;
 const FIRST_BYTES = 256;
+const KEPT_AFTER_DROP = 0.995;
+const NO_BYTES = new Uint8Array(0);
 const utf8 = new TextEncoder();
 const text = new TextDecoder();
 
@@ -34,9 +36,9 @@ class Capture {
   /** Its place was needed; what is still written goes nowhere. */
   dropped = false;
   private readonly halfBytes: number;
-  private head = new Uint8Array(0);
+  private head = NO_BYTES;
   private headBytes = 0;
-  private tail = new Uint8Array(0);
+  private tail = NO_BYTES;
   /** Bytes that went to the tail in all; the next one goes to this, modulo `halfBytes`. */
   private tailBytes = 0;
 
@@ -232,9 +234,11 @@ export class OutputStore {
     this.heldBytes += bytes;
   }
 
+  /** Frees a little more than it must: every walk of a Map first steps over all the entries that were deleted from its front. */
   private dropOldest(): void {
+    if (this.heldBytes <= this.keptMaxBytes) return;
     for (const [executionId, kept] of this.executions) {
-      if (this.heldBytes <= this.keptMaxBytes) return;
+      if (this.heldBytes <= this.keptMaxBytes * KEPT_AFTER_DROP) return;
       this.executions.delete(executionId);
       this.heldBytes -= kept.heldBytes;
       kept.dropped = true;
