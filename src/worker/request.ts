@@ -4,7 +4,7 @@
 // Grammar: RFC 9110, sections 5.5, 5.6.2 and 7.6.1.
 
 import type { RunContext } from "./executor.ts";
-import { createHash } from "node:crypto";
+import { digest } from "../base/checksum.ts";
 import { formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "./payload.ts";
@@ -66,8 +66,8 @@ export function isJson(text: string): boolean {
 
 function parseUrl(value: unknown): URL {
   const spelled = textOf(value, "payload.url");
-  const url = URL.canParse(spelled) ? new URL(spelled) : undefined;
-  if (url === undefined || (url.protocol !== "http:" && url.protocol !== "https:")) {
+  const url = URL.parse(spelled);
+  if (url === null || (url.protocol !== "http:" && url.protocol !== "https:")) {
     throw unprocessable("payload.url", "expected an absolute http or https URL");
   }
   if (url.username !== "" || url.password !== "") {
@@ -117,16 +117,29 @@ function parseExpected(value: unknown): readonly number[] | undefined {
 /** What every request carries, so that a target can deduplicate, fence and correlate. */
 export function pawlHeaders(context: RunContext): Record<string, string> {
   const { executionId, token, attempt, jobId, scheduledAtMs, upstream, checkpoint } = context;
-  return {
+  const headers: Record<string, string> = {
     "idempotency-key": executionId,
     "pawl-fencing-token": token,
     "pawl-attempt": String(attempt),
     "pawl-job-id": headerText(jobId),
     "pawl-scheduled-at": formatInstant(scheduledAtMs),
-    ...(upstream !== undefined && { "pawl-upstream": upstreamHeader(upstream) }),
-    ...(checkpoint !== undefined && { "pawl-checkpoint": checkpoint }),
-    traceparent: traceparent(executionId, token),
   };
+  if (upstream !== undefined) headers["pawl-upstream"] = upstreamHeader(upstream);
+  if (checkpoint !== undefined) headers["pawl-checkpoint"] = checkpoint;
+  headers["traceparent"] = traceparent(executionId, token);
+  return headers;
+}
+
+/** Names and values in turn, as undici takes them. Only `user-agent` can occur twice, and then the job's own wins (P2). */
+export function headerList(...groups: readonly HttpRequest["headers"][]): string[] {
+  const list = ["user-agent", "pawl"];
+  for (const group of groups) {
+    for (const name in group) {
+      if (name === "user-agent") list[1] = group[name] as string;
+      else list.push(name, group[name] as string);
+    }
+  }
+  return list;
 }
 
 /** Job ids of another alphabet than a header's are percent-encoded. */
@@ -136,7 +149,7 @@ function headerText(value: string): string {
 
 /** W3C Trace Context: one trace per execution, one span per attempt, computed so that whoever knows the id finds the trace. */
 function traceparent(executionId: string, token: string): string {
-  const trace = createHash("sha256").update(executionId).digest("hex").slice(0, 32);
-  const span = createHash("sha256").update(`${executionId}/${token}`).digest("hex").slice(0, 16);
+  const trace = digest(executionId).slice(0, 32);
+  const span = digest(`${executionId}/${token}`).slice(0, 16);
   return `00-${trace}-${span}-01`;
 }

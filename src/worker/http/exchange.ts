@@ -1,0 +1,91 @@
+// One request and its response, on undici's handler interface: no stream and no chain of promises is built for the body.
+// An exchange ends exactly once. When it breaks off, the caller must destroy the client, which is what stops the request.
+
+import type { Client, Dispatcher } from "undici";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import type { System } from "../../system.ts";
+import { failedWith, succeeded } from "../executor.ts";
+import type { RunContext, RunOutcome } from "../executor.ts";
+import { headerList, pawlHeaders } from "../request.ts";
+import type { HttpRequest } from "../request.ts";
+import { BodyText, BodyValue, askedWaitMs, statusError } from "./answer.ts";
+import type { AnswerHeaders } from "./answer.ts";
+import type { Circuits } from "./circuits.ts";
+import { failureText } from "./failures.ts";
+
+export type Sending = {
+  readonly request: HttpRequest;
+  readonly origin: string;
+  readonly signatures: HttpRequest["headers"];
+  readonly context: RunContext;
+  readonly circuits: Circuits;
+  readonly system: System;
+};
+
+/** `isComplete`: the response was read to its end, whatever its status. */
+export type Ended = (outcome: RunOutcome, isComplete: boolean) => void;
+
+export class Exchange implements Dispatcher.DispatchHandler {
+  private readonly sending: Sending;
+  private ended: Ended | undefined;
+  private outcome = succeeded;
+  private text: BodyText | undefined;
+  private value: BodyValue | undefined;
+
+  /** The attempt's signal must not have aborted yet. From here on it ends the exchange, even before `send()`. */
+  constructor(sending: Sending, ended: Ended) {
+    this.sending = sending;
+    this.ended = ended;
+    sending.context.signal.addEventListener("abort", this);
+  }
+
+  send(client: Client): void {
+    const { request, signatures, context } = this.sending;
+    const { url, method, body = null } = request;
+    const headers = headerList(request.headers, signatures, pawlHeaders(context));
+    client.dispatch({ path: url.pathname + url.search, method, headers, body }, this);
+  }
+
+  /** The signal has aborted. */
+  handleEvent(): void {
+    this.end(failedWith(messageOf(this.sending.context.signal.reason)), false);
+  }
+
+  onRequestStart(): void {}
+
+  onResponseStart(_controller: unknown, status: number, headers: AnswerHeaders): void {
+    if (status < 200) return;
+    const { request, origin, context, circuits, system } = this.sending;
+    circuits.answered(origin);
+    const waitMs = askedWaitMs(headers, system.wallMs());
+    const error = statusError(request, status, headers, waitMs);
+    this.text = new BodyText(headers, context.output);
+    if (error !== undefined) this.outcome = failedWith(error, waitMs);
+    else if (context.keepsResult === true) this.value = new BodyValue(headers);
+  }
+
+  onResponseData(_controller: unknown, chunk: Uint8Array): void {
+    this.text?.write(chunk);
+    this.value?.write(chunk);
+  }
+
+  onResponseEnd(): void {
+    this.end(this.value?.outcome(this.sending.context) ?? this.outcome, true);
+  }
+
+  onResponseError(_controller: unknown, error: Error): void {
+    if (this.ended === undefined) return;
+    const { request, context: { logger, executionId } } = this.sending;
+    if (error instanceof PawlError && error.cause !== undefined) {
+      logger.warn({ executionId, reason: messageOf(error.cause) }, "a request was refused");
+    }
+    this.end(failedWith(failureText(error, request.url)), false);
+  }
+
+  private end(outcome: RunOutcome, isComplete: boolean): void {
+    const { ended } = this;
+    this.ended = undefined;
+    this.sending.context.signal.removeEventListener("abort", this);
+    ended?.(outcome, isComplete);
+  }
+}
