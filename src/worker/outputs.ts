@@ -118,18 +118,15 @@ export class OutputStore {
   /** A sink for one attempt. Nothing is held before its first write. */
   open(executionId: string, attempt: number): OutputSink {
     let kept: Kept | undefined;
-    const captures = new Map<OutputStream, Capture>();
+    let captures: Partial<Record<OutputStream, Capture>> | undefined;
     return {
       write: (stream, data) => {
         const bytes = typeof data === "string" ? utf8.encode(data) : data;
         if (bytes.length === 0) return;
         this.files?.append({ executionId, attempt, stream, data: bytes });
         kept ??= this.newest(executionId, attempt === 1);
-        let capture = captures.get(stream);
-        if (capture === undefined) {
-          capture = this.begin(kept, attempt, stream);
-          captures.set(stream, capture);
-        }
+        captures ??= {};
+        const capture = (captures[stream] ??= this.begin(kept, attempt, stream));
         if (kept.dropped) this.forget(executionId);
         if (kept.dropped || capture.dropped) return;
         const before = capture.heldBytes;
@@ -213,8 +210,10 @@ export class OutputStore {
   private begin(kept: Kept, attempt: number, stream: OutputStream): Capture {
     const capture = new Capture(attempt, stream, this.streamMaxBytes);
     if (kept.dropped) return capture;
-    kept.captures.push(capture);
+    // Not push(), which reserves room for sixteen more in each of many thousand lists.
+    kept.captures = kept.captures.concat(capture);
     this.account(kept, capture.heldBytes);
+    if (kept.captures.length <= limits.outputAttemptsMax) return capture;
     const attempts = new Set(kept.captures.map((each) => each.attempt));
     if (attempts.size > limits.outputAttemptsMax) this.dropAttempt(kept, Math.min(...attempts));
     return capture;
