@@ -1,5 +1,5 @@
 // Owns: sending the request of an "http" job and reading its answer. What the request is stands in request.ts, which addresses it
-// may reach in guard.ts; connections, what an answer means and the words for failures are in http/.
+// may reach in guard.ts; the exchange, connections, what an answer means and the words for failures are in http/.
 // (H1) No redirect is followed, nothing is decompressed, nothing is cached.
 // (H2) Of an at_most_once attempt at most one request is ever written: it has a connection of its own, which dials once. Any other is sent
 //      once more, on a new connection, when the kept one that it left on ends at once, without a byte of an answer: it was closed.

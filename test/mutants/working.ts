@@ -80,8 +80,8 @@ export const working: readonly Mutant[] = [
   }),
   mutant("H6j", "a request that runs at most once shares its connection", workerHttp, {
     file: "src/worker/http.ts",
-    find: "return context.deliverOnce ? exchangeAlone(request, context) : exchangeKept(request, context);",
-    put: "return exchangeKept(request, context);",
+    find: "return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);",
+    put: "return exchangeKept(sending);",
   }),
   mutant("H6j", "a connection for one request dials again for what it believes unsent", workerHttp, {
     file: "src/worker/http/connections.ts",
