@@ -23,7 +23,7 @@ export type Sending = {
 };
 
 /** `isComplete`: the response was read to its end, whatever its status. */
-export type Ended = (outcome: RunOutcome, isComplete: boolean) => void;
+type Ended = (outcome: RunOutcome, isComplete: boolean) => void;
 
 export class Exchange implements Dispatcher.DispatchHandler {
   private readonly sending: Sending;
