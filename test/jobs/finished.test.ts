@@ -10,6 +10,7 @@ import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
 import type { Capacity } from "../../src/jobs/state.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { JobFilter, JobView } from "../../src/jobs/views.ts";
+import { limits } from "../../src/limits.ts";
 import { queriesOf } from "../cluster/answering.ts";
 import fc from "../support/fc.ts";
 import { at, fieldsOf, Machine, NOON, SECOND, spec } from "./machine.ts";
@@ -157,4 +158,16 @@ test("a job is archived as it ends when the name is another job's, the state is 
     const seen = [machine.state.jobs.pool.parkedCount, machine.history.at(-1)?.jobId, findEnded(machine.state, "job")?.endedAtMs];
     assert.deepEqual(seen, [0, "job", machine.clockMs]);
   }
+});
+
+test("H16.11: events name a job that has just ended, however many older ones wait to be archived", async () => {
+  const backlog = limits.departedMax + 16;
+  const machine = begun({ jobsMax: backlog + 1, liveMax: 10 });
+  const { jobs } = machine.state;
+  machine.create("fresh", once, NOON);
+  for (let i = 0; i < backlog; i++) jobs.pool.park(jobs.pool.take());
+  run(machine, "fresh", "fresh");
+  machine.entry([{ kind: "archive", most: 1 }]);
+  const answer = await queriesOf(machine).answer({ kind: "events", after: { index: 0, at: 0 }, limit: 100 });
+  assert.equal(answer.kind === "events" && answer.events.at(-1)?.jobId, "fresh");
 });

@@ -29,7 +29,7 @@ export class Archiving {
   }
 
   /** What goes behind so many results in the next entry. */
-  command(nowMs: number, results: number): Command | undefined {
+  command(nowMs: number, results: number): Extract<Command, { kind: "archive" }> | undefined {
     if (results >= this.pace.archiveBusyItems) this.busyAtMs = nowMs;
     const backlog = this.isReady(nowMs) ? this.pace.archiveJobs : 0;
     if (this.state.version < 3 || results + backlog === 0 || !this.isTime(nowMs)) return undefined;

@@ -63,7 +63,8 @@ export type Draft = {
   readonly isFull: boolean;
   /** Of an operation on many jobs. */
   readonly hasStep: boolean;
-  readonly archives: boolean;
+  /** How many jobs that have waited it archives; undefined without that command. */
+  readonly archived: number | undefined;
 };
 
 export type LeadershipIo = Pick<DeskIo, "send" | "refuse" | "counts"> &
@@ -304,19 +305,19 @@ export class Leadership {
     this.clock.proposed(draft.clockMs, nowMs);
     this.proposals.proposed(taken.index, taken.term, draft.changes, (appliedInMs) => {
       if (appliedInMs !== undefined) this.committed(draft, this.system.monotonicMs() - nowMs, appliedInMs);
-      if (draft.archives) this.archiving.settled();
+      if (draft.archived !== undefined) this.archiving.settled();
       this.settle(draft, appliedInMs);
     });
-    this.archiving.proposed(nowMs, draft.planItems, draft.archives);
+    this.archiving.proposed(nowMs, draft.planItems, draft.archived !== undefined);
     this.noteWaits(draft, nowMs);
     this.count(draft.items, nowMs);
     this.lastWasFull = draft.isFull;
     return true;
   }
 
-  private committed({ planItems, changeBytes }: Draft, tookMs: number, appliedInMs: number): void {
+  private committed({ planItems, archived = 0, changeBytes }: Draft, tookMs: number, appliedInMs: number): void {
     this.timings.commit.add(tookMs);
-    this.cost.applied(planItems, changeBytes, appliedInMs);
+    this.cost.applied(planItems + archived, changeBytes, appliedInMs);
   }
 
   /** How long what is in the entry waited for it. Neighbours are mostly due at the same time. */
@@ -397,7 +398,7 @@ export class Leadership {
     const hasStep = steps.length > 0;
     return {
       data, clockMs: reading.nowMs, changes: out.changes, commands, results, planned, items, planItems, changeBytes, isFull, hasStep,
-      archives: archive !== undefined,
+      archived: archive && Math.min(archive.most, this.state.jobs.pool.parkedCount),
     };
   }
 

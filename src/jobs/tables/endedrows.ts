@@ -59,8 +59,9 @@ function archive(state: State, job: number): void {
 /** The last of a job leaves the table, and its number may be used again. */
 export function freeNumber(state: State, job: number, jobId: string): void {
   const { jobs } = state;
-  const isSoonPushedOut = jobs.pool.isParked(job) && jobs.pool.parkedCount > limits.departedMax;
-  if (!isSoonPushedOut) state.departed.add(job, jobs.generation[job] as number, jobId);
+  // Events need the ids of those that ended last, which are archived in no such order.
+  const hasEndedLongAgo = jobs.pool.isParked(job) && state.lastOrdinal - jobs.history(job) >= limits.departedMax;
+  if (!hasEndedLongAgo) state.departed.add(job, jobs.generation[job] as number, jobId);
   dropDefinition(state, job, jobs.revision[job] as number);
   jobs.lastAtMs[job] = 0;
   jobs.schedule[job] = 0;
