@@ -66,6 +66,7 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
       host.linkDown(peer);
       terms.down(peer);
     },
+    exited: (peer, evidence) => host.peerExited(peer, evidence),
     joined: (clusterId) => noted(() => noteJoinedCluster(dataDir, clusterId.startsWith(RESTORED_PREFIX) ? clusterId : undefined)),
     accepted: () => noted(() => noteAccepted(dataDir)),
     reached: () => host.peers.reachedAsListed(),

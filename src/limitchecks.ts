@@ -8,6 +8,7 @@ const MIB = 1024 * 1024;
 /** Checked once, at start. */
 export function checkLimits(): void {
   assert(limits.leaseNodeMs + 2 * limits.beatMs < limits.leaseLeaderMs, "a node's lease must lapse before the leader's");
+  assert(limits.leaseNodeMs + 2.5 * limits.electionTimeoutMs < limits.leaseLeaderMs, "so must one that a deposed leader renewed (H24)");
   assert(limits.leaseNodeMs + 2 * limits.beatMs < limits.timeoutGraceMs, "an attempt that is given up must begin nowhere any more");
   assert(limits.killGraceMs < limits.abortMaxMs && limits.abortMaxMs < limits.timeoutGraceMs, "what is killed is reported as ended");
   assert(limits.lossesMax < 16, "nodes that were lost with an execution are counted in four bits");

@@ -12,6 +12,7 @@ import { formatAddress } from "../base/address.ts";
 import type { Address } from "../base/address.ts";
 import type { PeerAddress } from "../net/address.ts";
 import type { Circle } from "../raft/types.ts";
+import type { ExitEvidence } from "../net/exits.ts";
 import type { LinkIdentity } from "../net/identity.ts";
 import { WorkerSession } from "../worker/session.ts";
 import { assemble } from "./assemble.ts";
@@ -292,6 +293,12 @@ export class Host {
     if (this.assembled) this.assembled.replica.linkLost(peer);
     else this.voter?.linkLost(peer);
     this.log("warn", `lost the link to ${peer}`);
+  }
+
+  peerExited(peer: string, evidence: ExitEvidence): void {
+    if (!(this.assembled?.replica ?? this.voter)?.peerExited(peer)) return;
+    const why = evidence === "restarted" ? "it has restarted" : "its links closed and its address refuses connections";
+    this.log("warn", `leader ${peer} seems to have exited (${why}); not waiting for the election timeout`, { peer, evidence });
   }
 
   // From the face.

@@ -9,6 +9,10 @@ export const linkLimits = {
   linkIdleMaxMs: 10_000,
   linkReconnectMinMs: 50,
   linkReconnectMaxMs: 2_000,
+  /** A peer whose last connection has ended is dialled this many times, this far apart, and then not without backoff for a while. */
+  linkProbes: 3,
+  linkProbeMs: 30,
+  linkProbeRestMs: 1_000,
   linkSilenceMaxMs: 6_000,
   linkWindowBytes: 8 * MIB,
   linkConnectionsMax: 512,

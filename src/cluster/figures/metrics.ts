@@ -30,6 +30,7 @@ function consensus(out: Exposition, { replica }: Assembled): void {
   out
     .gauge("pawl_term", "Current term.", term)
     .gauge("pawl_leader", "1 on the leader.", role === "leader" ? 1 : 0)
+    .counter("pawl_leader_exits_total", "Times this node saw its leader exit and skipped the election timeout.", replica.raft.leaderExits)
     .gauge("pawl_commit_index", "Highest committed log index.", commit)
     .gauge("pawl_applied_index", "Highest applied log index.", replica.state.appliedIndex)
     .gauge("pawl_log_first_index", "Lowest index that the log still holds.", firstIndex)
