@@ -213,6 +213,12 @@ export class Replica {
     this.wake();
   }
 
+  /** True if that was the leader (H24). */
+  peerExited(peer: string): boolean {
+    this.wake();
+    return this.raft.exited(peer, this.parts.system.monotonicMs());
+  }
+
   private send(to: string, frame: Frame): boolean {
     return this.parts.transport.send(to, laneOf(frame), encodeFrame(frame));
   }

@@ -53,6 +53,11 @@ export class Voter {
     this.drain();
   }
 
+  /** True if that was the leader: others are helped at once (H24). */
+  peerExited(peer: string): boolean {
+    return !this.stopped && this.raft.exited(peer, this.parts.system.monotonicMs());
+  }
+
   /** Its part is over; `next` goes on. */
   handOver(next: { wake(): void }): void {
     this.stop();

@@ -26,6 +26,8 @@ import type { LinkContext } from "./outbound.ts";
 
 export type InboundHooks = {
   accepted(hello: Hello): void;
+  /** A connection that was accepted has ended. */
+  ended(node: string): void;
   /** May throw a PawlError when the message makes no sense: the connection is then closed. */
   frame(from: string, lane: Lane, message: readonly unknown[]): void;
 };
@@ -111,7 +113,10 @@ export class Acceptor {
     this.connections.set(session, connection);
     session.setLocalWindowSize(limits.linkWindowBytes);
     session.on("error", () => session.destroy());
-    session.on("close", () => this.connections.delete(session));
+    session.on("close", () => {
+      this.connections.delete(session);
+      if (connection.hello !== undefined) this.hooks.ended(connection.hello.identity.node);
+    });
     session.on("ping", () => {
       if (connection.hello !== undefined) connection.silentSweeps = 0; // a ping does not excuse a missing handshake (A4)
     });

@@ -14,6 +14,8 @@ import { formatAddress, isUnspecified } from "../base/address.ts";
 import type { Address } from "../base/address.ts";
 import type { PeerAddress } from "./address.ts";
 import type { TlsMaterial } from "./certificates.ts";
+import { ExitWatch } from "./exits.ts";
+import type { ExitEvidence } from "./exits.ts";
 import { isLinkName, knowsMore, lanes, noMembership, whyRefuseCluster } from "./identity.ts";
 import type { Hello, Lane, LinkIdentity } from "./identity.ts";
 import { Acceptor } from "./inbound.ts";
@@ -33,6 +35,8 @@ export interface LinkEvents {
   /** `address`: where it was reached. */
   up(peer: string, identity: LinkIdentity, address: Address): void;
   down(peer: string): void;
+  /** The process that this node was linked with seems to have exited. Comes before any frame of a newer one, and may be repeated. */
+  exited(peer: string, evidence: ExitEvidence): void;
   /** This node is new, and has taken the cluster id of a member. It has sent that member nothing yet. */
   joined?(clusterId: string): void;
   /** Another node has accepted this node's new data directory, and has been sent nothing yet (identity.ts I6). */
@@ -86,6 +90,7 @@ export class Links {
   private readonly newest = new Map<string, number>();
   private readonly acceptor: Acceptor;
   private readonly vouching: Vouching;
+  private readonly exits: ExitWatch;
   private sweeping: Timer | undefined;
   private started = false;
   private closing: Promise<void> | undefined;
@@ -113,9 +118,18 @@ export class Links {
     this.context = { identity, address, known, tls, revokedUntilMs, neighbours, system, log };
     this.listenAt = listen;
     this.events = events;
+    this.exits = new ExitWatch({
+      system,
+      isLinked: (id) => this.isLinked(id),
+      dial: (id) => this.peers.get(id)?.lanes.control.dial(),
+      exited: (id) => {
+        if (this.closing === undefined) events.exited(id, "refused");
+      },
+    });
     this.hooks = {
       opened: (outbound, answer) => this.opened(outbound, answer),
       lost: (outbound) => this.lost(outbound),
+      socketFailed: ({ peer }, error, reachedAt) => this.exits.dialFailed(peer.id, error, reachedAt),
       refused: ({ peer }, reason, isByPeer) => {
         if (this.closing === undefined) events.refused(peer.id, reason, isByPeer);
       },
@@ -126,6 +140,7 @@ export class Links {
     for (const peer of peers) if (peer.id !== identity.node) this.add(peer, undefined);
     this.acceptor = new Acceptor(this.context, {
       accepted: (hello) => this.welcome(hello),
+      ended: (node) => this.linkEnded(node),
       frame: (from, lane, message) => {
         if (this.closing === undefined && !this.vouching.take(from, message)) this.events.frame(from, lane, message);
       },
@@ -298,6 +313,15 @@ export class Links {
   private lost({ peer: { id }, lane }: Outbound): void {
     const peer = this.peers.get(id);
     if (peer !== undefined && steadyLanes.some((steady) => steady === lane)) this.down(id, peer);
+    this.linkEnded(id);
+  }
+
+  private linkEnded(id: string): void {
+    if (this.closing === undefined && this.peers.has(id)) this.exits.linkEnded(id);
+  }
+
+  private isLinked(id: string): boolean {
+    return this.acceptor.connected(id) !== undefined || lanes.some((lane) => this.peers.get(id)?.lanes[lane].identity !== undefined);
   }
 
   private down(id: string, peer: Peer): void {
@@ -320,6 +344,7 @@ export class Links {
 
   /** A peer that was just met, in either direction, can be dialled without further waiting. */
   private meet({ node, incarnation }: LinkIdentity): void {
+    if (incarnation > (this.newest.get(node) ?? incarnation)) this.events.exited(node, "restarted");
     this.newest.set(node, incarnation);
     for (const lane of lanes) this.peers.get(node)?.lanes[lane].meet(incarnation);
   }

@@ -55,6 +55,8 @@ export type LinkContext = {
 export type OutboundHooks = {
   opened(outbound: Outbound, identity: LinkIdentity): void;
   lost(outbound: Outbound): void;
+  /** `reachedAt`: the IP address and port at which the peer last answered on this lane. */
+  socketFailed(outbound: Outbound, error: Error, reachedAt: Address | undefined): void;
   refused(outbound: Outbound, reason: string, isByPeer: boolean): void;
   drained(outbound: Outbound): void;
 };
@@ -98,6 +100,7 @@ export class Outbound {
   private given: readonly Address[];
   private addresses: readonly Address[];
   private place = 0;
+  private reachedAt: Address | undefined;
   private failures = 0;
   private lastFailures: (string | undefined)[] = []; // by place: each reason is logged once until it changes or the link opens
   private openedAtMs = 0;
@@ -233,7 +236,10 @@ export class Outbound {
           },
         })
       : connectTcp({ host, port });
-    socket.on("error", (error) => failed(messageOf(error)));
+    socket.on("error", (error: Error) => {
+      failed(messageOf(error));
+      this.hooks.socketFailed(this, error, this.reachedAt);
+    });
     return socket;
   }
 
@@ -256,6 +262,7 @@ export class Outbound {
       return;
     }
     this.identity = answer;
+    this.reachedAt = { host: session.socket.remoteAddress ?? "", port: this.address.port };
     this.lastFailures = [];
     this.silentSweeps = 0;
     this.openedAtMs = this.context.system.monotonicMs();

@@ -19,6 +19,9 @@ import type { Entry, Message, NodeId, RaftOptions, Restored, Role } from "./type
 
 type WriteInFlight = { readonly number: number; readonly term: number; readonly sinceMs: number };
 
+/** When a voter asks for pre-votes next while it knows that its leader has exited, and how long until its turn comes again. */
+type Haste = { nextMs: number; readonly periodMs: number };
+
 export class Core {
   readonly options: RaftOptions;
   readonly id: NodeId;
@@ -47,6 +50,9 @@ export class Core {
   preVoteRound = 0;
   electionDeadlineMs = 0;
   leaderHeardAtMs = Number.NEGATIVE_INFINITY;
+  /** Who was heard leading in this term. Unlike `leader` it outlasts a broken link, but not the evidence that it has exited. */
+  heardFrom: NodeId | undefined;
+  haste: Haste | undefined;
 
   /** A leader's view of the others; the two hold the same objects. */
   readonly progress = new Map<NodeId, Progress>();
@@ -132,6 +138,8 @@ export class Core {
     if (isHeartbeat) this.quiet.beat(this.log.lastIndex);
     this.patienceMs = isHeartbeat ? this.quiet.patienceMs(this.options) : 0;
     this.leaderHeardAtMs = this.nowMs;
+    this.heardFrom = this.leader;
+    this.haste = undefined;
     this.armElection();
     this.electionDeadlineMs += this.patienceMs;
   }
@@ -221,7 +229,7 @@ export class Core {
   /** Whether another node leads and was heard within the shortest election timeout: then nobody else is helped to an office. */
   sticksToLeader(candidate: NodeId): boolean {
     if (this.role === "leader") return true;
-    if (this.leader === undefined || this.leader === candidate) return false;
+    if (this.heardFrom === undefined || this.heardFrom === candidate) return false;
     return this.nowMs < this.leaderHeardAtMs + this.options.electionTimeoutMs + this.patienceMs;
   }
 
@@ -232,14 +240,18 @@ export class Core {
     }
   }
 
+  private enterTerm(term: number, vote: NodeId): void {
+    this.term = term;
+    this.vote = vote;
+    this.heardFrom = undefined;
+    this.haste = undefined;
+  }
+
   /** The election timer is left alone, except for a leader that had none: only a leader's word or a granted vote may reset it. */
   becomeFollower(term: number, leader: NodeId | undefined): void {
     assert(term >= this.term, "the term never falls (C1)");
     const changed = term !== this.term || leader !== this.leader || this.role === "leader";
-    if (term > this.term) {
-      this.term = term;
-      this.vote = "";
-    }
+    if (term > this.term) this.enterTerm(term, "");
     if (this.role === "leader") {
       this.armElection();
       this.progress.clear();
@@ -260,10 +272,7 @@ export class Core {
   becomeCandidate(role: "pre_candidate" | "candidate"): void {
     assert(this.role !== "leader" && this.mayCampaign, "only a voter that does not lead campaigns");
     this.role = role;
-    if (role === "candidate") {
-      this.term++;
-      this.vote = this.id;
-    }
+    if (role === "candidate") this.enterTerm(this.term + 1, this.id);
     this.leader = undefined;
     this.votes.clear();
     this.armElection();

@@ -4,6 +4,8 @@
 // (E3) Who hears a leader helps no other candidate, unless that leader itself asked for the change (transfer).
 // (E4) A node whose disk does not answer does not campaign, and neither does one that is no voter. A learner votes when asked, for it
 //      may have been made a voter unawares; a joining node does not while its log is empty, for it may have voted before it was wiped.
+// (E5) A voter with evidence of its own that its leader has exited helps others at once, and asks for pre-votes before its timer runs out.
+//      The voters take turns, a heartbeat apart. That ends with any word of a leader, with a new term, and when the timer runs out.
 
 import type { Core } from "./core.ts";
 import { tally } from "./quorum.ts";
@@ -19,6 +21,36 @@ const EMPTY = new Uint8Array(0);
 
 /** The election timer ran out. */
 export function onElectionTimeout(core: Core): void {
+  core.haste = undefined;
+  askForPreVotes(core);
+}
+
+/** (E5) */
+export function onLeaderExit(core: Core, leader: NodeId): void {
+  core.heardFrom = undefined;
+  const others = core.otherVoters.filter((id) => id !== leader);
+  const ahead = others.filter((id) => id < core.id).length;
+  const { heartbeatMs } = core.options;
+  core.haste = { nextMs: core.nowMs + ahead * heartbeatMs, periodMs: (others.length + 1) * heartbeatMs };
+}
+
+/** Asks when it is this voter's turn (E5). The timer runs on, so an early attempt that fails delays nothing. */
+export function askEarly(core: Core): void {
+  const { haste, electionDeadlineMs } = core;
+  if (haste === undefined || core.nowMs < haste.nextMs) return;
+  haste.nextMs = core.nextDue(haste.nextMs, haste.periodMs);
+  askForPreVotes(core);
+  if (core.haste !== undefined) core.electionDeadlineMs = electionDeadlineMs;
+}
+
+/** Two that campaign together split the vote. So a voter in haste waits for one that it helps, and of two that ask the lower id goes on. */
+function giveWay(core: Core, to: NodeId): void {
+  if (core.haste === undefined) return;
+  core.haste.nextMs = Math.max(core.haste.nextMs, core.nowMs + core.options.heartbeatMs);
+  if (to < core.id) core.becomeFollower(core.term, undefined);
+}
+
+function askForPreVotes(core: Core): void {
   const write = core.writeInFlight;
   const diskStalled = write !== undefined && core.nowMs - write.sinceMs >= core.options.electionTimeoutMs;
   if (!core.mayCampaign || diskStalled) {
@@ -62,6 +94,7 @@ export function onPreVote(core: Core, from: NodeId, message: PreVote): void {
   const upToDate = core.log.isUpToDate(message.lastIndex, message.lastTerm);
   const granted = message.term > core.term && !core.sticksToLeader(from) && upToDate && !core.isBlank;
   core.send(from, { kind: "pre_vote_reply", term: granted ? message.term : core.term, granted, round: message.round });
+  if (granted) giveWay(core, from);
 }
 
 /** Any term. */

@@ -10,7 +10,7 @@
 import { assert } from "../base/errors.ts";
 import { changeMembership, onCommitted, onTransferTimeout } from "./changes.ts";
 import { Core } from "./core.ts";
-import { finishTransfer, onElectionTimeout, onTimeoutNow, startTransfer } from "./elections.ts";
+import { askEarly, finishTransfer, onElectionTimeout, onLeaderExit, onTimeoutNow, startTransfer } from "./elections.ts";
 import { onPreVote, onPreVoteReply, onVote, onVoteReply } from "./elections.ts";
 import { beat, heartbeatReply, onHeartbeat, onHeartbeatReply, readAtLeader } from "./heartbeats.ts";
 import { isPlausible } from "./plausible.ts";
@@ -27,6 +27,8 @@ export class Raft {
   private readonly core: Core;
   private taken = { role: "", term: -1, leader: undefined as NodeId | undefined, commit: -1 };
   private takenCircle: Circle | undefined;
+  /** How often `exited` was about the leader. */
+  leaderExits = 0;
 
   /** `nowMs` is monotonic, from any origin; every later call passes the same clock. */
   constructor(options: RaftOptions, restored: Restored, nowMs: number) {
@@ -41,6 +43,7 @@ export class Raft {
     core.reads.expire(core.nowMs);
     if (core.role === "leader") this.tickLeader();
     else if (core.nowMs >= core.electionDeadlineMs) onElectionTimeout(core);
+    else askEarly(core);
   }
 
   private tickLeader(): void {
@@ -248,6 +251,17 @@ export class Raft {
     core.patienceMs = 0;
   }
 
+  /** There is evidence that the process of `peer` has exited; it may be wrong. True if that was the leader: elections begin early (E5). */
+  exited(peer: NodeId, nowMs: number): boolean {
+    const { core } = this;
+    core.at(nowMs);
+    if (core.heardFrom !== peer) return false;
+    this.unreachable(peer);
+    onLeaderExit(core, peer);
+    this.leaderExits++;
+    return true;
+  }
+
   /** By how much longer than usual silence means nothing now. */
   get patienceMs(): number {
     return this.core.patienceMs;
@@ -367,7 +381,8 @@ export class Raft {
   /** When `tick` has something to do next. */
   nextDeadlineMs(): number {
     const { core } = this;
-    if (core.role !== "leader") return Math.min(core.electionDeadlineMs, core.reads.deadlineMs);
+    const earlyMs = core.haste?.nextMs ?? Number.POSITIVE_INFINITY;
+    if (core.role !== "leader") return Math.min(core.electionDeadlineMs, earlyMs, core.reads.deadlineMs);
     const transferMs = core.transferTo === undefined ? Number.POSITIVE_INFINITY : core.transferDeadlineMs;
     const commitMs = core.commitUntold ? core.commitWaitsUntilMs : Number.POSITIVE_INFINITY;
     // The quorum is looked at with a heartbeat: one comes soon enough.

@@ -64,8 +64,8 @@ export const elections: readonly Mutant[] = [
   }),
   mutant("29", "stickiness holds against the leader itself", raftPlays, {
     file: "src/raft/core.ts",
-    find: "if (this.leader === undefined || this.leader === candidate) return false;",
-    put: "if (this.leader === undefined) return false;",
+    find: "if (this.heardFrom === undefined || this.heardFrom === candidate) return false;",
+    put: "if (this.heardFrom === undefined) return false;",
   }),
   mutant("33", "a learner campaigns", raftPlays, {
     file: "src/raft/core.ts",
@@ -103,8 +103,8 @@ export const elections: readonly Mutant[] = [
   }),
   mutant("37", "a sole voter leads again in the term that it was in", raftPlays, {
     file: "src/raft/core.ts",
-    find: "      this.term++;\n",
-    put: "      if (this.otherVoters.length > 0 || this.term === 0) this.term++;\n",
+    find: "this.enterTerm(this.term + 1, this.id)",
+    put: "this.enterTerm(this.term + Number(this.otherVoters.length > 0 || this.term === 0), this.id)",
   }),
   mutant("38", "a campaign begins without a pre-vote", raftPlays, {
     file: "src/raft/elections.ts",

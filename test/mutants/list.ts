@@ -7,6 +7,7 @@ import { chains } from "./chains.ts";
 import { claims } from "./claims.ts";
 import { elections } from "./elections.ts";
 import { finished } from "./finished.ts";
+import { exits } from "./exits.ts";
 import { followers } from "./following.ts";
 import { hashes } from "./hashes.ts";
 import { jobs } from "./jobs.ts";
@@ -25,6 +26,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
+  ...exits,
   ...replication,
   ...storage,
   ...hashes,

@@ -1,5 +1,5 @@
 // Owns: the mistakes that a mutant is wanted for: the traps 1 to 80 of consensus, as they befell other projects, and the timelines H1 to
-// H23 that a scheduler must close (the tests name both). Whatever has no mutant has a reason here.
+// H24 that a scheduler must close (the tests name both). Whatever has no mutant has a reason here.
 
 export const traps: readonly string[] = Array.from({ length: 80 }, (_, i) => String(i + 1));
 
@@ -30,6 +30,7 @@ export const timelines: readonly string[] = [
   ...lettered("H21", "b"),
   ...lettered("H22", "d"),
   ...lettered("H23", "d"),
+  ...lettered("H24", "f"),
 ];
 
 /** Why there is nothing to put back. */

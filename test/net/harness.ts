@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import type { TlsMaterial } from "../../src/net/certificates.ts";
 import type { Address } from "../../src/base/address.ts";
 import type { PeerAddress } from "../../src/net/address.ts";
+import type { ExitEvidence } from "../../src/net/exits.ts";
 import type { Lane, LinkIdentity } from "../../src/net/identity.ts";
 import type { NeighbourOptions } from "../../src/net/neighbours.ts";
 import { Links } from "../../src/net/links.ts";
@@ -45,6 +46,7 @@ export class FakeSystem implements System {
 export type Seen =
   | { kind: "up"; peer: string; identity: LinkIdentity; address: Address }
   | { kind: "down"; peer: string }
+  | { kind: "exited"; peer: string; evidence: ExitEvidence }
   | { kind: "reached" }
   | { kind: "refused"; peer: string; reason: string }
   | { kind: "drained"; peer: string; lane: Lane }
@@ -138,6 +140,7 @@ export function makeNode(id: string, ports: Record<string, number>, overrides: N
       up: (peer, identity, address) => watch.add({ kind: "up", peer, identity, address }),
       reached: () => watch.add({ kind: "reached" }),
       down: (peer) => watch.add({ kind: "down", peer }),
+      exited: (peer, evidence) => watch.add({ kind: "exited", peer, evidence }),
       refused: (peer, reason) => watch.add({ kind: "refused", peer, reason }),
       drained: (peer, lane) => watch.add({ kind: "drained", peer, lane }),
     },

@@ -17,6 +17,7 @@
 //   join 4,5          spare nodes start
 //   change 1 voters=1,2,4 learners=5 [refused=change_pending]         snapshotfailed 1 3
 //   propose 1 a b | propose 1 a refused=overloaded | read 1 7 | transfer 1 2 | unreachable 1 2 | stepdown 1 | applymax 20
+//   exited 2 1        2 has evidence that the process of 1 has exited
 //   message 2>1 vote term=3 lastIndex=0 lastTerm=0 transfer=false     a message made up here
 //   unchecked         made-up messages will say what never was: the invariants are not checked
 //   mark              forgets what was counted as sent
@@ -143,6 +144,7 @@ export class Play {
     if (verb === "read") node.core.readIndex(Number(argument), node.nowMs);
     else if (verb === "transfer") node.core.transfer(argument, node.nowMs);
     else if (verb === "unreachable") node.core.unreachable(argument);
+    else if (verb === "exited") node.core.exited(argument, node.nowMs);
     else if (verb === "snapshotfailed") node.core.snapshotFailed(argument);
     else if (verb === "stepdown") node.core.stepDown(node.nowMs);
     else return false;

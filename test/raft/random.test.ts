@@ -196,7 +196,8 @@ class RandomRun {
     else if (dice < 0.4) this.isolate(this.pick([node, ...cluster.leaders(), ...cluster.leaders()]).id);
     else if (dice < 0.65) cluster.cut.clear();
     else if (node.raft === undefined) return;
-    else if (dice < 0.8) node.core.unreachable(other);
+    else if (dice < 0.72) node.core.unreachable(other);
+    else if (dice < 0.8) for (const each of cluster.running) each.core.exited(other, each.nowMs); // mostly false evidence
     else if (dice < 0.9) node.core.transfer(other, node.nowMs);
     else if (dice < 0.92) node.core.stepDown(node.nowMs);
     if (node.raft !== undefined) cluster.pump(node);

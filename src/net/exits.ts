@@ -1,0 +1,53 @@
+// Owns: the evidence that a peer's process has exited, which lets an election begin early (H24). What follows from it is src/raft's.
+// (X1) It is evidence when no connection with the peer is left, in either direction, and a dial is then refused where the peer was reached.
+//      A timeout, a reset, a TLS error or a missing route prove nothing. A stopped process and a proxy still accept connections.
+// (X2) The evidence can be wrong, as when a forwarder ends while the peer lives. Only liveness may depend on it.
+
+import type { Address } from "../base/address.ts";
+import { limits } from "../limits.ts";
+import type { System } from "../system.ts";
+
+/** Its machine refuses connections (X1), or a newer process of the same node was met. */
+export type ExitEvidence = "refused" | "restarted";
+
+export type ExitParts = {
+  readonly system: Pick<System, "after">;
+  /** Whether any connection with the peer is open, in either direction. */
+  readonly isLinked: (peer: string) => boolean;
+  readonly dial: (peer: string) => void;
+  /** May be called again and again for one exit. */
+  readonly exited: (peer: string) => void;
+};
+
+/** What Node says about a failed `connect`. A host name with several addresses gives one error for each. */
+type DialError = Error & { readonly code?: string; readonly address?: string; readonly port?: number };
+
+export class ExitWatch {
+  private readonly parts: ExitParts;
+  /** Peers that were probed a moment ago. A link that breaks again and again is left to the usual backoff. */
+  private readonly probed = new Set<string>();
+
+  constructor(parts: ExitParts) {
+    this.parts = parts;
+  }
+
+  /** Dials without backoff when the last connection has ended. The first dial may still reach the listener of a dying process. */
+  linkEnded(peer: string): void {
+    const { system, isLinked, dial } = this.parts;
+    if (isLinked(peer) || this.probed.has(peer)) return;
+    this.probed.add(peer);
+    system.after(limits.linkProbeRestMs, () => this.probed.delete(peer));
+    for (let probe = 0; probe < limits.linkProbes; probe++) {
+      system.after(probe * limits.linkProbeMs, () => {
+        if (!isLinked(peer)) dial(peer);
+      });
+    }
+  }
+
+  /** `reachedAt` has the IP address at which the peer last answered. */
+  dialFailed(peer: string, error: Error, reachedAt: Address | undefined): void {
+    const attempts = (error instanceof AggregateError ? error.errors : [error]) as readonly DialError[];
+    const there = attempts.filter(({ address, port }) => reachedAt !== undefined && address === reachedAt.host && port === reachedAt.port);
+    if (there.some(({ code }) => code === "ECONNREFUSED") && !this.parts.isLinked(peer)) this.parts.exited(peer);
+  }
+}
