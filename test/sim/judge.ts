@@ -18,6 +18,7 @@
 //   I16                  manyjobs.ts: an operation changes each of its jobs once
 //   I17                  chainjudge.ts: a run follows its run
 //   I18                  turns.ts: only so many later runs go before one that has waited long
+//   I19                  sockets.ts: nobody asks for pre-votes early without evidence
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";

@@ -76,6 +76,8 @@ export interface NodeHooks {
   /** It votes from here on, be its state loaded or not. */
   votes?(node: SimNode): void;
   opened(node: SimNode): void;
+  /** An append or a heartbeat was handed to the node at `atMs`. */
+  heard?(node: SimNode, leader: string, term: number, atMs: number): void;
   /** A frame leaves the node. */
   sent(node: SimNode, to: string, message: readonly unknown[]): void;
   /** A write or sync was begun that will complete after `delayMs`. */
@@ -303,9 +305,11 @@ export class SimNode {
     this.network.attach(this.id, (from, message, sentMs) => {
       if (!process.alive) return;
       const receive = (): void => {
+        const atMs = world.nowMs;
         if (isFromLeader(message)) this.hear(sentMs);
         if (this.assembled) this.assembled.replica.receive(from, message);
         else this.voting?.voter.receive(from, message);
+        if (isFromLeader(message)) this.hooks.heard?.(this, from, message[2] as number, atMs);
         if (message[0] !== "r") world.promised();
       };
       if (process.pausedUntilMs > world.nowMs) world.at(0, receive, process);
@@ -352,6 +356,11 @@ export class SimNode {
   linkLost(peer: string): void {
     if (this.assembled) this.assembled.replica.linkLost(peer);
     else this.voting?.voter.linkLost(peer);
+  }
+
+  /** True if that was its leader. */
+  peerExited(peer: string): boolean {
+    return (this.assembled?.replica ?? this.voting?.voter)?.peerExited(peer) ?? false;
   }
 
   private hear(sentMs: number): void {

@@ -22,6 +22,8 @@ import { OFFER, SimNode } from "./node.ts";
 import { Operator } from "./operator.ts";
 import { Readers } from "./readers.ts";
 import { Remotes } from "./remotes.ts";
+import { Sockets } from "./sockets.ts";
+import type { Exit } from "./sockets.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { World } from "./world.ts";
 
@@ -62,6 +64,9 @@ export type RunOptions = {
 const OPEN_TURNS = 5000;
 /** By src/cluster/frames.ts. */
 const SNAPSHOT_FRAME = "s";
+/** By src/raft/wire.ts. */
+const PRE_VOTE = 0;
+const EXITS: readonly Exit[] = ["killed", "killed", "killed behind a proxy", "vanished"];
 const ATTACHED_SHARE = 0.25;
 const CHAIN_SHARE = 0.3;
 const CHAIN_JOBS_MAX = 7;
@@ -77,6 +82,7 @@ function attachedIn({ seed, faults, edge }: RunOptions): number {
 export class Simulation implements Field {
   readonly world: World;
   readonly network: Network;
+  readonly sockets: Sockets;
   readonly nodes: SimNode[] = [];
   readonly judge: Judge;
   readonly operator: Operator;
@@ -105,6 +111,7 @@ export class Simulation implements Field {
     const world = new World(options.seed);
     this.world = world;
     this.network = new Network(world);
+    this.sockets = new Sockets(this);
     this.trace = options.trace;
     this.stormMs = options.stormMs ?? STORM_MS;
     this.isEdge = options.edge === true;
@@ -140,7 +147,11 @@ export class Simulation implements Field {
       },
       started: (seen) => this.started(seen),
       saved: (...saved) => this.guard(() => this.judge.checkpoints.acknowledged(...saved)),
-      votes: (node) => node.observe(() => this.guard(() => this.judge.votes(node))),
+      votes: (node) => {
+        this.sockets.listen(node);
+        node.observe(() => this.guard(() => this.judge.votes(node)));
+      },
+      heard: (...word) => this.sockets.heard(...word),
       opened: (node) => node.observe(() => this.guard(() => this.judge.opened(node))),
       sent: (node, to, message) => this.sent(node, to, message),
       fatal: (node, error) => this.died(node, error),
@@ -191,6 +202,7 @@ export class Simulation implements Field {
 
   private sent(node: SimNode, to: string, message: readonly unknown[]): void {
     node.observe(() => this.guard(() => this.judge.sent(node, to, message)));
+    if (message[0] === "r" && message[1] === PRE_VOTE) this.guard(() => this.sockets.asks(node));
     if (message[0] !== SNAPSHOT_FRAME || this.snapshotWatches.length === 0) return;
     const other = this.nodes.find(({ id }) => id === to);
     if (other) for (const watch of this.snapshotWatches) watch(node, other);
@@ -234,12 +246,11 @@ export class Simulation implements Field {
   }
 
   reset(a: SimNode, b: SimNode): void {
-    for (const [node, peer] of [[a, b], [b, a]] as const) {
-      this.world.at(this.world.between(0, 30), () => node.linkLost(peer.id), node.process);
-    }
+    this.sockets.close(a, b);
+    this.sockets.close(b, a);
   }
 
-  crash(node: SimNode, downMs?: number): void {
+  crash(node: SimNode, downMs?: number, how?: Exit): void {
     const { process } = node;
     if (!process) return;
     this.tell(`${node.id} is down`);
@@ -247,9 +258,7 @@ export class Simulation implements Field {
     this.callers.nodeDied(process);
     this.operator.nodeDied(process);
     this.remotes.nodeDied(process);
-    for (const other of this.nodes) {
-      if (other !== node) this.world.at(this.world.between(0, 30), () => other.linkLost(node.id), other.process);
-    }
+    if (!this.isEdge) this.sockets.end(node, how ?? this.world.pick(EXITS));
     for (const watch of this.downWatches) watch(node);
     this.world.at(downMs ?? this.world.between(20, this.world.chance(0.5) ? 200 : 3000), () => this.restart(node));
   }

@@ -7,12 +7,14 @@ import { willVote } from "../memberships.ts";
 import type { Memberships } from "../memberships.ts";
 import type { Operator } from "../operator.ts";
 import type { FaceWeather } from "../face.ts";
+import type { Sockets } from "../sockets.ts";
 import type { World } from "../world.ts";
 
 /** A cluster as its faults see it. */
 export interface Field {
   readonly world: World;
   readonly network: Network;
+  readonly sockets: Sockets;
   readonly nodes: readonly SimNode[];
   readonly face: FaceWeather;
   readonly members: Memberships;

@@ -6,6 +6,7 @@ import { damages } from "./damage.ts";
 import { failingDisks, hungDisks, slowDisks, slowLoads } from "./disks.ts";
 import { busyFaces, hungFaces } from "./faces.ts";
 import type { FaultClass } from "./fault.ts";
+import { forwarders } from "./forwarders.ts";
 import { handOvers, memberChurn } from "./members.ts";
 import { longPauses, pauses, slowTurns } from "./pauses.ts";
 import { aimedCrashes, crashes, crashLoops, fuses, lastWords, outages, powerCuts } from "./power.ts";
@@ -42,4 +43,5 @@ export const menu: readonly FaultClass[] = [
   clockSteps,
   hungFaces,
   busyFaces,
+  forwarders,
 ];
