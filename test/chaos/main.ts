@@ -1,5 +1,5 @@
 // Owns: the command line of the chaos run: `npm run chaos -- [TEXT]... [--minutes M | --trials N] [--nodes 1|3|5] [--seed S]
-// [--network auto|relay|namespaces] [--json] [--keep]`; `--figures failover` is 50 kills of the leader, `--from DIR` an upgrade of nodes
+// [--network auto|relay|namespaces] [--json] [--keep]`; `--figures failover` is 100 kills of the leader, `--from DIR` an upgrade of nodes
 // that begin with the older build in DIR. Real nodes under load, one fault after the other. Ctrl-C ends the trials, and what there is is
 // judged. Exits with 1 when anything was lost, doubled or wrong, or when the load was too small to prove anything.
 
@@ -21,7 +21,9 @@ import { rowsOf, tableOf } from "./table.ts";
 import type { Missing } from "./table.ts";
 import type { Trial } from "./trial.ts";
 
-const FAILOVER_TRIALS = 50;
+const FAILOVER_TRIALS = 100;
+/** The killed node starts again at once, as under a supervisor, and the next kill follows soon after it is back. */
+const FAILOVER_PACE = { holdMs: 0, calmMaxMs: 300 };
 const NODE_IDS = ["a", "b", "c", "d", "e"];
 
 const { values, positionals } = taskArguments({
@@ -47,7 +49,8 @@ const texts = special === undefined ? [...positionals, ...(values.only?.split(",
 const lost = texts.find((text) => !faults.some((fault) => fault.name.includes(text)));
 if (lost !== undefined) refuse(`no fault has "${lost}" in its name; there are ${faults.map((fault) => fault.name).join(", ")}`);
 
-const chosenFaults = faults.filter((fault) => texts.length === 0 || texts.some((text) => fault.name.includes(text)));
+const namedFaults = faults.filter((fault) => texts.length === 0 || texts.some((text) => fault.name.includes(text)));
+const chosenFaults = special === "kill-leader" ? namedFaults.map((fault) => ({ ...fault, ...FAILOVER_PACE })) : namedFaults;
 
 let isStopped = false;
 const tell = (line: string): void => console.error(line);

@@ -43,7 +43,8 @@ export async function whole(stage: Stage, ends?: Ends): Promise<void> {
 }
 
 export async function tryOut(fault: Fault, stage: Stage, load: Load): Promise<Trial> {
-  await pause(CALM_MIN_MS + stage.options.random(CALM_SPREAD_MS));
+  const { random } = stage.options;
+  await pause(fault.calmMaxMs === undefined ? CALM_MIN_MS + random(CALM_SPREAD_MS) : random(fault.calmMaxMs));
   const ends = new Ends(fault, stage);
   const { whom, heal } = await fault.strike(stage);
   const struckMs = Date.now();

@@ -17,6 +17,8 @@ export type Fault = {
   readonly needs?: Need;
   /** How long it lasts before it is undone. */
   readonly holdMs: number;
+  /** The longest calm before it, where the usual one is too long. */
+  readonly calmMaxMs?: number;
   /** Exit codes with which a node may answer it; any other end that nobody asked for is a violation. */
   readonly mayExit?: readonly number[];
   /** Does it. It stands when the promise resolves. */
