@@ -79,21 +79,6 @@ class Cluster extends Simulation {
   }
 }
 
-for (const nodes of [3, 5]) {
-  test(`each of ${KILLS} killed leaders of ${nodes} nodes is replaced by one election, within half a second`, async (t) => {
-    const cluster = await Cluster.calm(nodes);
-    const { term } = cluster;
-    const tookMs: number[] = [];
-    while (tookMs.length < KILLS) {
-      tookMs.push(Math.round(await cluster.firstStartAfter((leader) => cluster.crash(leader, AIM_MS, "killed"))));
-      await cluster.wait(limits.linkProbeRestMs);
-    }
-    t.diagnostic(`the slowest took ${Math.max(...tookMs)} ms`);
-    assert.deepEqual(tookMs.filter((ms) => ms > AIM_MS), []);
-    assert.equal(cluster.term, term + KILLS);
-  });
-}
-
 for (const how of ["killed behind a proxy", "vanished"] satisfies Exit[]) {
   test(`a leader that ${how === "vanished" ? "has" : "was"} ${how} is replaced after the election timeout`, async () => {
     const cluster = await Cluster.calm(3);
@@ -153,5 +138,20 @@ for (const [name, isSuspected, disturb] of harmless) {
       await cluster.wait(5_000);
       assert.deepEqual([cluster.term, cluster.head.id, cluster.exits], [term, head.id, Number(isSuspected)]);
     }
+  });
+}
+
+for (const nodes of [3, 5]) {
+  test(`each of ${KILLS} killed leaders of ${nodes} nodes is replaced by one election, within half a second`, async (t) => {
+    const cluster = await Cluster.calm(nodes);
+    const { term } = cluster;
+    const tookMs: number[] = [];
+    while (tookMs.length < KILLS) {
+      tookMs.push(Math.round(await cluster.firstStartAfter((leader) => cluster.crash(leader, AIM_MS, "killed"))));
+      await cluster.wait(limits.linkProbeRestMs);
+    }
+    t.diagnostic(`the slowest took ${Math.max(...tookMs)} ms`);
+    assert.deepEqual(tookMs.filter((ms) => ms > AIM_MS), []);
+    assert.equal(cluster.term, term + KILLS);
   });
 }
