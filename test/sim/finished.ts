@@ -1,4 +1,4 @@
-// I16: a finished one-shot has ended for everybody who asks, and only waits for its cold row.
+// I21: a finished one-shot has ended for everybody who asks, and only waits for its cold row.
 
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -11,11 +11,11 @@ import { demand } from "./oracle.ts";
 export function finishedHaveEnded(state: State, where: string): void {
   const { jobs } = state;
   const finished = jobs.withFlag(jobFlags.finished, 1, jobs.rows.rowCount());
-  demand(finished.length === jobs.pool.parkedCount, "I16", `${where}: ${finished.length} finished, ${jobs.pool.parkedCount} parked`);
+  demand(finished.length === jobs.pool.parkedCount, "I21", `${where}: ${finished.length} finished, ${jobs.pool.parkedCount} parked`);
   for (const job of finished) {
     const { jobId } = definitionOf(state, job);
     const hasEnded = findJob(state, jobId) === 0 && findEnded(state, jobId)?.status === "completed" && jobs.liveCount[job] === 0;
-    demand(hasEnded && jobs.history(job) >= jobs.finishedFrom, "I16", `${where}: ${jobId} is finished and has not ended`);
-    demand(state.cold.get(coldKeys.ended(jobId)) === undefined, "I16", `${where}: ${jobId} is finished and archived`);
+    demand(hasEnded && jobs.history(job) >= jobs.finishedFrom, "I21", `${where}: ${jobId} is finished and has not ended`);
+    demand(state.cold.get(coldKeys.ended(jobId)) === undefined, "I21", `${where}: ${jobId} is finished and archived`);
   }
 }

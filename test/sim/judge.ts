@@ -14,11 +14,11 @@
 //   I13                  followers.ts: jobs that run after others, dead letters, alerts
 //   I14                  tokens.ts: nothing is done for who was taken away, and what is done is written down
 //   I15                  checkpoints.ts: an attempt goes on where those before it got to
-//   I16                  finished.ts: one-shots that wait to be archived
 //   I16                  manyjobs.ts: an operation changes each of its jobs once
 //   I17                  chainjudge.ts: a run follows its run
 //   I18                  turns.ts: only so many later runs go before one that has waited long
 //   I19                  sockets.ts: nobody asks for pre-votes early without evidence
+//   I21                  finished.ts: one-shots that wait to be archived
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
