@@ -32,6 +32,8 @@ export interface Kv {
   write(ops: readonly KvOp[], done: (error?: Error) => void): void;
   /** Puts what is kept in memory until there is more of it into files, and gives the memory back. No write may come any more. */
   writeOut(): Promise<void>;
+  /** Gives that memory back without writing anything, if the disk has a way to. No write may come any more. */
+  retire?(): Promise<void>;
   /**
    * Takes the room back of what was deleted between two keys, both included: `bytes` of keys and values. Where there is much else, that
    * would cost more than it gives, and nothing is done. All else goes on meanwhile, but close().

@@ -1,6 +1,6 @@
 // Owns: the disk of a real node: LevelDB databases (through classic-level) and append-only files below one data directory.
 // What is stored is the business of log.ts, state.ts and history.ts.
-// (L1) Of classic-level only getSync, a chained batch with sync, and an iterator that lives for one page are used: a snapshot or
+// (L1) Of classic-level only getSync, put and a chained batch with sync, and an iterator that lives for one page are used: a snapshot or
 //      iterator that is open while keys are overwritten lets LevelDB 1.20 return stale values (google/leveldb issue 320), and
 //      clear() and the asynchronous reads hold one inside.
 // (L2) One lock per database keeps pages and writes apart, and puts writes in order: unawaited writes overtake each other in the
@@ -14,6 +14,8 @@
 // (L7) LevelDB merges files of its own accord beside reads and writes; so it does when it is asked to.
 // (L8) An iterator keeps what it read last, closed or not, until V8 collects it, of which a thread that rests does little: so a large page
 //      is followed by the read of one row.
+// (L9) A chained batch also keeps its copy of the values until V8 collects it, so a single value is written without one.
+// (L10) A retired database is closed and read from its write-ahead file (writeahead.ts). Anything but `get` opens it again.
 
 import { ClassicLevel } from "classic-level";
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
@@ -25,6 +27,8 @@ import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { DirectorySync } from "./directorysync.ts";
 import { PosixFiles } from "./posixfiles.ts";
+import { WriteAheadIndex } from "./writeahead.ts";
+import type { Put, WriteAheadReader } from "./writeahead.ts";
 import type { Disk, Files, Kv, KvOp, KvOptions, KvRange, Soon } from "../disk.ts";
 
 /** Ends the name of a folder whose database was removed. */
@@ -122,6 +126,8 @@ class LevelKv implements Kv {
   private readonly soon: Soon;
   private readonly closed: () => void;
   private readonly directory: DirectorySync;
+  private readonly writeAhead = new WriteAheadIndex();
+  private retired: WriteAheadReader | undefined;
 
   constructor(path: string, level: Level, soon: Soon, closed: () => void) {
     this.soon = soon;
@@ -133,7 +139,7 @@ class LevelKv implements Kv {
 
   get(key: string): Uint8Array | undefined {
     try {
-      const value = this.level.getSync(key);
+      const value = this.retired === undefined ? this.level.getSync(key) : this.retired.get(key);
       return value === undefined ? undefined : plain(value);
     } catch (error) {
       throw readError(this.path, error);
@@ -163,10 +169,26 @@ class LevelKv implements Kv {
     return this.locked(() => this.level.compactRange(BEHIND_ALL_KEYS, BEHIND_ALL_KEYS));
   }
 
+  /** (L10) */
+  retire(): Promise<void> {
+    return this.locked(async () => {
+      this.retired = this.writeAhead.reader(this.path);
+      if (this.retired !== undefined) await this.level.close();
+    });
+  }
+
+  /** LevelDB turns the write-ahead file into a table and removes it. Until then `get` reads the file, which is open. */
+  private async reopen(): Promise<void> {
+    await this.level.open().catch((error: unknown) => Promise.reject(openError(this.path, error)));
+    await syncDirectory(this.path);
+    this.retired?.close();
+    this.retired = undefined;
+  }
+
   /** (L7) */
   reclaim(from: string, to: string, bytes: number): Promise<void> {
     const task = async (): Promise<void> => {
-      if (this.isClosing) return;
+      if (this.isClosing || this.retired !== undefined) return;
       if ((await this.level.approximateSize(from, to)) > bytes * limits.deadRewriteMax) return;
       await this.level.compactRange(from, to);
     };
@@ -177,12 +199,19 @@ class LevelKv implements Kv {
   async close(): Promise<void> {
     this.isClosing = true;
     await this.reclaimed;
-    await this.locked(() => this.level.close());
+    await this.inTurn(() => this.level.close());
+    this.retired?.close();
+    this.retired = undefined;
     this.closed();
   }
 
-  /** Runs tasks one after the other (L2); a failed task is its caller's to handle and does not stop the next. */
+  /** Runs a task that needs the database open. */
   private locked<T>(task: () => Promise<T>): Promise<T> {
+    return this.inTurn(() => (this.retired === undefined ? task() : this.reopen().then(task)));
+  }
+
+  /** Runs tasks one after the other (L2); a failed task is its caller's to handle and does not stop the next. */
+  private inTurn<T>(task: () => Promise<T>): Promise<T> {
     const result = this.last.then(task, task);
     this.last = result;
     return result;
@@ -215,6 +244,17 @@ class LevelKv implements Kv {
   }
 
   private async writeBatch(ops: readonly KvOp[]): Promise<void> {
+    const put = onlyPut(ops);
+    // (L9)
+    await (put === undefined ? this.writeChained(ops) : this.level.put(put.put, put.value, { sync: true }));
+    this.writeAhead.wrote(put);
+    const changed = changedNs(this.path);
+    if (!this.directory.isNeeded(changed)) return;
+    await syncDirectory(this.path);
+    this.directory.synced(changed);
+  }
+
+  private async writeChained(ops: readonly KvOp[]): Promise<void> {
     const batch = this.level.batch();
     const sliceBytes = Math.max(limits.batchSliceBytes, ops.reduce((sum, op) => sum + costOf(op), 0) / limits.batchTurnsMax);
     let used = 0;
@@ -228,11 +268,12 @@ class LevelKv implements Kv {
       used += costOf(op);
     }
     await batch.write({ sync: true });
-    const changed = changedNs(this.path);
-    if (!this.directory.isNeeded(changed)) return;
-    await syncDirectory(this.path);
-    this.directory.synced(changed);
   }
+}
+
+function onlyPut(ops: readonly KvOp[]): Put | undefined {
+  const [op] = ops;
+  return ops.length === 1 && op !== undefined && "put" in op ? op : undefined;
 }
 
 function costOf(op: KvOp): number {

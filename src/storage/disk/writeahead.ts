@@ -1,0 +1,139 @@
+// Reads a closed database from LevelDB's write-ahead file, so that a full segment of the log needs no memory and no second write.
+// This works for a database that started empty and got one value per write, in the order of the keys. LevelDB's doc/log_format.md
+// describes the file. Its size must match what was written here to the byte, or it isn't used.
+// LevelDB's checksums aren't checked: every value of the log carries a seal of its own.
+
+import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { KvOp } from "../disk.ts";
+
+const BLOCK_BYTES = 32 * 1024;
+/** A batch is split into fragments at the ends of blocks. Each starts with a checksum, its length and its type. */
+const FRAGMENT_HEAD_BYTES = 7;
+const LENGTH_AT = 4;
+const TYPE_AT = 6;
+const WHOLE = 1;
+const LAST = 4;
+/** A sequence number, the number of operations, and the tag of the only one. */
+const BATCH_HEAD_BYTES = 13;
+
+export type Put = Extract<KvOp, { put: string }>;
+
+/** Consecutive batches that are read together: about a block of them, or a single large one. */
+type Span = { readonly firstKey: string; readonly offset: number };
+
+/** Follows the writes of a database, and works out where they are in its write-ahead file. */
+export class WriteAheadIndex {
+  private spans: Span[] | undefined = [];
+  private bytes = 0;
+  private lastKey = "";
+
+  /** `put` is undefined for any other kind of batch. */
+  wrote(put: Put | undefined): void {
+    if (this.spans === undefined) return;
+    if (put === undefined || put.put <= this.lastKey) {
+      this.spans = undefined;
+      return;
+    }
+    const { put: key, value } = put;
+    const open = this.spans.at(-1);
+    if (open === undefined || this.bytes - open.offset >= BLOCK_BYTES) this.spans.push({ firstKey: key, offset: this.bytes });
+    this.lastKey = key;
+    this.bytes = endOfBatch(this.bytes, BATCH_HEAD_BYTES + withLength(Buffer.byteLength(key)) + withLength(value.length));
+  }
+
+  /** Undefined unless the write-ahead file in `folder` holds the whole database. No write may be in flight, or follow. */
+  reader(folder: string): WriteAheadReader | undefined {
+    const [name, ...others] = readdirSync(folder).filter((each) => /\.(?:log|ldb|sst)$/.test(each));
+    if (this.spans === undefined || name === undefined || others.length > 0) return undefined;
+    const path = join(folder, name);
+    return statSync(path).size === this.bytes ? new WriteAheadReader(openSync(path, "r"), this.spans, this.bytes) : undefined;
+  }
+}
+
+export class WriteAheadReader {
+  private readonly file: number;
+  private readonly spans: readonly Span[];
+  private readonly bytes: number;
+  /** The rest of the span that was read last. The log is mostly read in order, and a span can hold hundreds of small values. */
+  private ahead = new Map<string, Buffer>();
+
+  constructor(file: number, spans: readonly Span[], bytes: number) {
+    this.file = file;
+    this.spans = spans;
+    this.bytes = bytes;
+  }
+
+  /** If the file is damaged, the value is missing or wrong. The caller checks for both. */
+  get(key: string): Uint8Array | undefined {
+    if (!this.ahead.has(key)) this.ahead = this.readSpanOf(key);
+    const value = this.ahead.get(key);
+    this.ahead.delete(key);
+    return value;
+  }
+
+  close(): void {
+    closeSync(this.file);
+  }
+
+  private readSpanOf(key: string): Map<string, Buffer> {
+    const at = this.spans.findLastIndex(({ firstKey }) => firstKey <= key);
+    const span = this.spans[at];
+    if (span === undefined) return new Map();
+    const bytes = Buffer.allocUnsafeSlow((this.spans[at + 1]?.offset ?? this.bytes) - span.offset);
+    const length = readSync(this.file, bytes, 0, bytes.length, span.offset);
+    return new Map(batchesIn(bytes.subarray(0, length), span.offset).map(rowOf));
+  }
+}
+
+/** The size of a key or value together with its length, which takes a byte for every seven bits. */
+function withLength(bytes: number): number {
+  return bytes + Math.max(1, Math.ceil((32 - Math.clz32(bytes)) / 7));
+}
+
+/** The end of a block is left empty if the head of a fragment doesn't fit. */
+function paddingAt(offset: number): number {
+  const left = BLOCK_BYTES - (offset % BLOCK_BYTES);
+  return left < FRAGMENT_HEAD_BYTES ? left : 0;
+}
+
+function endOfBatch(offset: number, bytes: number): number {
+  let end = offset;
+  for (let left = bytes; left > 0; ) {
+    end += paddingAt(end);
+    const part = Math.min(left, BLOCK_BYTES - (end % BLOCK_BYTES) - FRAGMENT_HEAD_BYTES);
+    end += FRAGMENT_HEAD_BYTES + part;
+    left -= part;
+  }
+  return end;
+}
+
+/** Joins the fragments of each batch in place. `offset` is where `bytes` start in the file. */
+function batchesIn(bytes: Buffer, offset: number): Buffer[] {
+  const batches: Buffer[] = [];
+  let [start, end] = [0, 0];
+  for (let at = paddingAt(offset); at + FRAGMENT_HEAD_BYTES <= bytes.length; at += paddingAt(offset + at)) {
+    const type = bytes[at + TYPE_AT];
+    const from = at + FRAGMENT_HEAD_BYTES;
+    at = Math.min(bytes.length, from + bytes.readUInt16LE(at + LENGTH_AT));
+    bytes.copyWithin(end, from, at);
+    end += at - from;
+    if (type !== WHOLE && type !== LAST) continue;
+    batches.push(bytes.subarray(start, end));
+    start = end;
+  }
+  return batches;
+}
+
+function rowOf(batch: Buffer): [key: string, value: Buffer] {
+  let at = BATCH_HEAD_BYTES;
+  const field = (): Buffer => {
+    let length = 0;
+    for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+      byte = batch[at++] ?? 0;
+      length += (byte & 0x7f) * 2 ** shift;
+    }
+    return batch.subarray(at, (at += length));
+  };
+  return [field().toString(), field()];
+}
