@@ -281,10 +281,10 @@ export const limits = {
   copyGetsPerTurnMax: 256,
   copyDirtyKeysMax: 262_144,
   copyCheckpointsMax: 2048,
-  logSegmentBytes: 32 * MIB,
+  logSegmentBytes: 16 * MIB,
   /** Twice a segment: the next one may be late. */
-  logWriteBufferBytes: 64 * MIB,
-  /** Of segments in memory, as many as are kept usually; what is kept beyond is only on disk. */
+  logWriteBufferBytes: 32 * MIB,
+  /** Of segments in write-ahead files, as many as are kept usually; what is kept beyond is written into tables. */
   logHeldMaxBytes: 128 * MIB,
   logMemoryMinMib: 16,
   stateWriteBufferBytes: 16 * MIB,

@@ -157,7 +157,7 @@ export const keys = {
   ),
   logMemoryMib: key(
     "storage.log_memory_mib", "integer", `an integer from ${limits.logMemoryMinMib} to ${limits.logKeepMaxMib}`, "128",
-    "about how much of the log is in memory, in MiB; less writes more to the disk; when absent a sixteenth of the machine's, at most 128",
+    "the most memory that the log takes, in MiB; less writes more to the disk; when absent a sixteenth of the machine's, at most 128",
     between(limits.logMemoryMinMib, limits.logKeepMaxMib),
   ),
   logLevel: key(
