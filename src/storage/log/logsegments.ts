@@ -5,7 +5,8 @@
 // (T2) Nothing is deleted: a segment is removed whole once the log durably begins behind it. Until then, and in a part of the first one,
 //      there are writes that count no more.
 // (T3) A segment is full before LevelDB's write buffer is. So what comes and goes is written to the disk once, by no flush and no merge.
-// (T4) What stays longer, for a slow follower, is written out of memory.
+// (T4) A full segment is retired: it leaves memory, and is read from LevelDB's write-ahead file. What stays longer, for a slow follower,
+//      is written out into tables, so that a start has little to replay.
 
 import { limits } from "../../limits.ts";
 import { writeKey } from "./logformat.ts";
@@ -34,7 +35,7 @@ type Segment = {
   /** Number of the newest write that counts; 0 without any. */
   last: number;
   bytes: number;
-  /** What of it is in memory alone, but for LevelDB's write-ahead file. */
+  /** What of it is in no table, but in LevelDB's write-ahead file. */
   heldBytes: number;
 };
 
@@ -112,6 +113,7 @@ export class LogSegments {
     if (next === undefined || newest.bytes < this.sizes.logSegmentBytes) return newest;
     this.next = undefined;
     this.row.push(next);
+    this.beside(async () => newest.kv.retire?.());
     this.writeOut();
     return next;
   }
