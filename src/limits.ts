@@ -165,6 +165,8 @@ export const limits = {
   entryResultsMaxBytes: 512 * KIB,
   uncommittedMaxBytes: 32 * MIB,
   logCacheMaxBytes: 16 * MIB,
+  /** The cache shrinks to this size once its entries are applied and every follower has them. */
+  logCacheMinBytes: MIB,
   /** Of older entries, read from the disk at once: some hundred small ones take milliseconds; one at least, however large. */
   logReadBytes: 32 * KIB,
   readsWaitingMax: 10_000,

@@ -141,11 +141,16 @@ export class RaftLog {
   persisted(): void {
     this.durable = Math.max(this.durable, this.inFlightLast);
     assert(this.durable <= this.submitted && this.submitted <= this.last, "durable, submitted, last (L1)");
-    this.letGo();
+    this.letGo(this.durable, this.cacheMaxBytes);
   }
 
-  private letGo(): void {
-    while (this.tailBytes > this.cacheMaxBytes && this.tailFirst <= this.durable) {
+  /** Nobody is expected to ask for entries up to `index` again. Letting them go early lets V8 free them with its young generation. */
+  served(index: number): void {
+    this.letGo(Math.min(index, this.durable), limits.logCacheMinBytes);
+  }
+
+  private letGo(upTo: number, keptBytes: number): void {
+    while (this.tailBytes > keptBytes && this.tailFirst <= upTo) {
       this.tailBytes -= entryBytes(this.tail[this.head] as Entry);
       // The place is cut off later, the entry must not be held until then.
       this.tail[this.head++] = released;

@@ -239,6 +239,7 @@ export class Raft {
     assert(index >= core.applied && index <= core.commit, "applied grows, up to commit");
     core.applied = index;
     core.memberships.release(index);
+    core.log.served(core.peers.reduce((least, { match }) => Math.min(least, match), index));
   }
 
   /** The link to `peer` broke: what was on the way may be lost. A follower forgets its leader by it, but keeps its timer; patience ends. */

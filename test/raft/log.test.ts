@@ -1,7 +1,7 @@
 // Owns: the log against a plain model: what is in it, what is durable, what a write carries, with a cache too small for anything.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import type { Entry } from "../../src/raft/types.ts";
 import { limits } from "../../src/limits.ts";
 import { nobody } from "../../src/raft/membership.ts";
@@ -126,4 +126,27 @@ test("of small entries a disk is asked for few at once, whatever a message may h
   const [first, ...others] = log.slice(1, 20_000, limits.appendMaxBytes);
   assert.equal(first?.index, 1);
   assert.ok(others.length > 100 && others.length < 1_000, `${others.length + 1} entries in one turn`);
+});
+
+test("entries that everybody has leave the cache early, but only durable ones", () => {
+  const disk = new SimDisk(nobody);
+  const log = new RaftLog(disk, limits.logCacheMaxBytes);
+  const data = new Uint8Array(limits.logCacheMinBytes * 0.6);
+  const add = (...indexes: number[]): void => log.append(indexes.map((index) => ({ index, term: 1, kind: "command", data })));
+  add(1, 2, 3);
+  disk.start({ number: 1, ...log.submit(), hardState: { term: 1, vote: "", commit: 0 } });
+  disk.land();
+  log.persisted();
+  add(4, 5);
+  const read = mock.method(disk, "entries");
+  const fromDisk = (): number[] => {
+    read.mock.resetCalls();
+    for (let index = 1; index <= 5; index++) assert.equal(log.slice(index, index, 1)[0]?.index, index);
+    return read.mock.calls.map(({ arguments: [from] }) => from);
+  };
+  assert.deepEqual(fromDisk(), []);
+  log.served(2);
+  assert.deepEqual(fromDisk(), [1, 2]);
+  log.served(5);
+  assert.deepEqual(fromDisk(), [1, 2, 3]);
 });
