@@ -22,6 +22,8 @@ const KEPT_BYTES = 64 * 1024;
 
 const SLAB_BYTES = 64 * 1024;
 const SLAB_PART_MAX_BYTES = 4 * 1024;
+/** Less is not worth a call of `release`. */
+const RELEASED_MIN_BYTES = 1024;
 let slab = new Uint8Array(0);
 let slabAt = 0;
 
@@ -46,7 +48,7 @@ export function smallBytes(length: number): Uint8Array<ArrayBuffer> {
  * processor time. Whoever still has a view finds it empty.
  */
 export function release({ buffer, length }: Uint8Array): void {
-  if (length > SLAB_PART_MAX_BYTES && length * 1.25 >= buffer.byteLength && buffer instanceof ArrayBuffer) buffer.transfer(0);
+  if (length > RELEASED_MIN_BYTES && length * 1.25 >= buffer.byteLength && buffer instanceof ArrayBuffer) buffer.transfer(0);
 }
 
 /** A growing buffer. `take()` hands out what was written and lets it go, `copy()` keeps the buffer for the next. */
