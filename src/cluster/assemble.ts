@@ -119,7 +119,9 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings };
   const replica = new Replica(parts, events);
   const scrubs = [new StateScrub(store), new LogScrub(log), new HistoryScrub(history)];
-  const scrubber = new Scrubber(system, pace, scrubs, (error) => replica.fail(error));
+  // A node that started empty has nothing on disk that it didn't write itself, so its first round needn't hurry.
+  const scrubPace = store.restored === undefined ? { ...pace, scrubFirstStepMs: pace.scrubStepMs } : pace;
+  const scrubber = new Scrubber(system, scrubPace, scrubs, (error) => replica.fail(error));
   scrubber.start();
   const endedReader = new EndedReader(system, state, cold, (error) => replica.fail(error));
   endedReader.start();
