@@ -2,7 +2,9 @@
 // (A18) Only what was asked for is read: a body that nobody reads stays with its sender.
 // (A19) A body that breaks off never looks like one that has ended. A sender that is silent for too long is given up.
 
+import { IncomingMessage } from "node:http";
 import type { Readable } from "node:stream";
+import { release } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
@@ -12,6 +14,7 @@ export class BodyStream {
   private readonly system: System;
   private isOver = false;
   private hasBroken = false;
+  private lastPiece: Buffer | undefined;
   private isStopped = false;
   private wake: () => void = () => undefined;
   private readonly onReadable = (): void => this.wake();
@@ -31,16 +34,27 @@ export class BodyStream {
     source.once("close", () => over(true));
   }
 
-  /** The next piece; undefined at the end, or after `stop`. Throws "unavailable" when the sender has left, "timeout" when it is silent. */
+  /**
+   * The next piece, which is valid until the next call; undefined at the end, or after `stop`. Throws "unavailable" when the sender has
+   * left, "timeout" when it is silent.
+   */
   async read(): Promise<Uint8Array | undefined> {
+    this.releaseLast();
     for (;;) {
       if (this.isStopped) return undefined;
       const piece = this.source.read() as Buffer | null;
-      if (piece !== null) return piece;
+      if (piece !== null) return (this.lastPiece = piece);
       if (this.hasBroken) throw new PawlError("unavailable", "the body broke off before its end");
       if (this.isOver) return undefined;
       await this.more();
     }
+  }
+
+  /** Pieces wait for the cluster, so V8 would free them only with a full collection. Those of HTTP/2 share memory with other streams. */
+  private releaseLast(): void {
+    const piece = this.lastPiece;
+    this.lastPiece = undefined;
+    if (piece !== undefined && this.source instanceof IncomingMessage && piece.length === piece.buffer.byteLength) release(piece);
   }
 
   private more(): Promise<void> {

@@ -11,6 +11,7 @@
 
 import { hash } from "node:crypto";
 import { Readable } from "node:stream";
+import { release } from "../base/bytes.ts";
 import { BugError, PawlError } from "../base/errors.ts";
 import { ChunkCutter } from "../client/ndjson.ts";
 import type { Chunk } from "../client/ndjson.ts";
@@ -106,7 +107,9 @@ class ListOfJobs {
   /** Never rejects: what goes wrong is the last line. What nobody foresaw breaks the answer off, and a bug ends the process. */
   async run(): Promise<void> {
     let isWhole = true;
-    const broken = await this.takeAll().then((whole) => void (isWhole = whole), (error: unknown) => error);
+    const cutter = new ChunkCutter(this.cursor, this.chunkLinesMax);
+    const broken = await this.takeAll(cutter).then((whole) => void (isWhole = whole), (error: unknown) => error);
+    cutter.release();
     await Promise.all(this.untold);
     const failure = this.failure ?? broken;
     if (failure !== undefined && !(failure instanceof PawlError)) return this.breakOff(failure);
@@ -121,8 +124,7 @@ class ListOfJobs {
   }
 
   /** False when the request is longer than it may be; the rest of its lines is read, so that the sender gets to the answer. */
-  private async takeAll(): Promise<boolean> {
-    const cutter = new ChunkCutter(this.cursor, this.chunkLinesMax);
+  private async takeAll(cutter: ChunkCutter): Promise<boolean> {
     let bytes = 0;
     let hasRoom = true;
     for (let piece = await this.read(cutter); piece !== undefined; piece = await this.read(cutter)) {
@@ -234,6 +236,7 @@ class ListOfJobs {
     if (this.failure !== undefined) return this.fail(new PawlError("unavailable", "done behind the cursor", { outcome: "unknown" }));
     const { results, dry_run: isTrial = false } = this.parts.query;
     const { text, submitted, refused } = resultsOf(sent.read, sent.reply, results !== "errors" && !isTrial);
+    if (sent.read.batch !== undefined) release(sent.read.batch);
     this.cursor = lastLine;
     this.submitted += isTrial ? 0 : submitted;
     this.refused += refused;

@@ -7,7 +7,7 @@ import { utf8Text } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
 import type { ErrorCode } from "../base/errors.ts";
 import type { Chunk } from "../client/ndjson.ts";
-import { BulkWriter } from "../jobs/bulk.ts";
+import { Bulk, BulkWriter } from "../jobs/bulk.ts";
 import { limits } from "../limits.ts";
 import type { Requester } from "./access/callers.ts";
 import { checkMayMake, placed, scoped } from "./access/newjobs.ts";
@@ -24,8 +24,6 @@ type Refusal = { readonly code: ErrorCode; readonly message: string; readonly fi
 export type ReadChunk = {
   readonly firstLine: number;
   readonly lastLine: number;
-  /** Of each line the id of its job; "" where it was refused before there was one. */
-  readonly jobIds: readonly string[];
   /** By the place of the line in the chunk, from 0. */
   readonly refusals: ReadonlyMap<number, Refusal>;
   /** Places of the lines that are in the batch. */
@@ -50,13 +48,11 @@ export function readChunk(
   const { firstLine, lastLine, bytes } = chunk;
   const tooLong = new Set(chunk.tooLong);
   const lines = linesOf(bytes);
-  const jobIds: string[] = [];
   const refusals = new Map<number, Refusal>();
   const places: number[] = [];
   let hasFollowers = false;
   writer.begin();
   for (let place = 0; place < lines.length; place++) {
-    let jobId = "";
     try {
       if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line has more than ${limits.bodyMaxBytes} bytes`);
       const body = checked(parseText(textOf(lines[place]), "the line"));
@@ -64,17 +60,15 @@ export function readChunk(
       const asked = jobSpecOf(placed(body, caller), backend, nowMs, ownId);
       const spec = scoped(asked, asked.namespace, caller);
       checkMayMake(caller, spec);
-      jobId = ownId;
-      writer.add(jobId, spec);
+      writer.add(ownId, spec);
       hasFollowers ||= spec.schedule.kind === "after";
       places.push(place);
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
       refusals.set(place, error);
     }
-    jobIds.push(jobId);
   }
-  return { firstLine, lastLine, jobIds, refusals, places, batch: places.length === 0 ? undefined : writer.take(), hasFollowers };
+  return { firstLine, lastLine, refusals, places, batch: places.length === 0 ? undefined : writer.take(), hasFollowers };
 }
 
 /** By which a chunk is known when it comes again: the hash of its bytes, and which of its lines this node would hand to the core. */
@@ -123,17 +117,21 @@ export type Results = { readonly text: string; readonly submitted: number; reado
 
 /** What is told of a chunk, line by line; of lines that were taken only if `all` is asked for. */
 export function resultsOf(read: ReadChunk, reply: BulkReply, all: boolean): Results {
-  const { firstLine, jobIds, places } = read;
+  const { firstLine, lastLine, places, batch } = read;
+  const lines = lastLine - firstLine + 1;
+  // Ids are read back from the batch: as strings, they would outlive V8's young generation while the chunk waits.
+  const bulk = all && batch !== undefined ? new Bulk(batch) : undefined;
   const refusals = new Map(read.refusals);
   for (const refused of reply.refused) refusals.set(places[refused.at] ?? 0, refused);
   let text = "";
-  for (let place = 0; place < jobIds.length; place++) {
+  for (let place = 0, at = 0; place < lines; place++) {
     const refusal = refusals.size === 0 ? undefined : refusals.get(place);
     if (refusal !== undefined) text += `{"line":${firstLine + place},"error":${JSON.stringify(shown(refusal))}}\n`;
     // An id has no character that JSON would write otherwise.
-    else if (all) text += `{"line":${firstLine + place},"status":"submitted","job_id":"${jobIds[place]}"}\n`;
+    else if (bulk !== undefined) text += `{"line":${firstLine + place},"status":"submitted","job_id":"${bulk.jobId(at)}"}\n`;
+    if (places[at] === place) at++;
   }
-  return { text, submitted: jobIds.length - refusals.size, refused: refusals.size };
+  return { text, submitted: lines - refusals.size, refused: refusals.size };
 }
 
 function shown({ code, message, field }: Refusal): object {

@@ -4,6 +4,7 @@
 //      behind any chunk is cut as before. So both sides of a connection, and every later try, mean the same chunks.
 // (N2) A line that is too long is dropped as it comes, and counts as an empty one.
 
+import { release } from "../base/bytes.ts";
 import { limits } from "../limits.ts";
 
 const NEWLINE = 0x0a;
@@ -63,11 +64,17 @@ export class ChunkCutter {
     if (this.lineAt > 0) yield* this.close();
   }
 
+  /** Frees its memory at once. Neither the cutter nor the bytes of its chunks may be used afterwards. */
+  release(): void {
+    release(this.buffer);
+  }
+
   private append(bytes: Uint8Array): void {
     const length = this.length + bytes.length;
     if (length > this.buffer.length) {
       const bigger = Buffer.alloc(2 * length);
       bigger.set(this.buffer.subarray(0, this.length));
+      release(this.buffer);
       this.buffer = bigger;
     }
     this.buffer.set(bytes, this.length);
