@@ -24,6 +24,7 @@ import { LevelDisk } from "./storage/disk/leveldisk.ts";
 import { realSystem } from "./system.ts";
 import { clusterKeyFile } from "./threads/clusterkeyfile.ts";
 import { ThreadMetrics } from "./threads/threadmetrics.ts";
+import { expectDetachedBuffers } from "./threads/v8settings.ts";
 
 /** What this build reads; told to the other nodes, so that nothing newer is written before all can read it. */
 const capabilities = { stateVersion: maxStateVersion, entryKinds };
@@ -143,5 +144,6 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
 
 assert(parentPort !== null, "src/core.ts runs as a worker thread of src/node.ts");
 const port = parentPort;
+expectDetachedBuffers();
 // It is started before its settings are known, as that takes a while.
 port.once("message", (options: CoreOptions) => void run(options, port));

@@ -29,7 +29,7 @@ import { LogOutput } from "./threads/logoutput.ts";
 import { CoreLink } from "./threads/corelink.ts";
 import { FaceMetrics } from "./threads/facemetrics.ts";
 import { giveBackFreed } from "./threads/freedmemory.ts";
-import { letHeapGrow } from "./threads/v8settings.ts";
+import { expectDetachedBuffers, letHeapGrow } from "./threads/v8settings.ts";
 import type { CoreOptions } from "./cluster/port.ts";
 import type { Config } from "./config/config.ts";
 import { readAuthorities } from "./config/authorities.ts";
@@ -269,6 +269,7 @@ async function openApi(
   });
   // By now all is loaded, and a large state mostly is not.
   if (isOfNodeAlone) letHeapGrow();
+  expectDetachedBuffers();
   return api;
 }
 

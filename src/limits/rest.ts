@@ -7,11 +7,13 @@ export const restLimits = {
   settledLookMs: 10_000,
   /** A node hears no more often that its lease was renewed, which lasts for limits.leaseNodeMs. */
   leaseToldMs: 2_000,
+  /** How often a thread checks whether it has rested. It gives memory back between one and two such periods after its work ends. */
+  restingLookMs: 5_000,
   /** Of the time since the last look. */
   restingShare: 0.97,
   /** A larger heap is left alone, and one with less to spare. */
-  restingHeapMaxBytes: 96 * MIB,
-  restingHeapSpareBytes: 12 * MIB,
+  restingHeapMaxBytes: 64 * MIB,
+  restingHeapSpareBytes: 16 * MIB,
   /** By so much the whole process has grown since it last gave back. */
   restingProcessSpareBytes: 24 * MIB,
 } as const;

@@ -1,7 +1,6 @@
 // Owns: giving back the memory that a thread took while it had much to do. V8 collects when somebody asks for memory; a thread that rests
 // asks for none, and would keep for good what a large list of jobs has left behind.
-// - One collection, as V8 itself does them: one that takes all it can also throws away what was compiled, and the next burst of work
-//   would begin slowly.
+// - The collection shrinks the heap, which discards some compiled code. V8 does the same by itself after a longer rest, but not reliably.
 // - Only where that takes some hundredths of a second: not on a large heap, and not before the thread has rested for a while.
 
 import { giveBackFreed } from "./freedmemory.ts";
@@ -43,9 +42,14 @@ export class RestingHeap {
     this.restedMs = restedMs;
     if (!isResting || this.heap.collect === undefined) return;
     this.collect(this.heap.collect);
-    if (this.heap.processBytes() < this.processBytes + limits.restingProcessSpareBytes) return;
+    const beforeBytes = this.heap.processBytes();
+    if (beforeBytes < this.processBytes + limits.restingProcessSpareBytes) return;
     this.processBytes = Number.POSITIVE_INFINITY;
-    void this.heap.giveBack().then(() => (this.processBytes = this.heap.processBytes()));
+    void this.heap.giveBack().then(() => {
+      const afterBytes = this.heap.processBytes();
+      // After a large gain the next look tries again: V8 frees buffers in the background, and the other thread may collect later.
+      this.processBytes = beforeBytes - afterBytes < limits.restingProcessSpareBytes ? afterBytes : 0;
+    });
   }
 
   private collect(collect: () => void): void {
@@ -60,8 +64,8 @@ export class RestingHeap {
 export function ownHeap(givesBack: boolean, isOfNodeAlone: boolean): V8Heap {
   return {
     size: () => {
-      const { heapUsed, heapTotal } = process.memoryUsage();
-      return { usedBytes: heapUsed, heldBytes: heapTotal };
+      const { heapUsed, heapTotal, external } = process.memoryUsage();
+      return { usedBytes: heapUsed, heldBytes: heapTotal + external };
     },
     collect: isOfNodeAlone ? collectGarbage : undefined,
     processBytes: () => (givesBack ? process.memoryUsage.rss() : 0),

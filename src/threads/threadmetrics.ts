@@ -19,6 +19,7 @@ export class ThreadMetrics {
   private readonly heap: RestingHeap;
   private watch: Timer | undefined;
   private timer: Timer | undefined;
+  private heapTimer: Timer | undefined;
 
   /**
    * Made in the thread that it tells of. `counted` are the other durations that are counted there; `isOfNodeAlone` says that the process
@@ -36,13 +37,20 @@ export class ThreadMetrics {
     this.loop.start();
     this.watch = watchCollections((tookMs) => this.collections.add(tookMs));
     this.turnLater();
+    this.lookLater();
   }
 
   private turnLater(): void {
     this.timer = this.system.after(limits.recentPartMs, () => {
       for (const histogram of this.turned) histogram.turn();
-      this.heap.look();
       this.turnLater();
+    }, "roughly");
+  }
+
+  private lookLater(): void {
+    this.heapTimer = this.system.after(limits.restingLookMs, () => {
+      this.heap.look();
+      this.lookLater();
     }, "roughly");
   }
 
@@ -50,6 +58,7 @@ export class ThreadMetrics {
     this.loop.stop();
     this.watch?.cancel();
     this.timer?.cancel();
+    this.heapTimer?.cancel();
   }
 
   text(): string {

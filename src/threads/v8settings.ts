@@ -10,12 +10,26 @@ export function letHeapGrow(): void {
   if (!isSmallMachine()) setFlagsFromString("--heap-growing-percent=200");
 }
 
-type Collect = (options: { readonly type: "major"; readonly execution: "sync" }) => void;
+/**
+ * Call it before a thread starts to work. V8 compiles code on the assumption that no buffer is ever detached, and discards all of that code
+ * when the first one is. That would happen with the first checkpoint, in the middle of the first heavy load.
+ */
+export function expectDetachedBuffers(): void {
+  new ArrayBuffer(1).transfer(0);
+}
 
-/** Of this thread. */
+type Collect = (options: { readonly type: "major"; readonly execution: "sync"; readonly flavor: "last-resort" }) => void;
+
+/** The flag belongs to the process, and both threads collect at the same moments: the other one may clear it too early for this one. */
+const EXPOSE_TRIES = 3;
+
+/** Collects in this thread. After any other flavor of collection, V8 keeps the pages that it has freed. */
 export function collectGarbage(): void {
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("globalThis.gc") as Collect | undefined;
-  setFlagsFromString("--no-expose-gc");
-  collect?.({ type: "major", execution: "sync" });
+  let collect: Collect | undefined;
+  for (let tries = 0; collect === undefined && tries < EXPOSE_TRIES; tries++) {
+    setFlagsFromString("--expose-gc");
+    collect = runInNewContext("globalThis.gc") as Collect | undefined;
+    setFlagsFromString("--no-expose-gc");
+  }
+  collect?.({ type: "major", execution: "sync", flavor: "last-resort" });
 }

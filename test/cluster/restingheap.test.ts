@@ -62,6 +62,24 @@ test("the process gives back what was freed, once for what it has grown by", asy
   assert.equal(await looks(), 2);
 });
 
+test("after a large gain the process gives back once more, for what was freed in the meantime", async () => {
+  let [nowMs, processMib] = [0, 300];
+  const gainsMib = [60, 30, 1, 1];
+  const heap = {
+    size: () => ({ usedBytes: 0, heldBytes: 0 }),
+    collect: () => undefined,
+    processBytes: () => processMib * MIB,
+    giveBack: async () => void (processMib -= gainsMib.shift() ?? 0),
+  };
+  const resting = new RestingHeap({ ...realSystem, monotonicMs: () => nowMs, restedMs: () => nowMs }, heap);
+  for (let look = 0; look < 5; look++) {
+    nowMs += limits.restingLookMs;
+    resting.look();
+    await new Promise(setImmediate);
+  }
+  assert.equal(processMib, 209);
+});
+
 test("a thread can have V8 collect though the process was not started for it, and V8 is set as before", async () => {
   const made = new WeakRef(Array.from({ length: 1_000 }, () => ({})));
   await new Promise(setImmediate);
