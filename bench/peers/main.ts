@@ -47,7 +47,8 @@ const chosen = <T>(all: readonly T[], nameOf: (each: T) => string): readonly T[]
 };
 const sides = chosen(here, ({ facts }) => facts.name);
 
-const comparison = new Comparison(values.smoke ? smokeSizes : fullSizes);
+const sizes = values.smoke ? smokeSizes : fullSizes;
+const comparison = new Comparison(sizes);
 let isInterrupted = false;
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
   process.on(signal, () => {
@@ -78,7 +79,9 @@ const figures: Figure[] = [];
 for (const work of chosen(Object.keys(works), (each) => each)) {
   for (const side of sides) {
     const fresh = await measured(side, work);
-    for (const each of fresh) say(`... ${each.of}: ${each.figure}: ${Math.round(each.value)} ${each.unit}`);
+    for (const { of, figure, value, unit, rounds } of fresh) {
+      say(`... ${of}: ${figure}: ${Math.round(value)} ${unit}${rounds === undefined ? "" : ` (${rounds.map(Math.round).join(", ")})`}`);
+    }
     figures.push(...fresh);
   }
 }
@@ -92,6 +95,7 @@ if (values.json) {
   const sideNames = sides.map(({ facts }) => facts.name);
   process.stdout.write(`${tableText(figures, sideNames, own)}\n`);
   process.stdout.write("Below a peer's value: how many times Pawl is ahead of it, with one node and with three; less than x1 is behind.\n");
+  process.stdout.write(`Rows 1 to 4 are medians of ${sizes.rounds} rounds, except for the first time.\n`);
   process.stdout.write("Lateness is counted from the due time to the call of the handler. Everything shares the machine's cores.\n");
   process.stdout.write(`${Math.round((performance.now() - sinceMs) / 1000)} s, load average after it ${load()}\n`);
 }

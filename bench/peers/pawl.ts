@@ -13,7 +13,6 @@ import { BenchCluster } from "../cluster.ts";
 import type { BenchNode } from "../cluster.ts";
 import { scrape } from "../scrape.ts";
 import { inBatches, range } from "./batches.ts";
-import { socketOf } from "./handler.ts";
 import type { Place, Seen, Server, Side } from "./side.ts";
 import { type Noted, seenOf } from "./tally.ts";
 
@@ -23,7 +22,7 @@ const PARALLEL = 4;
 const ANCHOR_MS = Date.UTC(2026, 0, 1);
 const POLL_MS = 20;
 const COMPLETED = 'pawl_executions_total{status="completed"}';
-const PLUGIN = `handled=${fileURLToPath(new URL("handler.ts", import.meta.url))}`;
+const PLUGIN = `handled=${fileURLToPath(new URL("handler.mjs", import.meta.url))}`;
 
 function version(): string {
   const file = new URL("../../package.json", import.meta.url);
@@ -96,7 +95,7 @@ class PawlServer implements Server {
   }
 
   async seen(): Promise<Seen> {
-    return seenOf(await Promise.all(this.nodes.map(({ pid }) => notesOf(socketOf(this.notes, pid)))));
+    return seenOf(await Promise.all(this.nodes.map(({ pid }) => notesOf(join(this.notes, `${pid}.sock`)))));
   }
 
   place(): Place {

@@ -6,7 +6,7 @@ import { describe, test } from "node:test";
 import { Comparison, sidesHere } from "../../bench/peers/compare.ts";
 import { advantage, tableText } from "../../bench/peers/table.ts";
 import { latenessOf } from "../../bench/peers/tally.ts";
-import { smokeSizes, works } from "../../bench/peers/works.ts";
+import { median, smokeSizes, works } from "../../bench/peers/works.ts";
 import type { Figure } from "../../bench/peers/works.ts";
 
 const { sides, missing } = sidesHere();
@@ -21,6 +21,9 @@ describe("each side does every work in small", () => {
       for (const { of, figure, value, unit } of all) {
         assert.equal(of, side.facts.name);
         assert.ok(Number.isFinite(value) && value >= 0, `${figure} is ${value} ${unit}`);
+      }
+      for (const { figure, value, rounds = [] } of all.filter((each) => /^[1-4](?!.*the first time)/.test(each.figure))) {
+        assert.deepEqual([rounds.length, value], [smokeSizes.rounds, median(rounds)], figure);
       }
       const names = all.map(({ figure }) => figure);
       assert.deepEqual(names, [...new Set(names)], "no two figures share a name");
@@ -44,6 +47,10 @@ describe("what is told of it", () => {
     assert.deepEqual(lines, [
       ["one", "three", "peer"], ["rate, jobs/s", "300", "50", "100"], ["x3.0 x0.50"], ["lateness, ms", "5", "-", "1,000"], ["x200"], [""],
     ]);
+  });
+
+  test("the median of rounds", () => {
+    assert.deepEqual([median([100, 9, 20, 1_000, 3]), median([4, 10])], [20, 7]);
   });
 
   test("percentiles of lateness", () => {
