@@ -86,7 +86,7 @@ for (const [name, then] of Object.entries(others)) {
 }
 
 test("the scrubber finds damage in the file of a full segment of the log", async () => {
-  const log = await openLog(disk, small);
+  const log = await openLog(disk, { ...small, logHeldMaxBytes: 1 << 20 });
   // The fourth segment is made after the first one has retired.
   while (disk.databases().length < 4) {
     await finished((done) => log.write(logWrite(hard(1, "a"), range(log.lastIndex + 1, log.lastIndex + 5, 1)), done));
