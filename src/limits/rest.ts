@@ -11,6 +11,8 @@ export const restLimits = {
   restingLookMs: 5_000,
   /** Of the time since the last look. */
   restingShare: 0.97,
+  /** And the whole process has used less than this share of one processor. */
+  restingProcessBusyShare: 0.1,
   /** A larger heap is left alone, and one with less to spare. */
   restingHeapMaxBytes: 64 * MIB,
   restingHeapSpareBytes: 16 * MIB,

@@ -15,6 +15,8 @@ export type V8Heap = {
   /** Memory of the whole process, and what was freed of it beside V8's heap (freedmemory.ts). */
   processBytes(): number;
   giveBack(): Promise<void>;
+  /** Processor time that all threads have used so far. */
+  processBusyMs(): number;
 };
 
 export class RestingHeap {
@@ -22,6 +24,7 @@ export class RestingHeap {
   private readonly heap: V8Heap;
   private lookedAtMs: number;
   private restedMs: number;
+  private processBusyMs: number;
   /** After the last collection that was asked for here, and after the last time that the process gave back. */
   private heldBytes = 0;
   private processBytes = 0;
@@ -31,6 +34,7 @@ export class RestingHeap {
     this.heap = heap;
     this.lookedAtMs = system.monotonicMs();
     this.restedMs = system.restedMs?.() ?? 0;
+    this.processBusyMs = heap.processBusyMs();
   }
 
   /** Now and then. */
@@ -38,9 +42,13 @@ export class RestingHeap {
     const nowMs = this.system.monotonicMs();
     const restedMs = this.system.restedMs?.() ?? 0;
     const isResting = restedMs - this.restedMs > limits.restingShare * (nowMs - this.lookedAtMs);
+    // The main thread can be nearly idle while thousands of jobs a second pass through it. A collection would make them late.
+    const processBusyMs = this.heap.processBusyMs();
+    const isProcessCalm = processBusyMs - this.processBusyMs < limits.restingProcessBusyShare * (nowMs - this.lookedAtMs);
+    this.processBusyMs = processBusyMs;
     this.lookedAtMs = nowMs;
     this.restedMs = restedMs;
-    if (!isResting || this.heap.collect === undefined) return;
+    if (!isResting || !isProcessCalm || this.heap.collect === undefined) return;
     this.collect(this.heap.collect);
     const beforeBytes = this.heap.processBytes();
     if (beforeBytes < this.processBytes + limits.restingProcessSpareBytes) return;
@@ -70,5 +78,9 @@ export function ownHeap(givesBack: boolean, isOfNodeAlone: boolean): V8Heap {
     collect: isOfNodeAlone ? collectGarbage : undefined,
     processBytes: () => (givesBack ? process.memoryUsage.rss() : 0),
     giveBack: giveBackFreed,
+    processBusyMs: () => {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1_000;
+    },
   };
 }

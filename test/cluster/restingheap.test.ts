@@ -12,10 +12,11 @@ const MIB = 2 ** 20;
 const rows = [
   { name: "at rest, with much to spare", rests: true, usedMib: 20, heldMib: 60, collects: 1 },
   { name: "it works", rests: false, usedMib: 20, heldMib: 60, collects: 0 },
+  { name: "another thread works", rests: true, othersWork: true, usedMib: 20, heldMib: 60, collects: 0 },
   { name: "a large heap would take too long", rests: true, usedMib: limits.restingHeapMaxBytes / MIB + 1, heldMib: 300, collects: 0 },
   { name: "next to nothing to spare", rests: true, usedMib: 2, heldMib: limits.restingHeapSpareBytes / MIB - 1, collects: 0 },
 ];
-for (const { name, rests, usedMib, heldMib, collects } of rows) {
+for (const { name, rests, othersWork, usedMib, heldMib, collects } of rows) {
   test(name, () => {
     let nowMs = 0;
     let collected = 0;
@@ -23,6 +24,7 @@ for (const { name, rests, usedMib, heldMib, collects } of rows) {
       size: () => ({ usedBytes: usedMib * MIB, heldBytes: (collected === 0 ? heldMib : usedMib) * MIB }),
       collect: () => void collected++,
       processBytes: () => 0,
+      processBusyMs: () => (othersWork ? nowMs / 2 : 0),
       giveBack: () => Promise.reject(new Error("there is nothing to give")),
     };
     const resting = new RestingHeap({ ...realSystem, monotonicMs: () => nowMs, restedMs: () => (rests ? nowMs : nowMs / 2) }, heap);
@@ -40,6 +42,7 @@ test("the process gives back what was freed, once for what it has grown by", asy
     size: () => ({ usedBytes: 0, heldBytes: 0 }),
     collect: () => undefined,
     processBytes: () => processMib * MIB,
+    processBusyMs: () => 0,
     giveBack: async () => {
       given++;
       processMib -= 20;
@@ -69,6 +72,7 @@ test("after a large gain the process gives back once more, for what was freed in
     size: () => ({ usedBytes: 0, heldBytes: 0 }),
     collect: () => undefined,
     processBytes: () => processMib * MIB,
+    processBusyMs: () => 0,
     giveBack: async () => void (processMib -= gainsMib.shift() ?? 0),
   };
   const resting = new RestingHeap({ ...realSystem, monotonicMs: () => nowMs, restedMs: () => nowMs }, heap);
