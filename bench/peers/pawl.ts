@@ -87,6 +87,11 @@ class PawlServer implements Server {
     while (((await scrape(this.cluster, leader)).get(COMPLETED) ?? 0) < count) await wait(POLL_MS);
   }
 
+  async tidy(): Promise<void> {
+    const leader = this.nodes[0] as BenchNode;
+    while ((await scrape(this.cluster, leader)).get("pawl_jobs_unarchived") !== 0) await wait(POLL_MS);
+  }
+
   async tick(count: number): Promise<void> {
     await this.send(count, (at) => {
       const anchor = new Date(ANCHOR_MS + ((at * 617) % 1_000)).toISOString();

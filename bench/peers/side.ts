@@ -32,6 +32,8 @@ export interface Server {
   rest(): Promise<void>;
   /** Resolves when all jobs that were ever submitted are done: `count` of them. */
   done(count: number): Promise<void>;
+  /** Resolves when the side has finished what it does after its jobs are done, if it can tell. Nothing times it. */
+  tidy?(): Promise<void>;
   /** Makes `count` schedules that fire every second, their due times even over the second. */
   tick(count: number): Promise<void>;
   /** What handlers have noted since the last call. */

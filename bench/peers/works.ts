@@ -195,6 +195,7 @@ async function timed(run: () => Promise<void>): Promise<number> {
 async function submitAhead(
   server: Server, before: number, count: number, aheadMs: number,
 ): Promise<{ readonly submitMs: number; readonly dueAtMs: number; readonly submitted: number }> {
+  await server.tidy?.();
   const dueAtMs = Date.now() + aheadMs;
   const submitMs = await timed(() => server.submit(count, () => dueAtMs));
   const submitted = before + count;

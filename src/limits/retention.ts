@@ -12,8 +12,9 @@ export const retentionLimits = {
   forgetKeysPerSecond: 8_000,
   agingBytesPerSecond: 16 * MIB,
 
-  /** Finished one-shots wait for their cold rows while entries have so many starts and results, and so long after the last such entry. */
+  /** Finished one-shots wait for their cold rows while entries have so many items or bytes of changes, and so long afterwards. */
   archiveBusyItems: 192,
+  archiveBusyBytes: 32 * 1024,
   archiveCalmMs: 250,
   /** They wait no longer than this, however busy the cluster is. */
   archiveDelayMaxMs: 60_000,

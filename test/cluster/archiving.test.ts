@@ -24,10 +24,12 @@ test("in calm times jobs are archived in the entry that ends them, and no entry 
 
 test("they wait until a peak is over, then one entry at a time takes some", () => {
   const archiving = leading(3, 1);
-  archiving.proposed(0, BUSY, false);
+  archiving.proposed(-1, { planItems: 0, changeBytes: limits.archiveBusyBytes });
+  assert.equal(archiving.isReady(0), false);
+  archiving.proposed(0, { planItems: BUSY, changeBytes: 0 });
   assert.deepEqual([archiving.isReady(CALM_MS - 1), archiving.command(CALM_MS - 1, 5)], [false, undefined]);
   assert.deepEqual([archiving.isReady(CALM_MS), archiving.command(CALM_MS, 0)], [true, { kind: "archive", most: JOBS }]);
-  archiving.proposed(CALM_MS, 0, true);
+  archiving.proposed(CALM_MS, { planItems: 0, changeBytes: 0, archived: 1 });
   assert.equal(archiving.isReady(CALM_MS), false);
   archiving.settled();
   assert.equal(archiving.isReady(CALM_MS), true);

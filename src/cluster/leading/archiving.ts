@@ -7,6 +7,8 @@ import { limits } from "../../limits.ts";
 import type { Pace } from "../time/pace.ts";
 
 type ArchivePace = Pick<Pace, "archiveCalmMs" | "archiveBusyItems" | "archiveDelayMaxMs" | "archiveJobs">;
+/** Of an entry: its starts and results, the bytes of callers' changes, and how many jobs it archives if it has the command. */
+type Proposed = { readonly planItems: number; readonly changeBytes: number; readonly archived?: number | undefined };
 
 export class Archiving {
   private readonly state: State;
@@ -37,10 +39,10 @@ export class Archiving {
     return { kind: "archive", most: Math.min(2 * results + backlog, limits.archiveJobsMax) };
   }
 
-  /** An entry was taken, with so many starts and results. */
-  proposed(nowMs: number, items: number, hasCommand: boolean): void {
-    if (items >= this.pace.archiveBusyItems) this.busyAtMs = nowMs;
-    if (hasCommand) this.entriesInFlight++;
+  /** An entry was taken. A long list of new jobs is a peak too. */
+  proposed(nowMs: number, { planItems, changeBytes, archived }: Proposed): void {
+    if (planItems >= this.pace.archiveBusyItems || changeBytes >= limits.archiveBusyBytes) this.busyAtMs = nowMs;
+    if (archived !== undefined) this.entriesInFlight++;
   }
 
   /** An entry with the command was applied or lost. */

@@ -308,7 +308,7 @@ export class Leadership {
       if (draft.archived !== undefined) this.archiving.settled();
       this.settle(draft, appliedInMs);
     });
-    this.archiving.proposed(nowMs, draft.planItems, draft.archived !== undefined);
+    this.archiving.proposed(nowMs, draft);
     this.noteWaits(draft, nowMs);
     this.count(draft.items, nowMs);
     this.lastWasFull = draft.isFull;
