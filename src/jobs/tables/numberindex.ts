@@ -15,7 +15,7 @@ type Table = { readonly slots: Uint32Array; readonly shift: number };
 
 const SLOTS_MIN = 16;
 /** The lower bits of a slot are the number, the others the last ones of its hash (N3). */
-const NUMBER_BITS = 24;
+const NUMBER_BITS = 27;
 const NUMBERS = 2 ** NUMBER_BITS - 1;
 /** Of the old table, for each number that is added: it is empty before it could be full. */
 const SLOTS_PER_MOVE = 8;
