@@ -85,6 +85,8 @@ export const limits = {
 
   // Replicated capacities, written into the first entry of a cluster.
   jobsMax: 10_000_000,
+  /** How far `pawl cluster grow` can raise that. The wheel and the index of ids keep job numbers in 27 bits. */
+  jobsGrownMax: 100_000_000,
   liveExecutionsMax: 1_000_000,
   schedulesMax: 262_144,
   classesMax: 65_536,

@@ -227,6 +227,7 @@ function coreOptions(config: Config, { incarnation, joined, joinedClusterId, isN
     slots: config.worker.slots,
     tags: config.worker.tags,
     offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types },
+    jobRoom: config.storage.jobCapacity,
     logKeepBytes: config.storage.logKeepMib * MIB,
     logMemoryBytes: config.storage.logMemoryMib * MIB,
   };

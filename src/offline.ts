@@ -166,7 +166,8 @@ async function onDirectory<T>(config: Config, system: System, run: (use: DiskUse
   const soon = (then: () => void): void => system.soon(then);
   const disk = new LevelDisk(dataDir, soon);
   try {
-    return await run({ disk, soon, capacity: { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax } });
+    const capacity = { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax, jobRoom: config.storage.jobCapacity };
+    return await run({ disk, soon, capacity });
   } finally {
     await disk.close();
     await hold.release();

@@ -46,6 +46,7 @@ export const updated = done("updated");
 export const cancelled = done("cancelled");
 export const paused = done("paused");
 export const resumed = done("resumed");
+export const grown = Type.Object({ status: Type.Literal("grown"), jobs_max: count });
 export const lowered = Type.Object({ status: Type.Literal("lowered") });
 export const confirmed = Type.Object({ status: Type.Literal("confirmed") });
 export const triggered = Type.Object({ status: Type.Literal("triggered"), job_id: text, execution_id: text });
@@ -303,13 +304,15 @@ export const cluster = Type.Object({
   term: count,
   leader_id: orNull(text),
   commit_index: count,
+  jobs: Type.Integer({ minimum: 0, description: "Jobs that have not ended, of those that the caller may see" }),
+  jobs_max: Type.Integer({ minimum: 0, description: "How many jobs the cluster may have" }),
   paused: halt,
   members: Type.Array(
     Type.Object({
       id: text, role: Type.Enum(["leader", "voter", "learner"]),
       state: Type.Enum(["up", "catching_up", "snapshot", "regressed", "unreachable", "no_leader"]),
       api: text, peer: text, healthy: Type.Boolean(), applied_index: orNull(count), match_index: orNull(count), lag: orNull(count),
-      clock_skew_ms: orNull(Type.Integer()), version: text,
+      clock_skew_ms: orNull(Type.Integer()), version: text, job_capacity: orNull(count),
       certificate: Type.Optional(Type.Object({
         file: Type.Enum(["ca.pem", "node.pem"]), expires_at: instant, expires_soon: Type.Boolean(), renew_with: text,
       })),

@@ -12,7 +12,7 @@ import { HttpRefusal } from "./problem.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Result, Route } from "./registry.ts";
 import { read } from "./reading.ts";
-import { demoteQuery, newMember, noQuery, readQuery, removeQuery, transfer } from "./schemas.ts";
+import { demoteQuery, growth, newMember, noQuery, readQuery, removeQuery, transfer } from "./schemas.ts";
 import { settingNames } from "../jobs/tables/settings.ts";
 import type { ChangeOrigin, ClusterView, MemberView } from "../jobs/views.ts";
 import type { System } from "../system.ts";
@@ -62,6 +62,7 @@ export function clusterRoutes(
       query: noQuery, answers: { 200: answers.lowered },
       handle: async ({ origin }) => changed(backend, { kind: "lower_clock" }, origin),
     }),
+    growRoute(backend),
     ...memberRoutes(backend, system),
     route({
       method: "GET", path: `${PREFIX}/cluster/backup`, permission: "cluster:admin", reach: "cluster",
@@ -82,6 +83,18 @@ export function clusterRoutes(
     }),
     ...healthRoutes(backend),
   ];
+}
+
+function growRoute(backend: Backend): Route {
+  return route({
+    method: "POST", path: `${PREFIX}/cluster/grow`, permission: "cluster:admin", reach: "cluster", change: true, audit: "command",
+    summary: "Raises the limit of jobs, once every member has room for that many",
+    body: growth, query: noQuery, answers: { 200: answers.grown },
+    handle: async ({ body: { jobs }, origin }) => {
+      const done = await changed(backend, { kind: "grow", jobs }, origin);
+      return { ...done, body: { status: "grown", jobs_max: jobs } };
+    },
+  });
 }
 
 function memberRoutes(backend: Backend, system: System): readonly Route[] {

@@ -204,12 +204,15 @@ export function presentCluster(view: ClusterView, nowMs: number): Json {
     term: view.term,
     leader_id: view.leaderId ?? null,
     commit_index: view.commitIndex,
+    jobs: view.figures.jobs,
+    jobs_max: view.jobsMax,
     paused: presentHalt(view.halt),
     members: view.members.map(({
-      id, role, state, api, peer, healthy, appliedIndex, matchIndex, lag, clockSkewMs, version, certificate,
+      id, role, state, api, peer, healthy, appliedIndex, matchIndex, lag, clockSkewMs, version, certificate, jobRoom,
     }) => ({
       id, role, state, api, peer, healthy,
       applied_index: appliedIndex ?? null, match_index: matchIndex ?? null, lag: lag ?? null, clock_skew_ms: clockSkewMs ?? null, version,
+      job_capacity: jobRoom ?? null,
       ...present("certificate", certificate && presentCertificate(id, certificate, nowMs)),
     })),
   };

@@ -160,7 +160,9 @@ const rate = input({
   burst: optional(Type.Integer({ minimum: 0, maximum: limits.liveExecutionsMax, description: BURST })),
 });
 export const namespaceChange = input({
-  jobs_max: Type.Union([Type.Integer({ minimum: 0, maximum: limits.jobsMax }), Type.Null()], { description: "Jobs that have not ended" }),
+  jobs_max: Type.Union([Type.Integer({ minimum: 0, maximum: limits.jobsGrownMax }), Type.Null()], {
+    description: "Jobs that have not ended",
+  }),
 });
 export const queueChange = input(changingAll({
   weight: optional(Type.Integer({ minimum: 1, maximum: 100, description: "Its share of the starts while other queues have some too" })),
@@ -208,6 +210,9 @@ export const newMember = input({
   role: optional(Type.Enum(["voter", "learner"])),
 });
 
+export const growth = input({
+  jobs: Type.Integer({ minimum: 1, maximum: limits.jobsGrownMax, description: "How many jobs the cluster may have from now on" }),
+});
 export const transfer = input({ to: optional(memberId) });
 const force = optional(Type.Boolean({ description: "Also when the cluster bears fewer losses without it" }));
 export const demoteQuery = input({ force });

@@ -209,6 +209,9 @@ function clusterCalls(caller: Caller, json: Json) {
     confirmClock: () => json<{ status: "confirmed" }>({ method: "POST", path: path("/clock/confirm"), change: true }),
     /** Sets the cluster's clock back to the wall clocks, after a wrong one had moved it ahead. */
     lowerClock: () => json<{ status: "lowered" }>({ method: "POST", path: path("/clock/lower"), change: true }),
+    /** Raises the limit of jobs. Refused until every member has room for that many (`storage.job_capacity`). */
+    grow: (jobs: number) =>
+      json<{ status: "grown"; jobs_max: number }>({ method: "POST", path: path("/grow"), body: { jobs }, change: true }),
     /** Replaces the key that protects secrets; `secrets` says how many were sealed anew. */
     rotateKey: () => json<{ status: "replaced"; secrets: number }>({ method: "POST", path: path("/key"), change: true }),
     /** Nothing starts anywhere until it is resumed. */

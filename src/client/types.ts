@@ -289,6 +289,8 @@ export type ClusterMember = {
   /** How far its wall clock is ahead of that of the node that was asked. */
   clock_skew_ms: number | null;
   version: string;
+  /** How many jobs it has room for; null while the asked node does not know. Absent in answers of an older server. */
+  job_capacity?: number | null;
   /** Which of its certificates ends first; `expires_soon`: within 30 days. Absent without TLS, and while the asked node does not know. */
   certificate?: { file: "ca.pem" | "node.pem"; expires_at: string; expires_soon: boolean; renew_with: string };
 };
@@ -300,6 +302,9 @@ export type Cluster = {
   term: number;
   leader_id: string | null;
   commit_index: number;
+  /** How many jobs there are that you may see, and how many the cluster may have. Absent in answers of an older server. */
+  jobs?: number;
+  jobs_max?: number;
   /** Nothing starts anywhere; absent in answers of a server that is older. */
   paused?: Halt | null;
   members: ClusterMember[];

@@ -126,7 +126,7 @@ export class Host {
       system,
       disk,
       transport,
-      capacity: { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax },
+      capacity: { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax, jobRoom: options.jobRoom },
       logBounds: { keepBytes: options.logKeepBytes, maxBytes: options.logKeepBytes * limits.logKeepForSlowTimes },
       pace: { ...usualPace, ...logSizesFor(options.logMemoryBytes) },
       retentionDays: options.retentionDays,
@@ -469,7 +469,8 @@ export class Host {
     if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf, isMember);
     const known = { clusterId: this.clusterId, versionOf, certificateOf, figures: await figuresFor(query, core, this.waits) };
     const { isRemoved } = this.peers;
-    return { kind: "cluster", cluster: clusterView(core.replica, options, { ...known, isRemoved }) };
+    const roomOf = (id: string): number | undefined => this.peers.identityOf(id)?.capabilities.jobRoom;
+    return { kind: "cluster", cluster: clusterView(core.replica, options, { ...known, isRemoved, roomOf }) };
   }
 
   /** There is room for snapshots on the link to a peer. */
@@ -487,6 +488,7 @@ export class Host {
       await new Promise<void>((resolve) => this.system.after(limits.heartbeatMs / 2, resolve));
     }
     replica.stop();
+    if (this.ended) return; // It failed meanwhile, perhaps in the middle of an entry: that state must not be stored.
     await this.endBackups();
     try {
       await checkpointer.settle();

@@ -135,6 +135,8 @@ export type CoreOptions = {
   readonly isNew?: true | undefined;
   readonly logKeepBytes: number;
   readonly logMemoryBytes: number;
+  /** How many jobs this node reserves room for; what a cluster starts with, if undefined. */
+  readonly jobRoom?: number | undefined;
   readonly members: readonly { readonly id: string; readonly host: string; readonly port: number; readonly api: string }[];
   readonly listen: { readonly host: string; readonly port: number };
   /** Where the settings say that others reach this node; undefined when they do not list it. */

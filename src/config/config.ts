@@ -92,8 +92,8 @@ export type Config = {
   readonly alerts: { readonly includesOutput: boolean; readonly dashboardUrl: string | undefined; readonly timeZone: string | undefined };
   /** How long ended executions and ended jobs are kept; that of the leader counts. */
   readonly history: { readonly retentionDays: number };
-  /** How much of the log is kept behind a checkpoint, in MiB. */
-  readonly storage: { readonly logKeepMib: number; readonly logMemoryMib: number };
+  /** How much of the log is kept behind a checkpoint, in MiB, and how many jobs there is room for. */
+  readonly storage: { readonly logKeepMib: number; readonly logMemoryMib: number; readonly jobCapacity: number };
   readonly log: { readonly level: LogLevel };
   /** `module` is an absolute path or the name of a package. */
   readonly plugins: readonly { readonly type: string; readonly module: string }[];
@@ -203,6 +203,7 @@ export function loadConfig(given: ConfigSources): Config {
     storage: {
       logKeepMib: settingOf<number>(sources, keys.logKeepMib)?.value ?? limits.logKeepDefaultMib,
       logMemoryMib: settingOf<number>(sources, keys.logMemoryMib)?.value ?? usualLogMemoryMib(usableMemoryMib()),
+      jobCapacity: settingOf<number>(sources, keys.jobCapacity)?.value ?? limits.jobsMax,
     },
     log: { level: settingOf<LogLevel>(sources, keys.logLevel)?.value ?? "info" },
     plugins,

@@ -160,6 +160,11 @@ export const keys = {
     "the most memory that the log takes, in MiB; less writes more to the disk; when absent a sixteenth of the machine's, at most 128",
     between(limits.logMemoryMinMib, limits.logKeepMaxMib),
   ),
+  jobCapacity: key(
+    "storage.job_capacity", "integer", `an integer from ${limits.jobsMax} to ${limits.jobsGrownMax}`, "10000000",
+    "jobs that this node reserves room for; raise it on every member before `pawl cluster grow`",
+    between(limits.jobsMax, limits.jobsGrownMax),
+  ),
   logLevel: key(
     "log.level", "text", `one of ${logLevels.join(", ")}`, "info", "how much is logged",
     (value) => logLevels.some((level) => level === value),

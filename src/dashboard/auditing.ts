@@ -36,6 +36,7 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "member.demote": "took the vote from",
   "cluster.transfer": "handed leadership to",
   "cluster.clock": "set the cluster's clock",
+  "cluster.grow": "raised the limit of jobs to",
   "cluster.backup": "made a backup",
   "cluster.key": "changed the cluster's key",
   "cluster.admin_file": "replaced the admin's token at",

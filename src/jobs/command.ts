@@ -51,7 +51,8 @@ export const commandKind = {
   step: 61,
   finish: 62,
   save: 70,
-  archive: 80,
+  grow: 80,
+  archive: 81,
 } as const;
 
 /** Scope of an Idempotency-Key and hash of the body it came with; hex texts. `nameScope` reaches the log through keyForLog() only. */
@@ -177,6 +178,8 @@ export type Command =
   | { readonly kind: "calendar"; readonly key: KeyUse | undefined; readonly name: string; readonly by: string; readonly text: string }
   /** After that: due times of the jobs that name it, from number `from` to before `next`, as `redue` below. */
   | ({ readonly kind: "refresh"; readonly name: string; readonly index: number } & RedueFields)
+  /** The cluster may have this many jobs from now on (capacity.ts). */
+  | { readonly kind: "grow"; readonly key: KeyUse | undefined; readonly jobs: number }
   /** Nothing changes: that somebody did something is written down before it is done. */
   | { readonly kind: "record"; readonly key: KeyUse | undefined }
   /** Those who run after others and have not heard of all their ends hear of more (apply/following.ts). */
@@ -411,12 +414,13 @@ function encodeUpkeep(out: ByteWriter, command: Upkeep): void {
 }
 
 type Long = Extract<Command, { kind: "begin" | "step" | "finish" }>;
-type Small = Long | Extract<Command, { kind: "calendar" | "cancel" | "pause" | "resume" | "trigger" | "cancelExecution" }>;
+type Small = Long | Extract<Command, { kind: "calendar" | "cancel" | "pause" | "resume" | "trigger" | "cancelExecution" | "grow" }>;
 
 function encodeSmall(out: ByteWriter, command: Small): void {
   if (command.kind === "begin" || command.kind === "step" || command.kind === "finish") return encodeOperation(out, command);
   putKey(out, command.key);
   if (command.kind === "cancelExecution") return out.u48(command.sequence);
+  if (command.kind === "grow") return out.u32(command.jobs);
   if (command.kind === "calendar") return [command.name, command.by, command.text].forEach((text) => out.string(text));
   putRef(out, command.ref);
   if (command.kind === "cancel") {

@@ -9,6 +9,8 @@ import { assert, PawlError } from "../base/errors.ts";
 import { Kept } from "../base/kept.ts";
 import type { Parts } from "../base/parts.ts";
 import { limits } from "../limits.ts";
+import { checkRoom, roomIn } from "./capacity.ts";
+import type { Capacity } from "./capacity.ts";
 import type { ColdRows } from "./tables/cold.ts";
 import { coldKeys } from "./tables/cold.ts";
 import { specOf } from "./definition.ts";
@@ -46,7 +48,7 @@ import { countAt, countRunning } from "./tables/occupancy.ts";
 import { checkVersion, ownVersions, rulesOf } from "./versions.ts";
 import type { Versions } from "./versions.ts";
 
-/** The wheel as apply sees it. Items: job number n is item n; live row s is item jobsMax + 1 + s. */
+/** The wheel as apply sees it. Items: job number n is item n; live row s is item jobRoom + 1 + s. */
 export interface Timers {
   arm(item: number): void;
   disarm(item: number): void;
@@ -83,13 +85,13 @@ export const ignoring: Watcher = {
 /** Lanes of the wheel: due jobs and ready executions by priority, then deadlines. */
 export const lane = { jobs: 0, ready: 3, deadline: 6, count: 7 } as const;
 
-export type Capacity = { readonly jobsMax: number; readonly liveMax: number };
+export type { Capacity };
 
 /** Memory that the state machine shares with the wheel: due times and lanes by item. */
 export type TimerMemory = { readonly dueAtMs: Float64Array; readonly lanes: Uint8Array; readonly items: number };
 
 export function timerMemory(capacity: Capacity): TimerMemory {
-  const items = capacity.jobsMax + capacity.liveMax + 2;
+  const items = roomIn(capacity) + capacity.liveMax + 2;
   return { dueAtMs: new Float64Array(items), lanes: new Uint8Array(items), items };
 }
 
@@ -145,6 +147,7 @@ export class State {
   readonly timers: Timers;
   readonly memory: TimerMemory;
   readonly capacity: Capacity;
+  private readonly jobRoom: number;
   watcher: Watcher = ignoring;
   /** Where ended executions go; set once the stored history is open. */
   historySink: HistorySink = closedHistory;
@@ -161,6 +164,8 @@ export class State {
   readonly endedIds = new EndedIds(limits.endedIdsMax);
 
   appliedIndex = 0;
+  /** How many jobs the cluster may have; it only grows (capacity.ts). */
+  jobsMax: number;
   clusterId = "";
   idSpace = "";
   shard = 0;
@@ -201,7 +206,9 @@ export class State {
   constructor(capacity: Capacity, memory: TimerMemory, timers: Timers, cold: ColdRows, versions: Versions = ownVersions) {
     this.versions = versions;
     this.capacity = capacity;
-    this.firstSpaces = new FirstSpaces(capacity.jobsMax);
+    this.jobsMax = capacity.jobsMax;
+    this.jobRoom = roomIn(capacity);
+    this.firstSpaces = new FirstSpaces(this.jobRoom);
     this.memory = memory;
     this.timers = timers;
     this.cold = new SummedRows(cold);
@@ -212,8 +219,8 @@ export class State {
     this.audit = new Audit(this.cold);
     this.operations = new Operations(this.cold);
     this.formerNodes = new FormerNodes(this.cold);
-    this.jobs = new JobTable(capacity.jobsMax, memory.dueAtMs);
-    this.live = new LiveTable(capacity.liveMax, memory.dueAtMs.subarray(capacity.jobsMax + 1));
+    this.jobs = new JobTable(this.jobRoom, memory.dueAtMs);
+    this.live = new LiveTable(capacity.liveMax, memory.dueAtMs.subarray(this.jobRoom + 1));
     this.schedules = new Interned(coldKeys.schedules, limits.schedulesMax, this.cold, (text) => JSON.parse(text) as SharedSchedule);
     this.schedules.used = (ref, schedule, isUsed) => {
       const calendar = calendarIn(schedule);
@@ -234,12 +241,12 @@ export class State {
   }
 
   itemOfLive(slot: number): number {
-    return this.capacity.jobsMax + 1 + slot;
+    return this.jobRoom + 1 + slot;
   }
 
   /** The live row behind a wheel item, or 0 when the item is a job. */
   liveOfItem(item: number): number {
-    return item > this.capacity.jobsMax ? item - this.capacity.jobsMax - 1 : 0;
+    return item > this.jobRoom ? item - this.jobRoom - 1 : 0;
   }
 
   classOf(job: number): ShardClass {
@@ -287,7 +294,7 @@ export class State {
     out.string(this.clusterId);
     out.string(this.idSpace);
     out.u8(this.shard);
-    out.u32(this.capacity.jobsMax);
+    out.u32(this.jobsMax);
     out.u32(this.capacity.liveMax);
     for (const value of [this.clockMs, this.elapsedMs, this.tokenCounter, this.lastSequence, this.lastOrdinal]) out.f64(value);
     out.u32(this.keyGeneration);
@@ -321,9 +328,10 @@ export class State {
     this.clusterId = input.string();
     this.idSpace = input.string();
     this.shard = input.u8();
-    const jobsMax = input.u32();
+    this.jobsMax = input.u32();
     const liveMax = input.u32();
-    assert(jobsMax === this.capacity.jobsMax && liveMax === this.capacity.liveMax, "stored capacity differs from the allocated one");
+    assert(liveMax === this.capacity.liveMax, "stored capacity differs from the allocated one");
+    checkRoom(this.capacity, this.jobsMax);
     this.clockMs = input.f64();
     this.elapsedMs = input.f64();
     this.tokenCounter = input.f64();
@@ -394,8 +402,10 @@ export class State {
 
   private *rebuildJobs(): Parts {
     const { jobs } = this;
-    const end = Math.min(jobs.rows.rowCount(), this.capacity.jobsMax + 1);
-    const late: number[] = [];
+    const end = Math.min(jobs.rows.rowCount(), this.jobRoom + 1);
+    // After a long outage every job is late: too many for an array on the heap.
+    const late = new Uint32Array(end);
+    let lateCount = 0;
     jobs.ids.reserve(end);
     for (let from = 1; from < end; from += REBUILD_ROWS) {
       const used = jobs.withFlag(jobFlags.used, from, Math.min(end, from + REBUILD_ROWS));
@@ -409,23 +419,24 @@ export class State {
       }
       jobs.ids.addAll(jobs.withFlag(jobFlags.used, from, Math.min(end, from + REBUILD_ROWS), jobFlags.deleted));
       jobs.parkAll(jobs.withFlag(jobFlags.finished, from, Math.min(end, from + REBUILD_ROWS)));
-      for (let i = 0; i < used.length; i++) this.armUnlessLate(used[i] as number, late);
+      for (let i = 0; i < used.length; i++) if (!this.armUnlessLate(used[i] as number)) late[lateCount++] = used[i] as number;
       yield;
     }
     let earliestMs = this.clockMs;
-    for (let i = 0; i < late.length; i++) earliestMs = Math.min(earliestMs, jobs.dueAtMs[late[i] as number] as number);
-    if (late.length > 0) this.timers.turnBack(earliestMs - 1);
-    for (let i = 0; i < late.length; i++) {
+    for (let i = 0; i < lateCount; i++) earliestMs = Math.min(earliestMs, jobs.dueAtMs[late[i] as number] as number);
+    if (lateCount > 0) this.timers.turnBack(earliestMs - 1);
+    for (let i = 0; i < lateCount; i++) {
       this.armJob(late[i] as number);
       if (i % REBUILD_ROWS === 0) yield;
     }
   }
 
-  /** Jobs that are due already are armed last, when time stands before them. */
-  private armUnlessLate(job: number, late: number[]): void {
+  /** Jobs that are due already are armed last, when time stands before them: false for those. */
+  private armUnlessLate(job: number): boolean {
     const due = this.jobs.dueAtMs[job] as number;
-    if (due !== 0 && due <= this.clockMs) late.push(job);
-    else this.armJob(job);
+    if (due !== 0 && due <= this.clockMs) return false;
+    this.armJob(job);
+    return true;
   }
 
   private rebuildLive(): void {

@@ -30,10 +30,15 @@ const since = (kinds: Readonly<Record<string, number>>, later: readonly number[]
 
 const LAST_OF_FIRST = commandKind.createMany;
 
+/** The version from which a cluster can grow. */
+export const GROW_VERSION = 3;
+
 /** What this build knows. A kind that is added later goes behind the others, with the version that it came with. */
 export const ownVersions: Versions = {
   max: 3,
-  commands: new Map([...since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST)), [commandKind.archive, 3]]),
+  commands: new Map(since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST)))
+    .set(commandKind.grow, GROW_VERSION)
+    .set(commandKind.archive, 3),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield])),
 };
 

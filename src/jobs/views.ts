@@ -80,6 +80,8 @@ type Asked =
   /** What is no change of the state is written down before it is done. */
   | { readonly kind: "record"; readonly action: string; readonly target?: string | undefined; readonly permission: Permission }
   | ManyJobsChange
+  /** Raises the limit of jobs. */
+  | { readonly kind: "grow"; readonly jobs: number }
   | { readonly kind: "confirm_clock" } | { readonly kind: "lower_clock" };
 
 /** What a change was made from: only while the job still is that does the change find it. Released leaders do not look at it. */
@@ -362,6 +364,8 @@ export type MemberView = {
   /** How far its wall clock is ahead of that of the node that was asked. */
   readonly clockSkewMs: number | undefined;
   readonly version: string;
+  /** How many jobs it has room for; undefined while it is not linked, or if it is too old to say. */
+  readonly jobRoom?: number | undefined;
   /** Undefined without TLS, and while it is not known. */
   readonly certificate?: CertificateEnd | undefined;
 };
@@ -375,6 +379,7 @@ export type ClusterView = {
   readonly term: number;
   readonly leaderId?: string | undefined;
   readonly commitIndex: number;
+  readonly jobsMax: number;
   /** Nothing starts anywhere. */
   readonly halt?: StoredHalt | undefined;
   readonly members: readonly MemberView[];

@@ -58,6 +58,7 @@ export function planChange(
     const text = value === undefined ? "" : JSON.stringify(value);
     return { settle: undefined, command: { kind: "calendar", key, name, by: by?.principal ?? ADMIN, text } };
   }
+  if (change.kind === "grow") return { settle: undefined, command: { kind: "grow", key, jobs: change.jobs } };
   if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };
   if (change.kind === "principal") {
     const { number, from, value, by } = change;
@@ -96,7 +97,7 @@ function jobOf(state: State, change: JobChange): number {
 
 type OtherKinds =
   | "create" | "create_many" | "cancel_execution" | "confirm_clock" | "set" | "redrive" | "put_aside" | "principal" | "record"
-  | "secret" | "save" | "calendar" | "operate" | "backfill" | "end_operation";
+  | "secret" | "save" | "calendar" | "operate" | "backfill" | "end_operation" | "grow";
 type JobChange = Exclude<Plannable, { kind: OtherKinds }>;
 
 /** An id that none of the cluster's executions can have names none: apply refuses it. */

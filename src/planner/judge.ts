@@ -95,6 +95,9 @@ class Judgement {
       case "confirm_clock":
         this.need("cluster:admin", "*");
         return { book: "access", action: "cluster.clock" };
+      case "grow":
+        this.need("cluster:admin", "*");
+        return { book: "access", action: "cluster.grow", target: String(change.jobs) };
       case "principal":
         return this.ofPrincipal(change);
       case "secret":

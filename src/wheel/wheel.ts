@@ -33,10 +33,10 @@ const SLOTS = LEVELS * RING;
 /** Due times lie below 2^48 ms, the year 10889. */
 const END_MS = 2 ** 48;
 
-/** A backward link has the item's index in its lower 24 bits; the upper 8 are 0 in a slot and the lane + 1 in a due list. */
-const INDEX = 0xff_ff_ff;
-const TAG_SHIFT = 24;
-const LANES_MAX = 254;
+/** A backward link has the item's index in its lower 27 bits; the upper 5 are 0 in a slot and the lane + 1 in a due list. */
+const INDEX = 0x7_ff_ff_ff;
+const TAG_SHIFT = 27;
+const LANES_MAX = 30;
 
 /** Width of a slot in milliseconds, by level. */
 const widthMs = Float64Array.from({ length: LEVELS + 1 }, (_, level) => ROUND ** level);
@@ -81,8 +81,8 @@ export class Wheel {
     startMs: number,
     movesMax: number = limits.wheelMovesPerTurnMax,
   ) {
-    assert(laneCount >= 1 && laneCount <= LANES_MAX, "a wheel has 1 to 254 lanes");
-    assert(items + SLOTS + laneCount <= INDEX, "an item's index must fit into 24 bits");
+    assert(laneCount >= 1 && laneCount <= LANES_MAX, "a wheel has 1 to 30 lanes");
+    assert(items + SLOTS + laneCount <= INDEX, "an item's index must fit into 27 bits");
     assert(dueAtMs.length >= items && lanes.length >= items, "every item needs a due time and a lane");
     assert(movesMax >= 1 && startMs >= 0 && startMs < END_MS, "a wheel starts at an instant and moves at least one timer per turn");
     this.items = items;

@@ -12,18 +12,28 @@ import { ask, face, NOW_MS } from "./harness.ts";
 test("the cluster answers exactly as written", async () => {
   const { api } = await face();
   assert.deepEqual((await ask(api, "GET", "/api/v1/cluster")).json(), {
-    cluster_id: "c-1", name: "test", term: 4, leader_id: "n1", commit_index: 42, paused: null,
+    cluster_id: "c-1", name: "test", term: 4, leader_id: "n1", commit_index: 42, jobs: 4, jobs_max: 10_000_000, paused: null,
     members: [
       {
         id: "n1", role: "leader", state: "up", api: "127.0.0.1:7500", peer: "127.0.0.1:7501", healthy: true,
-        applied_index: 42, match_index: 43, lag: 0, clock_skew_ms: 0, version: "0.1.0",
+        applied_index: 42, match_index: 43, lag: 0, clock_skew_ms: 0, version: "0.1.0", job_capacity: 50_000_000,
       },
       {
         id: "n2", role: "learner", state: "catching_up", api: "127.0.0.1:7502", peer: "127.0.0.1:7503", healthy: true,
-        applied_index: null, match_index: null, lag: null, clock_skew_ms: null, version: "0.1.0",
+        applied_index: null, match_index: null, lag: null, clock_skew_ms: null, version: "0.1.0", job_capacity: null,
       },
     ],
   });
+});
+
+test("growing answers with the new limit, and refuses a number that no node can have room for", async () => {
+  const { api } = await face();
+  const grown = await ask(api, "POST", "/api/v1/cluster/grow", { jobs: 50_000_000 });
+  assert.deepEqual([grown.statusCode, grown.json()], [200, { status: "grown", jobs_max: 50_000_000 }]);
+  for (const jobs of [100_000_001, 0, 1.5, "50M", undefined]) {
+    const { code, field } = (await ask(api, "POST", "/api/v1/cluster/grow", { jobs })).json();
+    assert.deepEqual([code, field], ["invalid", "jobs"], String(jobs));
+  }
 });
 
 test("a member's certificate is told with the command for another one, and whether it ends within 30 days", () => {

@@ -123,6 +123,7 @@ export class FakeBackend implements Backend {
     if (change.kind === "cancel_execution") return { status: "cancelling", executionId: change.executionId, index };
     if (change.kind === "save") return { status: "saved", index };
     if (change.kind === "lower_clock") return { status: "lowered", index };
+    if (change.kind === "grow") return { status: "changed", index };
     if (change.kind === "set") {
       const isOther = change.from !== undefined && this.settings.get(change.name) !== change.from;
       if (isOther) throw new PawlError("conflict", "others have changed it meanwhile; look at it again");
@@ -387,11 +388,11 @@ export class FakeBackend implements Backend {
 export const fakeCluster: ClusterView = {
   clusterId: "c-1", name: "test", term: 4, leaderId: "n1",
   figures: { running: 2, slots: 8, queued: 1, retrying: 0, dueWaiting: 3, jobs: 4, failing: 1, deadLetters: 3, started: 100, lateMs: 12 },
-  commitIndex: 42,
+  commitIndex: 42, jobsMax: 10_000_000,
   members: [
     {
       id: "n1", role: "leader", state: "up", api: "127.0.0.1:7500", peer: "127.0.0.1:7501", healthy: true,
-      appliedIndex: 42, matchIndex: 43, lag: 0, clockSkewMs: 0, version: "0.1.0",
+      appliedIndex: 42, matchIndex: 43, lag: 0, clockSkewMs: 0, version: "0.1.0", jobRoom: 50_000_000,
     },
     {
       id: "n2", role: "learner", state: "catching_up", api: "127.0.0.1:7502", peer: "127.0.0.1:7503", healthy: true,

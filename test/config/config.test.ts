@@ -44,7 +44,7 @@ test("defaults of a node alone", (t) => {
     shell: { enabled: false },
     alerts: { includesOutput: true, dashboardUrl: undefined, timeZone: undefined },
     history: { retentionDays: 30 },
-    storage: { logKeepMib: 64, logMemoryMib: 128 },
+    storage: { logKeepMib: 64, logMemoryMib: 128, jobCapacity: 10_000_000 },
     log: { level: "info" },
     plugins: [],
     tls: undefined,

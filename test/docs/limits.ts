@@ -14,6 +14,7 @@ const bound = (what: string, limit: keyof typeof limits, beyond: ErrorCode | { r
 
 export const bounds: readonly Bound[] = [
   bound("jobs of a cluster that have not ended", "jobsMax", "capacity"),
+  bound("the same after [growing](capacity.md#more-than-10-million-jobs)", "jobsGrownMax", "capacity"),
   bound("different schedules among them", "schedulesMax", "capacity"),
   bound("different combinations of type, priority, retry and other policies", "classesMax", "capacity"),
   bound("executions that have not ended", "liveExecutionsMax", { text: "due times are recorded as skipped, triggers are refused" }),

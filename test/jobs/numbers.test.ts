@@ -108,7 +108,7 @@ test("H2c: a replica with room for another number of rows takes no part in the c
     const other = new Machine(capacity);
     const bootstrap = { kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...smallCapacity } as const;
     assert.throws(() => other.entry([bootstrap]), /capacity differs/);
-    assert.throws(() => new Machine(capacity).state.restoreScalars(state.encodeScalars(), 0), /capacity differs/);
+    assert.throws(() => new Machine(capacity).state.restoreScalars(state.encodeScalars(), 0), /capacity differs|has room for 50\./);
   }
 });
 

@@ -105,14 +105,14 @@ export const jobs: readonly Mutant[] = [
   }),
   mutant("H2a", "numbers are reused last in, first out, as this process remembers it", SEEDS, {
     file: "src/jobs/tables/numberpool.ts",
-    find: "    const top = firstNotFull(this.fuller);",
+    find: "    const top = firstNotFull(this.fuller, this.top);",
     put: lines(
       "    for (let last = this.freed.pop(); last !== undefined; last = this.freed.pop()) {",
       "      if (this.has(last)) continue;",
       "      this.add(last);",
       "      return last;",
       "    }",
-      "    const top = firstNotFull(this.fuller);",
+      "    const top = firstNotFull(this.fuller, this.top);",
     ),
   }, {
     file: "src/jobs/tables/numberpool.ts",
@@ -145,11 +145,7 @@ export const jobs: readonly Mutant[] = [
   }),
   mutant("H2c", "a state of another capacity is loaded", jobsNumbers, {
     file: "src/jobs/state.ts",
-    find: lines(
-      '    assert(jobsMax === this.capacity.jobsMax && liveMax === this.capacity.liveMax, "stored capacity differs from ' +
-        'the allocated one");',
-      "",
-    ),
+    find: '    assert(liveMax === this.capacity.liveMax, "stored capacity differs from the allocated one");\n',
     put: "",
   }),
   mutant("H2d", "references to schedules and classes are reused last in, first out", jobsReplicas, {

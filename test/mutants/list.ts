@@ -9,6 +9,7 @@ import { elections } from "./elections.ts";
 import { finished } from "./finished.ts";
 import { exits } from "./exits.ts";
 import { followers } from "./following.ts";
+import { growing } from "./growing.ts";
 import { hashes } from "./hashes.ts";
 import { jobs } from "./jobs.ts";
 import { leading } from "./leading.ts";
@@ -32,6 +33,7 @@ export const mutants: readonly Mutant[] = [
   ...hashes,
   ...jobs,
   ...finished,
+  ...growing,
   ...restoring,
   ...leading,
   ...working,

@@ -93,6 +93,7 @@ viewer     cluster    GET    /api/v1/workers/demand
 viewer     any        GET    /api/v1/cluster
 admin      cluster    POST   /api/v1/cluster/clock/confirm
 admin      cluster    POST   /api/v1/cluster/clock/lower
+admin      cluster    POST   /api/v1/cluster/grow                    {"jobs":1}
 admin      cluster    POST   /api/v1/cluster/members                 {"member_id":"a b"}
 admin      cluster    DELETE /api/v1/cluster/members/none
 admin      cluster    POST   /api/v1/cluster/members/none/promote

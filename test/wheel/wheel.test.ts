@@ -229,7 +229,7 @@ describe("the wheel's bounds", () => {
     assert.equal(wheel.dueHead(0), 7);
     assert.throws(() => wheel.disarm(0), { name: "BugError" });
     assert.throws(() => wheel.advance(Number.NaN), { name: "BugError" });
-    assert.throws(() => new Wheel(2 ** 24, dueAtMs, new Uint8Array(8), 1, START_MS), { name: "BugError" });
+    assert.throws(() => new Wheel(2 ** 27, dueAtMs, new Uint8Array(8), 1, START_MS), { name: "BugError" });
   });
 
   test("notices a due time that changed under an armed item", () => {
@@ -241,16 +241,21 @@ describe("the wheel's bounds", () => {
   });
 
   test("has room for every job and live execution, and takes no memory before they come", () => {
-    const items = limits.jobsMax + limits.liveExecutionsMax + 1;
+    const items = limits.jobsGrownMax + limits.liveExecutionsMax + 1;
     const dueAtMs = new Float64Array(items);
     const lanes = new Uint8Array(items);
     const before = process.memoryUsage().rss;
     const wheel = new Wheel(items, dueAtMs, lanes, LANES, START_MS);
-    assert.ok(process.memoryUsage().rss - before < 16 * 2 ** 20, "the links of 11 million items are 88 MB when touched");
+    assert.ok(process.memoryUsage().rss - before < 16 * 2 ** 20, "the links of 101 million items are 808 MB when touched");
     dueAtMs[items - 1] = START_MS + 5;
     wheel.arm(items - 1);
-    wheel.advance(START_MS + 5);
-    assert.equal(wheel.dueHead(0), items - 1);
+    dueAtMs[2 ** 24] = START_MS + 6;
+    wheel.arm(2 ** 24);
+    assert.equal(wheel.isDue(2 ** 24), false);
+    wheel.advance(START_MS + 6);
+    assert.deepEqual([wheel.dueHead(0), wheel.dueNext(items - 1)], [items - 1, 2 ** 24]);
+    wheel.disarm(2 ** 24);
+    assert.deepEqual([wheel.dueHead(0), wheel.dueNext(items - 1), wheel.dueCount(0)], [items - 1, 0, 1]);
   });
 });
 

@@ -10,6 +10,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
 import { backlogText, haltText, lateText, memberTable } from "../views.ts";
 import { addCerts } from "./certs.ts";
+import { addGrow, jobsLine } from "./grow.ts";
 import { addInit } from "./init.ts";
 import { addMembers } from "./members.ts";
 import { showDone } from "./showing.ts";
@@ -34,6 +35,8 @@ export function addCluster(program: Command, context: Context): void {
     if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${since}: nothing starts`);
     const { head, rows } = memberTable(status, context.out.paint);
     context.out.table(head, rows);
+    const jobs = jobsLine(status);
+    if (jobs !== undefined) context.out.line(jobs);
     if (hasNoMajority) context.out.line(context.out.paint("red", missingText(status)));
     for (const each of undelivered) {
       const what = `the alert ${plain(each.job_id)} cannot be delivered: ${plain(each.error)}`;
@@ -52,6 +55,7 @@ export function addCluster(program: Command, context: Context): void {
   addInit(cluster, context);
   addMembers(cluster, context);
   addPause(cluster, context);
+  addGrow(cluster, context);
   const confirm = "say that the leader's clock is right, when it waits for that after a gap of more than 400 days";
   cluster.command("confirm-clock").description(confirm).action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();

@@ -41,11 +41,13 @@ function consensus(out: Exposition, { replica }: Assembled): void {
 }
 
 function executions(out: Exposition, { replica, wheel }: Assembled): void {
-  const { live, events, jobs } = replica.state;
+  const { live, events, jobs, jobsMax } = replica.state;
   const ended = endings.map((name) => [name, events.counts[eventCode[`execution.${name}`]] as number] as const);
   out
     .gauge("pawl_jobs", "Jobs in the table.", jobs.pool.count)
     .gauge("pawl_jobs_unarchived", "Completed one-time jobs that are still in memory, until a peak is over.", jobs.pool.parkedCount)
+    .gauge("pawl_jobs_max", "How many jobs the cluster may have; `pawl cluster grow` raises it.", jobsMax)
+    .gauge("pawl_job_capacity", "How many jobs this node has room for.", jobs.pool.capacity)
     .labelled("pawl_executions_total", "counter", "Executions that ended, in entries that this process applied.", "status", ended);
   for (const name of ["queued", "running", "retrying", "cancelling"] as const) {
     out.gauge(`pawl_executions_${name}`, `Live executions that are ${name}.`, live.counts[liveState[name]] as number);

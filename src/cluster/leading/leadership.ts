@@ -34,6 +34,8 @@ import { givenBackUntil, retryAt } from "../../planner/retry.ts";
 import { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { TrustedClock } from "../time/clock.ts";
+import { growthRefusal } from "../members/jobroom.ts";
+import type { RoomParts } from "../members/jobroom.ts";
 import { Archiving } from "./archiving.ts";
 import { EntryCost } from "./entrycost.ts";
 import { Housekeeping } from "../upkeep/housekeeping.ts";
@@ -79,6 +81,7 @@ export class Leadership {
   private readonly steward: LeadershipIo["steward"];
   private readonly housekeeping: Housekeeping;
   private readonly archiving: Archiving;
+  private readonly members: RoomParts;
   private readonly lookout: Lookout;
   private readonly timings: Timings;
   private readonly state: State;
@@ -122,6 +125,7 @@ export class Leadership {
     io: LeadershipIo,
   ) {
     this.steward = io.steward;
+    this.members = io.housekeeping;
     this.timings = io.timings;
     this.state = state;
     this.system = system;
@@ -427,9 +431,9 @@ export class Leadership {
 
   private change(out: EntryWriter, waiting: Waiting<Plannable>, clockMs: number): void {
     try {
-      const refusal = upgradePending(this.state.version, waiting.change);
-      if (refusal) throw refusal;
       const { change } = waiting;
+      const refusal = change.kind === "grow" ? growthRefusal(this.members, change.jobs) : upgradePending(this.state.version, change);
+      if (refusal) throw refusal;
       const key = keyForLog(this.state, waiting.key);
       const isKnown = (): boolean => key !== undefined && seenKey(this.state, key) !== undefined;
       const judged = this.state.version === 1 ? undefined : judge(this.state, change, isKnown);
@@ -475,5 +479,6 @@ function bootstrap(
   system: System,
 ): { kind: "bootstrap"; clusterId: string; idSpace: string; jobsMax: number; liveMax: number; shard: number } {
   const letters = (count: number): string => Array.from({ length: count }, () => Math.floor(system.random() * 36).toString(36)).join("");
-  return { kind: "bootstrap", clusterId: letters(20), idSpace: letters(8), ...state.capacity, shard: 0 };
+  const { jobsMax, liveMax } = state.capacity;
+  return { kind: "bootstrap", clusterId: letters(20), idSpace: letters(8), jobsMax, liveMax, shard: 0 };
 }

@@ -12,12 +12,13 @@
 import { ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import { beginEntry, encodeCommand } from "../../jobs/command.ts";
-import type { NodeRegistry } from "../../jobs/tables/nodes.ts";
 import type { MembershipRequest } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Membership, PeerStatus } from "../../raft/types.ts";
 import type { TrustedClock } from "../time/clock.ts";
+import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
+import { hasRoom } from "../members/jobroom.ts";
 import { planMoves, planRequest, planUpkeep } from "../members/members.ts";
 import type { Reached, Target, Vitals } from "../members/members.ts";
 import type { Proposals, Waiting } from "./proposals.ts";
@@ -25,7 +26,7 @@ import type { Proposals, Waiting } from "./proposals.ts";
 export type StewardIo = {
   readonly alarm: (message: string) => void;
   readonly placeOf: (id: string, isAlone: boolean) => Reached | undefined;
-  readonly nodes: Pick<NodeRegistry, "find">;
+  readonly housekeeping: HousekeepingParts;
 };
 
 export class Steward implements Vitals {
@@ -34,7 +35,7 @@ export class Steward implements Vitals {
   private readonly clock: TrustedClock;
   private readonly alarm: StewardIo["alarm"];
   private readonly placeOf: StewardIo["placeOf"];
-  private readonly nodes: StewardIo["nodes"];
+  private readonly parts: HousekeepingParts;
   private readonly heardAtMs = new Map<string, number>();
   private peers: readonly PeerStatus[] = [];
   private nowMs: number;
@@ -44,13 +45,13 @@ export class Steward implements Vitals {
   /** The entry that sets the clock back is in the log and not yet applied: nothing else may be proposed (S5). */
   isLowering = false;
 
-  constructor(raft: Raft, proposals: Proposals, clock: TrustedClock, { alarm, placeOf, nodes }: StewardIo, nowMs: number) {
+  constructor(raft: Raft, proposals: Proposals, clock: TrustedClock, { alarm, placeOf, housekeeping }: StewardIo, nowMs: number) {
     this.raft = raft;
     this.proposals = proposals;
     this.clock = clock;
     this.alarm = alarm;
     this.placeOf = placeOf;
-    this.nodes = nodes;
+    this.parts = housekeeping;
     this.nowMs = nowMs;
     this.upkeepDueMs = nowMs + limits.upkeepMs;
     this.distrustedSinceMs = nowMs;
@@ -65,6 +66,7 @@ export class Steward implements Vitals {
     if (peer === undefined || peer.state !== "replicate" || !this.isHealthy(id)) return false;
     // A late acknowledgement of what it held before it was demoted, or lost its data, says nothing of what it holds now.
     if (!peer.hasAnswered) return false;
+    if (!hasRoom(this.parts, id)) return false;
     // An empty log refuses its vote, so that two such voters could elect nobody.
     return peer.match > 0 && peer.match + limits.caughtUpEntries >= this.raft.status().commit;
   }
@@ -118,7 +120,7 @@ export class Steward implements Vitals {
   /** To a voter that stays; where all drain it makes no difference who leads. */
   private handOverIfDrained(): void {
     const { id, transferringTo } = this.raft.status();
-    const drains = (of: string): boolean => this.nodes.find(of)?.halt !== undefined;
+    const drains = (of: string): boolean => this.parts.state.nodes.find(of)?.halt !== undefined;
     if (transferringTo !== undefined || !drains(id)) return;
     const voters = new Set(this.raft.membership().membership.voters.flat());
     const able = this.peers.filter((peer) => voters.has(peer.id) && !drains(peer.id) && this.isCaughtUp(peer.id));

@@ -12,6 +12,7 @@ import type { Capabilities } from "../../net/identity.ts";
 import type { PawlError } from "../../base/errors.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { Change } from "../../jobs/views.ts";
+import { oldLeaderRefusal } from "../members/jobroom.ts";
 import type { Order } from "./proposals.ts";
 
 export class VersionCheck {
@@ -36,6 +37,7 @@ export class VersionCheck {
 
   /** Why a change is not passed on to this leader. */
   refusalFor(leader: string, change: Change | Order): PawlError | undefined {
+    if (change.kind === "grow") return oldLeaderRefusal(leader, this.capabilitiesOf(leader), change.jobs);
     const { clusterId, version } = this.state;
     return upgradePending(clusterId === "" ? (this.capabilitiesOf(leader)?.stateVersion ?? 1) : version, change);
   }

@@ -1,6 +1,7 @@
 // Owns: what a node can say of the cluster's members, out of consensus and links. Whoever is asked answers for itself; how far the others
 // are only their leader knows.
 
+import { roomIn } from "../../jobs/capacity.ts";
 import type { CertificateEnd, ClusterView, MemberState, MemberView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Membership, PeerStatus, RaftStatus } from "../../raft/types.ts";
@@ -17,23 +18,27 @@ export type ViewParts = {
   readonly isRemoved?: boolean;
   /** Version of each peer that is linked. */
   versionOf(id: string): string | undefined;
+  /** How many jobs a member has room for, if it has said. */
+  readonly roomOf?: ((id: string) => number | undefined) | undefined;
   /** How far a member's wall clock is ahead of this node's, where it was heard of late. */
   skewMs(id: string): number | undefined;
   readonly certificateOf?: ((id: string) => CertificateEnd | undefined) | undefined;
 };
 
-type KnownBeside = Pick<ViewParts, "versionOf" | "certificateOf" | "isRemoved"> & Pick<ClusterView, "clusterId" | "figures">;
+type KnownBeside = Pick<ViewParts, "versionOf" | "certificateOf" | "isRemoved" | "roomOf"> & Pick<ClusterView, "clusterId" | "figures">;
 
 export function clusterView(
   { raft, clock, state }: Replica, { node, version, cluster }: CoreOptions,
-  { versionOf, certificateOf, isRemoved = false, ...known }: KnownBeside,
+  { versionOf, certificateOf, isRemoved = false, roomOf: peerRoomOf, ...known }: KnownBeside,
 ): ClusterView {
   const status = raft.status();
   const { membership } = raft.membership();
   const skewMs = (id: string): number | undefined => clock.skewMs(id);
-  const members = memberViews({ self: node, version, status, membership, versionOf, skewMs, certificateOf, isRemoved });
+  const roomOf = (id: string): number | undefined => (id === node ? roomIn(state.capacity) : peerRoomOf?.(id));
+  const members = memberViews({ self: node, version, status, membership, versionOf, skewMs, certificateOf, isRemoved, roomOf });
   const { term, leader, commit } = status;
-  return { ...known, name: cluster, term, leaderId: leader, commitIndex: commit, members, halt: state.settings.halt };
+  const { jobsMax, settings } = state;
+  return { ...known, name: cluster, term, leaderId: leader, commitIndex: commit, jobsMax, members, halt: settings.halt };
 }
 
 export function memberViews(parts: ViewParts): MemberView[] {
@@ -53,6 +58,7 @@ export function memberViews(parts: ViewParts): MemberView[] {
       version: version ?? "",
       ...(isSelf ? ownProgress(parts.status) : progressOf(id, version !== undefined, parts.status)),
       clockSkewMs: isSelf ? 0 : parts.skewMs(id),
+      jobRoom: parts.roomOf?.(id),
       certificate: parts.certificateOf?.(id),
     };
   });

@@ -39,8 +39,8 @@ export async function restoreBackup(use: DiskUse, file: string, heir: Heir, prog
   const stage = await StateStage.open(disk, RESTORED_STATE);
   const backup = await layBackup(file, stage, progress);
   const state = blankState(capacity);
-  const verified = await stage.load([state.jobs.rows, state.live.rows]);
-  state.restoreScalars(verified.scalars, verified.appliedIndex);
+  // The scalars come first: they say whether this node has room for the rows.
+  const verified = await stage.load([state.jobs.rows, state.live.rows], (found) => state.restoreScalars(found.scalars, found.appliedIndex));
   allAtOnce(state.checkRows());
   checkClock(heir.atMs, Math.max(state.clockMs, backup.header.takenAtMs));
   const term = verified.appliedTerm + 1;

@@ -14,6 +14,8 @@ import type { Cluster as Members, WorkerNode } from "../types.ts";
 import { count, duration } from "../words.ts";
 
 const SKEW_MS = 500;
+/** As `limits.jobsGrownMax`, which the dashboard may not import. */
+const JOBS_GROWN_MAX = 100_000_000;
 const words: Readonly<Record<string, string>> = {
   up: "Up",
   catching_up: "Catching up",
@@ -41,6 +43,7 @@ export function Cluster() {
       {nodes.body?.map((node) => (node.draining === null ? null : <Draining key={node.node_id} node={node} />))}
       <EndingCertificates cluster={body} />
       {body?.members.some(({ state }) => state === "unreachable") === true ? <Lost /> : null}
+      {body === undefined ? null : <Room cluster={body} />}
       {body === undefined ? null : <Adding />}
     </>
   );
@@ -63,6 +66,25 @@ function Draining({ node: { node_id: id, draining, running } }: { readonly node:
       <b>{id} gets nothing new.</b> It was drained <Halted halt={draining} />.{" "}
       {running === 0 ? "Nothing runs there: it can be stopped." : left}
     </p>
+  );
+}
+
+function Room({ cluster: { jobs, jobs_max: most } }: { readonly cluster: Members }) {
+  if (jobs === undefined || most === undefined) return null;
+  const larger = Math.min(2 * most, JOBS_GROWN_MAX);
+  return (
+    <Section title="Room for jobs" note={`${jobs.toLocaleString("en")} of ${most.toLocaleString("en")} in use`}>
+      {larger === most ? (
+        <p class="note soft">This is the most that one cluster can hold.</p>
+      ) : (
+        <>
+          <p class="note soft">
+            To hold more, set <code>storage.job_capacity = {larger}</code> on every member and restart them one at a time. Then run:
+          </p>
+          <Command text={`pawl cluster grow --jobs ${larger}`} />
+        </>
+      )}
+    </Section>
   );
 }
 

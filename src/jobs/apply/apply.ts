@@ -12,7 +12,7 @@ import { applyCreateMany } from "./applybulk.ts";
 import { applyCancel, applyCancelExecution, applyCreate, applyPause, applyResume, applyTrigger, applyUpdate } from "./applychanges.ts";
 import { applyAttach, applyBootstrap, applyNodeLost, applyNodeUp } from "./applynodes.ts";
 import { applyPlan, applyResults } from "./applyitems.ts";
-import { applyPut } from "./applysettings.ts";
+import { applyGrow, applyPut } from "./applysettings.ts";
 import { applyNotice, scheduleAlerts } from "./alerting.ts";
 import { applyAs, applyPrincipal, applySecret } from "./applyaccess.ts";
 import { applyAside, applyMute, applyRedrive } from "./applyfailures.ts";
@@ -47,6 +47,7 @@ const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.cancelExecution, applyCancelExecution],
   [commandKind.save, applySave],
   [commandKind.put, applyPut],
+  [commandKind.grow, applyGrow],
   [commandKind.redrive, applyRedrive],
   [commandKind.aside, applyAside],
   [commandKind.mute, applyMute],

@@ -50,11 +50,10 @@ export function applyCreate(state: State, body: ByteReader, index: number): Repl
   const find = (id: string): number => findJob(state, id);
   const problem =
     isTaken(state, find(jobId), jobId) ?? notAnInstant(nextDueMs) ?? roomForNew(state, fields) ?? tieProblem(state, jobId, when, find) ??
-    calendarProblem(state, fields.scheduleText, fields.paused || nextDueMs !== 0);
+    calendarProblem(state, fields.scheduleText, fields.paused || nextDueMs !== 0) ?? tableIsFull(state);
   if (problem) return problem;
   makeRoom(state, 1);
   const job = state.jobs.pool.take();
-  if (job === 0) return tableIsFull(state);
   forgetEnded(state, jobId);
   const { oneShot, paused } = fields;
   const shared = { class: state.classes.acquire(fields.classText), schedule: acquireSchedule(state, fields) };

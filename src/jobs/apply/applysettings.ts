@@ -2,6 +2,7 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
+import { checkRoom } from "../capacity.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { NodeOffer } from "../tables/nodes.ts";
@@ -29,6 +30,15 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
   else settings.put(name, text);
   if (text !== "" && name.startsWith(settingNames.offer(""))) noteTypes(state, (JSON.parse(text) as NodeOffer).types ?? []);
   state.groups.keepRates(state.clockMs);
+  return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
+}
+
+/** Throws on a node that lacks the room, which then stops (capacity.ts, G2). */
+export function applyGrow(state: State, body: ByteReader, index: number): Reply {
+  const jobs = body.u32();
+  if (jobs < state.jobsMax) return refused("conflict", `the cluster already holds up to ${state.jobsMax} jobs, and can't shrink`);
+  checkRoom(state.capacity, jobs);
+  state.jobsMax = jobs;
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 

@@ -17,7 +17,8 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { layRow, roomFor, tableIsFull } from "./newjob.ts";
 
 export function reviveProblem(state: State, { definition }: Ended): Reply | undefined {
-  if (state.jobs.pool.count >= state.capacity.jobsMax) return tableIsFull(state);
+  const full = tableIsFull(state);
+  if (full) return full;
   return roomFor(state.classes.fits(classText(specOf(decodeDefinition(definition)).class)), true);
 }
 

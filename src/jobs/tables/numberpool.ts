@@ -19,6 +19,8 @@ export class NumberPool {
   /** Bit set: all 32 numbers of that word are in use. */
   private readonly full: Uint32Array;
   private readonly fuller: Uint32Array;
+  /** All words of `fuller` before this one are full. Without it, each take() at 50 million jobs would read 1,500 of them. */
+  private top = 0;
 
   /** Numbers are 1..capacity; 0 is never given. */
   constructor(capacity: number) {
@@ -70,8 +72,9 @@ export class NumberPool {
 
   /** The lowest free number, taken; 0 when all are in use. */
   take(): number {
-    if (this.room <= 0) return 0;
-    const top = firstNotFull(this.fuller);
+    if (this.count + this.parkedCount >= this.capacity) return 0;
+    const top = firstNotFull(this.fuller, this.top);
+    this.top = top;
     const middle = (top << 5) + lowestZero(this.full, top);
     const word = (middle << 5) + lowestZeroOfWord(this.full[middle] as number);
     const number = (word << 5) + lowestZeroOfWord(this.used[word] as number);
@@ -113,6 +116,7 @@ export class NumberPool {
     this.used[word] = (this.used[word] as number) & ~(1 << (number & 31));
     this.full[middle] = (this.full[middle] as number) & ~(1 << (word & 31));
     this.fuller[top] = (this.fuller[top] as number) & ~(1 << (middle & 31));
+    if (top < this.top) this.top = top;
     this.count--;
   }
 
@@ -128,8 +132,8 @@ export class NumberPool {
   }
 }
 
-function firstNotFull(words: Uint32Array): number {
-  let at = 0;
+function firstNotFull(words: Uint32Array, from: number): number {
+  let at = from;
   while (words[at] === 0xffffffff) at++;
   return at;
 }

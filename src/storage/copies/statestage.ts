@@ -80,11 +80,11 @@ export class StateStage {
     return this.load(shapes.map(({ name, rowBytes, pageRows }) => ({ name, rowBytes, pageRows, ...blind })));
   }
 
-  /** As verify(), and fills the tables, which must be empty. */
-  load(tables: readonly LoadedTable[]): Promise<Restored> {
+  /** As verify(), and fills the tables, which must be empty. `before` sees the state before any row is laid, and may throw. */
+  load(tables: readonly LoadedTable[], before?: (found: Restored) => void): Promise<Restored> {
     return this.alone(async () => {
       try {
-        return await this.checked(tables);
+        return await this.checked(tables, before);
       } catch (error) {
         if (!(error instanceof PawlError) || error.code !== "quarantined") throw error;
         throw new PawlError("invalid", `copy ${this.copy} cannot be used; begin another one: ${error.message}`, { cause: error });
@@ -92,10 +92,10 @@ export class StateStage {
     });
   }
 
-  private async checked(tables: readonly LoadedTable[]): Promise<Restored> {
+  private async checked(tables: readonly LoadedTable[], before?: (found: Restored) => void): Promise<Restored> {
     const { kv, record } = this.whole();
     await checkChunks(kv, record.next);
-    const loaded = await load(kv, tables);
+    const loaded = await load(kv, tables, before);
     const { checkpoint, index } = record.end;
     if (loaded === undefined || !isWhatWasSent(loaded, record.end)) {
       throw quarantined(STORE, `what was copied is not checkpoint ${checkpoint} at index ${index}, as the last chunk says`);

@@ -58,9 +58,10 @@ export async function findState(kv: Kv, tables: readonly LoadedTable[]): Promise
   return { ...found, restored: { ...restored, logPosition: mark.position, historyMarks: mark.marks } };
 }
 
-/** Loads and checks the state itself, whatever stands beside it. */
-export async function load(kv: Kv, tables: readonly LoadedTable[]): Promise<Restored | undefined> {
+/** Loads and checks the state itself, whatever stands beside it. `before` sees it before any row is laid, and may throw. */
+export async function load(kv: Kv, tables: readonly LoadedTable[], before?: (found: Restored) => void): Promise<Restored | undefined> {
   const found = await find(kv, tables);
+  if (found !== undefined) before?.(found.restored);
   await found?.lay();
   return found?.restored;
 }

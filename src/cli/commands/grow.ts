@@ -1,0 +1,44 @@
+// Owns: `pawl cluster grow`, and the line of `pawl cluster status` that shows how many jobs fit.
+
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import type { Cluster } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { plain } from "../output.ts";
+
+export function addGrow(cluster: Command, context: Context): void {
+  cluster
+    .command("grow")
+    .description("raise the limit of jobs; first set storage.job_capacity on every member. It can't be lowered again")
+    .requiredOption("--jobs <n>", "the new limit, like 50M or 50000000")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions & { readonly jobs: string }>();
+      const jobs = jobCountOf(options.jobs);
+      const answer = await context.connect(options).cluster.grow(jobs);
+      if (options.json) return context.out.json(answer);
+      context.out.line(`the cluster now holds up to ${grouped(answer.jobs_max)} jobs`);
+    });
+}
+
+/** "50M", "12.5m" or "50000000". */
+export function jobCountOf(text: string): number {
+  const [, millions, whole] = /^(?:(\d+(?:\.\d{1,6})?)M|(\d+))$/i.exec(text.replaceAll("_", "")) ?? [];
+  const jobs = millions === undefined ? Number(whole) : Math.round(Number(millions) * 1e6);
+  if (jobs >= limits.jobsMax && jobs <= limits.jobsGrownMax) return jobs;
+  const range = `from ${limits.jobsMax / 1e6}M to ${limits.jobsGrownMax / 1e6}M`;
+  throw new PawlError("invalid", `--jobs: expected a number of jobs ${range}, like 50M or 50000000, not ${JSON.stringify(text)}`);
+}
+
+/** Undefined for an older server. Members' room is shown only where it differs from the limit, as it does on the way to growing. */
+export function jobsLine({ jobs, jobs_max: most, members }: Cluster): string | undefined {
+  if (jobs === undefined || most === undefined) return undefined;
+  const rooms = members.flatMap(({ id, job_capacity: room }) => (typeof room === "number" ? [{ id, room }] : []));
+  const line = `jobs: ${grouped(jobs)} of ${grouped(most)}`;
+  if (rooms.every(({ room }) => room === most)) return line;
+  return `${line}; ${rooms.map(({ id, room }) => `${plain(id)} has room for ${grouped(room)}`).join(", ")}`;
+}
+
+function grouped(count: number): string {
+  return count.toLocaleString("en");
+}

@@ -1,0 +1,119 @@
+// Owns: the limit of jobs as replicated state: what raises it, what a replica without the room does, and job numbers beyond 24 bits.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
+import { encodeCommand } from "../../src/jobs/command.ts";
+import type { Reply } from "../../src/jobs/reply.ts";
+import { NumberPool } from "../../src/jobs/tables/numberpool.ts";
+import { checkProposable } from "../../src/jobs/versions.ts";
+import { limits } from "../../src/limits.ts";
+import { HOUR, Machine, NOON, at, hourly, spec } from "./machine.ts";
+
+/** A replica of a cluster that starts with a limit of two jobs. */
+function replica(jobRoom: number): Machine {
+  const machine = new Machine({ jobsMax: 2, liveMax: 4, jobRoom });
+  machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  return machine;
+}
+
+function told(reply: Reply): string {
+  return reply.kind === "refused" ? `${reply.code}: ${reply.message}` : reply.kind;
+}
+
+const grow = (machine: Machine, jobs: number): string => told(machine.one({ kind: "grow", key: undefined, jobs }));
+const create = (machine: Machine, jobId: string): string => told(machine.create(jobId, spec(hourly), NOON + HOUR));
+
+test("H2c: the cluster's limit decides who is refused, whatever room a replica has", () => {
+  const hashes = [3, 50].map((room) => {
+    const machine = replica(room);
+    const next = "delete some, or raise the limit with `pawl cluster grow`";
+    const full = (most: number): string => `capacity: all ${most} jobs are in use; ${next}`;
+    assert.deepEqual(["a", "b", "c"].map((id) => create(machine, id)), ["done", "done", full(2)]);
+    assert.equal(grow(machine, 3), "done");
+    assert.deepEqual(["c", "d"].map((id) => create(machine, id)), ["done", full(3)]);
+    machine.clockMs = NOON + HOUR;
+    machine.fire("c", NOON + 2 * HOUR, machine.up("n1"));
+    return machine.state.hash();
+  });
+  assert.deepEqual(hashes[0], hashes[1]);
+});
+
+test("H2c: a list of jobs ends at the limit too", () => {
+  const machine = replica(50);
+  const writer = new BulkWriter();
+  for (const id of ["a", "b", "c"]) writer.add(id, spec(at(NOON + HOUR)));
+  const batch = writer.take();
+  const bulk = new Bulk(batch);
+  for (let i = 0; i < bulk.count; i++) bulk.setDueMs(i, NOON + HOUR);
+  const reply = machine.one({ kind: "createMany", key: undefined, batch });
+  assert.deepEqual(reply.kind === "done" && reply.refused?.map(({ at: place, code }) => [place, code]), [[2, "capacity"]]);
+});
+
+test("the limit never goes down, and asking for it again changes nothing", () => {
+  const machine = replica(50);
+  assert.deepEqual([10, 10, 9].map((jobs) => grow(machine, jobs)), [
+    "done", "done", "conflict: the cluster already holds up to 10 jobs, and can't shrink",
+  ]);
+  assert.equal(machine.state.jobsMax, 10);
+});
+
+test("the limit survives a restart", () => {
+  const machine = replica(50);
+  grow(machine, 3);
+  for (const id of ["a", "b"]) create(machine, id);
+  const again = machine.restarted();
+  assert.deepEqual(["c", "d"].map((id) => create(again, id).split(":")[0]), ["done", "capacity"]);
+});
+
+test("H2c: a replica without the room stops at the entry, and at a checkpoint, and names the setting", () => {
+  const refusal = { code: "config", message: /grown to 4 jobs, but this node has room for 3\. Set storage\.job_capacity to at least 4/ };
+  assert.throws(() => grow(replica(3), 4), refusal);
+  const grown = replica(4);
+  grow(grown, 4);
+  assert.throws(() => replica(3).state.restoreScalars(grown.state.encodeScalars(), 2), refusal);
+});
+
+test("H14: growing isn't proposed before every member understands it", () => {
+  const { state } = new Machine();
+  const command = encodeCommand({ kind: "grow", key: undefined, jobs: 200 });
+  state.raiseVersion(2);
+  assert.throws(() => checkProposable(state, command), /needs version 3/);
+  state.raiseVersion(3);
+  checkProposable(state, command);
+});
+
+test("jobs with the highest numbers are found, fired, recorded and cancelled", (t) => {
+  const machine = replica(limits.jobsGrownMax);
+  grow(machine, limits.jobsGrownMax);
+  const { state, wheel } = machine;
+  const numbers = [2 ** 24, 2 ** 26 + 1, limits.jobsGrownMax];
+  // Taking the hundred million numbers below them would be slow.
+  const left = [...numbers];
+  t.mock.method(state.jobs.pool, "take", () => {
+    const job = left.shift() as number;
+    state.jobs.pool.add(job);
+    return job;
+  });
+  const ids = numbers.map((job) => `job-${job}`);
+  for (const id of ids) create(machine, id);
+  assert.deepEqual(ids.map((id) => machine.job(id)), numbers);
+  const session = machine.up("n1");
+  machine.clockMs = NOON + HOUR;
+  while (wheel.advance(machine.clockMs));
+  assert.deepEqual(numbers.map((job) => [wheel.isDue(job), state.liveOfItem(job)]), numbers.map(() => [true, 0]));
+  for (const id of ids) {
+    machine.fire(id, NOON + 2 * HOUR, session);
+    machine.result(machine.only(id), "completed");
+    machine.one({ kind: "cancel", key: undefined, ref: machine.ref(id), jobId: id, cancelRunning: false });
+  }
+  assert.deepEqual(machine.history.map(({ job, how }) => [job, how]), numbers.map((job) => [job, "completed"]));
+  assert.deepEqual([wheel.count, state.jobs.pool.count], [0, 0]);
+});
+
+test("H2a: a number freed far below the highest is the next one given", () => {
+  const pool = new NumberPool(100_000);
+  for (let taken = 0; taken < 70_000; taken++) pool.take();
+  for (const number of [40_000, 7]) pool.free(number);
+  assert.deepEqual([pool.take(), pool.take(), pool.take()], [7, 40_000, 70_001]);
+});

@@ -1,0 +1,147 @@
+// Owns: plays of a simulated cluster that grows (H2c): who may hold it back, who stops for lack of room, and growing amid faults.
+// In every seed the nodes have different room (node.ts), and the reference checks the limit after each entry (reference.ts).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { PawlError } from "../../src/base/errors.ts";
+import type { Order } from "../../src/cluster/leading/proposals.ts";
+import { ownVersions } from "../../src/jobs/versions.ts";
+import type { Change } from "../../src/jobs/views.ts";
+import { at, HOUR, spec } from "../jobs/machine.ts";
+import { settle } from "./ending.ts";
+import { capacity, ROOM_MIN } from "./node.ts";
+import type { SimNode } from "./node.ts";
+import { Simulation } from "./run.ts";
+
+const grow = { kind: "grow", jobs: ROOM_MIN } as const;
+const TOO_LITTLE = ROOM_MIN - 1;
+const stops = { code: "config", message: /Set storage\.job_capacity to at least 80/ };
+
+/** Three nodes without faults or callers, of which n1 leads. */
+async function begun(prepare: (nodes: [SimNode, SimNode, SimNode]) => void = () => undefined): Promise<Simulation> {
+  const simulation = new Simulation({ seed: 7, nodes: 3, faults: [] });
+  simulation.callers.stop();
+  prepare(simulation.nodes as [SimNode, SimNode, SimNode]);
+  await simulation.begin();
+  await simulation.until(4_000);
+  await ask(simulation, "n1", { kind: "transfer", to: "n1" });
+  return simulation;
+}
+
+function pass(simulation: Simulation, ms: number): Promise<void> {
+  return simulation.until(simulation.world.nowMs + ms);
+}
+
+function nodeOf({ nodes }: Simulation, id: string): SimNode {
+  return nodes.find((node) => node.id === id) as SimNode;
+}
+
+/** The status of the answer, or the message of the refusal. */
+async function ask(simulation: Simulation, id: string, change: Change | Order): Promise<string> {
+  let answer = "nothing";
+  nodeOf(simulation, id).assembled?.replica.submit(change, undefined, 0, (outcome) => {
+    answer = outcome instanceof PawlError ? outcome.message : outcome.status;
+  });
+  await pass(simulation, 800);
+  return answer;
+}
+
+function limitsOf({ nodes }: Simulation): (number | undefined)[] {
+  return nodes.map(({ assembled }) => assembled?.replica.state.jobsMax);
+}
+
+/** A node that was added through the operator, so that the judge expects it. */
+async function join(simulation: Simulation, jobRoom: number, as: "voter" | "learner"): Promise<SimNode> {
+  const node = simulation.newcomer();
+  node.jobRoom = jobRoom;
+  await pass(simulation, 1_000);
+  const request = { kind: "add", member: { id: node.id, peer: `${node.id}:1`, api: `${node.id}:2` }, as } as const;
+  simulation.judge.memberships.ask({ request, beganMs: simulation.world.nowMs, outcome: "waiting", index: 0 });
+  nodeOf(simulation, "n1").assembled?.replica.submit({ kind: "membership", request }, undefined, 0, () => undefined);
+  return node;
+}
+
+test("H2c: a cluster grows only when every member is there and has the room", async () => {
+  const simulation = await begun(([, , n3]) => (n3.jobRoom = TOO_LITTLE));
+  assert.match(await ask(simulation, "n2", grow), /but n3 has room for 79\. Set storage\.job_capacity to at least 80/);
+  const n3 = nodeOf(simulation, "n3");
+  simulation.crash(n3, 1_000);
+  n3.jobRoom = ROOM_MIN;
+  assert.match(await ask(simulation, "n2", grow), /but n3 is unreachable\./);
+  assert.deepEqual(limitsOf(simulation), [capacity.jobsMax, capacity.jobsMax, undefined]);
+  await pass(simulation, 1_000);
+  assert.equal(await ask(simulation, "n2", grow), "changed");
+  assert.deepEqual(limitsOf(simulation), [ROOM_MIN, ROOM_MIN, ROOM_MIN]);
+});
+
+test("H2c: a learner without the room holds it back too", async () => {
+  const simulation = await begun();
+  await join(simulation, TOO_LITTLE, "learner");
+  await pass(simulation, 1_000);
+  assert.match(await ask(simulation, "n1", grow), /but n4 has room for 79\./);
+});
+
+test("H14: a member that is too old to grow is named, and is never asked to while it leads", async () => {
+  const simulation = await begun(([n1]) => (n1.versions = { ...ownVersions, max: 2 }));
+  const sent: string[] = [];
+  const send = simulation.network.send.bind(simulation.network);
+  simulation.network.send = (from, to, lane, message) => {
+    if (to === "n1" && String(message[3]).includes('"grow"')) sent.push(from);
+    return send(from, to, lane, message);
+  };
+  assert.match(await ask(simulation, "n2", grow), /but n1 needs a newer Pawl\./);
+  await ask(simulation, "n2", { kind: "transfer", to: "n2" });
+  assert.match(await ask(simulation, "n3", grow), /but n1 needs a newer Pawl\./);
+  assert.deepEqual(sent, []);
+});
+
+test("H2c: a member that restarts with too little room stops, and goes on once it has enough", async () => {
+  const simulation = await begun();
+  await ask(simulation, "n1", grow);
+  const n2 = nodeOf(simulation, "n2");
+  const ends: Error[] = [];
+  simulation.mayEnd = (error) => ends.push(error) > 0;
+  simulation.crash(n2, 100);
+  n2.jobRoom = TOO_LITTLE;
+  await pass(simulation, 2_000);
+  assert.throws(() => assert.fail(ends[0]), stops);
+  n2.jobRoom = ROOM_MIN;
+  await pass(simulation, 5_000);
+  assert.deepEqual(limitsOf(simulation), [ROOM_MIN, ROOM_MIN, ROOM_MIN]);
+});
+
+test("H2c: a node that joins with too little room gets no vote until it has enough", async () => {
+  const simulation = await begun();
+  await ask(simulation, "n1", grow);
+  const ends: Error[] = [];
+  simulation.mayEnd = (error) => ends.push(error) > 0;
+  const n4 = await join(simulation, TOO_LITTLE, "voter");
+  // While it loads, it already acknowledges entries: it looks caught up before it learns the limit.
+  n4.disk.loadMs = 3_000;
+  simulation.crash(n4, 10);
+  await pass(simulation, 8_000);
+  assert.throws(() => assert.fail(ends[0]), stops);
+  assert.deepEqual(simulation.members.voters, ["n1", "n2", "n3"]);
+  n4.jobRoom = ROOM_MIN;
+  n4.disk.loadMs = 0;
+  await pass(simulation, 10_000);
+  assert.deepEqual([simulation.members.voters.at(-1), limitsOf(simulation).at(-1)], ["n4", ROOM_MIN]);
+});
+
+test("H2c: amid crashes and snapshots, a cluster fills up, grows, and holds more jobs than it started with", async () => {
+  for (let seed = 1; seed <= 3; seed++) {
+    const simulation = new Simulation({ seed, nodes: 3, faults: ["crash", "crash in a snapshot"] });
+    const { world, nodes, judge } = simulation;
+    simulation.callers.stop();
+    await simulation.begin();
+    const { state } = judge.reference;
+    for (let step = 0; step < 400 && state.jobs.pool.count < ROOM_MIN; step++) {
+      const create = { kind: "create", jobId: `later-${step}`, spec: spec(at(world.wallMs + HOUR)) } as const;
+      const isFull = state.jobs.pool.count === state.jobsMax && world.chance(0.3);
+      await simulation.askedAt(world.pick(nodes), 100, isFull ? grow : create);
+    }
+    assert.equal(state.jobs.pool.count, ROOM_MIN, `seed ${seed}`);
+    await settle(simulation, []);
+    assert.deepEqual(limitsOf(simulation), [ROOM_MIN, ROOM_MIN, ROOM_MIN], `seed ${seed}`);
+  }
+});
