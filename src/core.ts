@@ -29,11 +29,12 @@ import { expectDetachedBuffers } from "./threads/v8settings.ts";
 /** What this build reads; told to the other nodes, so that nothing newer is written before all can read it. */
 const capabilities = { stateVersion: maxStateVersion, entryKinds };
 
-function identityOf({ cluster, node, incarnation, version, joining, place, isNew }: CoreOptions): LinkIdentity {
+function identityOf({ cluster, node, incarnation, version, joining, place, isNew, jobRoom }: CoreOptions): LinkIdentity {
   const digits = (): string => Math.floor(realSystem.random() * 2 ** 32).toString(16).padStart(8, "0");
   const birth = digits() + digits();
   const membership = joining ? noMembership : 0;
-  return { cluster, clusterId: "", node, incarnation, birth, version, capabilities, membership, place, isNew };
+  const own = { ...capabilities, jobRoom };
+  return { cluster, clusterId: "", node, incarnation, birth, version, capabilities: own, membership, place, isNew };
 }
 
 /** None while its file cannot be read. */

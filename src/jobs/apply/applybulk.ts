@@ -80,10 +80,10 @@ class Maker {
       quotaProblem(state, bulk.classes[bulk.class(i)] as string) ??
       this.roomForTexts(i) ??
       calendarProblem(state, bulk.scheduleText(i), bulk.isPaused(i) || dueMs !== 0) ??
-      (when && tieProblem(state, bulk.jobId(i), when, this.find, this.ahead));
+      (when && tieProblem(state, bulk.jobId(i), when, this.find, this.ahead)) ??
+      tableIsFull(state);
     if (problem) return problem;
     const job = jobs.pool.take();
-    if (job === 0) return tableIsFull(state);
     if (jobId !== "") forgetEnded(state, jobId);
     const schedule = when === undefined ? bulk.schedule(i) : 0;
     fillRow(state, job, {

@@ -1,6 +1,7 @@
 // Owns: the row of a new job, whether the job comes alone (applychanges.ts) or in a batch (applybulk.ts): why there can be none, and what
 // it holds. Its definition is stored by whoever makes it.
 
+import { limits } from "../../limits.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -48,9 +49,11 @@ export function quotaProblem({ groups }: State, classText: string): Reply | unde
   return jobs < most ? undefined : refused("capacity", `${namespace} has as many jobs as it may have, ${most}; delete some`);
 }
 
-/** Why there is no number for one more job. */
-export function tableIsFull({ capacity }: State): Reply {
-  return refused("capacity", `all ${capacity.jobsMax} jobs are in use; delete some or start a larger cluster`);
+/** Why there is no number for one more job. The cluster's limit counts, not this node's room (capacity.ts, G1). */
+export function tableIsFull({ jobs, jobsMax }: State): Reply | undefined {
+  if (jobs.pool.count < jobsMax) return undefined;
+  const more = jobsMax < limits.jobsGrownMax ? "raise the limit with `pawl cluster grow`" : "start another cluster";
+  return refused("capacity", `all ${jobsMax} jobs are in use; delete some, or ${more}`);
 }
 
 /** Fills and arms the row of a number that was just taken. */
