@@ -355,7 +355,7 @@ export class Replica {
     this.leadership = new Leadership(this.state, system, this.clock, this.proposals, wheel, term, {
       send: (to, message, gate) => (gate === undefined ? this.toWorker(to, message) : this.workers.add(gate, to, message)),
       refuse: (worker, message, gate) => this.workers.add(gate, worker, message),
-      steward: new Steward(this.raft, this.proposals, this.clock, { alarm, placeOf, nodes: this.state.nodes }, system.monotonicMs()),
+      steward: new Steward(this.raft, this.proposals, this.clock, { alarm, placeOf, housekeeping }, system.monotonicMs()),
       housekeeping, timings, counts: this.workers.counts,
       alarm,
       failed: (error) => void (this.stopped || this.fail(error)),

@@ -20,7 +20,7 @@ export const lanes = ["control", "bulk", "snapshot"] as const;
 export type Lane = (typeof lanes)[number];
 
 /** What a node can read, for deciding when a newer form may be written: the highest form of the state and the highest kind of entry. */
-export type Capabilities = { readonly stateVersion: number; readonly entryKinds: number };
+export type Capabilities = { readonly stateVersion: number; readonly entryKinds: number; readonly jobRoom?: number | undefined };
 
 export type LinkIdentity = {
   /** Name of the cluster, from the configuration. */
@@ -158,6 +158,7 @@ export function identityHeaders(identity: LinkIdentity): Record<string, string> 
     "pawl-version": identity.version,
     "pawl-state-version": String(identity.capabilities.stateVersion),
     "pawl-entry-kinds": String(identity.capabilities.entryKinds),
+    ...(identity.capabilities.jobRoom !== undefined && { "pawl-job-room": String(identity.capabilities.jobRoom) }),
     "pawl-membership": String(identity.membership),
     ...(identity.isNew && { "pawl-new": "1" }),
     ...(place === undefined ? {} : { "pawl-address": formatAddress(place.address), "pawl-api": place.api }),
@@ -185,7 +186,10 @@ export function readIdentity(headers: IncomingHttpHeaders): LinkIdentity | undef
   const membership = headers["pawl-membership"] === String(noMembership) ? noMembership : whole(headers["pawl-membership"]);
   if (incarnation === undefined || stateVersion === undefined || entryKinds === undefined || membership === undefined) return undefined;
   const place = readPlace(headers);
-  const told = { cluster, clusterId, node, incarnation, birth, version, capabilities: { stateVersion, entryKinds }, membership };
+  // An older Pawl doesn't say how many jobs it has room for.
+  const jobRoom = whole(headers["pawl-job-room"]);
+  const capabilities = { stateVersion, entryKinds, ...(jobRoom !== undefined && { jobRoom }) };
+  const told = { cluster, clusterId, node, incarnation, birth, version, capabilities, membership };
   return { ...told, ...(place && { place }), ...(headers["pawl-new"] === "1" && { isNew: true }) };
 }
 

@@ -33,6 +33,8 @@ import { Process } from "./world.ts";
 import type { World } from "./world.ts";
 
 export const capacity = { jobsMax: 60, liveMax: 90 } as const;
+/** Every node has room for at least this many jobs, and no two neighbours for the same: apply must not depend on it (H2c). */
+export const ROOM_MIN = 80;
 export const SLOTS = 2;
 /** What each node has for jobs that say what they need. */
 export const OFFER = { cpuMilli: 1_000, memoryMib: 1_000 } as const;
@@ -108,6 +110,8 @@ export class SimNode {
   /** Operations of the disk before the power goes in the next life. */
   fuseAtStart = Number.POSITIVE_INFINITY;
   retentionDays = RETENTION_DAYS;
+  /** From the next start on. */
+  jobRoom: number;
   /** What its build understands, from the next start on. */
   versions: Versions = ownVersions;
   /** Its data was damaged; an open must find it, that of the log before it votes, or what serves it may; found so, it stays down. */
@@ -152,6 +156,7 @@ export class SimNode {
 
   constructor(id: string, founders: readonly string[], world: World, network: Network, face: FaceWeather, hooks: NodeHooks) {
     this.id = id;
+    this.jobRoom = ROOM_MIN + 5 * (id.charCodeAt(id.length - 1) % 3);
     this.founders = founders;
     this.world = world;
     this.network = network;
@@ -244,7 +249,7 @@ export class SimNode {
       joining: this.joins,
       system,
       disk,
-      capacity,
+      capacity: { ...capacity, jobRoom: this.jobRoom },
       transport: {
         send: (to, lane, message) => {
           if (!process.alive) return false;

@@ -7,18 +7,20 @@ import type { HistoryRow } from "../../src/jobs/history.ts";
 import { State, timerMemory } from "../../src/jobs/state.ts";
 import type { Entry } from "../../src/raft/types.ts";
 import { MemoryRows } from "../../src/testing/memory.ts";
-import { capacity } from "./node.ts";
+import { capacity, ROOM_MIN } from "./node.ts";
+import { demand } from "./oracle.ts";
 
 /** States are compared at every so many entries. */
 const COMPARE_EVERY = 4;
 const DAY_MS = 86_400_000;
 const nothing = new Uint8Array(0);
-const jobRows = Uint32Array.from({ length: capacity.jobsMax }, (_, i) => i + 1);
+const jobRows = Uint32Array.from({ length: ROOM_MIN }, (_, i) => i + 1);
 const liveRows = Uint32Array.from({ length: capacity.liveMax }, (_, i) => i + 1);
 
 /** Every row of both tables, and all counters, in one number. */
 export function digest(state: State): number {
-  return checksum(state.encodeScalars(), checksum(state.jobs.rows.copyRows(jobRows), checksum(state.live.rows.copyRows(liveRows))));
+  const jobs = state.jobs.rows.copyRows(jobRows.subarray(0, state.jobsMax));
+  return checksum(state.encodeScalars(), checksum(jobs, checksum(state.live.rows.copyRows(liveRows))));
 }
 
 export class Reference {
@@ -30,7 +32,8 @@ export class Reference {
 
   constructor() {
     const timers = { arm: () => undefined, disarm: () => undefined, turnBack: () => undefined };
-    this.state = new State(capacity, timerMemory(capacity), timers, new MemoryRows());
+    const roomy = { ...capacity, jobRoom: ROOM_MIN };
+    this.state = new State(roomy, timerMemory(roomy), timers, new MemoryRows());
     this.state.historySink = {
       append: (row) => {
         this.records.push({ ...row });
@@ -42,7 +45,11 @@ export class Reference {
 
   apply(entry: Entry): void {
     this.records = [];
+    const before = this.state.jobsMax;
     applyEntry(this.state, entry.index, entry.kind === "command" ? entry.data : nothing);
+    const { jobsMax, jobs } = this.state;
+    demand(jobsMax >= before, "H2c", `the limit of jobs fell from ${before} to ${jobsMax}`);
+    demand(jobs.pool.end - 1 <= jobsMax, "H2c", `job number ${jobs.pool.end - 1} is beyond the limit of ${jobsMax}`);
     if (entry.index % COMPARE_EVERY === 0) this.digests[entry.index] = digest(this.state);
   }
 

@@ -4,6 +4,7 @@
 import { messageOf, PawlError } from "../../src/base/errors.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Change } from "../../src/jobs/views.ts";
+import { GROW_VERSION } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import { entryKinds } from "../../src/raft/wire.ts";
 import { Callers } from "./callers.ts";
@@ -94,6 +95,8 @@ export class Simulation implements Field {
   readonly face: FaceWeather = { failRate: 0.15, slowRate: 0.1, slowMs: 6000, hangMs: 100 };
   readonly counts = new Map<string, number>();
   storming = true;
+  /** Whether a play expects a node to end with this error. */
+  mayEnd: (error: Error) => boolean = () => false;
   readonly stormMs: number;
   readonly isEdge: boolean;
   private readonly faults: readonly Fault[];
@@ -143,7 +146,8 @@ export class Simulation implements Field {
     return new SimNode(id, ids, this.world, this.network, this.face, {
       capabilitiesOf: (id) => {
         const node = this.nodes.find((each) => each.id === id && each.up);
-        return node && { stateVersion: node.versions.max, entryKinds };
+        const jobRoom = node !== undefined && node.versions.max >= GROW_VERSION ? node.jobRoom : undefined;
+        return node && { stateVersion: node.versions.max, entryKinds, jobRoom };
       },
       started: (seen) => this.started(seen),
       saved: (...saved) => this.guard(() => this.judge.checkpoints.acknowledged(...saved)),
@@ -276,7 +280,7 @@ export class Simulation implements Field {
     const isPower = node.isPowerless(error);
     const isDisk = error instanceof PawlError && error.code === "io";
     const isDamage = error instanceof PawlError && error.code === "quarantined" && node.damaged;
-    if (!isPower && !isDisk && !isDamage) this.failure ??= error;
+    if (!isPower && !isDisk && !isDamage && !this.mayEnd(error)) this.failure ??= error;
     this.note(isPower ? "power gone at an operation" : isDamage ? "damage found" : "ended by its disk", node);
     if (isDamage) node.lost = true;
     this.crash(node);
