@@ -15,7 +15,7 @@ import { benchLoop } from "./loop.ts";
 import { benchOperations } from "./operations.ts";
 import { benchRecovery } from "./recovery.ts";
 import { benchRestart } from "./restart.ts";
-import { benchScale } from "./scale.ts";
+import { benchGrown, benchScale } from "./scale.ts";
 import { benchSchedule } from "./schedule.ts";
 import { benchStart } from "./start.ts";
 import { benchSubmit } from "./submit.ts";
@@ -51,6 +51,7 @@ export const benches: readonly Bench[] = [
   { name: "loop", about: "delays of the core threads", run: benchLoop },
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },
   { name: "restart", about: "a start with ten million schedules, part by part", run: benchRestart },
+  { name: "grown", about: "fifty million schedules on one node", run: benchGrown },
   { name: "commits", about: "commands of three cores alone, without the HTTP API", run: benchCommits },
   { name: "start", about: "a node's start and its idle memory", run: benchStart },
   { name: "edge", about: "100,000 schedules in 256 MiB and half a core", run: benchEdge },
