@@ -26,6 +26,7 @@ const tasks = {
   docs: () => [node, [join(root, "test", "docs", "main.ts"), ...rest]],
   pictures: () => [node, [join(root, "test", "dashboard", "pictures.ts")]],
   bench: () => [node, [join(root, "bench", "main.ts"), ...rest]],
+  capacity: () => [node, [join(root, "bench", "capacity.ts"), ...rest]],
   "bench:docs": () => [node, [join(root, "bench", "docs.ts")]],
   "bench:peers": () => [node, [join(root, "bench", "peers", "main.ts"), ...rest]],
 };

@@ -11,6 +11,7 @@ const run = join(import.meta.dirname, "..", "..", "bin", "run.mjs");
 const cases: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["bench", ["nonsense"], /^there is no "nonsense"; there are scale, sustained, .*\n$/],
   ["bench:peers", ["nonsense"], /^there is no work and no side called "nonsense" here; there are "ready", .*\n$/],
+  ["capacity", ["--jobs", "many"], /^--jobs: expected a number like 5000, 200k or 2.5M, got many\n$/],
   ["bench:docs", ["nonsense"], /^bench:docs takes no arguments\n$/],
   ["test:all", ["nonsense"], /^test:all takes no arguments\n$/],
   ["sim", ["--nonsense"], /^there is no --nonsense; there are --seed-start, --seeds, .*\n$/],

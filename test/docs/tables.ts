@@ -2,6 +2,7 @@
 //   npm run docs      writes them; the test of the manual fails where they are not as they must be
 // (T1) Nothing between the comments is written by hand; everything around them is.
 
+import { exampleTable } from "../../bench/capacity.ts";
 import { problems } from "../../src/api/problem.ts";
 import type { ErrorCode } from "../../src/base/errors.ts";
 import { exitCodeMeanings } from "../../src/cli/exitcodes.ts";
@@ -85,6 +86,10 @@ const tables: Readonly<Record<string, () => string>> = {
   limits: () => {
     const rows = bounds.map(({ what, limit, beyond }) => [what, valueOf(limit), typeof beyond === "string" ? code(beyond) : beyond.text]);
     return table(["", "at most", "beyond it"], rows);
+  },
+  capacity: () => {
+    const { head, rows } = exampleTable();
+    return table(head, rows);
   },
   "exit codes": () => table(["exit code", ""], exitCodeMeanings),
   "error codes": () => {

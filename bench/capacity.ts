@@ -1,0 +1,198 @@
+// Owns: `npm run capacity`, and the table in docs/capacity.md: what a workload needs, computed from the records in docs/benchmarks/.
+//   node bin/run.mjs capacity --jobs n [--runs-per-day n] [--one-shots-per-day n] [--peak n] [--payload-bytes n] [--retention-days n]
+// (C1) Measured figures are read from the records, so the answers follow when a benchmark is recorded again.
+
+import { limits } from "../src/limits.ts";
+import { nameOf } from "./figure.ts";
+import { readRecord } from "./record.ts";
+import type { BenchRecord } from "./record.ts";
+import { refuse, taskArguments } from "./taskarguments.ts";
+
+const DAY_SECONDS = 86_400;
+const MIB = 2 ** 20;
+const MILLION = 1e6;
+const NODES = 3;
+/** A stored definition besides its payload: id, schedule and framing. Assumed not to compress. */
+const DEFINITION_BYTES = 100;
+
+export type Workload = {
+  /** That exist at the same time. */
+  readonly jobs: number;
+  /** Of recurring jobs. */
+  readonly runsPerDay: number;
+  readonly oneShotsPerDay: number;
+  /** One-shots that are due in the same second. */
+  readonly peak: number;
+  readonly payloadBytes: number;
+  readonly retentionDays: number;
+};
+
+/** All but `clusters` are of one node. */
+export type Needs = {
+  readonly clusters: number;
+  readonly memoryMib: number;
+  readonly diskMib: number;
+  readonly latenessMs: number;
+  /** Until the peak is through; 0 without one. */
+  readonly peakSeconds: number;
+  readonly restartSeconds: number;
+};
+
+type Records = (bench: string) => BenchRecord | undefined;
+type Read = (bench: string, figure: string) => number;
+type Point = readonly [x: number, y: number];
+
+export function needsOf(workload: Workload, records: Records = readRecord): Needs {
+  const read = readerOf(records);
+  const drained = read("burst", "drained");
+  const load = (workload.runsPerDay / read("peak", "due") + workload.oneShotsPerDay / drained) / DAY_SECONDS;
+  const clusters = Math.ceil(Math.max(workload.jobs / limits.jobsGrownMax, load));
+  const { jobs, runsPerDay, oneShotsPerDay, peak } = workload;
+  const share = {
+    ...workload, jobs: jobs / clusters, runsPerDay: runsPerDay / clusters, oneShotsPerDay: oneShotsPerDay / clusters, peak: peak / clusters,
+  };
+  const ready = "the node is killed: ready again, able to lead";
+  const large = ["scale-1", "grown"].map((bench): Point => [read(bench, "schedules"), read(bench, ready)]);
+  const million = read("recovery", "a killed follower is ready again, with 1,000,000 schedules");
+  const restarts: Point[] = [[0, read("start", "to ready, able to lead")], [MILLION, million], ...large];
+  return {
+    clusters,
+    memoryMib: memoryOf(share, read),
+    diskMib: diskOf(share, read),
+    latenessMs: latenessOf(share, read),
+    peakSeconds: share.peak / drained,
+    restartSeconds: along(restarts, share.jobs) / 1000,
+  };
+}
+
+function readerOf(records: Records): Read {
+  return (bench, figure) => {
+    const found = records(bench)?.figures.find((each) => nameOf(each) === figure);
+    if (found === undefined) throw new Error(`docs/benchmarks/${bench}.json has no figure "${figure}"`);
+    return found.value;
+  };
+}
+
+/** At ten million jobs and beyond. `grown` has simpler jobs than `scale`, so only its slope is used. */
+function largeMemory(read: Read): Point[] {
+  const firing = "while firing: RssAnon and RssShmem of a node";
+  const before = read("grown", "schedules before growing");
+  const moreJobs = read("grown", "schedules") - before;
+  const moreMib = read("grown", firing) - (before / MILLION) * read("grown", "before growing: memory for a million");
+  const [jobs, mib] = [read("scale-1", "schedules"), read("scale-1", firing)];
+  return [[jobs, mib], [jobs + moreJobs, mib + moreMib]];
+}
+
+/** Straight lines between measured points; the last one continues beyond them. */
+function along(points: readonly Point[], x: number): number {
+  const above = points.findIndex(([each], at) => at > 0 && each >= x);
+  const to = above < 0 ? points.length - 1 : above;
+  const [[x0, y0], [x1, y1]] = points.slice(to - 1, to + 1) as [Point, Point];
+  return y0 + ((y1 - y0) * (x - x0)) / (x1 - x0);
+}
+
+function perSecond({ runsPerDay, oneShotsPerDay }: Workload): number {
+  return (runsPerDay + oneShotsPerDay) / DAY_SECONDS;
+}
+
+/** What the jobs take at rest, plus what the busiest moment adds. */
+function memoryOf(workload: Workload, read: Read): number {
+  const idle = read("start", "one of three: memory of its own");
+  const million = read("start", "a million schedules: memory beyond that of an empty node: half a minute after they were submitted");
+  const atRest: Point[] = [[0, idle], [MILLION, idle + million], ...largeMemory(read)];
+  const highest = "memory of a node, RssAnon and RssShmem, highest";
+  const burstJobs = read("burst", "jobs due in one second");
+  const ofPeak = Math.min(1, workload.peak / burstJobs) * (read("burst", highest) - along(atRest, burstJobs));
+  const ofRate = Math.min(1, perSecond(workload) / read("sustained", "due")) * (read("sustained", highest) - idle);
+  return along(atRest, workload.jobs) + Math.max(ofPeak, ofRate);
+}
+
+/** The log, the jobs, the history of their runs, and what is kept of one-shots that have ended. */
+function diskOf({ jobs, runsPerDay, oneShotsPerDay, payloadBytes, retentionDays }: Workload, read: Read): number {
+  const log = read("sustained", "minute 1: disk of a node");
+  const ofJobs = jobs * (read("grown", "in the end: disk for a million") / MILLION + (DEFINITION_BYTES + payloadBytes) / MIB);
+  const ofRun = read("history", "at rest") / MIB;
+  const ofEnded = read("ended", "quarter 4: disk") / read("ended", "quarter 4: ended jobs that are kept");
+  return log + ofJobs + retentionDays * (runsPerDay * ofRun + oneShotsPerDay * ofEnded);
+}
+
+/** The worst of the benchmarks that the workload reaches into, by rate and by size. */
+function latenessOf(workload: Workload, read: Read): number {
+  const rate = perSecond(workload);
+  const firing = "lateness p95 while firing";
+  return Math.max(
+    read("quiet", "lateness p95"),
+    rate > read("quiet", "due") ? read("sustained", "lateness p95") : 0,
+    rate > read("sustained", "due") ? read("peak", "lateness p95") : 0,
+    workload.jobs > MILLION ? read("scale-3", firing) : 0,
+    workload.jobs > read("scale-3", "schedules") ? read("grown", firing) : 0,
+  );
+}
+
+/** Rounded up to two digits. */
+function roughly(value: number): string {
+  const step = 10 ** (Math.floor(Math.log10(value)) - 1);
+  return (Math.ceil(value / step - 1e-9) * step).toLocaleString("en", { maximumSignificantDigits: 2 });
+}
+
+function sizeText(mib: number): string {
+  return mib < 1_000 ? `${roughly(mib)} MiB` : `${roughly(mib / 1_024)} GiB`;
+}
+
+const columns: readonly (readonly [head: string, cell: (needs: Needs) => string])[] = [
+  ["machines", ({ clusters }) => (clusters === 1 ? String(NODES) : `${clusters * NODES}, in ${clusters} clusters`)],
+  ["memory per node", ({ memoryMib }) => sizeText(memoryMib)],
+  ["disk per node", ({ diskMib }) => sizeText(diskMib)],
+  ["lateness p95", ({ latenessMs }) => `${roughly(latenessMs)} ms`],
+  ["peak is done after", ({ peakSeconds }) => (peakSeconds === 0 ? "no peak" : `${roughly(Math.max(1, peakSeconds))} s`)],
+  ["restart of a node", ({ restartSeconds }) => `${roughly(restartSeconds)} s`],
+];
+
+const none = { runsPerDay: 0, oneShotsPerDay: 0, peak: 0, payloadBytes: 300, retentionDays: limits.historyRetentionDefaultDays };
+const examples: readonly (readonly [string, Workload])[] = [
+  ["10,000 jobs, each every minute", { ...none, jobs: 10_000, runsPerDay: 10_000 * 1_440 }],
+  ["1 million jobs, each every hour", { ...none, jobs: MILLION, runsPerDay: MILLION * 24 }],
+  ["50 million jobs, each once a day", { ...none, jobs: 50 * MILLION, runsPerDay: 50 * MILLION }],
+  ["1 million one-shots, all at nine each day", { ...none, jobs: MILLION, oneShotsPerDay: MILLION, peak: MILLION }],
+];
+
+/** The table of docs/capacity.md. */
+export function exampleTable(): { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] } {
+  const rows = examples.map(([name, workload]) => {
+    const needs = needsOf(workload);
+    return [name, ...columns.map(([, cell]) => cell(needs))];
+  });
+  return { head: ["workload", ...columns.map(([head]) => head)], rows };
+}
+
+/** "200k", "2.5M", "1_000"; undefined if the option wasn't given. */
+function countOf(option: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const [, digits, unit = ""] = /^(\d+(?:\.\d+)?)([km]?)$/.exec(text.replaceAll("_", "").toLowerCase()) ?? [];
+  if (digits === undefined) return refuse(`--${option}: expected a number like 5000, 200k or 2.5M, got ${text}`);
+  return Number(digits) * (unit === "m" ? MILLION : unit === "k" ? 1_000 : 1);
+}
+
+function askedWorkload(): Workload {
+  const text = { type: "string" } as const;
+  const { values } = taskArguments({
+    jobs: text, "runs-per-day": text, "one-shots-per-day": text, peak: text, "payload-bytes": text, "retention-days": text,
+  }, []);
+  const count = (option: keyof typeof values): number | undefined => countOf(option, values[option]);
+  const peak = count("peak") ?? 0;
+  const jobs = Math.max(count("jobs") ?? 0, peak);
+  if (jobs === 0) refuse("say how many jobs you have, like --jobs 2M");
+  return {
+    jobs,
+    peak,
+    runsPerDay: count("runs-per-day") ?? jobs - peak,
+    oneShotsPerDay: count("one-shots-per-day") ?? peak,
+    payloadBytes: count("payload-bytes") ?? none.payloadBytes,
+    retentionDays: count("retention-days") ?? none.retentionDays,
+  };
+}
+
+if (import.meta.main) {
+  const needs = needsOf(askedWorkload());
+  for (const [head, cell] of columns) process.stdout.write(`${head.padEnd(20)}${cell(needs)}\n`);
+}

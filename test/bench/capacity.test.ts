@@ -1,0 +1,34 @@
+// Owns: that the estimates of `npm run capacity` follow the records. test/tidy.test.ts holds the table in docs/capacity.md to them.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { needsOf } from "../../bench/capacity.ts";
+import { nameOf } from "../../bench/figure.ts";
+import { readRecord } from "../../bench/record.ts";
+import type { BenchRecord } from "../../bench/record.ts";
+
+const idle = { jobs: 1, runsPerDay: 0, oneShotsPerDay: 0, peak: 0, payloadBytes: 0, retentionDays: 30 };
+
+test("at a size that was measured, the estimate is the measurement", () => {
+  const measured = readRecord("scale-1")?.figures.find((each) => nameOf(each) === "while firing: RssAnon and RssShmem of a node");
+  assert.equal(Math.round(needsOf({ ...idle, jobs: 10_000_000 }).memoryMib), measured?.value);
+});
+
+test("a peak follows the record of the burst", () => {
+  const draining = (value: number) => (bench: string): BenchRecord | undefined => {
+    const record = readRecord(bench);
+    return record && { ...record, figures: record.figures.map((each) => (each.figure === "drained" ? { ...each, value } : each)) };
+  };
+  const seconds = [20_000, 60_000].map((rate) => needsOf({ ...idle, jobs: 600_000, peak: 600_000 }, draining(rate)).peakSeconds);
+  assert.deepEqual(seconds, [30, 10]);
+});
+
+test("what one cluster can't hold or run is split over several", () => {
+  const large = needsOf({ ...idle, jobs: 150_000_000 });
+  assert.deepEqual(large, { ...needsOf({ ...idle, jobs: 75_000_000 }), clusters: 2 });
+  assert.equal(needsOf({ ...idle, runsPerDay: 250_000 * 86_400 }).clusters, 3);
+});
+
+test("a figure that is missing from a record is named", () => {
+  assert.throws(() => needsOf(idle, () => undefined), /docs\/benchmarks\/burst\.json has no figure "drained"/);
+});
