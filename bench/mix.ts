@@ -31,10 +31,10 @@ function payloadOf(which: number): string {
 
 /**
  * What is loaded: `mix` for the figures with many schedules, `ticks` for those of executions, `burst` for what is due at once, `absent`
- * for what no node can take. The others are like a burst: `instant` all in the same millisecond, `daily` recurring, `handler` and `http`
- * with a payload, `tenant` in a namespace of their own.
+ * for what no node can take, `bare` for daily schedules that are as quick to load as can be. The others are like a burst: `instant` all in
+ * the same millisecond, `daily` recurring, `handler` and `http` with a payload, `tenant` in a namespace of their own.
  */
-export type Kind = "mix" | "ticks" | "burst" | "instant" | "daily" | "handler" | "http" | "tenant" | "distant" | "absent";
+export type Kind = "mix" | "bare" | "ticks" | "burst" | "instant" | "daily" | "handler" | "http" | "tenant" | "distant" | "absent";
 
 type Line = {
   /** The n-th job up to `tail`. `atMs` is the time of the run; of a burst, the second in which all are due. */
@@ -42,6 +42,9 @@ type Line = {
   /** Jobs get them in turn. */
   readonly tails: readonly string[];
 };
+
+/** From the end of an id to the end of a daily schedule, for each minute of the day. */
+const minuteTexts = Array.from({ length: 1_440 }, (_, at) => `","schedule":{"cron":"${at % 60} ${Math.floor(at / 60)} * * *"}`);
 
 const line: Readonly<Record<Kind, Line>> = {
   mix: {
@@ -66,6 +69,10 @@ const line: Readonly<Record<Kind, Line>> = {
   tenant: {
     head: (at, atMs) => `{"job_id":"tenant-${at}","namespace":"tenant","schedule_time":"${burstDue(at, atMs)}"`,
     tails: [',"job_type":"noop"}\n'],
+  },
+  bare: {
+    head: (at) => `{"job_id":"job-${at}${minuteTexts[(at >>> 10) % minuteTexts.length]}`,
+    tails: [`,"job_type":"${WORK}"}\n`],
   },
   absent: {
     head: (at, atMs) => `{"job_id":"absent-${at}","schedule_time":"${instant(atMs)}","placement":{"tags":["absent"]}`,
