@@ -59,6 +59,8 @@ export async function openLog(disk: Disk, sizes: LogSizes = limits): Promise<Raf
 }
 
 export class RaftLog implements LogReader {
+  /** The rest of the write that `entries` stopped in. */
+  private unread: { readonly write: number; readonly entries: readonly Entry[] } | undefined;
   private readonly segments: LogSegments;
   private writes = new Steps();
   private terms = new Steps();
@@ -129,15 +131,27 @@ export class RaftLog implements LogReader {
     let bytes = 0;
     while (from <= to) {
       const end = Math.min(to + 1, this.writes.endAt(from));
-      const part = this.readWrite(this.writes.at(from) as number, from, end);
-      for (const entry of part) {
+      const write = this.writes.at(from) as number;
+      const part = this.takeUnread(write, from, end) ?? this.readWrite(write, from, end);
+      for (const [at, entry] of part.entries()) {
         bytes += entry.data.length;
-        if (out.length > 0 && bytes > maxBytes) return out;
+        if (out.length > 0 && bytes > maxBytes) {
+          this.unread = { write, entries: part.slice(at) };
+          return out;
+        }
         out.push(entry);
       }
       from = end;
     }
     return out;
+  }
+
+  /** A large write is handed out in many small parts, and is read and checked once for all of them. */
+  private takeUnread(write: number, from: number, end: number): Entry[] | undefined {
+    const { unread } = this;
+    this.unread = undefined;
+    const fits = unread?.write === write && unread.entries[0]?.index === from && unread.entries.length >= end - from;
+    return fits ? unread.entries.slice(0, end - from) : undefined;
   }
 
   position(): LogPosition {

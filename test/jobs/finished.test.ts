@@ -102,7 +102,7 @@ test("H2e: whenever finished jobs are archived, callers are told the same, in a 
   await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
     const capacity = { jobsMax: 48, liveMax: 10 };
     let [machine, model] = [begun(capacity), begun(capacity)];
-    const steady = begun(capacity);
+    const steady = begun({ ...capacity, jobRoom: 100 });
     for (const each of [{ kind: "batch", from: 0, count: 40 } as const, ...steps]) {
       if (each.kind === "restart") [machine, model] = [restarted(machine), restarted(model)];
       else {
@@ -111,7 +111,7 @@ test("H2e: whenever finished jobs are archived, callers are told the same, in a 
       }
     }
     finished += machine.state.jobs.pool.parkedCount;
-    assert.deepEqual(machine.image(), steady.image(), "a restart changes nothing");
+    assert.deepEqual(machine.state.hash(), steady.state.hash(), "neither a restart nor more room changes the state");
     assert.deepEqual(await seenIn(machine), await seenIn(model));
     for (const each of [machine, model]) each.entry([{ kind: "archive", most: capacity.jobsMax }]);
     assert.deepEqual(await seenIn(machine), await seenIn(model));

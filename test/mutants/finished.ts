@@ -22,10 +22,10 @@ export const finished: readonly Mutant[] = [
     find: "  archiveIfFinished(state, jobId);\n  state.cold.put(",
     put: "  state.cold.put(",
   }),
-  mutant("H2c", "finished jobs take the room of new ones", jobsFinished, {
+  mutant("H2c", "finished jobs make room by what this node has reserved", jobsFinished, {
     file: endedRows,
-    find: "count - state.jobs.pool.room",
-    put: "0 * count",
+    find: "+ count - state.jobsMax",
+    put: "+ count - pool.capacity",
   }),
   mutant("H2b", "a record gets whatever name the result has for a finished job", jobsFinished, {
     file: "src/jobs/apply/executions.ts",

@@ -30,6 +30,16 @@ function contract(name: string, make: MakeBench): void {
       assert.throws(() => log.entries(1, 1, 100), /not in the log/);
     });
 
+    test("a write that is asked for in parts is read once, and not after its entries were replaced", async () => {
+      await write(log, logWrite(hard(1, "a"), range(1, 6, 1)));
+      const parts = [1, 2, 3].flatMap((index) => log.entries(index, 6, 1));
+      assert.deepEqual(parts, range(1, 3, 1));
+      const places = parts.map(({ data }) => data.buffer);
+      assert.equal(new Set(places).size, 1, "all are views into one value");
+      await write(log, logWrite(hard(2, "b"), range(4, 6, 2), 4));
+      assert.deepEqual(log.entries(4, 6, 1e6), range(4, 6, 2));
+    });
+
     test("entries, terms and hard state outlive the process", async () => {
       await write(log, logWrite(hard(1, "a"), range(1, 3, 1)));
       await write(log, logWrite(hard(2, "b", 3)));

@@ -44,9 +44,10 @@ export function archiveFinished(state: State, most: number): void {
   for (let left = Math.min(most, pool.parkedCount); left > 0; left--) archive(state, pool.firstParked());
 }
 
-/** Finished jobs never take the room of so many new ones. */
+/** Finished jobs never take the room of so many new ones. Only the cluster's limit counts: nodes may have more room than that. */
 export function makeRoom(state: State, count: number): void {
-  archiveFinished(state, count - state.jobs.pool.room);
+  const { pool } = state.jobs;
+  archiveFinished(state, pool.count + pool.parkedCount + count - state.jobsMax);
 }
 
 function archive(state: State, job: number): void {

@@ -45,11 +45,6 @@ export class NumberPool {
     return (this.used[word] as number) & ~(this.parked[word] as number);
   }
 
-  /** How many `take` can give. */
-  get room(): number {
-    return this.capacity - this.count - this.parkedCount;
-  }
-
   isParked(number: number): boolean {
     return ((this.parked[number >>> 5] as number) & (1 << (number & 31))) !== 0;
   }

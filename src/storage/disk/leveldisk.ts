@@ -181,8 +181,13 @@ class LevelKv implements Kv {
   private async reopen(): Promise<void> {
     await this.level.open().catch((error: unknown) => Promise.reject(openError(this.path, error)));
     await syncDirectory(this.path);
-    this.retired?.close();
+    await this.closeRetired();
+  }
+
+  private async closeRetired(): Promise<void> {
+    const { retired } = this;
     this.retired = undefined;
+    await retired?.close();
   }
 
   /** (L7) */
@@ -200,8 +205,7 @@ class LevelKv implements Kv {
     this.isClosing = true;
     await this.reclaimed;
     await this.inTurn(() => this.level.close());
-    this.retired?.close();
-    this.retired = undefined;
+    await this.closeRetired();
     this.closed();
   }
 

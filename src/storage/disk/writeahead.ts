@@ -3,8 +3,9 @@
 // describes the file. Its size must match what was written here to the byte, or it isn't used.
 // LevelDB's checksums aren't checked: every value of the log carries a seal of its own.
 
-import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { close, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import type { KvOp } from "../disk.ts";
 
 const BLOCK_BYTES = 32 * 1024;
@@ -72,8 +73,9 @@ export class WriteAheadReader {
     return value;
   }
 
-  close(): void {
-    closeSync(this.file);
+  /** Beside the loop: if the file is unlinked by now, this frees its blocks. */
+  close(): Promise<void> {
+    return promisify(close)(this.file);
   }
 
   private readSpanOf(key: string): Map<string, Buffer> {
