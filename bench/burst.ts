@@ -1,8 +1,7 @@
 // Owns: many one-shots that are due within one second, a third of them in each priority: how fast they drain, in which order they start,
 // and what memory and loops do meanwhile.
-// (B1) The order is that of the fencing tokens: each start has a higher one than any before it. The leader's time is not known outside, but
-//      it is not behind the latest due time of what it has started. What was due by then and has a higher priority, or the same and an
-//      earlier due time, was overtaken if it starts later.
+// (B1) The order is that of the fencing tokens: each start has a higher one than any before it. A start was overtaken if one of the same
+//      priority with a later due time came before it. Priorities share the starts (docs/decisions/0038).
 
 import { setTimeout as wait } from "node:timers/promises";
 import { load } from "./bulkload.ts";
@@ -23,7 +22,6 @@ const DRAINED_MAX_MS = 300_000;
 const LOOK_EVERY_MS = 100;
 const TENANT_JOBS = 100;
 const PAGE = 1000;
-const SECOND_MS = 1000;
 
 export async function benchBurst(scale: Scale, { jobs = 1_000_000 }: BenchOptions): Promise<Figure[]> {
   const count = scale === "full" ? jobs : 500;
@@ -141,7 +139,7 @@ async function reached(cluster: BenchCluster, leader: BenchNode, metric: string,
 }
 
 type Order = { readonly executions: number; readonly overtaken: number; readonly tenantLateMs: number };
-type Start = { readonly token: bigint; readonly dueMs: number; readonly rank: number };
+type Start = { readonly token: bigint; readonly dueMs: number; readonly priority: number };
 type Shown = { readonly job_id: string; readonly scheduled_at: string; readonly start_time: string; readonly fencing_token: string };
 
 /** Reads the whole history. */
@@ -162,23 +160,18 @@ async function orderOf(cluster: BenchCluster, node: BenchNode): Promise<Order> {
   return { executions: starts.length, overtaken: overtaken(starts), tenantLateMs };
 }
 
-/** Its rank is its place in the order of what is due at once: priority first, then due time. */
 function startOf({ job_id: id, scheduled_at: dueAt, fencing_token: token }: Shown): Start {
-  const dueMs = Date.parse(dueAt) % SECOND_MS;
   const priority = burstPriority(Number(id.slice(id.lastIndexOf("-") + 1)));
-  return { token: BigInt(token), dueMs, rank: priority * SECOND_MS + dueMs };
+  return { token: BigInt(token), dueMs: Date.parse(dueAt), priority };
 }
 
 /** How many of the starts, in the order of their tokens, were overtaken (B1). */
-export function overtaken(starts: readonly Pick<Start, "dueMs" | "rank">[]): number {
-  // By millisecond: the highest rank that was started since the leader's time was surely there.
-  const highest = new Int16Array(SECOND_MS).fill(-1);
-  let surelyMs = 0;
+export function overtaken(starts: readonly Omit<Start, "token">[]): number {
+  const latestMs = new Map<number, number>();
   let count = 0;
-  for (const { dueMs, rank } of starts) {
-    if ((highest[dueMs] as number) > rank) count++;
-    surelyMs = Math.max(surelyMs, dueMs);
-    for (let ms = 0; ms <= surelyMs; ms++) if ((highest[ms] as number) < rank) highest[ms] = rank;
+  for (const { dueMs, priority } of starts) {
+    if (dueMs < (latestMs.get(priority) ?? 0)) count++;
+    else latestMs.set(priority, dueMs);
   }
   return count;
 }

@@ -186,7 +186,7 @@ export const limits = {
   /** What the planned items of an entry may cost the leader to apply, and as much its results: they become fewer until it is so. */
   entryApplyMs: 3,
   /** In a long peak, so many times that. */
-  entryPeakTimes: 4,
+  entryPeakTimes: 3,
   /** Entries that are applied in one turn, one at least. */
   applySliceMs: 5,
   entryPaceMinMs: 2,
@@ -228,6 +228,8 @@ export const limits = {
 
   // Wheel.
   wheelMovesPerTurnMax: 12_288,
+  /** A leader that is behind moves so many times as much: a small queue's jobs get no turn until it has come to them. */
+  wheelLeaderSteps: 4,
 
   // Storage.
   checkpointMaxBytes: 8 * MIB,

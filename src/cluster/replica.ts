@@ -411,7 +411,9 @@ export class Replica {
   private advanceWheel(): void {
     const { wheel } = this.parts;
     const toMs = this.leadership ? this.leaderTime() : this.state.clockMs;
-    if (toMs > 0 && wheel.advance(toMs)) this.wake();
+    let isBehind = toMs > 0;
+    for (let left = this.leadership ? limits.wheelLeaderSteps : 1; isBehind && left > 0; left--) isBehind = wheel.advance(toMs);
+    if (isBehind) this.wake();
   }
 
   private leaderTime(): number {

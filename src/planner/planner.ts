@@ -51,6 +51,9 @@ export type { Planned };
 const SCANS_PER_PLAN = 16_384;
 /** So many due items join their lines in one plan, and twice what it may propose. */
 const READS_PER_PLAN = 4_096;
+/** While there are more than that: a queue gets no turn before its jobs are read, and they may stand behind a million of another one. */
+const READS_BEHIND = 65_536;
+const READS_OF_FLOOD = 12_000;
 
 export class Planner {
   private readonly state: State;
@@ -72,6 +75,8 @@ export class Planner {
   private sinceMs = 0;
   /** Whether somebody found no free slot in the last plan. */
   private isOut = false;
+  /** Whether the last plan read so many that more may wait. */
+  private isBehind = false;
   private lookedAgainAtMs = Number.NEGATIVE_INFINITY;
   /** Whether also those are asked for who can become something without a slot, though there is none (P7). */
   private asksAll = false;
@@ -115,9 +120,11 @@ export class Planner {
     this.pools.begin(rows.filter(({ session, halt }) => session !== 0 && halt === undefined && this.usable(session)));
     if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results);
     this.lookAgain(monotonicMs);
-    this.read(Math.max(READS_PER_PLAN, 2 * budget));
+    const read = this.read(this.isBehind ? READS_BEHIND : Math.max(READS_PER_PLAN, 2 * budget));
+    // Few start while a flood is read, so that the processors are free for that.
+    const most = read >= READS_OF_FLOOD ? Math.min(budget, limits.entryItemsMin) : budget;
     this.claims.begin(nowMs);
-    const left = this.deadlines.plan(nowMs, monotonicMs, budget);
+    const left = this.deadlines.plan(nowMs, monotonicMs, most);
     this.serve(nowMs, results && this.state.links.count > 0 ? left - this.startReleased(results, nowMs, left) : left);
     return this.finish();
   }
@@ -198,12 +205,14 @@ export class Planner {
     this.deadlines.lookAgain();
   }
 
-  /** Those that came due join their lines: of each lane some, however many there are in another one, then the rest. */
-  private read(most: number): void {
+  /** Those that came due join their lines: of each lane some, however many there are in another one, then the rest. Returns how many. */
+  private read(most: number): number {
     let left = most;
     for (const part of [0.5, 1]) {
       for (let at = lane.jobs as number; at < lane.deadline; at++) left -= this.readLane(at, Math.ceil(left * part));
     }
+    this.isBehind = most - left >= READS_PER_PLAN;
+    return most - left;
   }
 
   private readLane(at: number, most: number): number {

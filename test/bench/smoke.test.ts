@@ -64,12 +64,10 @@ describe("lateness as the benchmarks read it", () => {
   });
 });
 
-test("a start is overtaken only by one that was surely decided when it was due", () => {
+test("a start is overtaken by one of the same priority that is due later", () => {
   const starts = (...pairs: (readonly [priority: number, dueMs: number])[]): number =>
-    overtaken(pairs.map(([priority, dueMs]) => ({ dueMs, rank: priority * 1000 + dueMs })));
-  assert.equal(starts([0, 1], [0, 2], [1, 1], [1, 2]), 0, "priority first, then due time");
-  assert.equal(starts([1, 5], [0, 6], [1, 7], [0, 8]), 0, "what becomes due later could not be first");
-  assert.equal(starts([0, 5], [0, 4]), 1, "an earlier due time of the same priority");
-  assert.equal(starts([0, 9], [1, 5], [0, 4], [0, 8]), 2, "a higher priority that was due by then");
-  assert.equal(starts([1, 5], [2, 5], [1, 6], [0, 5]), 1, "of what was due by then, the last alone comes late");
+    overtaken(pairs.map(([priority, dueMs]) => ({ dueMs, priority })));
+  assert.equal(starts([0, 1], [0, 2], [0, 2], [1, 1], [1, 2]), 0);
+  assert.equal(starts([1, 5], [0, 4], [2, 1], [0, 8]), 0, "priorities take turns");
+  assert.equal(starts([0, 9], [1, 5], [0, 4], [0, 8]), 2);
 });

@@ -181,3 +181,15 @@ test("a leader that has more to do than it can keeps its pace, however late it c
   assert.ok(later > 0.9 * most, `${later} a second after three minutes`);
   assert.ok(machine.history.every(({ how }) => how === "completed"));
 });
+
+test("a small queue's job starts in the second plan, although 20,000 of another queue were due before it", () => {
+  const leader = new Leader(new Machine({ jobsMax: 20_010, liveMax: 100 }));
+  const { machine } = leader;
+  machine.entry([{ kind: "raiseVersion", to: 2 }]);
+  for (let i = 0; i < 20_000; i++) machine.create(`j${i}`, spec(at(NOON + 1)), NOON + 1);
+  machine.create("small", spec(at(NOON + 2), { queue: "small" }), NOON + 2);
+  machine.up("a", { slots: SLOTS });
+  leader.pass(SECOND);
+  const plans = [1, 2].map(() => leader.plan(undefined, 10)?.items.includes(machine.job("small")));
+  assert.deepEqual(plans, [false, true]);
+});

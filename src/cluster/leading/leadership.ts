@@ -100,7 +100,8 @@ export class Leadership {
   private lastWasFull = false;
   /** The last entry was full, and all that was planned in it starts at once. */
   private startsMore = false;
-  /** Since when every entry was full of starts. */
+  /** Since when entries were full of starts again and again, and when the last such one left. */
+  private peakSeenMs = Number.NEGATIVE_INFINITY;
   private peakSinceMs = Number.POSITIVE_INFINITY;
   private readonly cost = new EntryCost();
   private founding: Founding | undefined;
@@ -408,7 +409,8 @@ export class Leadership {
 
   /** (L6) */
   private isLongPeak(nowMs: number): boolean {
-    if (!this.startsMore) this.peakSinceMs = nowMs;
+    if (this.startsMore) this.peakSeenMs = this.lastEntryAtMs;
+    else if (nowMs - this.peakSeenMs >= limits.resultsBehindStartsMs) this.peakSinceMs = nowMs;
     return nowMs - this.peakSinceMs >= limits.resultsBehindStartsMs;
   }
 

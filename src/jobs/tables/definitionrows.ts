@@ -4,7 +4,7 @@
 //      of it that needs it: until then it also holds definitions that nobody needs any more.
 // (D2) A block never changes until it goes, so one that was read lately is kept by its number: each of its jobs needs it when it ends,
 //      and jobs that were made together often end together, though seldom one behind the other.
-// (D3) More is kept of one-shots: a peak reads their blocks in no order, and they go with their jobs.
+// (D3) More is kept of one-shots during a peak, which reads their blocks in no order. They go when their jobs are archived.
 // A row of a database costs about 10 us in all, most of it for the row, not for its bytes: jobs that come by the hundred thousand share it.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
@@ -38,10 +38,10 @@ export class Block {
   private readonly createdAtMs: number;
   private readonly begins = new Uint32Array(BLOCK_JOBS);
 
-  constructor(bytes: Uint8Array, isOfOneShot = false) {
+  constructor(bytes: Uint8Array, isOfPeak = false) {
     const input = (this.input = new ByteReader(bytes));
     input.u8();
-    this.weight = bytes.length / (isOfOneShot ? limits.oneShotBlocksKeptTimes : 1);
+    this.weight = bytes.length / (isOfPeak ? limits.oneShotBlocksKeptTimes : 1);
     this.uid = input.u48();
     this.createdAtMs = input.f64();
     for (let place = 0; place < BLOCK_JOBS; place++) {
@@ -76,7 +76,7 @@ function findBlock(state: Definitions, job: number): Block | undefined {
   if (kept !== undefined) return kept;
   const stored = state.cold.get(coldKeys.definitionBlock(number), "once");
   if (stored === undefined) return undefined;
-  const block = new Block(stored, state.jobs.has(job, jobFlags.oneShot));
+  const block = new Block(stored, state.jobs.pool.parkedCount > 0 && state.jobs.has(job, jobFlags.oneShot));
   state.blocks.add(number, block);
   return block;
 }
