@@ -166,7 +166,7 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H7c", "the leader ends no attempt that a hung node holds", plannerPlanner, {
     file: "src/planner/planner.ts",
-    find: "const left = this.deadlines.plan(nowMs, monotonicMs, budget);",
+    find: "const left = this.deadlines.plan(nowMs, monotonicMs, most);",
     put: "const left = monotonicMs < 0 ? this.deadlines.plan(nowMs, monotonicMs, budget) : budget;",
   }),
   mutant("H7c", "after a failover deadlines count from before", plannerPlanner, {
