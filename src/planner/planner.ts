@@ -54,6 +54,7 @@ const READS_PER_PLAN = 4_096;
 /** While there are more than that: a queue gets no turn before its jobs are read, and they may stand behind a million of another one. */
 const READS_BEHIND = 65_536;
 const READS_OF_FLOOD = 12_000;
+const STARTS_OF_DRAIN = 256;
 
 export class Planner {
   private readonly state: State;
@@ -77,6 +78,9 @@ export class Planner {
   private isOut = false;
   /** Whether the last plan read so many that more may wait. */
   private isBehind = false;
+  /** When a plan last started many, and whether that was a moment ago. */
+  private drainedAtMs = Number.NEGATIVE_INFINITY;
+  private isDraining = false;
   private lookedAgainAtMs = Number.NEGATIVE_INFINITY;
   /** Whether also those are asked for who can become something without a slot, though there is none (P7). */
   private asksAll = false;
@@ -123,9 +127,11 @@ export class Planner {
     const read = this.read(this.isBehind ? READS_BEHIND : Math.max(READS_PER_PLAN, 2 * budget));
     // Few start while a flood is read, so that the processors are free for that.
     const most = read >= READS_OF_FLOOD ? Math.min(budget, limits.entryItemsMin) : budget;
+    this.isDraining = monotonicMs - this.drainedAtMs < limits.rereadMs;
     this.claims.begin(nowMs);
     const left = this.deadlines.plan(nowMs, monotonicMs, most);
     this.serve(nowMs, results && this.state.links.count > 0 ? left - this.startReleased(results, nowMs, left) : left);
+    if (this.taken.length >= STARTS_OF_DRAIN) this.drainedAtMs = monotonicMs;
     return this.finish();
   }
 
@@ -448,9 +454,10 @@ export class Planner {
 
   /**
    * Without a slot a due time waits in the wheel, which costs nothing: a burst of a million is not a million rows. The first of them become
-   * queued executions after a while, to be seen.
+   * queued executions after a while, to be seen. Not while slots come free by the hundred: that would only cost time and their order.
    */
   private isToQueue(lateMs: number): boolean {
+    if (this.isDraining && this.pools.free <= 0) return false;
     return lateMs >= limits.queueAfterMs && (this.state.live.counts[liveState.queued] as number) < limits.queuedEarlyMax;
   }
 

@@ -193,3 +193,15 @@ test("a small queue's job starts in the second plan, although 20,000 of another 
   const plans = [1, 2].map(() => leader.plan(undefined, 10)?.items.includes(machine.job("small")));
   assert.deepEqual(plans, [false, true]);
 });
+
+test("what is late is queued only once the burst has stopped draining", () => {
+  const leader = new Leader(new Machine({ jobsMax: 1_000, liveMax: 1_000 }));
+  const { machine } = leader;
+  for (let i = 0; i < 1_000; i++) machine.create(`j${i}`, spec(at(NOON + 1)), NOON + 1);
+  machine.up("a", { slots: 600 });
+  leader.pass(limits.queueAfterMs + SECOND);
+  const queueing = (most?: number): number => leader.plan(undefined, most)?.queueing.length ?? 0;
+  assert.deepEqual([queueing(300), queueing(), queueing()], [0, 0, 0]);
+  leader.pass(limits.rereadMs);
+  assert.equal(queueing(), 400);
+});
