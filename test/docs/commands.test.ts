@@ -81,6 +81,8 @@ class Stage {
       ...this.env, PAWL_NODE_DATA_DIR: join(this.folder, "var", dataDir), PAWL_API_LISTEN: api, PAWL_PEER_LISTEN: peer,
       PAWL_HTTP_ALLOW_ADDRESSES: "127.0.0.0/8", PAWL_SHELL_ENABLED: "true",
       PAWL_EMAIL_URL: this.mailUrl, PAWL_EMAIL_FROM: "pawl@example.com",
+      // docs/capacity.md has the reader set this before the cluster grows.
+      PAWL_STORAGE_JOB_CAPACITY: "50000000",
     };
   }
 
