@@ -18,8 +18,8 @@ export const retentionLimits = {
   archiveCalmMs: 250,
   /** They wait no longer than this, however busy the cluster is. */
   archiveDelayMaxMs: 60_000,
-  /** So many that have waited are archived in one entry, and never more than the second. */
-  archiveJobs: 512,
+  /** One entry archives this many that have waited, and never more than the maximum. More would be cheaper, but would delay starts. */
+  archiveJobs: 2_048,
   archiveJobsMax: 4_096,
 
   /** Of rows that were deleted in one part of the state: their room is worth taking back. */
