@@ -83,7 +83,7 @@ class Containers {
     } catch (error) {
       return failureOf(error, signal);
     } finally {
-      if (name !== undefined) await this.remove(name);
+      if (name !== undefined) await this.remove(name, context);
     }
   }
 
@@ -100,7 +100,7 @@ class Containers {
       ...(entrypoint && { Entrypoint: entrypoint }),
       ...(command && { Cmd: command }),
       Env: Object.entries(environmentOf({}, env, context, fileNamesFor(context))).map(([name, value]) => `${name}=${value}`),
-      Labels: labelsOf(this.options.owner, context.executionId),
+      Labels: labelsOf(this.options.owner, context),
       HostConfig: {
         CapDrop: ["ALL"],
         PidsLimit: limits.containerProcessesMax,
@@ -130,16 +130,16 @@ class Containers {
   }
 
   /** Other clusters that share the engine have the same tokens, and a copied data directory has the same id. */
-  private async create(body: object, { token }: RunContext): Promise<string> {
+  private async create(body: object, context: RunContext): Promise<string> {
     const { engine, system } = this.options;
-    const name = `pawl-${token}-${randomId(system)}`;
+    const name = `pawl-${context.token}-${randomId(system)}`;
     try {
       await engine.ask("/containers/create", { method: "POST", query: { name }, body });
       this.running.add(name);
       return name;
     } catch (error) {
       // Without an answer it may be there all the same. But Podman also answers 500 for a name that is taken.
-      if (!(error instanceof EngineError && error.status < 500)) await this.remove(name);
+      if (!(error instanceof EngineError && error.status < 500)) await this.remove(name, context);
       throw error;
     }
   }
@@ -233,7 +233,7 @@ class Containers {
   }
 
   /** Tries again while the engine itself starts anew, since the container may run on (D2). */
-  private async remove(name: string): Promise<void> {
+  private async remove(name: string, { jobId, executionId }: RunContext): Promise<void> {
     const { engine, system, logger, owner } = this.options;
     for (let tries = 1; ; tries++) {
       try {
@@ -241,7 +241,7 @@ class Containers {
         break;
       } catch (error) {
         if (tries === limits.containerRemovalsMax) {
-          logger.error({ container: name, reason: messageOf(error) }, "a container cannot be removed");
+          logger.error({ jobId, executionId, container: name, reason: messageOf(error) }, "a container cannot be removed");
           break;
         }
         await new Promise<void>((resolve) => void system.after(limits.containerRemovalWaitMs * 2 ** (tries - 1), resolve));

@@ -21,6 +21,9 @@ export interface Logger {
   error(fields: object, message: string): void;
 }
 
+/** What every log line about a run carries. The job is unknown only if its definition is missing, or an older version noted the run. */
+export type RunLogFields = { readonly jobId: string | undefined; readonly executionId: string };
+
 /** One attempt, as an executor sees it. */
 export type RunContext = {
   readonly executionId: string;

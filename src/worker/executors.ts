@@ -60,8 +60,9 @@ export async function buildExecutors(options: ExecutorOptions): Promise<Map<stri
   const journal = dataDir === undefined ? undefined : new Journal(path.join(dataDir, "shell"));
   const table = processTable();
   const { killed, living } = journal === undefined ? { killed: [], living: [] } : killLeftovers(journal, table, system);
-  if (killed.length > 0) logger.warn({ executionIds: killed }, "commands left behind by an earlier process of this node were killed");
-  if (living.length > 0) logger.error({ executionIds: living }, "commands left behind by an earlier process of this node cannot be killed");
+  const left = "a command left behind by an earlier process of this node";
+  for (const { jobId, executionId } of killed) logger.warn({ jobId, executionId }, `${left} was killed`);
+  for (const { jobId, executionId } of living) logger.error({ jobId, executionId }, `${left} cannot be killed`);
   const handlers = Object.entries(options.handlers ?? {}).map(([type, run]) => handlerExecutor(type, run));
   const own = [...(await loadPlugins(options.plugins, options.baseDir)), ...handlers];
   const warning = options.shellEnabled || own.length > 0 ? inheritanceWarning(options.shellAccount !== undefined) : undefined;

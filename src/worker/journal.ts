@@ -9,6 +9,8 @@ import path from "node:path";
 export type CommandRecord = {
   /** Number of the process group and session, which is the number of the first process. */
   readonly group: number;
+  /** Absent in what earlier versions wrote. */
+  readonly jobId?: string | undefined;
   readonly executionId: string;
   /** Of the attempt; "" in what earlier versions wrote. */
   readonly token: string;
@@ -31,8 +33,8 @@ export class Journal {
   }
 
   /** Notes a command whose first process has been started (J1). Throws when the disk refuses: the command must then not run. */
-  add({ group, executionId, token, startedAt, cgroup }: CommandRecord): void {
-    const record = { group, executionId, token, startedAt, bootId: this.bootId, cgroup };
+  add({ group, jobId, executionId, token, startedAt, cgroup }: CommandRecord): void {
+    const record = { group, jobId, executionId, token, startedAt, bootId: this.bootId, cgroup };
     fs.writeFileSync(path.join(this.folder, String(group)), JSON.stringify(record), { mode: 0o600 });
   }
 
@@ -52,9 +54,10 @@ export class Journal {
 
   private parse(text: string): CommandRecord | undefined {
     try {
-      const { group, executionId, token = "", startedAt, bootId, cgroup } = JSON.parse(text) as Partial<CommandRecord & { bootId: string }>;
+      const noted = JSON.parse(text) as Partial<CommandRecord & { bootId: string }>;
+      const { group, jobId, executionId, token = "", startedAt, bootId, cgroup } = noted;
       if (!Number.isSafeInteger(group) || group === undefined || group <= 1 || bootId !== this.bootId) return undefined;
-      return executionId === undefined || startedAt === undefined ? undefined : { group, executionId, token, startedAt, cgroup };
+      return executionId === undefined || startedAt === undefined ? undefined : { group, jobId, executionId, token, startedAt, cgroup };
     } catch {
       // Cut short by the end of the process that wrote it: its command never ran (J1).
       return undefined;

@@ -34,7 +34,7 @@ import { limits } from "../limits.ts";
 import { failedWith } from "./executor.ts";
 import { ResultColumns } from "./results.ts";
 import { OpenedSecrets } from "./secrets/opened.ts";
-import { detailsOf, hasDetails } from "./startdetails.ts";
+import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 
 export type RunnerOptions = {
   readonly executors: ReadonlyMap<string, Executor>;
@@ -56,6 +56,8 @@ type Pulse = { heardAtMs: number; readonly silentMaxMs: number };
 
 /** One attempt whose executor did not answer at once. */
 type Attempt = {
+  readonly jobId: string;
+  readonly executionId: string;
   readonly sequence: number;
   readonly token: number;
   readonly startAtMs: number;
@@ -225,7 +227,8 @@ export class Runner {
     const sequence = batch.sequences[i] as number;
     const token = batch.tokens[i] as number;
     if (this.running >= 2 * this.options.slots) {
-      logger.warn({ sequence, running: this.running }, "no free slot: too much user code does not end after its abort");
+      const { jobId, executionId } = runIdsOf(batch.details, i, sequence);
+      logger.warn({ jobId, executionId, sequence, running: this.running }, "no free slot: too much user code does not end after its abort");
       this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       return;
     }
@@ -239,7 +242,8 @@ export class Runner {
     }
     const details = detailsOf(batch.details, i, sequence);
     if (details === undefined) {
-      logger.error({ sequence }, "the definition that this execution is pinned to is not on this node");
+      const { jobId, executionId } = runIdsOf(batch.details, i, sequence);
+      logger.error({ jobId, executionId, sequence }, "the definition that this execution is pinned to is not on this node");
       this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       return;
     }
@@ -262,7 +266,7 @@ export class Runner {
     const timeoutMs = batch.timeoutsMs[i] as number;
     const attempt: Attempt = {
       sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, deliverOnce: details.deliverOnce,
-      timer: undefined, verdict: undefined, reported: false,
+      timer: undefined, verdict: undefined, reported: false, jobId: details.jobId, executionId: details.executionId,
     };
     this.attempts.set(sequence, attempt);
     this.running++;
@@ -375,8 +379,9 @@ export class Runner {
     attempt.verdict = verdict;
     attempt.timer?.cancel();
     if (verdict !== "given_back") attempt.timer = this.options.system.after(limits.abortMaxMs, () => {
-      const { sequence } = attempt;
-      this.options.logger.warn({ sequence, verdict }, "the attempt does not end after its abort; its late result will be dropped");
+      const { jobId, executionId, sequence } = attempt;
+      const { logger } = this.options;
+      logger.warn({ jobId, executionId, sequence, verdict }, "the attempt does not end after its abort; its late result will be dropped");
       this.finish(attempt, failedWith(`${reason}, and did not end within ${limits.abortMaxMs} ms`));
     });
     attempt.controller.abort(new Error(reason));

@@ -47,7 +47,7 @@ export type ShellOptions = {
 };
 
 /** One that this process has started. */
-type SessionRun = Endable & { readonly session: number };
+type SessionRun = Endable & { readonly session: number; readonly jobId: string };
 type Started = { readonly child: ChildProcess; readonly outputs: readonly Readable[] };
 
 export function shellExecutor(options: ShellOptions): Executor {
@@ -94,11 +94,12 @@ class Commands {
       if (cgroup !== undefined) removeCgroup(cgroup);
       return failedWith(started instanceof Error ? `cannot start: ${messageOf(started)}` : await whyNotStarted(started.child, command));
     }
-    const run = { session, startedAt: this.options.table.startOf(session), executionId: context.executionId, token: context.token, cgroup };
+    const { jobId, executionId, token } = context;
+    const run = { session, startedAt: this.options.table.startOf(session), jobId, executionId, token, cgroup };
     this.add(run);
     const outcome = await this.outcomeWithin(run, started.child, context);
     const hasEnded = await this.endings.end(run);
-    if (!hasEnded) context.logger.warn({ executionId: run.executionId }, "a process of a command was killed and does not end");
+    if (!hasEnded) context.logger.warn({ jobId, executionId }, "a process of a command was killed and does not end");
     this.noteUsage(run, context);
     this.remove(run, hasEnded);
     saved.end(!outcome.ok);

@@ -6,6 +6,7 @@ import { executionId } from "../base/token.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
 import { specFrom } from "../definition/stored.ts";
+import type { RunLogFields } from "./executor.ts";
 import { inputsOfRun } from "../definition/inputs.ts";
 import type { InputValues } from "../definition/inputs.ts";
 
@@ -70,6 +71,11 @@ export class DetailsWriter {
 
 export function hasDetails({ ends }: DetailColumns, i: number): boolean {
   return ends[i] !== (i === 0 ? 0 : ends[i - 1]);
+}
+
+export function runIdsOf(columns: DetailColumns, i: number, sequence: number): RunLogFields {
+  const jobId = hasDetails(columns, i) ? new ByteReader(columns.bytes, i === 0 ? 0 : columns.ends[i - 1]).string() : undefined;
+  return { jobId, executionId: executionId(columns.idSpace, sequence) };
 }
 
 /**

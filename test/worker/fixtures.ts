@@ -176,7 +176,7 @@ export class HandMade implements Executor {
   }
 }
 
-export function runnerWith(executors: readonly Executor[], slots = 100, vault = new Vault(), investigate?: Investigate) {
+export function runnerWith(executors: readonly Executor[], slots = 100, vault = new Vault(), investigate?: Investigate, logger = silent) {
   const system = new TestSystem();
   const batches: ResultBatch[] = [];
   const outputs = new OutputStore();
@@ -186,7 +186,7 @@ export function runnerWith(executors: readonly Executor[], slots = 100, vault = 
   const runner = new Runner({
     vault, investigate,
     executors: new Map(executors.map((executor) => [executor.type, executor])),
-    slots, shard: 3, system, outputs, logger: silent, report: (batch) => batches.push(batch),
+    slots, shard: 3, system, outputs, logger, report: (batch) => batches.push(batch),
     saveCheckpoint: (executionId, token, { text }) => {
       saved.push(`${executionId} ${token} ${text}`);
       return log.written;

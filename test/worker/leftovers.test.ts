@@ -22,7 +22,7 @@ const journal = new Journal(folder);
 const kill = (): readonly string[] => {
   const { killed, living } = killLeftovers(journal, processTable(), new ProcessSystem());
   assert.deepEqual(living, []);
-  return killed;
+  return killed.map(({ executionId }) => executionId);
 };
 const recordOf = (group: number, executionId: string, token = "64"): CommandRecord => {
   return { group, executionId, token, startedAt: processTable().startOf(group), cgroup: undefined };

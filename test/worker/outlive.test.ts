@@ -123,7 +123,8 @@ test("what a killed node leaves ends at the next start (H6h)", async () => {
   await once(child, "exit");
   assert.deepEqual(numbers.filter(isAlive), numbers);
   for (const { name } of ways) {
-    assert.deepEqual(killLeftovers(journalIn(own(name)), processTable(), system), { killed: [ownId + name], living: [] });
+    const killed = [{ jobId: "job-a", executionId: ownId + name }];
+    assert.deepEqual(killLeftovers(journalIn(own(name)), processTable(), system), { killed, living: [] });
     assert.deepEqual(journalIn(own(name)).records(), []);
   }
   // Whoever looks after what has no parent any more takes note of an end in his own time.

@@ -135,9 +135,9 @@ test("building kills what an earlier process left behind, even with shell jobs o
   const exit = once(left, "exit");
   const group = left.pid ?? assert.fail("not started");
   const record = { group, executionId: "space-5", token: "64", startedAt: processTable().startOf(group), cgroup: undefined };
-  new Journal(path.join(folder, "shell")).add(record);
+  new Journal(path.join(folder, "shell")).add({ ...record, jobId: "nightly" });
   const warned: object[] = [];
   await buildExecutors({ ...build, logger: { ...silent, warn: (fields) => void warned.push(fields) } });
   assert.deepEqual(await exit, [null, "SIGKILL"]);
-  assert.deepEqual(warned, [{ executionIds: ["space-5"] }]);
+  assert.deepEqual(warned, [{ jobId: "nightly", executionId: "space-5" }]);
 });

@@ -28,8 +28,9 @@ export async function openEngine(
   }
   const owner = ownerIn(dataDir, system);
   try {
-    const executionIds = await removeLeft(engine, owner, true);
-    if (executionIds.length > 0) logger.warn({ executionIds }, "containers left behind by an earlier process were removed");
+    for (const { jobId, executionId } of await removeLeft(engine, owner, true)) {
+      logger.warn({ jobId, executionId }, "a container left behind by an earlier process was removed");
+    }
   } catch (error) {
     logger.error({ reason: messageOf(error) }, "containers left behind by an earlier process cannot be looked for, or not be removed");
   }

@@ -5,6 +5,7 @@
 import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { System } from "../../system.ts";
+import type { RunContext, RunLogFields } from "../executor.ts";
 import { processTable } from "../shell/processes.ts";
 import type { Engine } from "./engine.ts";
 
@@ -14,6 +15,7 @@ export type Owner = { readonly id: string; readonly maker: string };
 
 const OWNER = "pawl.owner";
 const MAKER = "pawl.process";
+const JOB = "pawl.job";
 const EXECUTION = "pawl.execution";
 
 export function randomId(system: System): string {
@@ -29,8 +31,8 @@ export function ownerIn(dataDir: string, system: System): Owner {
   return { id: readFileSync(file, "utf8").trim(), maker: makerOf(process.pid) ?? "" };
 }
 
-export function labelsOf({ id, maker }: Owner, executionId: string): Labels {
-  return { [OWNER]: id, [MAKER]: maker, [EXECUTION]: executionId };
+export function labelsOf({ id, maker }: Owner, { jobId, executionId }: Pick<RunContext, "jobId" | "executionId">): Labels {
+  return { [OWNER]: id, [MAKER]: maker, [JOB]: jobId, [EXECUTION]: executionId };
 }
 
 /** Undefined where the system does not tell. */
@@ -63,12 +65,12 @@ type Listed = { readonly Id: string; readonly Labels: Labels | null };
  * To be called before `own` starts anything. Returns the executions whose containers were removed. `mayBeCopy`: the directory may be a
  * copy of one that a running node uses, with the same id.
  */
-export async function removeLeft(engine: Engine, own: Owner, mayBeCopy = false): Promise<string[]> {
+export async function removeLeft(engine: Engine, own: Owner, mayBeCopy = false): Promise<RunLogFields[]> {
   const filters = JSON.stringify({ label: [OWNER] });
   const all = (await engine.ask("/containers/json", { query: { all: "true", filters } })) as readonly Listed[];
   const left = all.filter(({ Labels: labels }) => isLeft(labels ?? {}, own, mayBeCopy));
   for (const { Id: id } of left) await removeContainer(engine, id);
-  return left.map(({ Labels: labels }) => labels?.[EXECUTION] ?? "");
+  return left.map(({ Labels: labels }) => ({ jobId: labels?.[JOB], executionId: labels?.[EXECUTION] ?? "" }));
 }
 
 /** For a container that the engine may or may not have made for `own`. */

@@ -74,9 +74,9 @@ export class Exchange implements Dispatcher.DispatchHandler {
 
   onResponseError(_controller: unknown, error: Error): void {
     if (this.ended === undefined) return;
-    const { request, context: { logger, executionId } } = this.sending;
+    const { request, context: { logger, jobId, executionId } } = this.sending;
     if (error instanceof PawlError && error.cause !== undefined) {
-      logger.warn({ executionId, reason: messageOf(error.cause) }, "a request was refused");
+      logger.warn({ jobId, executionId, reason: messageOf(error.cause) }, "a request was refused");
     }
     // A status on which the job gives up counts even if the body breaks off.
     const hasGivenUp = !this.outcome.ok && this.outcome.isFinal === true;

@@ -4,6 +4,7 @@
 
 import path from "node:path";
 import type { System } from "../../system.ts";
+import type { RunLogFields } from "../executor.ts";
 import type { CommandRecord, Journal } from "../journal.ts";
 import { killCgroup, removeCgroup } from "./cgroups.ts";
 import { Endings } from "./ending.ts";
@@ -11,8 +12,8 @@ import type { Endable } from "./ending.ts";
 import { Families } from "./family.ts";
 import type { ProcessTable } from "./processes.ts";
 
-/** Execution ids: of what was killed, and of what could not be. */
-export type Leftovers = { readonly killed: readonly string[]; readonly living: readonly string[] };
+/** The runs that were killed, and those that could not be. */
+export type Leftovers = { readonly killed: readonly RunLogFields[]; readonly living: readonly RunLogFields[] };
 
 /** Kills what the journal names, and forgets what has ended. */
 export function killLeftovers(journal: Journal, table: ProcessTable, system: System): Leftovers {
@@ -33,7 +34,8 @@ export function killLeftovers(journal: Journal, table: ProcessTable, system: Sys
     // Its own, then the one that the ended process had for all.
     if (record.cgroup !== undefined) removeCgroup(path.dirname(record.cgroup));
   }
-  const idsOf = (isLiving: boolean): string[] => found.filter(({ run }) => living.has(run) === isLiving).map(({ run }) => run.executionId);
+  const idsOf = (isLiving: boolean): RunLogFields[] =>
+    found.filter(({ run }) => living.has(run) === isLiving).map(({ record: { jobId, executionId } }) => ({ jobId, executionId }));
   return { killed: idsOf(false), living: idsOf(true) };
 }
 
