@@ -31,6 +31,12 @@ function valueOf({ core }: Alone, sample: string): number {
   return assert.fail(`${sample} is not told`);
 }
 
+test("a healthy leader reports itself as up, not paused, and with room on its disk", async () => {
+  const alone = await Alone.leading();
+  const samples = [`pawl_member_up{member="${alone.core.replica.id}"}`, "pawl_paused", "pawl_disk_full"];
+  assert.deepEqual(samples.map((sample) => valueOf(alone, sample)), [1, 0, 0]);
+});
+
 describe("a duration is counted when its event happens, once for each", () => {
   const table: readonly { readonly what: keyof Timings; readonly event: (alone: Alone) => Promise<number> }[] = [
     {

@@ -11,6 +11,7 @@ import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { listedNodes, nodeState, nodeStates } from "../../jobs/views/nodes.ts";
 import { setCount } from "../../jobs/tables/managedrows.ts";
 import { limits } from "../../limits.ts";
+import type { PeerStatus } from "../../raft/types.ts";
 import type { Assembled } from "../assemble.ts";
 import { dueWaiting } from "./standing.ts";
 import type { Timings } from "./timings.ts";
@@ -18,6 +19,7 @@ import type { Timings } from "./timings.ts";
 export function coreMetrics(core: Assembled): string {
   const out = new Exposition();
   consensus(out, core);
+  health(out, core);
   executions(out, core);
   workers(out, core.replica, core.replica.clock.read().nowMs);
   resources(out, core);
@@ -39,6 +41,22 @@ function consensus(out: Exposition, { replica }: Assembled): void {
     .gauge("pawl_replicated_clock_seconds", "The highest time applied.", replica.state.clockMs / 1000)
     .gauge("pawl_proposals_waiting", "Changes of callers that are in no entry yet.", replica.proposals.waiting)
     .gauge("pawl_entries_in_flight", "Entries that this leader proposed and has not applied.", replica.proposals.entriesInFlight);
+}
+
+function health(out: Exposition, { replica: { raft, state }, space }: Assembled): void {
+  out
+    .gauge("pawl_paused", "1 while the cluster is paused.", Number(state.settings.halt !== undefined))
+    .gauge("pawl_disk_full", "1 while this node refuses new jobs because its disk is nearly full.", Number(space.isLow));
+  const status = raft.status();
+  if (status.role !== "leader") return;
+  const others = status.peers.map((peer) => [peer.id, Number(isKeepingUp(peer, status.commit))] as const);
+  const help = "1 for a member that the leader reaches and that has caught up; told by the leader.";
+  out.labelled("pawl_member_up", "gauge", help, "member", [[status.id, 1], ...others]);
+}
+
+/** What `pawl cluster status` shows as "up". */
+function isKeepingUp({ recentActive, state, match }: PeerStatus, commit: number): boolean {
+  return recentActive && state !== "snapshot" && state !== "regressed" && commit - match <= limits.caughtUpEntries;
 }
 
 function executions(out: Exposition, { replica, wheel }: Assembled): void {
