@@ -1,0 +1,123 @@
+// Owns: the Prometheus alert rules. docs/monitoring.md says what to do about each; test/monitoring/ makes each one fire.
+
+import { stringify } from "yaml";
+import { PAWL_JOBS, acrossReplicas, fromLeader, percentile } from "./queries.ts";
+
+export type PrometheusRule = {
+  readonly alert: string;
+  readonly severity: "critical" | "warning";
+  readonly expr: string;
+  readonly for: string;
+  readonly summary: string;
+  /** What to do first. */
+  readonly description: string;
+};
+
+const UP = `up{${PAWL_JOBS}}`;
+const CLUSTER = "{{ $labels.job }}";
+const NODE = `{{ $labels.instance }} of ${CLUSTER}`;
+const EXPIRES = `A certificate on ${NODE} expires in {{ $value | humanizeDuration }}.`;
+const RENEW = "Run `pawl cluster status`: it prints the command that renews the certificates.";
+
+const ended = (statuses: string): string =>
+  acrossReplicas(`sum by (job, instance) (rate(pawl_executions_total{status=~"${statuses}"}[5m]))`);
+
+export const prometheusRules: readonly PrometheusRule[] = [
+  {
+    alert: "PawlNoLeader", severity: "critical", for: "1m",
+    expr: `count by (job) (${UP}) unless on (job) pawl_leader == 1`,
+    summary: `${CLUSTER} has no leader, or Prometheus can't scrape it.`,
+    description: "Without a leader, no job starts. Run `pawl cluster status` and start the missing nodes.",
+  },
+  {
+    alert: "PawlNodeDown", severity: "warning", for: "2m",
+    expr: `${UP} == 0`,
+    summary: `Prometheus can't scrape ${NODE}.`,
+    description: "Start the node. If it is running, read the error on the Targets page of Prometheus: its token may have expired.",
+  },
+  {
+    // Stays quiet while PawlNodeDown accounts for every missing member.
+    alert: "PawlMemberOutOfSync", severity: "warning", for: "10m",
+    expr: `max by (job, member) (pawl_member_up) == 0 and on (job) sum by (job) (1 - pawl_member_up) > sum by (job) (1 - ${UP})`,
+    summary: `The leader of ${CLUSTER} can't reach {{ $labels.member }}, or that member is far behind.`,
+    description: "Run `pawl cluster status`, then check the member's log and its peer port.",
+  },
+  {
+    alert: "PawlNotScraped", severity: "warning", for: "5m",
+    expr: `absent(${UP})`,
+    summary: "Prometheus has no Pawl targets, so the other Pawl rules see nothing.",
+    description: "Add the scrape job from `pawl install --for prometheus`. Its name must start with pawl.",
+  },
+  {
+    alert: "PawlPaused", severity: "warning", for: "1h",
+    expr: `${fromLeader("pawl_paused")} == 1`,
+    summary: `${CLUSTER} is paused, so no job starts.`,
+    description: "`pawl cluster status` shows who paused it and why. `pawl cluster resume` ends the pause.",
+  },
+  {
+    alert: "PawlLateStarts", severity: "warning", for: "10m",
+    expr: `${percentile(0.95, "pawl_start_lateness_seconds_bucket", "5m")} > 10`,
+    summary: `More than 5% of the runs in ${CLUSTER} start over 10 seconds late.`,
+    description: "`pawl queue ls` shows what they wait for. Add slots or workers, or raise the limit that holds them back.",
+  },
+  {
+    alert: "PawlRunsWaiting", severity: "warning", for: "15m",
+    expr: `max by (job, for) (pawl_waiting{for=~"slot|placement"}) > 0`,
+    summary: `Runs in ${CLUSTER} are due, but no node takes them (waiting for: {{ $labels.for }}).`,
+    description: "`pawl queue ls` shows where they wait, and `pawl job why` shows why. Start a node or worker that can run them.",
+  },
+  {
+    alert: "PawlRunsMissed", severity: "warning", for: "1m",
+    expr: `${acrossReplicas('increase(pawl_executions_total{status="missed"}[15m])')} > 0`,
+    summary: `${CLUSTER} missed runs in the last 15 minutes.`,
+    description: "`pawl execution ls --status missed` lists them. `pawl job trigger` runs a job now.",
+  },
+  {
+    alert: "PawlJobsFailing", severity: "warning", for: "5m",
+    expr: `${fromLeader("pawl_dead_letters")} > 0`,
+    summary: `Jobs in ${CLUSTER} whose last run failed: {{ $value }}.`,
+    description: "`pawl dead-letter ls` lists them. Fix the cause, then redrive them or put them aside.",
+  },
+  {
+    alert: "PawlHighFailureRate", severity: "warning", for: "10m",
+    expr: `${ended("failed")} / ${ended("completed|failed")} > 0.1`,
+    summary: `{{ $value | humanizePercentage }} of the runs in ${CLUSTER} fail.`,
+    description: "`pawl execution ls --status failed` shows the errors. Look for a dependency that the jobs share.",
+  },
+  {
+    alert: "PawlAlertUndelivered", severity: "warning", for: "5m",
+    expr: `${fromLeader("pawl_alerts_failing")} > 0`,
+    summary: `Alerts that ${CLUSTER} can't deliver: {{ $value }}.`,
+    description: "`pawl alert ls` shows the error. Fix the receiver, or correct its address with `pawl job update`.",
+  },
+  {
+    alert: "PawlDiskLow", severity: "warning", for: "10m",
+    expr: "(pawl_disk_free_bytes < 2^30 or pawl_disk_free_inodes < 10000) unless pawl_disk_full == 1",
+    summary: `${NODE} has less than 1 GiB or 10,000 inodes free.`,
+    description: "Check `df -h` and `df -i` for its data directory. Free some space, or enlarge the disk.",
+  },
+  {
+    alert: "PawlDiskFull", severity: "critical", for: "1m",
+    expr: "pawl_disk_full == 1",
+    summary: `${NODE} refuses new jobs because its disk is nearly full.`,
+    description: "Free some space now, but don't delete files in the data directory. The node recovers by itself.",
+  },
+  {
+    alert: "PawlCertificateExpiring", severity: "warning", for: "10m",
+    expr: "pawl_certificate_expiry_seconds < 30 * 86400 and pawl_certificate_expiry_seconds >= 7 * 86400",
+    summary: EXPIRES, description: RENEW,
+  },
+  {
+    alert: "PawlCertificateAboutToExpire", severity: "critical", for: "10m",
+    expr: "pawl_certificate_expiry_seconds < 7 * 86400",
+    summary: EXPIRES, description: RENEW,
+  },
+];
+
+export function rulesText(): string {
+  const rules = prometheusRules.map(({ alert, expr, for: wait, severity, summary, description }) => (
+    { alert, expr, for: wait, labels: { severity }, annotations: { summary, description } }
+  ));
+  const header = "# Alert rules for Pawl, from `pawl install --for prometheus`. Pawl's docs/monitoring.md explains them.\n";
+  return header + stringify({ groups: [{ name: "pawl", rules }] }, { lineWidth: 0 });
+}
