@@ -23,6 +23,7 @@ const tasks = {
   sim: () => [node, [join(root, "test", "sim", "main.ts"), ...rest]],
   mutants: () => [node, [join(root, "test", "mutants", "main.ts"), ...rest]],
   chaos: () => [node, [join(root, "test", "chaos", "main.ts"), ...rest]],
+  monitoring: () => [node, [join(root, "test", "monitoring", "trial.ts")]],
   docs: () => [node, [join(root, "test", "docs", "main.ts"), ...rest]],
   pictures: () => [node, [join(root, "test", "dashboard", "pictures.ts")]],
   bench: () => [node, [join(root, "bench", "main.ts"), ...rest]],

@@ -18,6 +18,7 @@ const slow = ["tidy/", "constants.", "dashboard/", "process/", "api/", "bench/sm
 const deep = [
   "released/", "bench/smoke.", "bench/peers.", "docs/commands.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
   "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.",
+  "monitoring/promtool.",
   // It waits until a processor is idle.
   "api/passwords.",
   ...[

@@ -1,5 +1,5 @@
 // Owns: the verdict of `pawl cluster status`: which problems a cluster has, how serious they are, and the exit code of --check.
-// Classes and exit codes are those of Nagios plugins. docs/metrics.md lists them.
+// Classes and exit codes are those of Nagios plugins. docs/monitoring.md lists them.
 
 import type { PawlError } from "../base/errors.ts";
 import type { AlertState, Cluster, ClusterMember } from "../client/index.ts";

@@ -72,7 +72,8 @@ test("--print writes the file alone, and an unknown kind is refused", async () =
   const printed = await ranWith(["install", "--for", "openrc", "--print"]);
   assert.deepEqual([printed.code, printed.stderr, printed.stdout.startsWith("#!/sbin/openrc-run\n")], [0, "", true]);
   const wrong = await ranWith(["install", "--for", "launchd"]);
-  assert.deepEqual([wrong.code, wrong.stderr], [2, 'pawl: --for: expected systemd, openrc, docker, kubernetes, got "launchd"\n']);
+  const expected = "systemd, openrc, docker, kubernetes, grafana, prometheus";
+  assert.deepEqual([wrong.code, wrong.stderr], [2, `pawl: --for: expected ${expected}, got "launchd"\n`]);
 });
 
 test("the OpenRC script takes the environment file literally, as commands do", async (t) => {

@@ -16,17 +16,24 @@ import { installFrom } from "./installfrom.ts";
 export type InstallOptions = GlobalOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
 type UninstallOptions = GlobalOptions & { readonly purge?: boolean; readonly yes?: boolean };
 
+const tools = ["grafana", "prometheus"] as const;
+
 export function addInstall(program: Command, context: Context): void {
   program
     .command("install")
-    .description("have this machine run a node as a service: shows what it would write, and asks")
+    .description("have this machine run a node as a service: shows what it would write, and asks; or write the files for monitoring")
     .option("--from <folder>", "install this machine's folder from `pawl cluster init` and start the service, without asking")
-    .option("--for <what>", `${kinds.join(", ")}; without it what this machine has`)
-    .option("--print", "print the file alone, and change nothing")
+    .option("--for <what>", `${[...kinds, ...tools].join(", ")}; without it what this machine has`)
+    .option("--print", "print the file alone, and change nothing; for prometheus, the alert rules")
     .option("--yes", "do not ask")
-    .action((_: unknown, command: Command) => {
+    .action(async (_: unknown, command: Command) => {
       const { from, ...options } = command.optsWithGlobals<InstallOptions & { readonly from?: string }>();
       const machine = new Machine();
+      const tool = tools.find((name) => name === options.for);
+      if (tool !== undefined) {
+        const { installMonitoring } = await import("./installmonitoring.ts");
+        return installMonitoring(tool, command.optsWithGlobals(), context, machine);
+      }
       if (from === undefined) return install(options, context, machine);
       return installFrom(options.for === undefined ? kindOf(machine) : kindNamed(options.for), { ...options, from }, context, machine);
     });
@@ -69,7 +76,8 @@ export async function install(options: InstallOptions, context: Pick<Context, "i
 
 function kindNamed(name: string): Kind {
   const found = kinds.find((kind) => kind === name);
-  if (found === undefined) throw new PawlError("invalid", `--for: expected ${kinds.join(", ")}, got ${JSON.stringify(name)}`);
+  const expected = [...kinds, ...tools].join(", ");
+  if (found === undefined) throw new PawlError("invalid", `--for: expected ${expected}, got ${JSON.stringify(name)}`);
   return found;
 }
 
