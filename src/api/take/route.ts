@@ -1,0 +1,23 @@
+// The route by which a worker in any language takes work. The code behind it is loaded with the first call.
+
+import { PawlError } from "../../base/errors.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { noQuery } from "../schemas.ts";
+import type { TakeCalls, TakeParts } from "./calls.ts";
+import { takeAnswer, takeRequest } from "./shapes.ts";
+
+export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[]; close(): void } {
+  let loading: Promise<TakeCalls> | undefined;
+  const take = route({
+    method: "POST", path: `${PREFIX}/workers/{name}/take`, permission: "worker:run", reach: "cluster", change: false, isLongPoll: true,
+    summary: "A worker reports its results and takes the next attempts. Safe to repeat, at any member",
+    body: takeRequest, query: noQuery, answers: { 200: takeAnswer },
+    handle: async (call) => {
+      if (call.caller.isBrowser || call.header("origin") !== undefined) throw new PawlError("forbidden", "a worker is a program, not a page");
+      loading ??= import("./calls.ts").then(({ TakeCalls }) => new TakeCalls(parts));
+      return { body: await (await loading).take(call) };
+    },
+  });
+  return { routes: [take], close: () => void loading?.then((calls) => calls.close()) };
+}

@@ -1,0 +1,76 @@
+// The request and the answer of an HTTP worker's call, as JSON Schema. docs/http-workers.md explains each field.
+
+import Type from "typebox";
+import type { Static } from "typebox";
+import { NAMESPACE } from "../../definition/fields.ts";
+import { limits } from "../../limits.ts";
+import { callOutcomes } from "../../worker/remote/calls.ts";
+
+const closed = { additionalProperties: false } as const;
+const optional = Type.Optional;
+const token = Type.String({ pattern: "^[0-9]{1,18}$", description: "A fencing token, as a decimal string" });
+const name = Type.String({ minLength: 1, maxLength: 64 });
+const duration = (description: string) => optional(Type.String({ maxLength: 32, description }));
+const progress = {
+  checkpoint: optional(Type.Unknown({ description: "What the next attempt starts with" })),
+  output: optional(Type.String({ description: "Appended to the run's output" })),
+};
+
+const running = Type.Object({
+  token, ...progress, heartbeat: optional(Type.Boolean({ description: "The work has made progress since the last call" })),
+}, closed);
+
+const result = Type.Object({
+  token,
+  outcome: optional(Type.Enum(callOutcomes, { description: "By default failed if there is an error, and otherwise completed" })),
+  result: optional(Type.Unknown({ description: "Kept if the job has keep_result" })),
+  warning: optional(Type.String({ description: "Marks a successful run" })),
+  error: optional(Type.String()),
+  retry: optional(Type.Boolean({ description: "With false, a failure is final" })),
+  retry_after: duration("The next attempt comes no sooner, like 30s"),
+  duration_ms: optional(Type.Number({ minimum: 0 })),
+  ...progress,
+}, closed);
+
+export const takeRequest = Type.Object({
+  instance: Type.String({ minLength: 8, maxLength: 64, description: "Random, drawn when the worker's process starts" }),
+  types: Type.Array(name, { minItems: 1, maxItems: limits.workerTypesMax, description: "The job types that it runs" }),
+  slots: optional(Type.Integer({ minimum: 1, maximum: limits.slotsMax, description: "Attempts that it holds at once in total; 1" })),
+  tags: optional(Type.Array(name, { maxItems: limits.workerTagsMax })),
+  namespaces: optional(Type.Array(Type.String({ pattern: NAMESPACE }), { maxItems: limits.workerTypesMax })),
+  cpu: optional(Type.Number({ minimum: 0, maximum: 1_000_000 })),
+  memory_mb: optional(Type.Integer({ minimum: 0, maximum: 2 ** 31 })),
+  lost_after: duration("How long it can be silent, from 15s to 1h; 15s"),
+  newest: optional(token),
+  results: optional(Type.Array(result, { maxItems: limits.takeBatchMax })),
+  running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
+  wait: duration("How long to wait for news, up to 30s; 0s"),
+  limit: optional(Type.Integer({ minimum: 0, description: `The most attempts in this answer, which never has over ${limits.takeBatchMax}` })),
+  leaving: optional(Type.Boolean({ description: "It wants no new attempts, and to exit" })),
+}, closed);
+
+const text = Type.String();
+const upstream = Type.Object({
+  job_id: text, execution_id: Type.Union([text, Type.Null()]), status: text, result: optional(Type.Unknown()),
+});
+
+const attempt = Type.Object({
+  token, type: text, payload: Type.Unknown(), job_id: text, execution_id: text, attempt: Type.Integer({ minimum: 1 }),
+  scheduled_at: text, timeout_ms: Type.Integer({ minimum: 0 }), at_most_once: Type.Boolean(),
+  checkpoint: optional(Type.Unknown()),
+  inputs: optional(Type.Record(text, text)),
+  upstream: optional(Type.Array(upstream)),
+  heartbeat_timeout_ms: optional(Type.Integer({ minimum: 0 })),
+  news: optional(Type.Object({ title: text, text })),
+});
+
+export const takeAnswer = Type.Object({
+  attempts: Type.Array(attempt),
+  newest: token,
+  confirmed: Type.Array(token, { description: "All results of this call, which are stored now" }),
+  cancel: Type.Array(token, { description: "Running attempts to stop" }),
+  leave: Type.Boolean({ description: "A worker that is leaving can exit" }),
+});
+
+export type TakeBody = Static<typeof takeRequest>;
+export type TakeReply = Static<typeof takeAnswer>;

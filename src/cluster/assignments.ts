@@ -1,0 +1,205 @@
+// The attempts that the state has assigned to one session of an HTTP worker, and what this member reports about them to the leader.
+// All of it is derived from the state, so any member can build it at any time and gets the same attempts in the same order.
+
+import { executionId } from "../base/token.ts";
+import { specFrom } from "../definition/stored.ts";
+import type { HeldAttempt } from "../jobs/attach.ts";
+import type { Definition } from "../jobs/definition.ts";
+import { ResultWriter, resultOutcome } from "../jobs/items.ts";
+import type { State } from "../jobs/state.ts";
+import { jobFlags } from "../jobs/tables/jobtable.ts";
+import { liveState } from "../jobs/tables/livetable.ts";
+import { rowsBySession } from "../jobs/tables/sessionrows.ts";
+import type { RecordOf } from "../jobs/views/abouts.ts";
+import { warnedText } from "../jobs/warnings.ts";
+import { formatDuration } from "../base/time.ts";
+import { limits } from "../limits.ts";
+import type { CallResult, OwnAttempt } from "../worker/remote/calls.ts";
+import { pinned, startBatch } from "../worker/session.ts";
+import type { StartBatch } from "../worker/types.ts";
+
+export type CallClocks = { readonly nowMs: number; readonly wallMs: number };
+
+type Assigned = {
+  readonly slot: number;
+  readonly token: number;
+  /** Since when this member knows that the worker has it, and when it last showed progress. */
+  sinceMs: number | undefined;
+  aliveAtMs: number;
+  reportedAtMs: number;
+  /** Of a one-shot, whose result is cheaper to apply with its job's id. */
+  jobId: string | undefined;
+};
+
+export class Assignments {
+  readonly session: number;
+  private readonly state: State;
+  /** In the order of their tokens. Entries that have ended stay until prune(). */
+  private readonly byToken = new Map<number, Assigned>();
+  private reports: ResultWriter | undefined;
+
+  constructor(state: State, session: number) {
+    this.state = state;
+    this.session = session;
+    const { live } = state;
+    const slots = rowsBySession(live).get(session) ?? [];
+    for (const slot of slots.sort((one, other) => (live.token[one] as number) - (live.token[other] as number))) this.add(slot);
+  }
+
+  get count(): number {
+    return this.byToken.size;
+  }
+
+  add(slot: number): void {
+    const token = this.state.live.token[slot] as number;
+    const never = Number.NEGATIVE_INFINITY;
+    this.byToken.set(token, { slot, token, sinceMs: undefined, aliveAtMs: never, reportedAtMs: never, jobId: undefined });
+  }
+
+  prune(): void {
+    const { live } = this.state;
+    for (const { slot, token } of this.byToken.values()) {
+      if (live.token[slot] !== token || live.session[slot] !== this.session || !this.state.occupies(slot)) this.byToken.delete(token);
+    }
+  }
+
+  has(token: number): boolean {
+    return this.byToken.has(token);
+  }
+
+  /** Whether the worker should go on with it. */
+  isWanted(token: number): boolean {
+    const assigned = this.byToken.get(token);
+    return assigned !== undefined && !this.isCancelling(assigned);
+  }
+
+  private isCancelling({ slot }: Assigned): boolean {
+    return this.state.live.state[slot] === liveState.cancelling;
+  }
+
+  held(): HeldAttempt[] {
+    return [...this.byToken.values()].map(({ slot, token }) => ({ sequence: this.state.live.sequence[slot] as number, token }));
+  }
+
+  alive(token: number, nowMs: number): void {
+    const assigned = this.byToken.get(token);
+    if (assigned !== undefined) assigned.aliveAtMs = nowMs;
+  }
+
+  describe(token: number): OwnAttempt[] {
+    const { slot } = this.byToken.get(token) ?? {};
+    const definition = slot === undefined ? undefined : pinned(this.state, slot);
+    if (slot === undefined || definition === undefined) return [];
+    const { live, idSpace } = this.state;
+    const spec = specFrom(definition.specJson);
+    return [{
+      token, executionId: executionId(idSpace, live.sequence[slot] as number), attempt: live.attempt[slot] as number,
+      keepOutputMs: spec.keepOutputMs || undefined, keepsResult: spec.keepsResult === true,
+      needsHeartbeats: spec.class.heartbeatMs !== undefined,
+    }];
+  }
+
+  /**
+   * The next attempts after `newest`, without a gap: a worker that has one token has all before it. So the batch ends before an attempt
+   * that must not start, until the log has taken that one back.
+   */
+  handOut(newest: number, limit: number, clocks: CallClocks, recordOf: RecordOf): StartBatch | undefined {
+    const { state } = this;
+    const slots: number[] = [];
+    const definitions: Definition[] = [];
+    let bytes = 0;
+    for (const assigned of this.byToken.values()) {
+      if (assigned.token <= newest) continue;
+      if (slots.length >= limit || bytes >= limits.takeAnswerBytes) break;
+      const definition = this.isCancelling(assigned) ? undefined : pinned(state, assigned.slot);
+      if (definition === undefined) {
+        this.write(assigned, resultOutcome.notStarted, 0, "", clocks);
+        bytes = Number.POSITIVE_INFINITY;
+        continue;
+      }
+      assigned.sinceMs ??= clocks.nowMs;
+      if (state.version > 2 && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot)) assigned.jobId = definition.jobId;
+      slots.push(assigned.slot);
+      definitions.push(definition);
+      bytes += definition.specJson.length;
+    }
+    return slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, recordOf);
+  }
+
+  /** Reports the attempts up to `newest` that have run or been silent for too long. This member's clock starts late, never early. */
+  enforceTimeouts(newest: number, clocks: CallClocks): void {
+    const { nowMs } = clocks;
+    for (const assigned of this.byToken.values()) {
+      if (assigned.token > newest) break;
+      const sinceMs = (assigned.sinceMs ??= nowMs);
+      const { timeoutMs, heartbeatMs } = this.state.classOfLive(assigned.slot);
+      const isSilent = heartbeatMs !== undefined && nowMs - Math.max(sinceMs, assigned.aliveAtMs) >= heartbeatMs;
+      if (!isSilent && nowMs - sinceMs < timeoutMs) continue;
+      const text = isSilent ? `no heartbeat for ${formatDuration(heartbeatMs)}` : `timed out after ${timeoutMs} ms`;
+      const outcome = this.isCancelling(assigned) ? resultOutcome.cancelled : resultOutcome.timeout;
+      this.write(assigned, outcome, this.startOf(assigned, undefined, clocks), text, clocks);
+    }
+  }
+
+  /** Returns false once the attempt needs no result any more. */
+  report(result: CallResult, clocks: CallClocks): boolean {
+    const assigned = this.byToken.get(result.token);
+    if (assigned === undefined) return false;
+    if (!isDue(assigned, clocks)) return true;
+    const startAtMs = this.startOf(assigned, result.durationMs, clocks);
+    if (result.outcome === "completed") this.writeSuccess(assigned, result, startAtMs, clocks);
+    else this.writeFailure(assigned, result, startAtMs, clocks);
+    return true;
+  }
+
+  private startOf({ slot }: Assigned, durationMs: number | undefined, { wallMs }: CallClocks): number {
+    const assignedAtMs = this.state.live.startedAtMs[slot] as number;
+    return Math.min(wallMs, durationMs === undefined ? assignedAtMs : Math.max(assignedAtMs, wallMs - durationMs));
+  }
+
+  private writeSuccess(assigned: Assigned, { result, warning }: CallResult, startAtMs: number, clocks: CallClocks): void {
+    const kept = result !== undefined && this.describe(assigned.token)[0]?.keepsResult === true ? result : "";
+    if (warning === undefined) this.write(assigned, resultOutcome.completed, startAtMs, kept, clocks);
+    else this.write(assigned, resultOutcome.warned, startAtMs, warnedText(warning, kept), clocks);
+  }
+
+  private writeFailure(assigned: Assigned, result: CallResult, startAtMs: number, clocks: CallClocks): void {
+    const { outcome, error = outcome, retryAfterMs = 0 } = result;
+    if (this.isCancelling(assigned)) return this.write(assigned, resultOutcome.cancelled, startAtMs, error, clocks);
+    if (outcome === "failed") {
+      return this.write(assigned, result.isFinal ? resultOutcome.gaveUp : resultOutcome.failed, startAtMs, error, clocks, retryAfterMs);
+    }
+    // Half of an at-most-once job may have happened. A timeout is how the log says so: the run ends as unknown.
+    const isUnsure = outcome === "interrupted" && this.state.classOfLive(assigned.slot).delivery === "at_most_once";
+    if (outcome === "timeout" || isUnsure) return this.write(assigned, resultOutcome.timeout, startAtMs, error, clocks, retryAfterMs);
+    const why = result.error ?? `its worker ${outcome} it`;
+    this.write(assigned, resultOutcome.notStarted, 0, why, clocks, result.retryAfterMs || limits.takeGivenBackMs);
+  }
+
+  private write(assigned: Assigned, outcome: number, startAtMs: number, text: string, clocks: CallClocks, waitMs = 0): void {
+    if (!isDue(assigned, clocks)) return;
+    assigned.reportedAtMs = clocks.nowMs;
+    const { slot, token, jobId } = assigned;
+    const { wallMs } = clocks;
+    const sequence = this.state.live.sequence[slot] as number;
+    this.reports ??= new ResultWriter();
+    if (outcome === resultOutcome.completed && text === "" && jobId) this.reports.addNamed(sequence, token, startAtMs, wallMs, jobId);
+    else this.reports.add(sequence, token, outcome, startAtMs, wallMs, waitMs === 0 ? 0 : wallMs + waitMs, text);
+  }
+
+  /** The packed results that were written since the last time. */
+  takeReports(): Uint8Array | undefined {
+    const items = this.reports?.take();
+    this.reports = undefined;
+    return items;
+  }
+
+  /** A new leader knows nothing of what was sent to the last one. */
+  reportAgain(): void {
+    for (const assigned of this.byToken.values()) assigned.reportedAtMs = Number.NEGATIVE_INFINITY;
+  }
+}
+
+function isDue({ reportedAtMs }: Assigned, { nowMs }: CallClocks): boolean {
+  return nowMs - reportedAtMs >= limits.resultResendMs;
+}

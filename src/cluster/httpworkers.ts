@@ -1,0 +1,350 @@
+// Answers the calls of HTTP workers (docs/http-workers.md) from the state. To the leader they are attached workers like any other.
+// A session belongs to the worker's instance, not to a member: every member serves it, so calls may go anywhere, twice, or out of order.
+// Only an open call renews the lease, and a call succeeds only under a lease that the leader has just confirmed (H6).
+// What is remembered here between calls saves work; forgetting it loses nothing.
+
+import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
+import type { State } from "../jobs/state.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
+import type { RecordOf } from "../jobs/views/abouts.ts";
+import { limits } from "../limits.ts";
+import type { System } from "../system.ts";
+import type { CallMessage, CallReply, CallVerdict, CallingWorker, TakeCall } from "../worker/remote/calls.ts";
+import { Assignments } from "./assignments.ts";
+import type { CallClocks } from "./assignments.ts";
+
+export type CallingHost = {
+  readonly system: Pick<System, "monotonicMs" | "wallMs">;
+  readonly post: (message: { readonly kind: "worker_call"; readonly reply: CallReply }) => void;
+};
+
+export type HttpWorkersIo = {
+  /** Undefined while a snapshot takes its place. */
+  state(): State | undefined;
+  readonly recordOf: RecordOf;
+  toLeader(worker: string, message: WorkerMessage): void;
+  reply(reply: CallReply): void;
+};
+
+type OpenCall = TakeCall & {
+  readonly id: number;
+  readonly arrivedAtMs: number;
+  /** The highest token that it names anywhere. */
+  readonly highest: number;
+  /** The session that it has found, 0 until then. */
+  session: number;
+};
+
+const NEVER = Number.NEGATIVE_INFINITY;
+
+/** One instance of a worker. */
+class Caller {
+  about: CallingWorker;
+  readonly calls = new Set<OpenCall>();
+  assignments: Assignments | undefined;
+  calledAtMs = NEVER;
+  /** When the last beat or request for a session was sent, and when the last one was that the leader confirmed. */
+  sentAtMs = NEVER;
+  leaseFromMs = NEVER;
+  /** The highest token that it has or was sent. */
+  newest = 0;
+  /** When the leader was first told that it leaves. */
+  leavingSinceMs: number | undefined;
+  /** The cancellations that it was told last. Repeating them is no news. */
+  told: ReadonlySet<number> = new Set();
+  reconcile: Extract<LeaderMessage, { kind: "reconcile" }> | undefined;
+
+  constructor(about: CallingWorker) {
+    this.about = about;
+  }
+}
+
+export class HttpWorkers {
+  private readonly system: Pick<System, "monotonicMs" | "wallMs">;
+  private readonly io: HttpWorkersIo;
+  /** By name and instance; the one that called last comes last. */
+  private readonly callers = new Map<string, Caller>();
+  private readonly bySession = new Map<number, Caller>();
+  private readonly open = new Map<number, readonly [Caller, OpenCall]>();
+  /** Those that the next entry may have news for. */
+  private readonly watching = new Set<Caller>();
+
+  constructor(system: Pick<System, "monotonicMs" | "wallMs">, io: HttpWorkersIo) {
+    this.system = system;
+    this.io = io;
+  }
+
+  receive(message: CallMessage): void {
+    const nowMs = this.system.monotonicMs();
+    if (message.kind === "call") return this.begin(message.id, message.call, nowMs);
+    if (message.kind === "hang_up") return this.close(message.id);
+    if (message.kind === "describe") return this.io.reply({ id: message.id, ...this.describe(message.worker, message.tokens, nowMs) });
+    if (message.kind === "alive") return this.bySession.forEach(({ assignments }) => assignments?.alive(message.token, nowMs));
+    for (const caller of this.callers.values()) this.look(caller, true);
+  }
+
+  private callerOf(about: CallingWorker, nowMs: number): Caller {
+    const key = keyOf(about);
+    const caller = this.callers.get(key) ?? new Caller(about);
+    caller.about = about;
+    caller.calledAtMs = nowMs;
+    this.callers.delete(key);
+    for (const [oldKey, old] of this.callers) {
+      if (nowMs - old.calledAtMs < limits.takeRememberedMs && this.callers.size < limits.takeCallersMax) break;
+      if (old.calls.size > 0) continue;
+      this.callers.delete(oldKey);
+      this.forgetSession(old);
+    }
+    this.callers.set(key, caller);
+    return caller;
+  }
+
+  private describe(about: CallingWorker, tokens: readonly number[], nowMs: number): CallVerdict {
+    const state = this.io.state();
+    if (state === undefined || tokens.some((token) => token > state.tokenCounter)) return { kind: "ahead" };
+    const assignments = this.assignmentsOf(this.callerOf(about, nowMs), state);
+    return { kind: "described", attempts: tokens.flatMap((token) => assignments?.describe(token) ?? []) };
+  }
+
+  private begin(id: number, taken: TakeCall, nowMs: number): void {
+    const caller = this.callerOf(taken.worker, nowMs);
+    const highest = Math.max(taken.newest, ...taken.running, ...taken.results.map(({ token }) => token));
+    const call = { ...taken, id, highest, arrivedAtMs: nowMs, session: 0 };
+    const [oldest] = caller.calls;
+    // The oldest is the one most likely to have been abandoned.
+    if (oldest !== undefined && caller.calls.size >= limits.takeCallsPerWorkerMax) {
+      this.answer(oldest, refused("overloaded", `a worker can have ${limits.takeCallsPerWorkerMax} calls open at one member`));
+    }
+    caller.calls.add(call);
+    this.open.set(id, [caller, call]);
+    if (call.isLeaving !== (caller.leavingSinceMs !== undefined)) caller.sentAtMs = NEVER;
+    caller.leavingSinceMs = call.isLeaving ? (caller.leavingSinceMs ?? nowMs) : undefined;
+    const state = this.io.state();
+    if (state !== undefined && call.alive.length > 0) {
+      const assignments = this.assignmentsOf(caller, state);
+      for (const token of call.alive) assignments?.alive(token, nowMs);
+    }
+    this.look(caller, true);
+  }
+
+  private close(id: number): void {
+    const [caller, call] = this.open.get(id) ?? [];
+    if (call !== undefined) caller?.calls.delete(call);
+    this.open.delete(id);
+  }
+
+  private answer({ id }: OpenCall, verdict: CallVerdict): void {
+    this.close(id);
+    this.io.reply({ id, ...verdict });
+  }
+
+  /** What the state has for this instance now; undefined while it has no session. */
+  private assignmentsOf(caller: Caller, state: State): Assignments | undefined {
+    const row = state.nodes.find(caller.about.node);
+    const session = row?.worker?.birth === caller.about.birth ? row.session : 0;
+    if (session !== (caller.assignments?.session ?? 0)) {
+      this.forgetSession(caller);
+      if (session !== 0) this.bySession.set(session, caller);
+      caller.assignments = session === 0 ? undefined : new Assignments(state, session);
+    }
+    caller.assignments?.prune();
+    return caller.assignments;
+  }
+
+  private forgetSession(caller: Caller): void {
+    this.bySession.delete(caller.assignments?.session ?? 0);
+    this.watching.delete(caller);
+    caller.assignments = undefined;
+    caller.reconcile = undefined;
+    caller.sentAtMs = NEVER;
+    caller.leaseFromMs = NEVER;
+  }
+
+  /** Answers the calls that can be answered, and tells the leader what the others wait for. */
+  private look(caller: Caller, checksTimeouts = false): void {
+    this.watching.delete(caller);
+    if (caller.calls.size === 0) return;
+    const clocks = { nowMs: this.system.monotonicMs(), wallMs: this.system.wallMs() };
+    const state = this.io.state();
+    const assignments = state && this.assignmentsOf(caller, state);
+    const before = caller.calls.size;
+    let isWaitingForLog = false;
+    for (const call of caller.calls) {
+      const verdict = (state && this.judge(caller, call, state, clocks)) ?? overdue(caller, call, clocks.nowMs);
+      if (verdict !== undefined) this.answer(call, verdict);
+      else isWaitingForLog ||= call.session === 0 || call.results.length > 0 || call.isLeaving;
+    }
+    if (isWaitingForLog) this.watching.add(caller);
+    if (state === undefined || assignments === undefined) return;
+    if (checksTimeouts) assignments.enforceTimeouts(caller.newest, clocks);
+    const { session } = assignments;
+    const items = assignments.takeReports();
+    if (items !== undefined) this.io.toLeader(caller.about.node, { kind: "results", session, items });
+    // Its silence may begin when a call ends, and must not count from long before.
+    const isUrgent = caller.calls.size < before || !hasLease(caller, clocks.nowMs);
+    if (clocks.nowMs - caller.sentAtMs >= (isUrgent ? limits.workerBeatsMs : limits.workerBeatMs)) this.beat(caller, session, clocks);
+    this.answerReconcile(caller, state);
+  }
+
+  private beat(caller: Caller, session: number, { nowMs, wallMs }: CallClocks): void {
+    const { about: { node }, newest, leavingSinceMs } = caller;
+    caller.sentAtMs = nowMs;
+    this.io.toLeader(node, { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest });
+  }
+
+  /** Undefined while the call has to wait. */
+  private judge(caller: Caller, call: OpenCall, state: State, clocks: CallClocks): CallVerdict | undefined {
+    const { nowMs } = clocks;
+    if (call.highest > state.tokenCounter) return nowMs - call.arrivedAtMs < limits.takeBehindMs ? undefined : { kind: "ahead" };
+    const { assignments } = caller;
+    // A call that outlives its session asks for no new one: its worker may have left through another call.
+    const isOver = assignments === undefined && (call.session !== 0 || call.isLeaving);
+    if (isOver) return { kind: "taken", starts: undefined, cancel: call.running, mayLeave: call.isLeaving };
+    const row = state.nodes.find(caller.about.node);
+    if (assignments === undefined) return this.attach(caller, call, row, nowMs);
+    const changed = call.session === 0 ? changedField(call.worker, row as NodeRow) : undefined;
+    if (changed !== undefined) return refused("invalid", `${changed}: differs from this instance's first call; use a new instance`);
+    call.session = assignments.session;
+    caller.newest = Math.max(caller.newest, call.newest);
+    let isStored = true;
+    for (const result of call.results) if (assignments.report(result, clocks)) isStored = false;
+    if (!isStored || !hasLease(caller, nowMs)) return undefined;
+    if (call.isLeaving && assignments.count === 0) return this.leave(caller, assignments.session, nowMs);
+    return this.news(caller, call, assignments, clocks);
+  }
+
+  private news(caller: Caller, call: OpenCall, assignments: Assignments, clocks: CallClocks): CallVerdict | undefined {
+    const starts = assignments.handOut(call.newest, call.limit, clocks, this.io.recordOf);
+    const cancel = call.running.filter((token) => !assignments.isWanted(token));
+    const hasNews = starts !== undefined || call.results.length > 0 || cancel.some((token) => !caller.told.has(token));
+    // A repeated cancellation may be news after all, if the last answer was lost.
+    const waitMs = cancel.length > 0 ? Math.min(call.waitMs, limits.workerBeatMs) : call.waitMs;
+    if (!hasNews && clocks.nowMs - call.arrivedAtMs < waitMs) return undefined;
+    if (call.running.length > 0) caller.told = new Set(cancel);
+    caller.newest = Math.max(caller.newest, starts?.tokens.at(-1) ?? 0);
+    // It may work in silence from now on, and the leader takes back what it believes has not arrived (dispatch/unconfirmed.ts).
+    if (starts !== undefined && caller.about.lostAfterMs > limits.leaseLeaderMs) caller.sentAtMs = NEVER;
+    return { kind: "taken", starts, cancel, mayLeave: false };
+  }
+
+  /** Ends the session once what the leader planned before it heard of the leaving has had time to arrive here. */
+  private leave({ about, leaseFromMs, leavingSinceMs = Number.POSITIVE_INFINITY }: Caller, session: number, nowMs: number): undefined {
+    const isKnown = leaseFromMs >= leavingSinceMs && nowMs - leavingSinceMs >= limits.workerBeatsMs;
+    if (isKnown) this.io.toLeader(about.node, { kind: "bye", session });
+  }
+
+  private attach(caller: Caller, call: OpenCall, row: NodeRow | undefined, nowMs: number): CallVerdict | undefined {
+    const { about } = caller;
+    // It has had attempts, so it was here before the instance that has the name now.
+    if (call.highest > 0 && row?.worker !== undefined && row.session !== 0) {
+      return refused("conflict", `another process has taken over the name ${about.node}; stop this one`);
+    }
+    if (nowMs - caller.sentAtMs < limits.workerBeatsMs) return undefined;
+    caller.sentAtMs = nowMs;
+    // With the same connection each time and no session known, the leader ignores this if the instance has a session after all.
+    this.io.toLeader(about.node, { kind: "attach", ...about, connection: about.birth, turn: 0, known: 0, newest: call.newest, held: [] });
+    return undefined;
+  }
+
+  /** Returns whether the message was for an HTTP worker. */
+  fromLeader(worker: string, message: LeaderMessage | Refused): boolean {
+    const caller = message.kind === "refused" ? this.callers.get(keyOf({ node: worker, birth: message.connection }))
+      : this.bySession.get(message.session);
+    if (caller === undefined) return false;
+    if (message.kind === "refused") this.refuse(caller, message);
+    else if (message.kind === "reconcile") caller.reconcile = message;
+    else caller.leaseFromMs = message.alive ? Math.max(caller.leaseFromMs, message.sentAtMs) : NEVER;
+    const state = this.io.state();
+    if (state !== undefined) this.answerReconcile(caller, state);
+    if (message.kind === "beat_reply") this.look(caller);
+    return true;
+  }
+
+  /** The name of a process that has just died is free after a few seconds, so a call waits that long before it fails. */
+  private refuse(caller: Caller, { code, text }: Refused): void {
+    const nowMs = this.system.monotonicMs();
+    for (const call of caller.calls) {
+      if (call.session !== 0 || (code === "conflict" && nowMs - call.arrivedAtMs < limits.takeNameWaitMs)) continue;
+      this.answer(call, refused(code, text));
+    }
+    // An open call can outlive its machine. A process that lives calls again.
+    for (const [other, call] of this.open.values()) {
+      const isRival = code === "conflict" && other !== caller && other.about.node === caller.about.node && call.session !== 0;
+      if (!isRival || call.results.length > 0 || nowMs - call.arrivedAtMs < limits.workerBeatMs) continue;
+      this.answer(call, { kind: "taken", starts: undefined, cancel: [], mayLeave: false });
+    }
+  }
+
+  /** Nothing gets lost between the log and such a worker, so it holds all that the state has assigned to it. */
+  private answerReconcile(caller: Caller, state: State): void {
+    const { reconcile } = caller;
+    if (reconcile === undefined || state.appliedIndex < reconcile.index) return;
+    const held = this.assignmentsOf(caller, state)?.held();
+    if (held === undefined || caller.reconcile === undefined) return;
+    caller.reconcile = undefined;
+    this.io.toLeader(caller.about.node, { kind: "held", term: reconcile.term, session: reconcile.session, held });
+  }
+
+  leaderChanged(): void {
+    for (const caller of this.callers.values()) {
+      caller.sentAtMs = NEVER;
+      caller.assignments?.reportAgain();
+      this.look(caller);
+    }
+  }
+
+  started(slot: number, session: number): void {
+    this.bySession.get(session)?.assignments?.add(slot);
+    this.changed(session);
+  }
+
+  /** The entry that is being applied concerns this session. */
+  changed(session: number): void {
+    const caller = this.bySession.get(session);
+    if (caller !== undefined) this.watching.add(caller);
+  }
+
+  entryApplied(): void {
+    if (this.watching.size === 0) return;
+    for (const caller of [...this.watching]) {
+      // A worker that calls other members by now still collects starts here.
+      if (caller.calls.size === 0 && (caller.assignments?.count ?? 0) > 2 * caller.about.slots) caller.assignments?.prune();
+      this.look(caller);
+    }
+  }
+
+  stateReplaced(): void {
+    for (const caller of this.callers.values()) this.forgetSession(caller);
+  }
+}
+
+function keyOf({ node, birth }: Pick<CallingWorker, "node" | "birth">): string {
+  return `${node} ${birth}`;
+}
+
+function refused(code: Extract<CallVerdict, { kind: "refused" }>["code"], text: string): CallVerdict {
+  return { kind: "refused", code, text };
+}
+
+function hasLease({ leaseFromMs }: Caller, nowMs: number): boolean {
+  return nowMs - leaseFromMs < limits.workerSilenceMs;
+}
+
+/** Sends the worker to another member in time, before its lease runs out. */
+function overdue({ leaseFromMs }: Caller, call: OpenCall, nowMs: number): CallVerdict | undefined {
+  const ageMs = nowMs - call.arrivedAtMs;
+  const isCutOff = call.session !== 0 && Math.min(ageMs, nowMs - leaseFromMs) >= limits.workerMemberSilenceMs;
+  const isStuck = ageMs >= limits.workerWelcomeMs + (call.session === 0 || call.results.length > 0 ? 0 : call.waitMs);
+  return isCutOff || isStuck ? refused("unavailable", "this member gets no answer from a leader; call again, or call another member") : undefined;
+}
+
+/** The field of the request that differs from what the session was opened with. */
+function changedField({ slots, lostAfterMs, tags, offer }: CallingWorker, row: NodeRow): string | undefined {
+  const isSame = (one: readonly string[], other: readonly string[] = []): boolean =>
+    one.length === other.length && one.every((each) => other.includes(each));
+  if (slots !== row.slots) return "slots";
+  if (lostAfterMs !== row.worker?.lostAfterMs) return "lost_after";
+  if (!isSame(offer.types, row.worker.offer.types)) return "types";
+  if (!isSame(offer.namespaces, row.worker.offer.namespaces)) return "namespaces";
+  return isSame(tags, row.tags) ? undefined : "tags";
+}

@@ -1,0 +1,71 @@
+// What a member's main thread (api/take/) and its core (cluster/httpworkers.ts) tell each other about the calls of HTTP workers.
+// Tokens are counters here, not the decimal texts that workers see.
+
+import type { AttachFields } from "../../jobs/attach.ts";
+import type { StartBatch } from "../types.ts";
+import type { AttachRefusal } from "./messages.ts";
+
+/** `birth` is a hash of the worker's `instance`. */
+export type CallingWorker = Pick<AttachFields, "node" | "birth" | "slots" | "lostAfterMs" | "tags" | "offer">;
+
+export const callOutcomes = ["completed", "failed", "timeout", "declined", "interrupted"] as const;
+
+export type CallResult = {
+  readonly token: number;
+  readonly outcome: (typeof callOutcomes)[number];
+  /** As JSON. */
+  readonly result?: string | undefined;
+  readonly warning?: string | undefined;
+  readonly error?: string | undefined;
+  readonly isFinal?: boolean | undefined;
+  readonly retryAfterMs?: number | undefined;
+  readonly durationMs?: number | undefined;
+};
+
+export type TakeCall = {
+  readonly worker: CallingWorker;
+  readonly newest: number;
+  readonly running: readonly number[];
+  /** The running attempts that have shown progress. */
+  readonly alive: readonly number[];
+  readonly results: readonly CallResult[];
+  readonly waitMs: number;
+  readonly limit: number;
+  readonly isLeaving: boolean;
+};
+
+export type CallMessage =
+  | { readonly kind: "call"; readonly id: number; readonly call: TakeCall }
+  /** The caller is gone, so its call is no sign of life any more. */
+  | { readonly kind: "hang_up"; readonly id: number }
+  /** Asks which of these attempts are the worker's, before their output and checkpoints are stored. */
+  | { readonly kind: "describe"; readonly id: number; readonly worker: CallingWorker; readonly tokens: readonly number[] }
+  /** Some member has heard that an attempt is alive. */
+  | { readonly kind: "alive"; readonly token: number }
+  /** Sent a few times a second while a call is open: the core keeps no timer for calls. */
+  | { readonly kind: "tick" };
+
+export type OwnAttempt = {
+  readonly token: number;
+  readonly executionId: string;
+  readonly attempt: number;
+  readonly keepOutputMs: number | undefined;
+  readonly keepsResult: boolean;
+  readonly needsHeartbeats: boolean;
+};
+
+export type CallVerdict =
+  /** Every result of the call is in the log, or counts no more. */
+  | { readonly kind: "taken"; readonly starts: StartBatch | undefined; readonly cancel: readonly number[]; readonly mayLeave: boolean }
+  | { readonly kind: "described"; readonly attempts: readonly OwnAttempt[] }
+  /** The call names a token that this member hasn't applied: the member is behind, or the token is another cluster's. */
+  | { readonly kind: "ahead" }
+  | { readonly kind: "refused"; readonly code: AttachRefusal["code"] | "unavailable"; readonly text: string };
+
+export type CallReply = { readonly id: number } & CallVerdict;
+
+export interface CallDoor {
+  tell(message: CallMessage): void;
+  /** `heard`: some member was told that an attempt is alive. */
+  listen(take: (reply: CallReply) => void, heard: (token: number) => void): void;
+}
