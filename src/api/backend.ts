@@ -7,6 +7,7 @@
 // (A3) A filter speaks the public status words: "queued" also finds retrying executions, "running" also cancelling ones.
 
 import type { Inbox } from "../worker/email/inbox.ts";
+import type { CallDoor } from "../worker/remote/calls.ts";
 import type { WorkerDoor } from "../worker/remote/door.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
@@ -69,6 +70,7 @@ export interface Backend {
   loginState(): LoginState;
   /** For workers that are no members; undefined where none can attach themselves. */
   readonly workers?: WorkerDoor | undefined;
+  readonly workerCalls?: CallDoor | undefined;
   /** Undefined unless this node catches mail instead of sending it. */
   readonly inbox?: MailSource | undefined;
   health(): Health;

@@ -34,7 +34,7 @@ export type Method = "GET" | "POST" | "PUT" | "DELETE";
 /** What a path names; each is checked before use, and one that cannot exist is not found. */
 export type ParamName =
   | "job_id" | "execution_id" | "member_id" | "node_id" | "queue" | "secret" | "user" | "token" | "namespace" | "operation_id"
-  | "calendar" | "mail_id" | "apply_name";
+  | "calendar" | "mail_id" | "apply_name" | "name";
 
 /** One request, checked. */
 export type Call<Body, Query> = {
@@ -47,6 +47,16 @@ export type Call<Body, Query> = {
   readonly origin: ChangeOrigin;
   /** The same, and what he may do. */
   readonly caller: Requester;
+  /** The connection, for a long poll that came over one. */
+  readonly link?: CallLink;
+};
+
+export type CallLink = {
+  readonly peer: FastifyRequest["socket"];
+  readonly headers: FastifyRequest["headers"];
+  /** Emits "close". */
+  readonly response: FastifyReply["raw"];
+  isClosed(): boolean;
 };
 
 export type Result = {
@@ -92,6 +102,8 @@ type RouteBase = {
   readonly isPage?: true;
   /** What it answers depends on the URL alone, so that those who allow it get one answer together (sharedanswers.ts). */
   readonly isShared?: true;
+  /** It may wait long, and needs to know when its caller hangs up. */
+  readonly isLongPoll?: true;
   /** Its body holds what no refusal may show. */
   readonly isSecret?: true;
   /** What a body of another form means, if it has one that is taken too. */
@@ -186,13 +198,18 @@ function mountRoute(app: FastifyInstance, row: Route, asker: Asker): void {
     handler: async (request, reply) => {
       if (row.body === undefined) refuseBody(request.body);
       if (row.isList && !request.body) throw unsupported(NDJSON);
-      const result = await row.handle(callOf(row, request, asker.of(request)));
+      const call = callOf(row, request, asker.of(request));
+      const result = await row.handle(row.isLongPoll ? { ...call, link: linkOf(request, reply) } : call);
       if (result.body instanceof Readable) asker.hold(request, result.body);
       if (request.method !== "HEAD" || !(result.body instanceof Readable)) return answer(reply, result);
       result.body.destroy();
       return answer(reply, { ...result, body: "" });
     },
   });
+}
+
+function linkOf({ socket, headers }: FastifyRequest, { raw }: FastifyReply): CallLink {
+  return { peer: socket, headers, response: raw, isClosed: () => socket.destroyed };
 }
 
 function bodyOf({ body, isList }: Route): { body?: object } {
@@ -277,6 +294,7 @@ const paramFits: Readonly<Record<ParamName, (value: string) => boolean>> = {
   execution_id: (value) => /^[a-z0-9]{1,16}-[a-z0-9]{1,11}$/.test(value),
   member_id: isMemberId,
   node_id: isMemberId,
+  name: isMemberId,
   queue: isQueueName,
   secret: isSecretName,
   user: isPrincipalName,
@@ -291,6 +309,7 @@ const paramFits: Readonly<Record<ParamName, (value: string) => boolean>> = {
 /** Of what a change can make: who misspells it asks why it is not there. */
 const names: Readonly<Partial<Record<ParamName, string>>> = {
   queue: "letters, digits, . _ and -",
+  name: "letters, digits, . _ and -, the first a letter or digit",
   calendar: "letters, digits, . _ and -",
   secret: "letters, digits, . _ and -, the first and the last a letter or digit",
   namespace: "a-z, 0-9, and - inside",

@@ -52,6 +52,7 @@ import { secretRoutes } from "./secrets.ts";
 import { NDJSON, methodsOf, mount, requireForm, routeOf } from "./registry.ts";
 import type { Route } from "./registry.ts";
 import { SharedAnswers } from "./sharedanswers.ts";
+import { takeRoutes } from "./take/route.ts";
 import { workerRoutes } from "./workers.ts";
 import { WorkerSockets } from "./workersockets.ts";
 
@@ -95,6 +96,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const { app, connections } = bareServer(options, access);
   const workers = backend.workers && new WorkerSockets(backend, backend.workers, system, access, connections);
   workers?.serve(app.server);
+  const taking = takeRoutes({ backend, system, access, connections });
   const streams = eventStreams(backend, system);
   const document = new ApiDocument(backend.memberApi(), access);
   const looking = insight(backend, system);
@@ -126,12 +128,13 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...calendarRoutes(backend, system),
     ...clusterKeyRoutes(backend),
     ...workerRoutes(backend),
+    ...taking.routes,
     ...clusterRoutes(backend, system, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
   ];
   const routes = rows.map((row) => shared.of(recorded(discreet(row), backend, system, warn)));
   guard(app, access, backend);
   answerFailures(app, routes, system);
-  app.addHook("preClose", async () => [streams, looking, followed, access, workers].forEach((each) => each?.close()));
+  app.addHook("preClose", async () => [streams, looking, followed, access, workers, taking].forEach((each) => each?.close()));
   mount(app, [...routes, ...pages], access);
   await app.ready();
   return {

@@ -16,6 +16,8 @@ import type { System } from "../system.ts";
 import { WorkerSession } from "../worker/session.ts";
 import type { SessionMessage } from "../worker/session.ts";
 import type { Beat, FromWorker, ToWorker, WorkerHello } from "../worker/remote/messages.ts";
+import { HttpWorkers } from "./httpworkers.ts";
+import type { CallingHost } from "./httpworkers.ts";
 
 export type FromWorkers = readonly (readonly [worker: string, message: WorkerMessage])[];
 export type ToWorkers = readonly (readonly [worker: string, message: LeaderMessage | Refused])[];
@@ -53,6 +55,8 @@ class Attached {
 }
 
 export class AttachedWorkers {
+  /** The workers that call over HTTP, from the first call on. They share the way to the leader, and hear what apply does. */
+  private http: HttpWorkers | undefined;
   private readonly system: Pick<System, "monotonicMs" | "soon">;
   private readonly behind: () => Behind | undefined;
   private readonly deliver: (messages: readonly ToWorker[]) => void;
@@ -74,6 +78,16 @@ export class AttachedWorkers {
 
   get count(): number {
     return this.attached.size;
+  }
+
+  httpWorkers({ system, post }: CallingHost): HttpWorkers {
+    this.http ??= new HttpWorkers(system, {
+      state: () => this.behind()?.replica.state,
+      recordOf: (ordinal) => this.behind()?.history.record(ordinal),
+      toLeader: (worker, message) => this.say(worker, message),
+      reply: (reply) => post({ kind: "worker_call", reply }),
+    });
+    return this.http;
   }
 
   // From the workers.
@@ -178,6 +192,7 @@ export class AttachedWorkers {
 
   fromLeader(messages: ToWorkers): void {
     for (const [worker, message] of messages) {
+      if (this.http?.fromLeader(worker, message) === true) continue;
       if (message.kind === "refused") {
         const one = this.attached.get(message.connection);
         if (one?.hello.node === worker && one.session.number === 0) {
@@ -202,6 +217,7 @@ export class AttachedWorkers {
 
   /** It hears at once who lives, and what has ended; of those alone that were heard just now (G2). */
   leaderChanged(nowMs: number): void {
+    this.http?.leaderChanged();
     for (const one of this.attached.values()) {
       if (nowMs - one.heardAtMs > limits.workerSilenceMs) continue;
       const atMs = [...one.beats.values()].at(-1);
@@ -213,6 +229,7 @@ export class AttachedWorkers {
   // Called by apply (the Watcher of src/jobs/state.ts), at each of its steps: whoever has no worker pays nothing.
 
   started(slot: number, session: number): void {
+    this.http?.started(slot, session);
     const one = this.bySession.get(session);
     if (one === undefined) return;
     one.session.started(slot, session);
@@ -220,6 +237,7 @@ export class AttachedWorkers {
   }
 
   stopped(sequence: number, token: number, session: number, reason: "cancelled" | "void"): void {
+    this.http?.changed(session);
     this.bySession.get(session)?.session.stopped(sequence, token, reason);
   }
 
@@ -243,11 +261,13 @@ export class AttachedWorkers {
   }
 
   sessionClosed(session: number): void {
+    this.http?.changed(session);
     this.bySession.get(session)?.session.sessionClosed(session);
     this.bySession.delete(session);
   }
 
   entryApplied(nowMs: number, toldAtMs: number): void {
+    this.http?.entryApplied();
     if (this.withStarts.size === 0) return;
     for (const { session } of this.withStarts) session.entryApplied(nowMs, toldAtMs);
     this.withStarts.clear();
@@ -255,6 +275,7 @@ export class AttachedWorkers {
 
   /** A snapshot took the place of the state. */
   stateReplaced(state: State): void {
+    this.http?.stateReplaced();
     this.bySession.clear();
     this.withStarts.clear();
     for (const { session } of this.attached.values()) session.stateReplaced(state);

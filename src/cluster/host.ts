@@ -328,6 +328,8 @@ export class Host {
         return this.assembled?.replica.wake();
       case "workers":
         return this.attached.receive(message.messages);
+      case "worker_call":
+        return this.attached.httpWorkers(this.parts).receive(message.message);
       case "metrics":
         return this.sendMetrics(message.id);
       case "beat":

@@ -10,6 +10,7 @@ import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { NodeOffer } from "../jobs/tables/nodes.ts";
 import type { Answered, CertificateEnd, ChangeReply, Consistency, MembershipRequest, Query } from "../jobs/views.ts";
+import type { CallMessage, CallReply } from "../worker/remote/calls.ts";
 import type { FromWorker, ToWorker } from "../worker/remote/messages.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../worker/types.ts";
 
@@ -60,6 +61,7 @@ export type FaceToCore =
   | { readonly kind: "metrics"; readonly id: number }
   /** Of workers that are attached to this node. */
   | { readonly kind: "workers"; readonly messages: readonly FromWorker[] }
+  | { readonly kind: "worker_call"; readonly message: CallMessage }
   /** The certificates of this node were replaced. */
   | { readonly kind: "certificates"; readonly tls: TlsMaterial; readonly end: CertificateEnd }
   /** What another node runs is alive. Answered by "cluster_changed". */
@@ -94,6 +96,7 @@ export type CoreToFace =
   | { readonly kind: "start"; readonly batch: StartBatch }
   | { readonly kind: "stop_attempts"; readonly batch: StopBatch }
   | { readonly kind: "workers"; readonly messages: readonly ToWorker[] }
+  | { readonly kind: "worker_call"; readonly reply: CallReply }
   /** Types of jobs that somebody in the cluster has offered to run, when there are new ones. */
   | { readonly kind: "job_types"; readonly types: readonly string[] }
   | { readonly kind: "metrics"; readonly id: number; readonly text: string }

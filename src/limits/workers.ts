@@ -27,4 +27,20 @@ export const workerLimits = {
   workerSlots: 100,
   /** For the results of what has ended, when a worker leaves. */
   workerLeaveMs: 10_000,
+  /** HTTP workers: the longest wait of a call, and the results or attempts in one. An answer ends after about so many bytes of payloads. */
+  takeWaitMaxMs: 30_000,
+  takeBatchMax: 1_000,
+  takeAnswerBytes: 4_194_304,
+  /** Open calls at one member, in all and of one worker, and how often they are looked at. */
+  takeCallsMax: 4_096,
+  takeCallsPerWorkerMax: 16,
+  takeTickMs: 100,
+  /** How many workers a member remembers between their calls, and for how long. */
+  takeCallersMax: 4_096,
+  takeRememberedMs: 120_000,
+  /** How long a call waits for its name to become free, and for its member to catch up with its tokens. */
+  takeNameWaitMs: 6_000,
+  takeBehindMs: 500,
+  /** An attempt that was declined or interrupted waits so long, since the same worker may get it again. */
+  takeGivenBackMs: 1_000,
 } as const;

@@ -36,6 +36,7 @@ import type { Runner } from "../worker/runner.ts";
 import type { TlsMaterial } from "../net/certificates.ts";
 import { checkReferences } from "../worker/secrets/references.ts";
 import type { ResultBatch } from "../worker/types.ts";
+import type { CallReply } from "../worker/remote/calls.ts";
 import type { WorkerDoor } from "../worker/remote/door.ts";
 import type { ToWorker } from "../worker/remote/messages.ts";
 import { NONCE_BYTES, Vault } from "../worker/secrets/vault.ts";
@@ -83,6 +84,7 @@ export class CoreLink {
   private offered: readonly string[] = [];
   private toWorkers: (messages: readonly ToWorker[]) => void = () => undefined;
   private heardOfWorker: (executionId: string, token: number) => void = () => undefined;
+  private calls: { take(reply: CallReply): void; heard(token: number): void } | undefined;
   private self = "";
   private logins: LoginState = { epoch: epochOf(""), adminLogouts: "" };
   private principals: readonly Principal[] = [];
@@ -154,6 +156,7 @@ export class CoreLink {
         return this.runner?.start(message.batch);
       case "beat":
         this.heardOfWorker(message.executionId, message.token);
+        this.calls?.heard(message.token);
         return this.runner?.heard(message.executionId, message.token);
       case "stop_attempts":
         return this.runner?.stop(message.batch);
@@ -169,6 +172,8 @@ export class CoreLink {
         return;
       case "workers":
         return this.toWorkers(message.messages);
+      case "worker_call":
+        return this.calls?.take(message.reply);
       case "job_types":
         this.offered = message.types;
         return;
@@ -280,6 +285,10 @@ export class CoreLink {
       canDecrypt: (namespace, name, sealed) => this.vault.decrypt(namespace, name, sealed) !== undefined,
       clusterKeys: () => this.vault.clusterKeys,
       workers: this.workerDoor(parts.investigate),
+      workerCalls: {
+        tell: (message) => this.post({ kind: "worker_call", message }),
+        listen: (take, heard) => void (this.calls = { take, heard }),
+      },
       memberApi: () => ({ selfId: self, clusterName, version }),
     };
   }

@@ -396,7 +396,7 @@ function needsDetails(spec: ClassSpec): boolean {
 }
 
 /** `definitions`: of each slot, where one is needed. */
-function startBatch(
+export function startBatch(
   state: State, slots: readonly number[], definitions: readonly (Definition | undefined)[], notAfterMs: number, recordOf: RecordOf,
 ): StartBatch {
   const { live } = state;
@@ -443,7 +443,7 @@ function once(recordOf: RecordOf): RecordOf {
 }
 
 /** The definition that the execution was pinned to (H12). */
-function pinned(state: State, slot: number): Definition | undefined {
+export function pinned(state: State, slot: number): Definition | undefined {
   const { live } = state;
   return findDefinition(state, live.job[slot] as number, live.version[slot] as number);
 }
