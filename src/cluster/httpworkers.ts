@@ -74,6 +74,10 @@ export class HttpWorkers {
     this.io = io;
   }
 
+  get openCalls(): number {
+    return this.open.size;
+  }
+
   receive(message: CallMessage): void {
     const nowMs = this.system.monotonicMs();
     if (message.kind === "call") return this.begin(message.id, message.call, nowMs);

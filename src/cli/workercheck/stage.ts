@@ -1,0 +1,214 @@
+// What one case of `pawl worker check` works with: the user's worker processes, a relay that spreads their calls over the members and
+// can lose them, and jobs. The relay adds a tag to each call, so that the cases share a cluster but never a job.
+
+import { spawn } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { PawlError } from "../../base/errors.ts";
+import type { Client, Execution, NewJob, TakeAnswer, TakeRequest } from "../../client/index.ts";
+import { openRelay } from "../../net/relay.ts";
+import type { Relay, RelayedAnswer, RelayedRequest } from "../../net/relay.ts";
+import type { System } from "../../system.ts";
+import type { RunningDevNode } from "../dev/nodes.ts";
+
+export type CheckSetting = {
+  readonly command: readonly string[];
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly workerToken: string;
+  readonly folder: string;
+  readonly nodes: readonly RunningDevNode[];
+  readonly client: Client;
+  readonly system: System;
+  readonly signal: AbortSignal;
+};
+
+export type WorkerUnderTest = { ended: string | undefined; mayEnd: boolean; kill(signal: NodeJS.Signals): void };
+/** `answer`: of the cluster, if it was 200. */
+export type Exchange = RelayedAnswer & { readonly answer?: TakeAnswer };
+export type PassOn = (changes?: Partial<TakeRequest>) => Promise<Exchange>;
+/** Decides what becomes of a call. Undefined breaks the connection. */
+export type CallFault = (call: Partial<TakeRequest>, passOn: PassOn) => Promise<Exchange | undefined>;
+export type CheckPayload = { readonly sleep_ms?: number; readonly error?: string; readonly checkpoint?: unknown };
+
+const PATIENCE_MS = 20_000;
+const LOOK_MS = 100;
+const OUTPUT_KEPT_CHARS = 600;
+const ENDINGS = ["completed", "failed", "cancelled", "unknown"];
+
+export class Stage {
+  readonly name: string;
+  readonly setting: CheckSetting;
+  fault: CallFault | undefined;
+  callCount = 0;
+  /** The tokens whose results the worker was told are stored. */
+  readonly confirmed = new Set<string>();
+  wasToldToLeave = false;
+  /** The end of what the worker printed, and the last call that the cluster refused. */
+  output = "";
+  refusal: string | undefined;
+  private readonly workers: WorkerUnderTest[] = [];
+  private relay: Relay | undefined;
+  private turn = 0;
+
+  constructor(name: string, setting: CheckSetting) {
+    this.name = name;
+    this.setting = setting;
+  }
+
+  /** Resolves once the cluster knows the worker. */
+  async open(): Promise<WorkerUnderTest> {
+    this.relay = await openRelay((request) => this.relayed(request));
+    const worker = this.startWorker();
+    const isUp = async (): Promise<boolean> =>
+      (await this.setting.client.nodes.list()).some(({ node_id: id, types }) => id === this.name && types?.includes("check"));
+    await this.until("the worker offers the type `check`", async () => this.callCount > 0 && isUp(), 2 * PATIENCE_MS);
+    return worker;
+  }
+
+  close(): void {
+    for (const worker of this.workers) worker.kill("SIGKILL");
+    this.relay?.close();
+  }
+
+  breakConnections(): void {
+    this.relay?.breakConnections();
+  }
+
+  startWorker(): WorkerUnderTest {
+    const { command: [program = "", ...args], env, workerToken } = this.setting;
+    const inherited = Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("PAWL_")));
+    const own = { PAWL_SERVER: this.relay?.url, PAWL_TOKEN: workerToken, PAWL_WORKER_NAME: this.name };
+    // In a process group of its own, so that a signal also reaches what a wrapper script has started.
+    const child = spawn(program, args, { env: { ...inherited, ...own }, stdio: ["ignore", "pipe", "pipe"], detached: true });
+    const worker: WorkerUnderTest = {
+      ended: undefined, mayEnd: false,
+      kill: (signal) => {
+        worker.mayEnd = true;
+        if (child.pid !== undefined) signalGroup(child.pid, signal);
+      },
+    };
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on("data", (data: Buffer) => void (this.output = (this.output + data.toString()).slice(-OUTPUT_KEPT_CHARS)));
+    }
+    child.once("error", (error) => void (worker.ended = `could not be started (${error.message})`));
+    child.once("exit", (code, signal) => void (worker.ended = signal === null ? `exited with ${code}` : `was killed by ${signal}`));
+    this.workers.push(worker);
+    return worker;
+  }
+
+  private async relayed(request: RelayedRequest): Promise<RelayedAnswer | undefined> {
+    const call = request.path.endsWith("/take") ? objectIn(request.body) : undefined;
+    if (call === undefined) return this.send(request, request.body);
+    this.callCount++;
+    const passOn: PassOn = async (changes) => {
+      const sent = await this.send(request, JSON.stringify({ ...call, tags: [this.name], lost_after: "15s", ...changes }));
+      return sent.status === 200 ? { ...sent, answer: JSON.parse(sent.body) as TakeAnswer } : sent;
+    };
+    const exchange = await (this.fault === undefined ? passOn() : this.fault(call, passOn));
+    for (const token of exchange?.answer?.confirmed ?? []) this.confirmed.add(token);
+    this.wasToldToLeave ||= exchange?.answer?.leave === true;
+    return exchange;
+  }
+
+  private async send({ method, path, headers, signal }: RelayedRequest, body: string): Promise<RelayedAnswer> {
+    const { nodes } = this.setting;
+    const { api } = nodes[this.turn++ % nodes.length] as RunningDevNode;
+    const response = await fetch(`${api}${path}`, { method, headers, signal, redirect: "manual", ...(body !== "" && { body }) });
+    const answer = { status: response.status, body: await response.text() };
+    if (answer.status >= 400 && answer.status < 500) this.refusal = `${answer.status} ${answer.body}`;
+    return answer;
+  }
+
+  /** Returns the job's id, which is also the value that the worker must return. */
+  async submit(suffix: string, payload: CheckPayload = {}, fields: Partial<NewJob> = {}): Promise<string> {
+    const { client, system } = this.setting;
+    const jobId = `${this.name}.${suffix}`;
+    await client.jobs.submit({
+      job_id: jobId, job_type: "check", schedule_time: new Date(system.wallMs()).toISOString(), placement: { tags: [this.name] },
+      keep_result: true, payload: { file: this.fileOf(jobId), value: jobId, sleep_ms: 0, ...payload }, ...fields,
+    });
+    return jobId;
+  }
+
+  private fileOf(jobId: string): string {
+    return join(this.setting.folder, `${jobId}.starts`);
+  }
+
+  /** The tokens that the worker has written down. */
+  startsOf(jobId: string): string[] {
+    const file = this.fileOf(jobId);
+    return existsSync(file) ? readFileSync(file, "utf8").split("\n").slice(0, -1).map((line) => line.trim()) : [];
+  }
+
+  started(jobId: string, count = 1): Promise<string> {
+    return this.until(`the worker writes down start ${count} of the job`, () => this.startsOf(jobId)[count - 1]);
+  }
+
+  async runOf(jobId: string): Promise<Execution | undefined> {
+    const { executions } = this.setting.client;
+    const id = (await executions.page({ job_id: jobId })).items[0]?.execution_id;
+    return id ? executions.get(id) : undefined;
+  }
+
+  /** Throws unless the run ends with this status, after so many starts. */
+  async ended(jobId: string, status: string, starts: number): Promise<Execution> {
+    const run = await this.until(`the job ends as ${status}`, async () => {
+      const found = await this.runOf(jobId);
+      return found !== undefined && ENDINGS.includes(found.status) && found;
+    });
+    expect(run.status === status, `the job ended as ${run.status}${run.error ? ` (${run.error})` : ""}, not as ${status}`);
+    const count = this.startsOf(jobId).length;
+    expect(count === starts, `the job started ${count} times, not ${starts}`);
+    return run;
+  }
+
+  async completed(jobId: string, starts = 1): Promise<Execution> {
+    const run = await this.ended(jobId, "completed", starts);
+    expect(run.result === jobId, `the job's result is ${JSON.stringify(run.result)}, not payload.value`);
+    return run;
+  }
+
+  async until<T>(what: string, look: () => T | Promise<T>, withinMs = PATIENCE_MS): Promise<Exclude<T, false | undefined>> {
+    const { system, signal } = this.setting;
+    const endMs = system.monotonicMs() + withinMs;
+    for (;;) {
+      const found = await Promise.resolve(look()).catch(whileElecting);
+      if (found !== false && found !== undefined) return found as Exclude<T, false | undefined>;
+      const dead = this.workers.find(({ ended, mayEnd }) => ended !== undefined && !mayEnd);
+      expect(dead === undefined, `the worker ${dead?.ended}`);
+      expect(!signal.aborted, "interrupted");
+      expect(system.monotonicMs() < endMs, `expected within ${withinMs / 1_000} s: ${what}`);
+      await this.pause(LOOK_MS);
+    }
+  }
+
+  pause(forMs: number): Promise<void> {
+    return new Promise((resolve) => this.setting.system.after(forMs, resolve));
+  }
+}
+
+export function expect(isSo: boolean, otherwise: string): asserts isSo {
+  if (!isSo) throw new PawlError("conflict", otherwise);
+}
+
+function whileElecting(error: unknown): undefined {
+  if (!(error instanceof PawlError) || !["no_quorum", "not_leader", "unavailable", "timeout"].includes(error.code)) throw error;
+}
+
+/** Anything else goes to the cluster as it is, to be refused there. */
+function objectIn(text: string): Partial<TakeRequest> | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null && !Array.isArray(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function signalGroup(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(-pid, signal);
+  } catch (error) {
+    if (!["ESRCH", "EPERM"].includes(String((error as NodeJS.ErrnoException).code))) throw error;
+  }
+}

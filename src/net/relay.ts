@@ -1,0 +1,48 @@
+// An HTTP server on loopback that hands each whole request to a function, which may also leave it unanswered.
+// `pawl worker check` puts it between a worker and the cluster.
+
+import { createServer } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { limits } from "../limits.ts";
+
+export type RelayedRequest = {
+  readonly method: string;
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  /** Aborts when the connection closes. */
+  readonly signal: AbortSignal;
+};
+export type RelayedAnswer = { readonly status: number; readonly body: string };
+/** Undefined, or a rejection, breaks the connection. */
+export type Relaying = (request: RelayedRequest) => Promise<RelayedAnswer | undefined>;
+export type Relay = { readonly url: string; breakConnections(): void; close(): void };
+
+const PASSED_HEADERS = ["authorization", "content-type"];
+
+export async function openRelay(relaying: Relaying): Promise<Relay> {
+  const server = createServer((request, response) => void relay(request, response, relaying).catch(() => response.destroy()));
+  server.keepAliveTimeout = limits.keepAliveMs;
+  await new Promise<void>((resolve, reject) => server.once("error", reject).listen(0, "127.0.0.1", resolve));
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    breakConnections: () => server.closeAllConnections(),
+    close: () => server.close().closeAllConnections(),
+  };
+}
+
+async function relay(request: IncomingMessage, response: ServerResponse, relaying: Relaying): Promise<void> {
+  const closing = new AbortController();
+  response.once("close", () => closing.abort());
+  let body = "";
+  for await (const chunk of request.setEncoding("utf8")) {
+    body += String(chunk);
+    if (body.length > 2 * limits.bodyMaxBytes) return void response.destroy();
+  }
+  const headers = Object.fromEntries(PASSED_HEADERS.map((name) => [name, String(request.headers[name] ?? "")]));
+  const answer = await relaying({ method: request.method ?? "GET", path: request.url ?? "/", headers, body, signal: closing.signal });
+  if (answer === undefined) return void response.destroy();
+  const type = answer.status < 400 ? "application/json" : "application/problem+json";
+  response.writeHead(answer.status, { "content-type": type, "content-length": Buffer.byteLength(answer.body) }).end(answer.body);
+}

@@ -1,0 +1,53 @@
+// A worker for `pawl worker check`, written from docs/http-workers.md. Its argument names a mistake to make on purpose.
+
+import { randomUUID } from "node:crypto";
+import { appendFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+
+const [mistake] = process.argv.slice(2);
+const { PAWL_SERVER, PAWL_TOKEN, PAWL_WORKER_NAME } = process.env;
+const instance = mistake === "keeps-instance" ? "always-the-same" : randomUUID();
+const running = new Map();
+let results = [];
+let newest = "0";
+let leaving = false;
+
+async function run({ token, payload, checkpoint }) {
+  const own = { stop: new AbortController(), checkpoint: payload.checkpoint };
+  appendFileSync(payload.file, `${token}\n`);
+  if (checkpoint !== undefined) return results.push({ token, result: checkpoint });
+  running.set(token, own);
+  const ending = payload.error === undefined ? { result: payload.value } : { error: payload.error };
+  const result = await sleep(payload.sleep_ms, ending, { signal: own.stop.signal }).catch(() => ({ outcome: "interrupted" }));
+  running.delete(token);
+  return results.push({ token, ...result });
+}
+
+/** Undefined if the call has to be repeated. */
+async function call() {
+  const wait = mistake === "never-waits" ? "0s" : running.size > 0 ? "100ms" : "5s";
+  const held = [...running].map(([token, { checkpoint }]) => ({ token, checkpoint }));
+  const body = JSON.stringify({ instance, types: ["check"], slots: 4, newest, results, running: held, wait, leaving });
+  if (mistake === "forgets-results") results = [];
+  const headers = { authorization: `Bearer ${PAWL_TOKEN}`, "content-type": "application/json" };
+  const reply = await fetch(`${PAWL_SERVER}/api/v1/workers/${PAWL_WORKER_NAME}/take`, { method: "POST", headers, body })
+    .then(async (response) => ({ status: response.status, text: await response.text() }))
+    .catch(() => ({ status: 503 }));
+  if (reply.status === 200) return JSON.parse(reply.text);
+  if (reply.status >= 500 || [408, 429].includes(reply.status) || mistake === "never-exits") return undefined;
+  throw new Error(reply.text);
+}
+
+if (mistake !== "just-dies") process.on("SIGTERM", () => (leaving = true));
+for (let answer; answer?.leave !== true; ) {
+  answer = await call();
+  if (answer === undefined) {
+    await sleep(mistake === "never-pauses" ? 0 : 200);
+    continue;
+  }
+  const { confirmed } = answer;
+  if (mistake !== "keeps-results") results = results.filter(({ token }) => !confirmed.includes(token));
+  if (mistake !== "forgets-newest") newest = answer.newest;
+  if (mistake !== "ignores-cancel") for (const token of answer.cancel) running.get(token)?.stop.abort();
+  for (const attempt of answer.attempts) void run(attempt);
+}
