@@ -14,6 +14,7 @@ export type { Client, ClientOptions, EventOptions } from "./client.ts";
 export type { ClientCall } from "./caller.ts";
 export type { ListedMail, Mail } from "./inbox.ts";
 export type { Demand, DemandOptions, Node, NodeState } from "./nodes.ts";
+export type { TakeAnswer, TakeRequest, TakeResult, TakenAttempt } from "./take.ts";
 export type { Skip, SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./onerun.ts";
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
 export type { StaleAnswer, StaleReads } from "./stalereads.ts";

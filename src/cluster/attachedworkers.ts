@@ -80,6 +80,10 @@ export class AttachedWorkers {
     return this.attached.size;
   }
 
+  get openCalls(): number {
+    return this.http?.openCalls ?? 0;
+  }
+
   httpWorkers({ system, post }: CallingHost): HttpWorkers {
     this.http ??= new HttpWorkers(system, {
       state: () => this.behind()?.replica.state,

@@ -96,6 +96,7 @@ admin      cluster    POST   /api/v1/cluster/key
 viewer     any        GET    /api/v1/nodes
 admin      cluster    GET    /api/v1/workers/connect
 viewer     cluster    GET    /api/v1/workers/demand
+admin      cluster    POST   /api/v1/workers/none/take               {"instance":"12345678","types":["shell"]}
 viewer     any        GET    /api/v1/cluster
 admin      cluster    POST   /api/v1/cluster/clock/confirm
 admin      cluster    POST   /api/v1/cluster/clock/lower

@@ -36,7 +36,7 @@ type Given = GlobalOptions & {
 };
 
 export function addWorker(program: Command, context: Context): void {
-  program
+  const worker = program
     .command("worker")
     .description("run jobs on this machine, without storing any data")
     .option("--join <urls>", "servers of the cluster, comma separated; one is enough (--server)")
@@ -57,6 +57,15 @@ export function addWorker(program: Command, context: Context): void {
     .option("--lost-after <duration>", "how long its silence leaves alone what it runs, 15s to 1h; 15s by default (PAWL_WORKER_LOST_AFTER)")
     .option("--exit-when-idle [duration]", `leave when there was nothing to do for so long, ${IDLE} by itself (PAWL_WORKER_EXIT_WHEN_IDLE)`)
     .action((_: unknown, command: Command) => work(withVariables(command.optsWithGlobals<Given>(), context.io.env), context));
+  worker
+    .command("check")
+    .description("test an HTTP worker of your own against a temporary cluster")
+    .argument("<command...>", "starts your worker; put -- before it")
+    .option("--only <cases>", "run only these cases, comma separated")
+    .option("--skip <cases>", "leave out these cases, comma separated")
+    .action(async (words: string[], _: unknown, command: Command) => {
+      await (await import("../workercheck/run.ts")).checkWorker(words, command.optsWithGlobals(), context);
+    });
 }
 
 async function work(given: Given, context: Context): Promise<void> {

@@ -134,6 +134,7 @@ function workers(out: Exposition, { state, leadership, attached, workers: { coun
   const { givenBack, refused } = counts;
   out
     .gauge("pawl_gate_workers", "Workers that are attached to this node.", attached?.count ?? 0)
+    .gauge("pawl_worker_calls_open", "Calls of HTTP workers that are waiting at this node.", attached?.openCalls ?? 0)
     .counter("pawl_given_back_total", "Attempts that were given back, to run again without using up a try; told by the leader.", givenBack)
     .labelled(
       "pawl_results_refused_total", "counter", "Results of attempts that are not the newest, or of others; told by the leader.",
