@@ -55,7 +55,7 @@ export class TakeCalls {
   async take(asked: Call<TakeBody, unknown>): Promise<TakeReply> {
     const call = callFrom(asked.param("name"), asked.body);
     if (this.isClosing) throw new PawlError("unavailable", STOPPING);
-    this.door.needReady();
+    this.needReady();
     if (this.openCount >= limits.takeCallsMax) throw new PawlError("overloaded", "this node has too many calls of workers open");
     const request = this.watched(asked);
     this.openCount++;
@@ -67,6 +67,15 @@ export class TakeCalls {
       return replyFrom(asked.body, verdict, this.parts.system.wallMs());
     } finally {
       this.openCount--;
+    }
+  }
+
+  /** These workers get no secrets, so they don't wait for the cluster's key. */
+  private needReady(): void {
+    try {
+      this.door.needReady();
+    } catch (error) {
+      if (!(error instanceof PawlError) || error.code !== "upgrade_pending") throw error;
     }
   }
 

@@ -1,0 +1,266 @@
+// The members' side of HTTP workers, with the real desk of a leader and the real state. Two members serve the same worker here, and the
+// test decides when the log moves on.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { HttpWorkers } from "../../src/cluster/httpworkers.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
+import { LeaderDesk } from "../../src/dispatch/desk.ts";
+import type { LeaderMessage, Refused, WorkerMessage } from "../../src/dispatch/messages.ts";
+import { ignoring } from "../../src/jobs/state.ts";
+import { liveState } from "../../src/jobs/tables/livetable.ts";
+import { limits } from "../../src/limits.ts";
+import type { CallVerdict, TakeCall } from "../../src/worker/remote/calls.ts";
+import { at, Machine, NOON, spec } from "../jobs/machine.ts";
+
+const offer = { types: ["noop"], namespaces: [], version: "http", cpuMilli: 0, memoryMib: 0 };
+const worker = { node: "w", birth: 7, slots: 4, tags: [], offer, lostAfterMs: 15_000 };
+const ONCE = { delivery: "at_most_once" } as const;
+const STEP_MS = 100;
+
+class Cluster {
+  readonly machine = new Machine();
+  readonly members = [this.member(), this.member()] as const;
+  desk: LeaderDesk;
+  nowMs = 1_000;
+  isLeaderHeard = true;
+  isLogMoving = true;
+  private readonly verdicts = new Map<number, CallVerdict>();
+  private readonly mail: (() => void)[] = [];
+  private lastId = 0;
+
+  constructor() {
+    this.machine.entry([
+      { kind: "bootstrap", clusterId: "here", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 }, { kind: "raiseVersion", to: 2 },
+    ]);
+    this.desk = this.elect();
+    this.machine.state.watcher = {
+      ...ignoring,
+      started: (slot, session) => this.members.forEach((member) => member.started(slot, session)),
+      sessionOpened: (node, _, session) => this.desk.sessionOpened(node, session, this.nowMs),
+      sessionClosed: (session) => this.desk.sessionClosed(session),
+    };
+  }
+
+  elect(): LeaderDesk {
+    const send = (node: string, message: LeaderMessage | Refused): void =>
+      void this.mail.push(() => this.members.forEach((member) => member.fromLeader(node, message)));
+    this.desk = new LeaderDesk(this.machine.state, 1, this.nowMs, {
+      send, refuse: send, retryAt: () => 0, later: (waitMs) => NOON + waitMs, wallClock: () => undefined,
+    });
+    return this.desk;
+  }
+
+  private member(): HttpWorkers {
+    const toLeader = (node: string, message: WorkerMessage): void =>
+      void this.mail.push(() => this.isLeaderHeard && this.desk.receive(node, message, this.nowMs, "member"));
+    return new HttpWorkers({ monotonicMs: () => this.nowMs, wallMs: () => NOON }, {
+      state: () => this.machine.state, recordOf: () => undefined, toLeader, reply: (reply) => void this.verdicts.set(reply.id, reply),
+    });
+  }
+
+  pass(forMs: number): void {
+    for (const endMs = this.nowMs + forMs; this.nowMs < endMs; this.nowMs += STEP_MS) {
+      while (this.mail.length > 0) this.mail.shift()?.();
+      this.desk.tick(this.nowMs);
+      const items = this.isLogMoving ? this.desk.takeResultItems(100) : undefined;
+      if (this.isLogMoving) this.machine.entry([...this.desk.takeCommands(), ...(items ? [{ kind: "results", items } as const] : [])]);
+      for (const member of this.members) member.receive({ kind: "tick" });
+    }
+  }
+
+  /** Returns how to look for its answer. */
+  open(fields: Partial<TakeCall> = {}, member: 0 | 1 = 0): () => CallVerdict | undefined {
+    const id = ++this.lastId;
+    const call = { worker, newest: 0, running: [], alive: [], results: [], waitMs: 0, limit: 100, isLeaving: false, ...fields };
+    this.members[member].receive({ kind: "call", id, call });
+    return () => this.verdicts.get(id);
+  }
+
+  call(fields: Partial<TakeCall> = {}, member: 0 | 1 = 0): CallVerdict {
+    const answer = this.open(fields, member);
+    for (let steps = 0; answer() === undefined && steps < 500; steps++) this.pass(STEP_MS);
+    return answer() ?? assert.fail("the call is never answered");
+  }
+
+  hangUp(): void {
+    this.members[0].receive({ kind: "hang_up", id: this.lastId });
+  }
+
+  get session(): number {
+    return this.machine.state.nodes.find("w")?.session ?? 0;
+  }
+
+  /** Returns the token. */
+  assign(jobId: string, policy: Partial<ClassSpec> = {}): number {
+    this.machine.create(jobId, spec(at(NOON), policy), NOON);
+    this.machine.fire(jobId, 0, this.session);
+    return this.machine.state.tokenCounter;
+  }
+
+  stateOf(jobId: string): string {
+    return this.machine.stateOf(this.machine.only(jobId));
+  }
+
+  get endings(): string[] {
+    return this.machine.history.map(({ how }) => how);
+  }
+}
+
+function attached(fields: Partial<TakeCall> = {}): Cluster {
+  const cluster = new Cluster();
+  assert.equal(cluster.call(fields).kind, "taken");
+  return cluster;
+}
+
+function tokensIn(verdict: CallVerdict | undefined): number[] {
+  assert.ok(verdict?.kind === "taken", JSON.stringify(verdict));
+  return [...(verdict.starts?.tokens ?? [])];
+}
+
+const codeOf = (verdict: CallVerdict | undefined): string | undefined => (verdict?.kind === "refused" ? verdict.code : verdict?.kind);
+
+test("every member offers the same attempts until the worker has them, in one session", () => {
+  const cluster = attached();
+  const { session } = cluster;
+  const [first, second] = [cluster.assign("a", ONCE), cluster.assign("b")];
+  assert.deepEqual(tokensIn(cluster.call({ limit: 1 })), [first]);
+  assert.deepEqual(tokensIn(cluster.call({}, 1)), [first, second]);
+  assert.deepEqual(tokensIn(cluster.call({ newest: first })), [second]);
+  assert.deepEqual(tokensIn(cluster.call({ newest: second }, 1)), []);
+  assert.equal(cluster.session, session);
+});
+
+test("a result is confirmed only once the log has it, and its copy changes nothing", () => {
+  const cluster = attached();
+  const token = cluster.assign("a");
+  cluster.isLogMoving = false;
+  const answer = cluster.open({ newest: token, results: [{ token, outcome: "completed" }] }, 1);
+  cluster.pass(3_000);
+  assert.equal(answer(), undefined);
+  // The result waits at a leader that is replaced.
+  cluster.elect();
+  cluster.isLogMoving = true;
+  cluster.pass(3_000);
+  assert.deepEqual([codeOf(answer()), cluster.endings], ["taken", ["completed"]]);
+  assert.equal(codeOf(cluster.call({ newest: token, results: [{ token, outcome: "failed" }] })), "taken");
+  assert.deepEqual(cluster.endings, ["completed"]);
+});
+
+test("a member that gets no answer from the leader hands out nothing, and sends the worker elsewhere", () => {
+  const cluster = attached();
+  cluster.isLeaderHeard = false;
+  cluster.pass(limits.workerSilenceMs + STEP_MS);
+  cluster.assign("a");
+  assert.equal(codeOf(cluster.call({ waitMs: 30_000 })), "unavailable");
+  assert.notEqual(cluster.session, 0);
+});
+
+test("an open call keeps the worker alive, and one that was hung up doesn't", () => {
+  const cluster = attached();
+  cluster.open({ waitMs: 60_000 });
+  cluster.pass(20_000);
+  assert.notEqual(cluster.session, 0);
+  cluster.hangUp();
+  cluster.pass(limits.leaseLeaderMs + STEP_MS);
+  assert.equal(cluster.session, 0);
+});
+
+test("a worker that works in silence keeps what it was sent, but not what was assigned later", () => {
+  const patient = { worker: { ...worker, lostAfterMs: 60_000 } };
+  const cluster = attached(patient);
+  cluster.assign("sent");
+  assert.equal(tokensIn(cluster.call(patient)).length, 1);
+  cluster.assign("later");
+  cluster.pass(30_000);
+  assert.deepEqual([cluster.stateOf("sent"), cluster.stateOf("later")], ["running", "queued"]);
+});
+
+test("a new leader takes back nothing, since the worker can still fetch what it lacks", () => {
+  const cluster = attached();
+  const token = cluster.assign("a", ONCE);
+  cluster.elect();
+  cluster.call({ limit: 0, waitMs: 3_000 });
+  assert.deepEqual(tokensIn(cluster.call({}, 1)), [token]);
+});
+
+test("a second instance is refused while the first calls, and takes the name once it is silent", () => {
+  const cluster = attached();
+  const token = cluster.assign("a", ONCE);
+  const second = { worker: { ...worker, birth: 8 } };
+  const first = cluster.open({ newest: token, waitMs: 8_000 });
+  assert.equal(codeOf(cluster.call(second, 1)), "conflict");
+  while (first() === undefined) cluster.pass(STEP_MS);
+  assert.deepEqual([tokensIn(cluster.call(second, 1)), cluster.endings], [[], ["unknown"]]);
+  // The first must not take the name back, even if the second works in silence.
+  cluster.pass(2 * limits.workerSilenceMs);
+  assert.equal(codeOf(cluster.call({ newest: token })), "conflict");
+});
+
+test("a cancellation ends a waiting call at once, and its repetition doesn't", () => {
+  const cluster = attached();
+  const token = cluster.assign("a");
+  const call = { newest: token, running: [token], waitMs: 30_000 };
+  const answer = cluster.open(call);
+  cluster.pass(500);
+  cluster.machine.state.live.state[cluster.machine.only("a")] = liveState.cancelling;
+  cluster.pass(STEP_MS);
+  assert.partialDeepStrictEqual(answer(), { cancel: [token] });
+  const again = cluster.open(call);
+  cluster.pass(500);
+  assert.equal(again(), undefined);
+  cluster.call({ newest: token, results: [{ token, outcome: "failed" }] });
+  assert.deepEqual(cluster.endings, ["cancelled"]);
+});
+
+test("an attempt that is cancelled before it was fetched never reaches the worker", () => {
+  const cluster = attached();
+  cluster.assign("a");
+  const next = cluster.assign("b");
+  cluster.machine.state.live.state[cluster.machine.only("a")] = liveState.cancelling;
+  assert.deepEqual([tokensIn(cluster.call({ waitMs: 1_000 })), cluster.endings], [[next], ["cancelled"]]);
+});
+
+test("interrupted work runs again, unless it may run only once", () => {
+  const cluster = attached();
+  const [again, once, declined] = [cluster.assign("again"), cluster.assign("once", ONCE), cluster.assign("declined", ONCE)];
+  const results = [again, once, declined].map((token) => ({ token, outcome: token === declined ? "declined" : "interrupted" }) as const);
+  cluster.call({ newest: declined, results });
+  assert.deepEqual(cluster.endings, ["unknown"]);
+  assert.deepEqual(["again", "declined"].map((jobId) => cluster.machine.liveOf(jobId).length), [1, 1]);
+});
+
+test("the member enforces timeouts, and heartbeats hold off only the heartbeat timeout", () => {
+  const cluster = attached();
+  const [silent, beating] = [cluster.assign("silent", { heartbeatMs: 2_000 }), cluster.assign("beating", { heartbeatMs: 2_000, timeoutMs: 6_000 })];
+  const cancelled = Array.from({ length: 8 }, () => {
+    const verdict = cluster.call({ newest: beating, running: [silent, beating], alive: [beating], waitMs: 1_000 });
+    return verdict.kind === "taken" ? verdict.cancel.length : -1;
+  });
+  assert.deepEqual([cancelled[0], cancelled[4], cancelled[7]], [0, 1, 2]);
+  assert.deepEqual(cluster.endings, ["failed", "failed"]);
+});
+
+test("a worker may leave only when it holds nothing, and a call left open doesn't bring it back", () => {
+  const cluster = attached();
+  const token = cluster.assign("a", ONCE);
+  const forgotten = cluster.open({ newest: token, waitMs: 30_000 }, 1);
+  assert.deepEqual(tokensIn(cluster.call({ isLeaving: true })), [token]);
+  assert.partialDeepStrictEqual(cluster.call({ newest: token, isLeaving: true, waitMs: 2_000 }), { mayLeave: false });
+  const last = cluster.call({ newest: token, isLeaving: true, results: [{ token, outcome: "completed" }] });
+  assert.partialDeepStrictEqual(last, { mayLeave: true });
+  cluster.pass(1_000);
+  assert.deepEqual([cluster.session, codeOf(forgotten()), cluster.endings], [0, "taken", ["completed"]]);
+});
+
+test("a token that the member hasn't applied gets no verdict, and a changed offer is refused", () => {
+  const cluster = attached();
+  assert.equal(codeOf(cluster.call({ results: [{ token: 99, outcome: "completed" }] })), "ahead");
+  assert.equal(codeOf(cluster.call({ worker: { ...worker, slots: 3 } })), "invalid");
+});
+
+test("a worker's oldest call makes room when it has too many open", () => {
+  const cluster = attached();
+  const answers = Array.from({ length: limits.takeCallsPerWorkerMax + 1 }, () => cluster.open({ waitMs: 30_000 }));
+  assert.deepEqual([codeOf(answers[0]?.()), cluster.members[0].openCalls], ["overloaded", limits.takeCallsPerWorkerMax]);
+});

@@ -1,0 +1,38 @@
+// Mutants of the members' side of HTTP workers.
+
+import { mutant } from "./mutant.ts";
+import type { Mutant } from "./mutant.ts";
+
+const killer = "test/cluster/httpworkers.test.ts";
+const calls = "src/cluster/httpworkers.ts";
+const assignments = "src/cluster/assignments.ts";
+
+export const httpWorkers: readonly Mutant[] = [
+  mutant("H6f", "an HTTP worker's result is confirmed before the log has it", killer, {
+    file: calls, find: "if (!isStored || !hasLease(caller, nowMs))", put: "if (!hasLease(caller, nowMs))",
+  }),
+  mutant("H6f", "a member that is behind confirms the result of an attempt that it doesn't know", killer, {
+    file: calls, find: "if (call.highest > state.tokenCounter)", put: "if (call.highest < 0)",
+  }),
+  mutant("H6e", "a member that is cut off hands attempts to an HTTP worker", killer, {
+    file: calls, find: "if (!isStored || !hasLease(caller, nowMs))", put: "if (!isStored)",
+  }),
+  mutant("H6c", "a new leader takes back what an HTTP worker may be fetching", killer, {
+    file: calls, find: "session: reconcile.session, held }", put: "session: reconcile.session, held: [] }",
+  }),
+  mutant("H6l", "a new instance of an HTTP worker gets the attempts of the last one", killer, {
+    file: calls, find: "row?.worker?.birth === caller.about.birth ? row.session : 0", put: "row?.session ?? 0",
+  }),
+  mutant("H6l", "an instance that was replaced takes its name back", killer, {
+    file: calls, find: "if (call.highest > 0 && row", put: "if (call.highest < 0 && row",
+  }),
+  mutant("H6m", "what an HTTP worker runs in silence is taken back", killer, {
+    file: calls, find: "Math.max(caller.newest, starts?.tokens.at(-1) ?? 0)", put: "caller.newest",
+  }),
+  mutant("H6i", "an HTTP worker gets an attempt that is cancelled already", killer, {
+    file: assignments, find: "this.isCancelling(assigned) ? undefined : pinned(state, assigned.slot)", put: "pinned(state, assigned.slot)",
+  }),
+  mutant("H6j", "an at-most-once job that an HTTP worker interrupted runs again", killer, {
+    file: assignments, find: 'outcome === "timeout" || isUnsure', put: 'outcome === "timeout"',
+  }),
+];

@@ -1,0 +1,42 @@
+// `pawl worker check` with real nodes: a correct worker passes every case, and each mistake fails the case that is there for it.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { workerCases } from "../../src/cli/workercheck/cases.ts";
+import { ran, root } from "../support/processes.ts";
+
+const reference = join(root, "test", "support", "workers", "reference.mjs");
+const mistakes: Readonly<Record<string, readonly [mistake: string, why: RegExp]>> = {
+  result: ["forgets-newest", /started \d+ times, not 1/],
+  idle: ["never-waits", /send `wait`/],
+  "lost-result": ["keeps-results", /keeps sending a result/],
+  unavailable: ["never-pauses", /pause after a failed call/],
+  cancel: ["ignores-cancel", /the job ends as cancelled/],
+  "at-most-once": ["keeps-instance", /started a second time/],
+  "same-name": ["never-exits", /the second process exits/],
+  stop: ["just-dies", /without reporting/],
+};
+
+test("the page lists the cases that the program runs", () => {
+  const [, table = ""] = readFileSync(join(root, "docs", "http-workers.md"), "utf8").split("| case |");
+  assert.deepEqual([...table.matchAll(/^\| `([a-z-]+)`/gm)].map(([, name]) => name), Object.keys(workerCases));
+});
+
+test("pawl worker check", { concurrency: true }, async (t) => {
+  await Promise.all([
+    t.test("passes a correct worker", async () => {
+      const { code, stdout } = await ran(["worker", "check", "--", process.execPath, reference], 120_000);
+      assert.deepEqual([code, stdout.match(/^pass /gm)?.length], [0, Object.keys(workerCases).length], stdout);
+    }),
+    t.test("fails each mistake in its case", async () => {
+      // Each case's worker has the case's name, so one cluster serves all mistakes.
+      const pick = `case $PAWL_WORKER_NAME in ${Object.entries(mistakes).map(([name, [mistake]]) => `${name}) m=${mistake};;`).join(" ")} esac`;
+      const command = ["sh", "-c", `${pick}; exec "$0" "$1" $m`, process.execPath, reference];
+      const { code, stdout } = await ran(["worker", "check", "--only", Object.keys(mistakes).join(), "--", ...command], 120_000);
+      assert.equal(code, 1);
+      for (const [name, [, why]] of Object.entries(mistakes)) assert.match(stdout, new RegExp(`^FAIL  ${name}: .*${why.source}`, "m"));
+    }),
+  ]);
+});

@@ -1,0 +1,16 @@
+// HTTP workers in whole simulated clusters, under all the faults and invariants of the other seeds.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { sized } from "../support/depth.ts";
+import { runSeed } from "./run.ts";
+
+test("HTTP workers keep every invariant although their calls are lost, repeated and reordered", async () => {
+  let [started, left] = [0, 0];
+  for (let seed = 1; seed <= Number(process.env["CALLING_SEEDS"] ?? sized(3, 8)); seed++) {
+    const { faults } = await runSeed({ seed, calling: 2, attached: 0, everyNode: false });
+    started += faults["started by an HTTP worker"] ?? 0;
+    left += faults["an HTTP worker left"] ?? 0;
+  }
+  assert.ok(started > 50 && left > 0, `they started ${started} attempts and left ${left} times, which proves nothing`);
+});

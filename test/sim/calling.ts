@@ -1,0 +1,181 @@
+// HTTP workers beside a simulated cluster. Each call goes to any member, and calls and answers are lost, repeated and held up, so that
+// they overtake each other. The workers follow docs/http-workers.md, are killed, fall silent and leave. The judge sees what they start.
+
+import { resultOutcome } from "../../src/jobs/items.ts";
+import { splitWarned } from "../../src/jobs/warnings.ts";
+import { limits } from "../../src/limits.ts";
+import type { CallResult, CallVerdict, CallingWorker, TakeCall } from "../../src/worker/remote/calls.ts";
+import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
+import { SimFace } from "./face.ts";
+import { SLOTS } from "./node.ts";
+import { demand } from "./oracle.ts";
+import type { Around } from "./remotes.ts";
+import { Process } from "./world.ts";
+
+const offer = { types: ["noop"], namespaces: [], version: "http", cpuMilli: 1_000, memoryMib: 1_000 };
+const WAIT_MS = 1_500;
+const GIVE_UP_MS = WAIT_MS + 2_000;
+
+type Deliver = (call: TakeCall, answered: (verdict: CallVerdict) => void) => void;
+
+class CallingProcess {
+  readonly about: CallingWorker;
+  readonly process: Process;
+  readonly face: SimFace;
+  readonly results = new Map<number, CallResult>();
+  isLeaving = false;
+  private readonly running = new Map<number, number>();
+  private readonly around: Around;
+  private readonly deliver: Deliver;
+  private newest = 0;
+
+  constructor(node: string, around: Around, deliver: Deliver) {
+    const { world } = around;
+    this.around = around;
+    this.deliver = deliver;
+    this.process = new Process(0, world.nowMs);
+    this.about = { node, birth: 1 + Math.floor(world.random() * 2 ** 40), slots: SLOTS, tags: [], offer, lostAfterMs: 15_000 };
+    const started: Around["started"] = (seen) => {
+      around.note("started by an HTTP worker");
+      around.started(seen);
+    };
+    this.face = new SimFace(world, this.process, node, around.face, () => world.wallMs, (batch) => this.ended(batch), started, () => undefined);
+    this.poll();
+  }
+
+  /** Answers to calls that it has given up on still count. */
+  private poll(): void {
+    const { world } = this.around;
+    let isOpen = true;
+    const next = (afterMs: number): void => {
+      if (isOpen) world.at(afterMs, () => this.poll(), this.process);
+      isOpen = false;
+    };
+    world.at(GIVE_UP_MS, () => next(0), this.process);
+    this.call(WAIT_MS, limits.takeBatchMax, (verdict) => next(verdict.kind === "taken" ? 1 : 200));
+  }
+
+  private call(waitMs: number, limit: number, then?: (verdict: CallVerdict) => void): void {
+    const { about: worker, newest, isLeaving } = this;
+    const call = { worker, newest, isLeaving, waitMs, limit, running: [...this.running.keys()], alive: [], results: [...this.results.values()] };
+    this.deliver(call, (verdict) => this.around.world.at(0, () => {
+      this.answered(call, verdict);
+      then?.(verdict);
+    }, this.process));
+  }
+
+  private answered(call: TakeCall, verdict: CallVerdict): void {
+    if (verdict.kind === "refused" && verdict.code === "conflict") this.process.alive = false;
+    if (verdict.kind !== "taken") return;
+    for (const { token } of call.results) this.results.delete(token);
+    const tokens = verdict.cancel.filter((token) => this.running.has(token));
+    this.face.stop({ tokens, sequences: tokens.map((token) => this.running.get(token) as number), reason: "void" });
+    const from = verdict.starts?.tokens.findIndex((token) => token > this.newest) ?? -1;
+    if (verdict.starts !== undefined && from >= 0) this.start(rest(verdict.starts, from));
+    if (!verdict.mayLeave) return;
+    this.around.note("an HTTP worker left");
+    this.process.alive = false;
+  }
+
+  private start(batch: StartBatch): void {
+    batch.tokens.forEach((token, i) => this.running.set(token, batch.sequences[i] as number));
+    this.newest = batch.tokens.at(-1) as number;
+    this.face.start(batch);
+  }
+
+  private ended({ tokens, outcomes, texts, retryAtMs }: ResultBatch): void {
+    const token = tokens[0] as number;
+    const text = texts?.[0];
+    const meanings: Readonly<Record<number, Omit<CallResult, "token">>> = {
+      [resultOutcome.completed]: { outcome: "completed" },
+      [resultOutcome.warned]: { outcome: "completed", warning: splitWarned(text ?? "").warning },
+      [resultOutcome.failed]: { outcome: "failed", error: text },
+      [resultOutcome.gaveUp]: { outcome: "failed", error: text, isFinal: true },
+      [resultOutcome.timeout]: { outcome: "timeout" },
+      [resultOutcome.cancelled]: { outcome: "interrupted" },
+      [resultOutcome.notStarted]: { outcome: "declined", retryAfterMs: retryAtMs?.[0] },
+    };
+    this.running.delete(token);
+    this.results.set(token, { token, ...(meanings[outcomes[0] as number] as Omit<CallResult, "token">) });
+    this.call(0, this.around.world.pick([0, 1]));
+  }
+}
+
+/** The batch without its first `from` starts. */
+function rest(batch: StartBatch, from: number): StartBatch {
+  const { idSpace, ends, bytes } = batch.details;
+  const offset = ends[from - 1] ?? 0;
+  return {
+    ...batch, count: batch.count - from, notAfterMs: Number.POSITIVE_INFINITY,
+    sequences: batch.sequences.subarray(from), tokens: batch.tokens.subarray(from), timeoutsMs: batch.timeoutsMs.subarray(from),
+    details: { idSpace, ends: ends.subarray(from).map((end) => end - offset), bytes: bytes.subarray(offset) },
+  };
+}
+
+export class CallingWorkers {
+  private readonly around: Around;
+  private readonly workers = new Map<string, CallingProcess>();
+  private readonly open = new Map<number, (verdict: CallVerdict) => void>();
+  private readonly count: number;
+  private lastId = 0;
+
+  constructor(around: Around, count: number) {
+    this.count = count;
+    this.around = around;
+  }
+
+  begin(): void {
+    for (let i = 1; i <= this.count; i++) this.keepRunning(`h${i}`);
+    if (this.count > 0) this.tick();
+  }
+
+  private keepRunning(name: string): void {
+    const { world, storming } = this.around;
+    const worker = this.workers.get(name);
+    if (worker?.process.alive !== true) this.workers.set(name, new CallingProcess(name, this.around, (...call) => this.deliver(...call)));
+    else if (!storming) worker.process.pausedUntilMs = 0;
+    else if (world.chance(0.04)) worker.process.alive = false;
+    else if (world.chance(0.04)) worker.isLeaving = true;
+    else if (world.chance(0.04)) worker.process.pausedUntilMs = world.nowMs + world.between(0, 8_000);
+    world.at(500, () => this.keepRunning(name));
+  }
+
+  private tick(): void {
+    const { world, nodes } = this.around;
+    for (const node of nodes) if (node.up) world.at(0, () => node.called({ kind: "tick" }, this.reply), node.process);
+    world.at(limits.takeTickMs, () => this.tick());
+  }
+
+  /** Once, twice or never, and at times much later. */
+  private carry(run: () => void): void {
+    const { world, storming } = this.around;
+    const times = storming ? world.pick([0, 1, 1, 1, 1, 1, 1, 2]) : 1;
+    for (let i = 0; i < times; i++) world.at(world.between(0.1, storming && world.chance(0.05) ? 3_000 : 3), run);
+  }
+
+  private deliver(call: TakeCall, answered: (verdict: CallVerdict) => void): void {
+    const { world, nodes } = this.around;
+    this.carry(() => {
+      const [node, id] = [world.pick(nodes), ++this.lastId];
+      if (!node.up) return answered({ kind: "refused", code: "unavailable", text: "connection refused" });
+      this.open.set(id, answered);
+      world.at(0, () => node.called({ kind: "call", id, call }, this.reply), node.process);
+    });
+  }
+
+  private readonly reply = (reply: { readonly id: number } & CallVerdict): void => {
+    const answered = this.open.get(reply.id);
+    this.around.guard(() => demand(this.open.delete(reply.id), "liveness", `call ${reply.id} is answered twice`));
+    this.carry(() => answered?.(reply));
+  };
+
+  holds(name: string, sequence: number, token: number): boolean {
+    return this.workers.get(name)?.face.holds(sequence, token) ?? false;
+  }
+
+  finished(): void {
+    for (const [name, { results }] of this.workers) {
+      demand(results.size <= SLOTS, "H6f", `worker ${name} keeps ${results.size} results that nobody confirms`);
+    }
+  }
+}
