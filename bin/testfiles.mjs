@@ -23,7 +23,7 @@ const deep = [
   "api/passwords.",
   ...[
     "chaos", "children", "credentials", "disk", "executable", "following", "import", "lasting", "members", "package", "pause", "recovery",
-    "rejoining", "returning", "roles", "snapshot", "startpages", "threemachines", "tls",
+    "rejoining", "returning", "roles", "snapshot", "startpages", "threemachines", "tls", "workercheck",
   ].map((name) => `process/${name}.`),
 ];
 

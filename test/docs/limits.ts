@@ -61,6 +61,8 @@ export const bounds: readonly Bound[] = [
   bound("attempts of an execution", "attemptsMax", "invalid"),
   bound("attempts that are lost with their node and do not count", "lossesMax", { text: "the execution fails" }),
   bound("executions that a node runs at a time", "slotsMax", { text: "set by `worker.slots`" }),
+  bound("open calls of HTTP workers at a node", "takeCallsMax", "overloaded"),
+  bound("open calls of one HTTP worker at a node", "takeCallsPerWorkerMax", { text: "the oldest is refused as `overloaded`" }),
   bound("answer that is kept of an http job's target", "responseMaxBytes", { text: "the rest is read, and not kept" }),
   bound("output that is kept of one stream of an attempt", "outputMaxBytes", { text: "the middle is left out, and counted" }),
   bound("output that a node keeps", "outputsKeptMaxBytes", { text: "the oldest goes" }),

@@ -24,6 +24,7 @@ import { limiting } from "./sharing.ts";
 import { storage } from "./storage.ts";
 import { duetimes } from "./times.ts";
 import { reasons } from "./why.ts";
+import { httpWorkers } from "./httpworkers.ts";
 import { attaching } from "./workers.ts";
 import { working } from "./working.ts";
 import type { Mutant } from "./mutant.ts";
@@ -42,6 +43,7 @@ export const mutants: readonly Mutant[] = [
   ...leading,
   ...working,
   ...attaching,
+  ...httpWorkers,
   ...bulk,
   ...limiting,
   ...claims,

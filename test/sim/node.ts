@@ -16,6 +16,7 @@ import { limits } from "../../src/limits.ts";
 import type { Circle } from "../../src/raft/types.ts";
 import type { Capabilities } from "../../src/net/identity.ts";
 import type { RaftLog } from "../../src/storage/log.ts";
+import type { CallMessage, CallReply } from "../../src/worker/remote/calls.ts";
 import type { System } from "../../src/system.ts";
 import type { ToWorker } from "../../src/worker/remote/messages.ts";
 import { WorkerSession } from "../../src/worker/session.ts";
@@ -239,6 +240,11 @@ export class SimNode {
     const gone = this.network.goBy(this.id, index, [...ids]);
     for (const peer of gone) this.linkLost(peer);
     this.hooks.unlinked?.(this, gone);
+  }
+
+  /** What the main thread passes on for an HTTP worker. */
+  called(message: CallMessage, reply: (reply: CallReply) => void): void {
+    if (this.system) this.attached?.httpWorkers({ system: this.system, post: (posted) => reply(posted.reply) }).receive(message);
   }
 
   private assemble(process: Process, system: System, disk: SimDisk): Promise<Assembled> {

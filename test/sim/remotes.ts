@@ -8,6 +8,7 @@ import { MemberLine } from "../../src/worker/remote/line.ts";
 import type { Socket } from "../../src/worker/remote/line.ts";
 import { decodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { ToWorker } from "../../src/worker/remote/messages.ts";
+import { CallingWorkers } from "./calling.ts";
 import { Connection } from "./connections.ts";
 import { SimFace } from "./face.ts";
 import type { FaceWeather, StartSeen } from "./face.ts";
@@ -161,14 +162,17 @@ export class Remotes {
   private readonly around: Around;
   private readonly silences: Silences;
   private readonly boots = new Map<string, number>();
+  private readonly calling: CallingWorkers;
 
-  constructor(around: Around, count: number) {
+  constructor(around: Around, count: number, callingCount: number) {
+    this.calling = new CallingWorkers(around, callingCount);
     this.around = around;
     this.silences = new Silences(around, () => this.workers.filter(({ isAway }) => isAway));
     this.names = Array.from({ length: count }, (_, i) => `w${i + 1}`);
   }
 
   begin(): void {
+    this.calling.begin();
     for (const name of this.names) this.start(name);
     if (this.names.length === 0) return;
     this.strikeOn(this.around.world.between(500, 5_000));
@@ -265,6 +269,7 @@ export class Remotes {
   }
 
   holds(name: string, sequence: number, token: number): boolean {
+    if (this.calling.holds(name, sequence, token)) return true;
     return this.workers.some((worker) => worker.id === name && worker.holds(sequence, token));
   }
 
@@ -274,6 +279,7 @@ export class Remotes {
 
   /** At the end all are attached, and have nothing that the cluster does not know. */
   finished(): void {
+    this.calling.finished();
     if (this.silences.seen.size > 0) this.around.note("starts that never arrived");
     for (const { id, attachment } of this.workers) {
       demand(attachment.isAttached, "liveness", `worker ${id} is attached to no member`);

@@ -59,6 +59,8 @@ export type RunOptions = {
   readonly edge?: boolean;
   /** How many workers that are no members; drawn if absent. */
   readonly attached?: number;
+  /** How many HTTP workers; none if absent. */
+  readonly calling?: number;
   /** Whether jobs run on every node; by default in half of the seeds that have drawn workers. */
   readonly everyNode?: boolean;
   readonly trace?: (line: string) => void;
@@ -133,7 +135,7 @@ export class Simulation implements Field {
     this.callers = new Callers(world, this.nodes, this.history);
     const { known, changed } = this.callers;
     this.readers = new Readers(world, this.nodes, known, changed, this.history, this.judge, (check) => this.guard(check));
-    this.remotes = new Remotes(this, options.attached ?? attachedIn(options));
+    this.remotes = new Remotes(this, options.attached ?? attachedIn(options), options.calling ?? 0);
     if (options.everyNode ?? (attachedIn(options) > 0 && options.seed % 2 === 0)) {
       this.judge.everyNode = new EveryNode(this.judge.reference.state);
     }
