@@ -339,7 +339,8 @@ function overdue({ leaseFromMs }: Caller, call: OpenCall, nowMs: number): CallVe
   const ageMs = nowMs - call.arrivedAtMs;
   const isCutOff = call.session !== 0 && Math.min(ageMs, nowMs - leaseFromMs) >= limits.workerMemberSilenceMs;
   const isStuck = ageMs >= limits.workerWelcomeMs + (call.session === 0 || call.results.length > 0 ? 0 : call.waitMs);
-  return isCutOff || isStuck ? refused("unavailable", "this member gets no answer from a leader; call again, or call another member") : undefined;
+  if (!isCutOff && !isStuck) return undefined;
+  return refused("unavailable", "this member gets no answer from a leader; call again, or call another member");
 }
 
 /** The field of the request that differs from what the session was opened with. */

@@ -14,7 +14,8 @@ export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[
     summary: "A worker reports its results and takes the next attempts. Safe to repeat, at any member",
     body: takeRequest, query: noQuery, answers: { 200: takeAnswer },
     handle: async (call) => {
-      if (call.caller.isBrowser || call.header("origin") !== undefined) throw new PawlError("forbidden", "a worker is a program, not a page");
+      const isPage = call.caller.isBrowser || call.header("origin") !== undefined;
+      if (isPage) throw new PawlError("forbidden", "a worker is a program, not a page");
       loading ??= import("./calls.ts").then(({ TakeCalls }) => new TakeCalls(parts));
       return { body: await (await loading).take(call) };
     },

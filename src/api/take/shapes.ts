@@ -1,7 +1,7 @@
 // The request and the answer of an HTTP worker's call, as JSON Schema. docs/http-workers.md explains each field.
 
 import Type from "typebox";
-import type { Static } from "typebox";
+import type { Static, TOptional, TString } from "typebox";
 import { NAMESPACE } from "../../definition/fields.ts";
 import { limits } from "../../limits.ts";
 import { callOutcomes } from "../../worker/remote/calls.ts";
@@ -10,7 +10,7 @@ const closed = { additionalProperties: false } as const;
 const optional = Type.Optional;
 const token = Type.String({ pattern: "^[0-9]{1,18}$", description: "A fencing token, as a decimal string" });
 const name = Type.String({ minLength: 1, maxLength: 64 });
-const duration = (description: string) => optional(Type.String({ maxLength: 32, description }));
+const duration = (description: string): TOptional<TString> => optional(Type.String({ maxLength: 32, description }));
 const progress = {
   checkpoint: optional(Type.Unknown({ description: "What the next attempt starts with" })),
   output: optional(Type.String({ description: "Appended to the run's output" })),
@@ -45,7 +45,7 @@ export const takeRequest = Type.Object({
   results: optional(Type.Array(result, { maxItems: limits.takeBatchMax })),
   running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
   wait: duration("How long to wait for news, up to 30s; 0s"),
-  limit: optional(Type.Integer({ minimum: 0, description: `The most attempts in this answer, which never has over ${limits.takeBatchMax}` })),
+  limit: optional(Type.Integer({ minimum: 0, description: `The most attempts in this answer, up to ${limits.takeBatchMax}` })),
   leaving: optional(Type.Boolean({ description: "It wants no new attempts, and to exit" })),
 }, closed);
 

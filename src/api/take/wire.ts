@@ -137,5 +137,6 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt 
 }
 
 function upstreamFrom({ jobId, executionId, status, result }: UpstreamRun): NonNullable<SentAttempt["upstream"]>[number] {
-  return { job_id: jobId, execution_id: executionId ?? null, status, ...(result !== undefined && { result: JSON.parse(result) as unknown }) };
+  const kept = result !== undefined && { result: JSON.parse(result) as unknown };
+  return { job_id: jobId, execution_id: executionId ?? null, status, ...kept };
 }

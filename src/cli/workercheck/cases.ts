@@ -39,6 +39,7 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
 
   async idle(stage) {
     await expectNoFlood(stage, "send `wait`");
+    expect(stage.hasWaited, "none of the worker's calls asked to wait; send `wait`");
     await jobsComplete(stage, 1);
   },
 

@@ -14,7 +14,9 @@ import { Stage } from "./stage.ts";
 import type { CheckSetting } from "./stage.ts";
 
 export type WorkerCheckOptions = { readonly only?: string; readonly skip?: string; readonly json?: boolean | undefined };
-type CaseVerdict = { readonly case: string; readonly passed: boolean; readonly why?: string; readonly refusal?: string; readonly output?: string };
+type CaseVerdict = {
+  readonly case: string; readonly passed: boolean; readonly why?: string; readonly refusal?: string; readonly output?: string;
+};
 
 /** Leaves the usual ports to a `pawl dev`. */
 const ANY_PORT = 0;

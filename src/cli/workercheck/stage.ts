@@ -24,10 +24,10 @@ export type CheckSetting = {
 
 export type WorkerUnderTest = { ended: string | undefined; mayEnd: boolean; kill(signal: NodeJS.Signals): void };
 /** `answer`: of the cluster, if it was 200. */
-export type Exchange = RelayedAnswer & { readonly answer?: TakeAnswer };
-export type PassOn = (changes?: Partial<TakeRequest>) => Promise<Exchange>;
+export type PassedCall = RelayedAnswer & { readonly answer?: TakeAnswer };
+export type PassOn = (changes?: Partial<TakeRequest>) => Promise<PassedCall>;
 /** Decides what becomes of a call. Undefined breaks the connection. */
-export type CallFault = (call: Partial<TakeRequest>, passOn: PassOn) => Promise<Exchange | undefined>;
+export type CallFault = (call: Partial<TakeRequest>, passOn: PassOn) => Promise<PassedCall | undefined>;
 export type CheckPayload = { readonly sleep_ms?: number; readonly error?: string; readonly checkpoint?: unknown };
 
 const PATIENCE_MS = 20_000;
@@ -40,6 +40,7 @@ export class Stage {
   readonly setting: CheckSetting;
   fault: CallFault | undefined;
   callCount = 0;
+  hasWaited = false;
   /** The tokens whose results the worker was told are stored. */
   readonly confirmed = new Set<string>();
   wasToldToLeave = false;
@@ -100,6 +101,7 @@ export class Stage {
     const call = request.path.endsWith("/take") ? objectIn(request.body) : undefined;
     if (call === undefined) return this.send(request, request.body);
     this.callCount++;
+    this.hasWaited ||= /[1-9]/.test(String(call.wait));
     const passOn: PassOn = async (changes) => {
       const sent = await this.send(request, JSON.stringify({ ...call, tags: [this.name], lost_after: "15s", ...changes }));
       return sent.status === 200 ? { ...sent, answer: JSON.parse(sent.body) as TakeAnswer } : sent;

@@ -34,6 +34,7 @@ async function call() {
     .then(async (response) => ({ status: response.status, text: await response.text() }))
     .catch(() => ({ status: 503 }));
   if (reply.status === 200) return JSON.parse(reply.text);
+  if (mistake === "gives-up") throw new Error("the call failed");
   if (reply.status >= 500 || [408, 429].includes(reply.status) || mistake === "never-exits") return undefined;
   throw new Error(reply.text);
 }
