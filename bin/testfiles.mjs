@@ -17,7 +17,7 @@ const slow = ["tidy/", "constants.", "dashboard/", "process/", "api/", "bench/sm
 /** Only `npm run test:all` runs these. */
 const deep = [
   "released/", "bench/smoke.", "bench/peers.", "docs/commands.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
-  "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.",
+  "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
   "monitoring/promtool.",
   // It waits until a processor is idle.
   "api/passwords.",

@@ -232,7 +232,8 @@ test("interrupted work runs again, unless it may run only once", () => {
 
 test("the member enforces timeouts, and heartbeats hold off only the heartbeat timeout", () => {
   const cluster = attached();
-  const [silent, beating] = [cluster.assign("silent", { heartbeatMs: 2_000 }), cluster.assign("beating", { heartbeatMs: 2_000, timeoutMs: 6_000 })];
+  const silent = cluster.assign("silent", { heartbeatMs: 2_000 });
+  const beating = cluster.assign("beating", { heartbeatMs: 2_000, timeoutMs: 6_000 });
   const cancelled = Array.from({ length: 8 }, () => {
     const verdict = cluster.call({ newest: beating, running: [silent, beating], alive: [beating], waitMs: 1_000 });
     return verdict.kind === "taken" ? verdict.cancel.length : -1;

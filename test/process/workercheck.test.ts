@@ -12,10 +12,11 @@ const mistakes: Readonly<Record<string, readonly [mistake: string, why: RegExp]>
   result: ["forgets-newest", /started \d+ times, not 1/],
   idle: ["never-waits", /send `wait`/],
   "lost-result": ["keeps-results", /keeps sending a result/],
-  unavailable: ["never-pauses", /pause after a failed call/],
+  unavailable: ["gives-up", /the worker exited with 1/],
   cancel: ["ignores-cancel", /the job ends as cancelled/],
   "at-most-once": ["keeps-instance", /started a second time/],
   "same-name": ["never-exits", /the second process exits/],
+  "late-result": ["gives-up", /the worker exited with 1/],
   stop: ["just-dies", /without reporting/],
 };
 
@@ -32,7 +33,8 @@ test("pawl worker check", { concurrency: true }, async (t) => {
     }),
     t.test("fails each mistake in its case", async () => {
       // Each case's worker has the case's name, so one cluster serves all mistakes.
-      const pick = `case $PAWL_WORKER_NAME in ${Object.entries(mistakes).map(([name, [mistake]]) => `${name}) m=${mistake};;`).join(" ")} esac`;
+      const arms = Object.entries(mistakes).map(([name, [mistake]]) => `${name}) m=${mistake};;`);
+      const pick = `case $PAWL_WORKER_NAME in ${arms.join(" ")} esac`;
       const command = ["sh", "-c", `${pick}; exec "$0" "$1" $m`, process.execPath, reference];
       const { code, stdout } = await ran(["worker", "check", "--only", Object.keys(mistakes).join(), "--", ...command], 120_000);
       assert.equal(code, 1);

@@ -2,12 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sized } from "../support/depth.ts";
 import { runSeed } from "./run.ts";
 
 test("HTTP workers keep every invariant although their calls are lost, repeated and reordered", async () => {
   let [started, left] = [0, 0];
-  for (let seed = 1; seed <= Number(process.env["CALLING_SEEDS"] ?? sized(3, 8)); seed++) {
+  for (let seed = 1; seed <= 4; seed++) {
     const { faults } = await runSeed({ seed, calling: 2, attached: 0, everyNode: false });
     started += faults["started by an HTTP worker"] ?? 0;
     left += faults["an HTTP worker left"] ?? 0;

@@ -39,7 +39,8 @@ class CallingProcess {
       around.note("started by an HTTP worker");
       around.started(seen);
     };
-    this.face = new SimFace(world, this.process, node, around.face, () => world.wallMs, (batch) => this.ended(batch), started, () => undefined);
+    const report = (batch: ResultBatch): void => this.ended(batch);
+    this.face = new SimFace(world, this.process, node, around.face, () => world.wallMs, report, started, () => undefined);
     this.poll();
   }
 
@@ -57,7 +58,8 @@ class CallingProcess {
 
   private call(waitMs: number, limit: number, then?: (verdict: CallVerdict) => void): void {
     const { about: worker, newest, isLeaving } = this;
-    const call = { worker, newest, isLeaving, waitMs, limit, running: [...this.running.keys()], alive: [], results: [...this.results.values()] };
+    const [running, results] = [[...this.running.keys()], [...this.results.values()]];
+    const call = { worker, newest, isLeaving, waitMs, limit, running, alive: [], results };
     this.deliver(call, (verdict) => this.around.world.at(0, () => {
       this.answered(call, verdict);
       then?.(verdict);
@@ -132,11 +134,12 @@ export class CallingWorkers {
   private keepRunning(name: string): void {
     const { world, storming } = this.around;
     const worker = this.workers.get(name);
+    const fate = world.random();
     if (worker?.process.alive !== true) this.workers.set(name, new CallingProcess(name, this.around, (...call) => this.deliver(...call)));
     else if (!storming) worker.process.pausedUntilMs = 0;
-    else if (world.chance(0.04)) worker.process.alive = false;
-    else if (world.chance(0.04)) worker.isLeaving = true;
-    else if (world.chance(0.04)) worker.process.pausedUntilMs = world.nowMs + world.between(0, 8_000);
+    else if (fate < 0.04) worker.process.alive = false;
+    else if (fate < 0.08) worker.isLeaving = true;
+    else if (fate < 0.12) worker.process.pausedUntilMs = world.nowMs + world.between(0, 20_000);
     world.at(500, () => this.keepRunning(name));
   }
 
