@@ -46,4 +46,6 @@ export type TakenAttempt = {
   news?: { title: string; text: string };
 };
 
-export type TakeAnswer = { attempts: TakenAttempt[]; newest: string; confirmed: string[]; cancel: string[]; leave: boolean };
+export type TakeAnswer = {
+  attempts: TakenAttempt[]; newest: string; confirmed: string[]; cancel: string[]; leave: boolean; valid_for_ms?: number;
+};

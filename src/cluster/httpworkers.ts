@@ -228,7 +228,8 @@ export class HttpWorkers {
     caller.newest = Math.max(caller.newest, starts?.tokens.at(-1) ?? 0);
     // It may work in silence from now on, and the leader takes back what it believes has not arrived (dispatch/unconfirmed.ts).
     if (starts !== undefined && caller.about.lostAfterMs > limits.leaseLeaderMs) caller.sentAtMs = NEVER;
-    return { kind: "taken", starts, cancel, mayLeave: false };
+    const notAfterMs = Math.floor(caller.leaseFromMs + limits.leaseNodeMs - call.arrivedAtMs);
+    return { kind: "taken", starts: starts && { ...starts, notAfterMs }, cancel, mayLeave: false };
   }
 
   /** Ends the session once what the leader planned before it heard of the leaving has had time to arrive here. */

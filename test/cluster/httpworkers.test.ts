@@ -156,6 +156,15 @@ test("a member that gets no answer from the leader hands out nothing, and sends 
   assert.notEqual(cluster.session, 0);
 });
 
+test("attempts are valid for less time than the leader's lease lasts", () => {
+  const cluster = attached();
+  cluster.pass(2_000);
+  cluster.assign("a");
+  const verdict = cluster.call();
+  const validForMs = (verdict.kind === "taken" && verdict.starts?.notAfterMs) || 0;
+  assert.ok(validForMs > 5_000 && validForMs <= limits.leaseNodeMs - 2_000, String(validForMs));
+});
+
 test("an open call keeps the worker alive, and one that was hung up doesn't", () => {
   const cluster = attached();
   cluster.open({ waitMs: 60_000 });

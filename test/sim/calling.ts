@@ -60,20 +60,24 @@ class CallingProcess {
     const { about: worker, newest, isLeaving } = this;
     const [running, results] = [[...this.running.keys()], [...this.results.values()]];
     const call = { worker, newest, isLeaving, waitMs, limit, running, alive: [], results };
-    this.deliver(call, (verdict) => this.around.world.at(0, () => {
-      this.answered(call, verdict);
+    const { world } = this.around;
+    const sentAtMs = world.nowMs;
+    this.deliver(call, (verdict) => world.at(0, () => {
+      this.answered(call, verdict, sentAtMs);
       then?.(verdict);
     }, this.process));
   }
 
-  private answered(call: TakeCall, verdict: CallVerdict): void {
+  private answered(call: TakeCall, verdict: CallVerdict, sentAtMs: number): void {
     if (verdict.kind === "refused" && verdict.code === "conflict") this.process.alive = false;
     if (verdict.kind !== "taken") return;
+    const notAfterMs = this.process.monotonicMs(sentAtMs) + (verdict.starts?.notAfterMs ?? Number.POSITIVE_INFINITY);
+    if (this.process.monotonicMs(this.around.world.nowMs) > notAfterMs) return;
     for (const { token } of call.results) this.results.delete(token);
     const tokens = verdict.cancel.filter((token) => this.running.has(token));
     this.face.stop({ tokens, sequences: tokens.map((token) => this.running.get(token) as number), reason: "void" });
     const from = verdict.starts?.tokens.findIndex((token) => token > this.newest) ?? -1;
-    if (verdict.starts !== undefined && from >= 0) this.start(rest(verdict.starts, from));
+    if (verdict.starts !== undefined && from >= 0) this.start({ ...rest(verdict.starts, from), notAfterMs });
     if (!verdict.mayLeave) return;
     this.around.note("an HTTP worker left");
     this.process.alive = false;
@@ -108,7 +112,7 @@ function rest(batch: StartBatch, from: number): StartBatch {
   const { idSpace, ends, bytes } = batch.details;
   const offset = ends[from - 1] ?? 0;
   return {
-    ...batch, count: batch.count - from, notAfterMs: Number.POSITIVE_INFINITY,
+    ...batch, count: batch.count - from,
     sequences: batch.sequences.subarray(from), tokens: batch.tokens.subarray(from), timeoutsMs: batch.timeoutsMs.subarray(from),
     details: { idSpace, ends: ends.subarray(from).map((end) => end - offset), bytes: bytes.subarray(offset) },
   };

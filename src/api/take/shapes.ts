@@ -70,6 +70,7 @@ export const takeAnswer = Type.Object({
   confirmed: Type.Array(token, { description: "All results of this call, which are stored now" }),
   cancel: Type.Array(token, { description: "Running attempts to stop" }),
   leave: Type.Boolean({ description: "A worker that is leaving can exit" }),
+  valid_for_ms: optional(Type.Integer({ description: "With attempts: so long after the call was sent, they are surely still yours" })),
 });
 
 export type TakeBody = Static<typeof takeRequest>;

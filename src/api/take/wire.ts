@@ -107,6 +107,7 @@ export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "t
     confirmed: (body.results ?? []).map(({ token }) => token),
     cancel: taken.cancel.map((counter) => tokenText(counter, SHARD)),
     leave: taken.mayLeave,
+    ...(starts && { valid_for_ms: starts.notAfterMs }),
   };
 }
 

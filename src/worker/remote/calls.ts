@@ -55,7 +55,7 @@ export type OwnAttempt = {
 };
 
 export type CallVerdict =
-  /** Every result of the call is in the log, or counts no more. */
+  /** Every result of the call is in the log, or counts no more. The starts' notAfterMs counts from when the call was sent. */
   | { readonly kind: "taken"; readonly starts: StartBatch | undefined; readonly cancel: readonly number[]; readonly mayLeave: boolean }
   | { readonly kind: "described"; readonly attempts: readonly OwnAttempt[] }
   /** The call names a token that this member hasn't applied: the member is behind, or the token is another cluster's. */

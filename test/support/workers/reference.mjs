@@ -28,7 +28,6 @@ async function call() {
   const wait = mistake === "never-waits" ? "0s" : running.size > 0 ? "100ms" : "5s";
   const held = [...running].map(([token, { checkpoint }]) => ({ token, checkpoint }));
   const body = JSON.stringify({ instance, types: ["check"], slots: 4, newest, results, running: held, wait, leaving });
-  if (mistake === "forgets-results") results = [];
   const headers = { authorization: `Bearer ${PAWL_TOKEN}`, "content-type": "application/json" };
   const reply = await fetch(`${PAWL_SERVER}/api/v1/workers/${PAWL_WORKER_NAME}/take`, { method: "POST", headers, body })
     .then(async (response) => ({ status: response.status, text: await response.text() }))
@@ -43,7 +42,7 @@ if (mistake !== "just-dies") process.on("SIGTERM", () => (leaving = true));
 for (let answer; answer?.leave !== true; ) {
   answer = await call();
   if (answer === undefined) {
-    await sleep(mistake === "never-pauses" ? 0 : 200);
+    await sleep(200);
     continue;
   }
   const { confirmed } = answer;
