@@ -7,6 +7,7 @@ import * as answers from "./answers.ts";
 import { PREFIX } from "./registry.ts";
 import type { Route } from "./registry.ts";
 import * as schemas from "./schemas.ts";
+import { takeAnswer, takeRequest } from "./take/shapes.ts";
 
 type Json = { readonly [name: string]: unknown };
 
@@ -39,6 +40,9 @@ const named: Readonly<Record<string, TSchema>> = {
   DeadLetter: answers.deadLetters.items,
   AlertState: answers.alerts.items,
   JobGraph: answers.graph,
+  TakeRequest: takeRequest,
+  TakeAnswer: takeAnswer,
+  TakenAttempt: takeAnswer.properties.attempts.items,
 };
 
 /** What a payload is depends on the type of the job: "HttpPayload" for http. */

@@ -84,8 +84,8 @@ test("every command that the manual names exists, with its flags", async () => {
   for (const words of lines) {
     const [name = "", second = ""] = words;
     const own = await helpOf([name]);
-    // `pawl backup FILE` is a command beside its own `verify`.
-    const isItself = /^Usage: .* \[file\]$/m.test(own) && !commandsIn(own).includes(second);
+    // `pawl backup FILE` is a command beside its own `verify`, and `pawl worker` beside its `check`.
+    const isItself = (name === "worker" || /^Usage: .* \[file\]$/m.test(own)) && !commandsIn(own).includes(second);
     const isGroup = commandsIn(own).length > 0 && !isItself;
     const help = isGroup ? await helpOf([name, second]) : own;
     const path = isGroup ? `${name} ${second}` : name;
