@@ -1,0 +1,213 @@
+"""Tries a call on one server after another, and decides what to raise if none succeeds.
+
+Every attempt of a change has the same Idempotency-Key, so the change happens at most once.
+Once an attempt may have happened, the outcome stays unknown until one succeeds: a later refusal says nothing about it.
+"""
+
+from __future__ import annotations
+
+import json
+import random
+import ssl
+import time
+import uuid
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
+from typing import Any, TypeVar
+from urllib.parse import parse_qs, quote, urlencode, urlsplit
+
+from ._connections import NETWORK_ERRORS, Connections, Response
+from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
+from ._job import duration, instant
+from ._settings import FilePath, Token, find_servers, tls_context
+
+T = TypeVar("T")
+
+# Another server, or the same one a little later, may respond differently to these.
+TRANSIENT = frozenset({"history_incomplete", "no_quorum", "not_leader", "unavailable", "timeout", "overloaded"})
+BODY_MAX_BYTES = 1024 * 1024
+RETRY_MIN_SECONDS = 0.1
+RETRY_MAX_SECONDS = 2.0
+
+# The default of an argument for which None means "remove the setting".
+UNSET: Any = object()
+
+
+@dataclass(frozen=True)
+class Call:
+    method: str
+    path: str
+    query: Mapping[str, object] = field(default_factory=dict)
+    headers: Mapping[str, object] = field(default_factory=dict)
+    body: bytes | None = None
+    key: str | None = None
+    timeout: float | None = None
+
+
+class Caller:
+    def __init__(
+        self, servers: str | Sequence[str] | None, token: str | None, token_file: FilePath | None, ca_file: FilePath | None,
+        timeout: float, attempts: int,
+    ) -> None:
+        found = find_servers(servers)
+        tls = tls_context(ca_file) if any(server.is_tls for server in found) else None
+        self.servers = [Connections(server, tls) for server in found]
+        self.attempts = max(attempts, len(found))
+        self._token = Token(token, token_file)
+        self._timeout = timeout
+        self._turn = 0
+
+    def json(self, call: Call) -> Any:
+        return self.run(call, read_json)
+
+    def text(self, call: Call) -> str:
+        return self.run(call, lambda response: response.read().decode())
+
+    def pages(self, call: Call) -> Iterator[Any]:
+        while True:
+            items, link = self.run(call, lambda response: (read_json(response), response.headers.get("Link", "")))
+            yield from items
+            if 'rel="next"' not in link:
+                return
+            # Only the cursor is used, because the next page may come from another server.
+            cursor = parse_qs(urlsplit(link[link.index("<") + 1 : link.index(">")]).query)["cursor"][0]
+            call = replace(call, query={**call.query, "cursor": cursor})
+
+    def run(self, call: Call, read: Callable[[Response], T]) -> T:
+        """Returns what `read` makes of the first successful response."""
+        failures: list[PawlError] = []
+        # Other threads move `_turn` too, and this call must still reach every server.
+        first = self._turn
+        for attempt in range(self.attempts):
+            if attempt >= len(self.servers):
+                time.sleep(backoff(attempt - len(self.servers)))
+            turn = (first + attempt) % len(self.servers)
+            try:
+                return self.attempt(turn, call, read)
+            except PawlError as failure:
+                failures.append(failure)
+                if failure.code not in TRANSIENT:
+                    break
+                self._turn = (turn + 1) % len(self.servers)
+        raise _verdict(failures, call.key)
+
+    def attempt(self, turn: int, call: Call, read: Callable[[Response], T]) -> T:
+        """Calls one server."""
+        token = self._token.value
+        try:
+            return self._send(self.servers[turn], call, token, read)
+        except Rejected as failure:
+            if failure.code != "unauthorized":
+                raise
+            self._token.reload()
+            if self._token.value == token:
+                raise
+        return self._send(self.servers[turn], call, self._token.value, read)
+
+    def _send(self, home: Connections, call: Call, token: str, read: Callable[[Response], T]) -> T:
+        is_change = call.method != "GET"
+        target, headers = home.server.prefix + _target_of(call), _headers_of(call, token)
+        try:
+            connection = home.take(call.timeout or self._timeout)
+        except NETWORK_ERRORS as error:
+            is_untrusted = isinstance(error, ssl.SSLCertVerificationError)
+            advice = "; check the address, and ca_file or PAWL_CA_FILE" if is_untrusted else ""
+            raise Rejected("unavailable", f"can't connect to {home.server.url}: {error}{advice}") from error
+        try:
+            response = home.send(connection, call.method, target, call.body, headers)
+            if response.status < 300:
+                return read(response)
+            body = response.read()
+        except NETWORK_ERRORS as error:
+            kind = OutcomeUnknown if is_change else Rejected
+            raise kind("unavailable", f"no complete response from {home.server.url}: {error}") from error
+        raise failure_of(response.status, body, is_change)
+
+    def close(self) -> None:
+        for server in self.servers:
+            server.close()
+
+
+def _verdict(failures: list[PawlError], key: str | None) -> PawlError:
+    """A final refusal says most, then a node's own reason, then a broken connection."""
+    best = max(reversed(failures), key=lambda each: (each.code not in TRANSIENT, each.code != "unavailable", each.status is not None))
+    if not any(isinstance(failure, OutcomeUnknown) for failure in failures):
+        return best
+    unknown = OutcomeUnknown(best.code, best.message, best.status, best.field)
+    unknown.idempotency_key = key
+    unknown.__cause__ = best.__cause__
+    return unknown
+
+
+def backoff(failures: int) -> float:
+    """Doubles each time and varies by half, so that clients that failed together don't come back together."""
+    return min(RETRY_MAX_SECONDS, RETRY_MIN_SECONDS * 2.0 ** min(failures, 16)) * random.uniform(0.5, 1)
+
+
+def read_json(response: Response) -> Any:
+    try:
+        return json.loads(response.read())
+    except ValueError:
+        raise ConnectionError("the response isn't JSON") from None
+
+
+def to_json(value: object) -> bytes:
+    return _ENCODER.encode(value).encode("utf-8", "backslashreplace")
+
+
+def json_body(value: object) -> bytes:
+    """Refuses a large body here, because a node would close the connection while it arrives, and the outcome would be unknown."""
+    body = to_json(value)
+    if len(body) > BODY_MAX_BYTES:
+        raise Rejected("too_large", f"the request has {len(body)} bytes, and the limit is {BODY_MAX_BYTES}")
+    return body
+
+
+def fields_body(always: Mapping[str, object], optional: Mapping[str, object]) -> bytes:
+    given = {**always, **{name: value for name, value in optional.items() if value is not None}}
+    return json_body({name: value for name, value in given.items() if value is not UNSET})
+
+
+def key_or_new(key: str | None) -> str:
+    return uuid.uuid4().hex if key is None else key
+
+
+def segment(text: str) -> str:
+    # An empty segment or dots would lead to another route.
+    if text in ("", ".", ".."):
+        raise Rejected("invalid", f"{text!r} isn't a valid name or id")
+    return quote(text, safe="")
+
+
+def _time_text(value: object) -> str:
+    if isinstance(value, datetime):
+        return instant(value)
+    if isinstance(value, timedelta):
+        return duration(value)
+    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+
+
+_ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_time_text)
+
+
+def _query_text(value: object) -> str:
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    return _time_text(value) if isinstance(value, (datetime, timedelta)) else str(value)
+
+
+def _target_of(call: Call) -> str:
+    query = urlencode({name: _query_text(value) for name, value in call.query.items() if value is not None}, quote_via=quote)
+    return f"{call.path}{'&' if '?' in call.path else '?'}{query}" if query else call.path
+
+
+def _headers_of(call: Call, token: str) -> dict[str, str]:
+    headers = {
+        "authorization": f"Bearer {token}",
+        "accept": "application/json, */*",
+        "content-type": None if call.body is None else "application/json",
+        "idempotency-key": call.key,
+        **{name.lower(): value for name, value in call.headers.items()},
+    }
+    return {name: str(value) for name, value in headers.items() if value is not None}

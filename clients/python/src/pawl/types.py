@@ -1,0 +1,1725 @@
+"""The JSON of the API as types. Generated from Pawl's OpenAPI document by `npm run docs`. Don't edit it."""
+
+from typing import Any, Literal, Optional, TypedDict, Union
+
+
+class ScheduleDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
+class ScheduleAnyOfItem(TypedDict, total=False):
+    cron: str
+    timezone: str
+    dst: ScheduleDst
+    every: str
+    anchor: str
+
+
+class _ScheduleCalendarRequired(TypedDict):
+    name: str
+
+
+class _ScheduleCalendarOptional(TypedDict, total=False):
+    on_holiday: Literal["skip", "next", "previous"]
+
+
+class ScheduleCalendar(_ScheduleCalendarRequired, _ScheduleCalendarOptional):
+    pass
+
+
+class Schedule(TypedDict, total=False):
+    cron: str
+    timezone: str
+    dst: ScheduleDst
+    every: str
+    anchor: str
+    when: str
+    after_end: bool
+    any_of: list[ScheduleAnyOfItem]
+    start_at: str
+    end_at: str
+    jitter: str
+    max_executions: int
+    calendar: ScheduleCalendar
+    at: str
+    at_boot: bool
+
+
+class _DependsOnFormItemRequired(TypedDict):
+    job_id: str
+
+
+class _DependsOnFormItemOptional(TypedDict, total=False):
+    on: Literal["success", "failure", "completion"]
+
+
+class DependsOnFormItem(_DependsOnFormItemRequired, _DependsOnFormItemOptional):
+    pass
+
+
+DependsOn = list[DependsOnFormItem]
+
+
+class AlertMatch(TypedDict, total=False):
+    namespace: str
+    job_id: str
+    labels: dict[str, str]
+
+
+class _AlertRequired(TypedDict):
+    on: list[Literal["failed", "recovered", "missed", "overdue", "cluster", "warned"]]
+
+
+class _AlertOptional(TypedDict, total=False):
+    after: str
+    match: AlertMatch
+    at_most_every: str
+
+
+class Alert(_AlertRequired, _AlertOptional):
+    pass
+
+
+_HttpPayloadHeadersValue2Required = TypedDict("_HttpPayloadHeadersValue2Required", {
+    "$secret": str,
+})
+
+
+class _HttpPayloadHeadersValue2Optional(TypedDict, total=False):
+    prefix: str
+
+
+class HttpPayloadHeadersValue2(_HttpPayloadHeadersValue2Required, _HttpPayloadHeadersValue2Optional):
+    pass
+
+
+class _HttpPayloadRequired(TypedDict):
+    url: str
+
+
+class _HttpPayloadOptional(TypedDict, total=False):
+    method: str
+    headers: dict[str, Union[str, HttpPayloadHeadersValue2]]
+    body: Any
+    expected_status: Union[int, list[int]]
+    sign: Union[HttpPayloadHeadersValue2, list[HttpPayloadHeadersValue2]]
+
+
+class HttpPayload(_HttpPayloadRequired, _HttpPayloadOptional):
+    pass
+
+
+class ShellPayload(TypedDict, total=False):
+    argv: list[str]
+    command: str
+    env: dict[str, Union[str, HttpPayloadHeadersValue2]]
+    cwd: str
+    stdin: str
+
+
+class _ContainerPayloadMountsItemRequired(TypedDict):
+    source: str
+    target: str
+
+
+class _ContainerPayloadMountsItemOptional(TypedDict, total=False):
+    read_only: bool
+
+
+class ContainerPayloadMountsItem(_ContainerPayloadMountsItemRequired, _ContainerPayloadMountsItemOptional):
+    pass
+
+
+class _ContainerPayloadRequired(TypedDict):
+    image: str
+
+
+class _ContainerPayloadOptional(TypedDict, total=False):
+    entrypoint: list[str]
+    command: list[str]
+    env: dict[str, Union[str, HttpPayloadHeadersValue2]]
+    mounts: list[ContainerPayloadMountsItem]
+    memory_mb: int
+    cpu: float
+    registry: HttpPayloadHeadersValue2
+
+
+class ContainerPayload(_ContainerPayloadRequired, _ContainerPayloadOptional):
+    pass
+
+
+class _EmailPayloadRequired(TypedDict):
+    to: Union[str, list[str]]
+
+
+class _EmailPayloadOptional(TypedDict, total=False):
+    subject: str
+    text: str
+
+
+class EmailPayload(_EmailPayloadRequired, _EmailPayloadOptional):
+    pass
+
+
+class NoopPayload(TypedDict, total=False):
+    duration_ms: int
+    fail: Union[bool, int]
+    data: Any
+
+
+class Retry(TypedDict, total=False):
+    max_attempts: int
+    backoff: Literal["exponential", "fixed"]
+    initial_delay: str
+    max_delay: str
+    multiplier: float
+    jitter: float
+
+
+class Resources(TypedDict, total=False):
+    cpu: float
+    memory_mb: int
+
+
+class Misfire(TypedDict, total=False):
+    policy: Literal["fire_once", "fire_all", "skip"]
+    within: str
+    max: int
+
+
+class Placement(TypedDict, total=False):
+    tags: list[str]
+    mode: Literal["any", "all"]
+
+
+class _NewJobRequired(TypedDict):
+    job_type: str
+
+
+class _NewJobOptional(TypedDict, total=False):
+    job_id: str
+    schedule_time: str
+    schedule: Schedule
+    depends_on: DependsOn
+    alert: Alert
+    keep_result: bool
+    priority: Literal["high", "medium", "low"]
+    payload: Any
+    description: str
+    labels: dict[str, str]
+    retry: Retry
+    timeout: str
+    heartbeat_timeout: str
+    overlap: Literal["allow", "skip", "queue", "cancel_running"]
+    max_concurrent: int
+    concurrency_key: str
+    queue: str
+    resources: Resources
+    misfire: Misfire
+    delivery: Literal["at_least_once", "at_most_once"]
+    placement: Placement
+    namespace: str
+    paused: bool
+    every_node: bool
+    owner: str
+    output_encoding: str
+    exit_codes: str
+    status_codes: str
+    keep_output: str
+    inputs: dict[str, str]
+
+
+class NewJob(_NewJobRequired, _NewJobOptional):
+    pass
+
+
+class JobChangeScheduleDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip", None]
+    overlap: Literal["first", "second", "both", None]
+
+
+class JobChangeScheduleCalendar(TypedDict, total=False):
+    name: Optional[str]
+    on_holiday: Literal["skip", "next", "previous", None]
+
+
+class JobChangeSchedule(TypedDict, total=False):
+    cron: Optional[str]
+    timezone: Optional[str]
+    dst: Optional[JobChangeScheduleDst]
+    every: Optional[str]
+    anchor: Optional[str]
+    when: Optional[str]
+    after_end: Optional[bool]
+    any_of: Optional[list[ScheduleAnyOfItem]]
+    start_at: Optional[str]
+    end_at: Optional[str]
+    jitter: Optional[str]
+    max_executions: Optional[int]
+    calendar: Optional[JobChangeScheduleCalendar]
+    at: Optional[str]
+    at_boot: Optional[bool]
+
+
+class JobChangeAlertMatch(TypedDict, total=False):
+    namespace: Optional[str]
+    job_id: Optional[str]
+    labels: Optional[dict[str, str]]
+
+
+class JobChangeAlert(TypedDict, total=False):
+    on: Optional[list[Literal["failed", "recovered", "missed", "overdue", "cluster", "warned"]]]
+    after: Optional[str]
+    match: Optional[JobChangeAlertMatch]
+    at_most_every: Optional[str]
+
+
+class JobChangeRetry(TypedDict, total=False):
+    max_attempts: Optional[int]
+    backoff: Literal["exponential", "fixed", None]
+    initial_delay: Optional[str]
+    max_delay: Optional[str]
+    multiplier: Optional[float]
+    jitter: Optional[float]
+
+
+class JobChangeResources(TypedDict, total=False):
+    cpu: Optional[float]
+    memory_mb: Optional[int]
+
+
+class JobChangeMisfire(TypedDict, total=False):
+    policy: Literal["fire_once", "fire_all", "skip", None]
+    within: Optional[str]
+    max: Optional[int]
+
+
+class JobChangePlacement(TypedDict, total=False):
+    tags: Optional[list[str]]
+    mode: Literal["any", "all", None]
+
+
+class JobChange(TypedDict, total=False):
+    job_id: str
+    revision: int
+    job_type: str
+    schedule_time: Optional[str]
+    schedule: Optional[JobChangeSchedule]
+    depends_on: Optional[list[DependsOnFormItem]]
+    alert: Optional[JobChangeAlert]
+    keep_result: Optional[bool]
+    priority: Literal["high", "medium", "low", None]
+    payload: Any
+    description: Optional[str]
+    retry: Optional[JobChangeRetry]
+    timeout: Optional[str]
+    heartbeat_timeout: Optional[str]
+    overlap: Literal["allow", "skip", "queue", "cancel_running", None]
+    max_concurrent: Optional[int]
+    concurrency_key: Optional[str]
+    queue: Optional[str]
+    resources: Optional[JobChangeResources]
+    misfire: Optional[JobChangeMisfire]
+    delivery: Literal["at_least_once", "at_most_once", None]
+    placement: Optional[JobChangePlacement]
+    every_node: Optional[bool]
+    owner: Optional[str]
+    output_encoding: Optional[str]
+    exit_codes: Optional[str]
+    status_codes: Optional[str]
+    keep_output: Optional[str]
+    labels: Optional[dict[str, str]]
+    inputs: Optional[dict[str, str]]
+
+
+class JobSkipsItem(TypedDict):
+    at: Optional[str]
+    by: str
+    reason: str
+    requested_at: str
+
+
+class JobRetry(TypedDict):
+    max_attempts: int
+    backoff: str
+    initial_delay: str
+    max_delay: str
+    multiplier: float
+    jitter: float
+
+
+class JobMisfire(TypedDict):
+    policy: str
+    within: str
+    max: int
+
+
+class JobPlacement(TypedDict):
+    tags: list[str]
+    mode: str
+
+
+class _JobCopiesNodesItemRequired(TypedDict):
+    node_id: str
+    job_id: str
+    status: Literal["failed", "unknown", "missed", "no_copy", "down", "draining", "cancelled", "skipped", "paused", "running", "scheduled",
+            "completed"]
+
+
+class _JobCopiesNodesItemOptional(TypedDict, total=False):
+    reason: str
+    warning: str
+
+
+class JobCopiesNodesItem(_JobCopiesNodesItemRequired, _JobCopiesNodesItemOptional):
+    pass
+
+
+class _JobCopiesRequired(TypedDict):
+    total: int
+    completed: int
+    text: str
+
+
+class _JobCopiesOptional(TypedDict, total=False):
+    nodes: list[JobCopiesNodesItem]
+
+
+class JobCopies(_JobCopiesRequired, _JobCopiesOptional):
+    pass
+
+
+class JobWaitingFor(TypedDict):
+    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "upstream"]
+    text: str
+
+
+class _JobRecentItemRequired(TypedDict):
+    execution_id: Optional[str]
+    scheduled_at: str
+    status: Literal["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"]
+    took_ms: Optional[int]
+
+
+class _JobRecentItemOptional(TypedDict, total=False):
+    detail: Literal["retrying", "cancelling", "warned"]
+
+
+class JobRecentItem(_JobRecentItemRequired, _JobRecentItemOptional):
+    pass
+
+
+class JobUpstreamsItem(TypedDict):
+    job_id: str
+    on: Literal["success", "failure", "completion"]
+    met: bool
+    last_status: Optional[str]
+
+
+class JobAwaitedRun(TypedDict):
+    execution_id: str
+    job_id: Optional[str]
+
+
+class _JobRequired(TypedDict):
+    job_id: str
+    job_type: str
+    status: Literal["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown",
+            "waiting"]
+    schedule_time: Optional[str]
+    schedule: Optional[Schedule]
+    next_run: Optional[str]
+    last_run: Optional[str]
+    start_time: Optional[str]
+    end_time: Optional[str]
+    retries: int
+    execution_id: Optional[str]
+    error: Optional[str]
+    running: int
+    revision: int
+    priority: Literal["high", "medium", "low"]
+    namespace: str
+    description: str
+    labels: dict[str, str]
+    overlap: str
+    delivery: str
+    timeout: str
+    retry: JobRetry
+    misfire: JobMisfire
+    placement: JobPlacement
+    queue: str
+    schedule_text: str
+    payload: Any
+
+
+class _JobOptional(TypedDict, total=False):
+    detail: Literal["retrying", "cancelling", "warned"]
+    depends_on: DependsOn
+    alert: Alert
+    executions_made: int
+    schedule_warning: str
+    skips: list[JobSkipsItem]
+    warning: str
+    heartbeat_timeout: str
+    max_concurrent: int
+    concurrency_key: str
+    resources: Resources
+    keep_result: bool
+    every_node: bool
+    owner: str
+    output_encoding: str
+    exit_codes: str
+    status_codes: str
+    keep_output: str
+    inputs: dict[str, str]
+    managed_by: str
+    copies: JobCopies
+    copy_of: str
+    waiting_for: JobWaitingFor
+    recent: list[JobRecentItem]
+    upstreams: list[JobUpstreamsItem]
+    awaited_run: JobAwaitedRun
+
+
+class Job(_JobRequired, _JobOptional):
+    pass
+
+
+class _JobSummaryRequired(TypedDict):
+    job_id: str
+    job_type: str
+    status: Literal["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown",
+            "waiting"]
+    schedule_time: Optional[str]
+    schedule: Optional[Schedule]
+    next_run: Optional[str]
+    last_run: Optional[str]
+    start_time: Optional[str]
+    end_time: Optional[str]
+    retries: int
+    execution_id: Optional[str]
+    error: Optional[str]
+    running: int
+    revision: int
+    priority: Literal["high", "medium", "low"]
+    namespace: str
+    description: str
+    labels: dict[str, str]
+    overlap: str
+    delivery: str
+    timeout: str
+    retry: JobRetry
+    misfire: JobMisfire
+    placement: JobPlacement
+    queue: str
+
+
+class _JobSummaryOptional(TypedDict, total=False):
+    detail: Literal["retrying", "cancelling", "warned"]
+    depends_on: DependsOn
+    alert: Alert
+    executions_made: int
+    schedule_warning: str
+    skips: list[JobSkipsItem]
+    warning: str
+    heartbeat_timeout: str
+    max_concurrent: int
+    concurrency_key: str
+    resources: Resources
+    keep_result: bool
+    every_node: bool
+    owner: str
+    output_encoding: str
+    exit_codes: str
+    status_codes: str
+    keep_output: str
+    inputs: dict[str, str]
+    managed_by: str
+    copies: JobCopies
+    copy_of: str
+    waiting_for: JobWaitingFor
+    recent: list[JobRecentItem]
+
+
+class JobSummary(_JobSummaryRequired, _JobSummaryOptional):
+    pass
+
+
+class _ExecutionAttemptsItemRequired(TypedDict):
+    attempt: int
+    fencing_token: str
+    node_id: Optional[str]
+    start_time: str
+    end_time: Optional[str]
+    error: Optional[str]
+    status: Literal["running", "retried", "completed", "failed", "cancelled", "unknown"]
+
+
+class _ExecutionAttemptsItemOptional(TypedDict, total=False):
+    cpu_ms: int
+    memory_mb: int
+
+
+class ExecutionAttemptsItem(_ExecutionAttemptsItemRequired, _ExecutionAttemptsItemOptional):
+    pass
+
+
+class _ExecutionUpstreamItemRequired(TypedDict):
+    job_id: str
+    execution_id: Optional[str]
+    status: str
+
+
+class _ExecutionUpstreamItemOptional(TypedDict, total=False):
+    result: Any
+
+
+class ExecutionUpstreamItem(_ExecutionUpstreamItemRequired, _ExecutionUpstreamItemOptional):
+    pass
+
+
+class _ExecutionNewsEventsItemRequired(TypedDict):
+    event: Literal["failed", "recovered", "missed", "overdue", "cluster", "test", "warned"]
+    at: str
+    text: str
+
+
+class _ExecutionNewsEventsItemOptional(TypedDict, total=False):
+    job_id: str
+    execution_id: str
+    scheduled_at: str
+    attempts: int
+    owner: str
+
+
+class ExecutionNewsEventsItem(_ExecutionNewsEventsItemRequired, _ExecutionNewsEventsItemOptional):
+    pass
+
+
+class ExecutionNewsUndelivered(TypedDict):
+    count: int
+    error: str
+
+
+class _ExecutionNewsRequired(TypedDict):
+    events: list[ExecutionNewsEventsItem]
+    more: int
+
+
+class _ExecutionNewsOptional(TypedDict, total=False):
+    undelivered: ExecutionNewsUndelivered
+
+
+class ExecutionNews(_ExecutionNewsRequired, _ExecutionNewsOptional):
+    pass
+
+
+class ExecutionPutAside(TypedDict):
+    by: str
+    at: str
+    reason: str
+
+
+class _ExecutionRequired(TypedDict):
+    execution_id: Optional[str]
+    job_id: str
+    job_type: str
+    scheduled_at: str
+    status: Literal["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"]
+    attempt: int
+    retries: int
+    fencing_token: Optional[str]
+    node_id: Optional[str]
+    start_time: Optional[str]
+    end_time: Optional[str]
+    lateness_ms: Optional[float]
+    error: Optional[str]
+    reason: Optional[str]
+
+
+class _ExecutionOptional(TypedDict, total=False):
+    detail: Literal["retrying", "cancelling", "warned"]
+    warning: str
+    kind: Literal["trigger", "redrive", "backfill"]
+    waiting_for: JobWaitingFor
+    next_attempt_at: str
+    range_to: str
+    range_count: int
+    attempts: list[ExecutionAttemptsItem]
+    redrive_of: str
+    upstream: list[ExecutionUpstreamItem]
+    for_run: str
+    news: ExecutionNews
+    result: Any
+    checkpoint: Any
+    checkpoint_at: str
+    inputs: dict[str, str]
+    put_aside: ExecutionPutAside
+
+
+class Execution(_ExecutionRequired, _ExecutionOptional):
+    pass
+
+
+class MemberCertificate(TypedDict):
+    file: Literal["ca.pem", "node.pem"]
+    expires_at: str
+    expires_soon: bool
+    renew_with: str
+
+
+class _MemberRequired(TypedDict):
+    id: str
+    role: Literal["leader", "voter", "learner"]
+    state: Literal["up", "catching_up", "snapshot", "regressed", "unreachable", "no_leader"]
+    api: str
+    peer: str
+    healthy: bool
+    applied_index: Optional[int]
+    match_index: Optional[int]
+    lag: Optional[int]
+    clock_skew_ms: Optional[int]
+    version: str
+    job_capacity: Optional[int]
+
+
+class _MemberOptional(TypedDict, total=False):
+    certificate: MemberCertificate
+
+
+class Member(_MemberRequired, _MemberOptional):
+    pass
+
+
+class Cluster(TypedDict):
+    cluster_id: str
+    name: str
+    term: int
+    leader_id: Optional[str]
+    commit_index: int
+    jobs: int
+    jobs_max: int
+    paused: Optional[ExecutionPutAside]
+    members: list[Member]
+
+
+class _NewMemberRequired(TypedDict):
+    id: str
+    peer: str
+    api: str
+
+
+class _NewMemberOptional(TypedDict, total=False):
+    role: Literal["voter", "learner"]
+
+
+class NewMember(_NewMemberRequired, _NewMemberOptional):
+    pass
+
+
+class NodeOffered(TypedDict):
+    cpu: float
+    memory_mb: int
+
+
+class Node(TypedDict):
+    node_id: str
+    kind: Literal["member", "worker"]
+    state: Literal["up", "draining", "leaving", "down"]
+    session: int
+    slots: int
+    running: int
+    tags: list[str]
+    types: Optional[list[str]]
+    version: Optional[str]
+    draining: Optional[ExecutionPutAside]
+    offered: Optional[NodeOffered]
+    reserved: NodeOffered
+
+
+class QueueRateLimit(TypedDict):
+    count: int
+    per: str
+    burst: int
+
+
+class Queue(TypedDict):
+    name: str
+    weight: int
+    max_concurrent: Optional[int]
+    rate_limit: Optional[QueueRateLimit]
+    paused: Optional[ExecutionPutAside]
+    running: int
+    waiting: Optional[int]
+    waiting_by_reason: Optional[dict[str, int]]
+    oldest_due_at: Optional[str]
+
+
+class QueueChangeRateLimit(TypedDict, total=False):
+    count: Optional[int]
+    per: Optional[str]
+    burst: Optional[int]
+
+
+class QueueChange(TypedDict, total=False):
+    weight: Optional[int]
+    max_concurrent: Optional[int]
+    rate_limit: Optional[QueueChangeRateLimit]
+
+
+class _OutputRequired(TypedDict):
+    attempt: int
+    stream: Literal["stdout", "stderr", "response", "log"]
+    text: str
+    truncated: bool
+
+
+class _OutputOptional(TypedDict, total=False):
+    away: str
+
+
+class Output(_OutputRequired, _OutputOptional):
+    pass
+
+
+class ProblemErrorsItem(TypedDict):
+    field: str
+    detail: str
+
+
+class _ProblemRequired(TypedDict):
+    type: str
+    title: str
+    status: int
+    detail: str
+    code: str
+
+
+class _ProblemOptional(TypedDict, total=False):
+    field: str
+    errors: list[ProblemErrorsItem]
+    outcome: Literal["rejected", "unknown"]
+
+
+class Problem(_ProblemRequired, _ProblemOptional):
+    pass
+
+
+class SchedulePreviewSchedulesItem(TypedDict, total=False):
+    cron: str
+    timezone: str
+    dst: ScheduleDst
+    every: str
+    anchor: str
+    when: str
+    after_end: bool
+    any_of: list[ScheduleAnyOfItem]
+    start_at: str
+    end_at: str
+    jitter: str
+    max_executions: int
+    calendar: ScheduleCalendar
+    after: str
+    count: int
+    job_id: str
+
+
+class SchedulePreview(TypedDict):
+    schedules: list[SchedulePreviewSchedulesItem]
+
+
+class SchedulePreviewsResultsItemClockChange(TypedDict):
+    at: str
+    minutes: int
+    next: str
+    text: str
+
+
+class _SchedulePreviewsResultsItemRequired(TypedDict):
+    text: str
+    next: list[str]
+
+
+class _SchedulePreviewsResultsItemOptional(TypedDict, total=False):
+    notes: list[str]
+    clock_change: SchedulePreviewsResultsItemClockChange
+
+
+class SchedulePreviewsResultsItem(_SchedulePreviewsResultsItemRequired, _SchedulePreviewsResultsItemOptional):
+    pass
+
+
+class _SchedulePreviewsResultsItem2ErrorRequired(TypedDict):
+    code: str
+    detail: str
+
+
+class _SchedulePreviewsResultsItem2ErrorOptional(TypedDict, total=False):
+    field: str
+
+
+class SchedulePreviewsResultsItem2Error(_SchedulePreviewsResultsItem2ErrorRequired, _SchedulePreviewsResultsItem2ErrorOptional):
+    pass
+
+
+class SchedulePreviewsResultsItem2(TypedDict):
+    error: SchedulePreviewsResultsItem2Error
+
+
+class SchedulePreviews(TypedDict):
+    results: list[Union[SchedulePreviewsResultsItem, SchedulePreviewsResultsItem2]]
+
+
+class DeadLetter(TypedDict):
+    job_id: str
+    execution_id: Optional[str]
+    job_type: str
+    namespace: str
+    status: Literal["failed", "unknown"]
+    error: str
+    attempts: int
+    scheduled_at: str
+    ended_at: str
+    failures: int
+    failing_since: str
+
+
+class AlertStateUndelivered(TypedDict):
+    count: int
+    since: str
+    next_attempt_at: str
+
+
+class AlertStateLate(TypedDict):
+    delivered_at: str
+    waited_ms: float
+    error: Optional[str]
+
+
+class _AlertStateRequired(TypedDict):
+    job_id: str
+    job_type: str
+    on: list[Literal["failed", "recovered", "missed", "overdue", "cluster", "warned"]]
+    after: Optional[str]
+    at_most_every: str
+    paused: bool
+    pending: int
+    next_at: Optional[str]
+    told_at: Optional[str]
+    muted_until: Optional[str]
+    error: Optional[str]
+
+
+class _AlertStateOptional(TypedDict, total=False):
+    match: AlertMatch
+    undelivered: AlertStateUndelivered
+    late: AlertStateLate
+    dropped: int
+
+
+class AlertState(_AlertStateRequired, _AlertStateOptional):
+    pass
+
+
+class _JobGraphNodesItemRequired(TypedDict):
+    job_id: str
+    status: Literal["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown",
+            "waiting"]
+    last_status: Optional[str]
+    running: int
+
+
+class _JobGraphNodesItemOptional(TypedDict, total=False):
+    detail: Literal["retrying", "cancelling", "warned"]
+    awaited_run: JobAwaitedRun
+
+
+class JobGraphNodesItem(_JobGraphNodesItemRequired, _JobGraphNodesItemOptional):
+    pass
+
+
+JobGraphEdgesItem = TypedDict("JobGraphEdgesItem", {
+    "from": str,
+    "to": str,
+    "on": Literal["success", "failure", "completion"],
+    "met": bool,
+})
+
+
+class JobGraph(TypedDict):
+    nodes: list[JobGraphNodesItem]
+    edges: list[JobGraphEdgesItem]
+    more: int
+
+
+class _JobsSubmitResponseRequired(TypedDict):
+    status: Literal["submitted"]
+    job_id: str
+
+
+class _JobsSubmitResponseOptional(TypedDict, total=False):
+    managed_by: str
+
+
+class JobsSubmitResponse(_JobsSubmitResponseRequired, _JobsSubmitResponseOptional):
+    pass
+
+
+class _JobsUpdateResponseRequired(TypedDict):
+    status: Literal["updated"]
+    job_id: str
+
+
+class _JobsUpdateResponseOptional(TypedDict, total=False):
+    managed_by: str
+
+
+class JobsUpdateResponse(_JobsUpdateResponseRequired, _JobsUpdateResponseOptional):
+    pass
+
+
+class _JobsCancelResponseRequired(TypedDict):
+    status: Literal["cancelled"]
+    job_id: str
+
+
+class _JobsCancelResponseOptional(TypedDict, total=False):
+    managed_by: str
+
+
+class JobsCancelResponse(_JobsCancelResponseRequired, _JobsCancelResponseOptional):
+    pass
+
+
+class _JobsPauseResponseRequired(TypedDict):
+    status: Literal["paused"]
+    job_id: str
+
+
+class _JobsPauseResponseOptional(TypedDict, total=False):
+    managed_by: str
+
+
+class JobsPauseResponse(_JobsPauseResponseRequired, _JobsPauseResponseOptional):
+    pass
+
+
+class _JobsResumeResponseRequired(TypedDict):
+    status: Literal["resumed"]
+    job_id: str
+
+
+class _JobsResumeResponseOptional(TypedDict, total=False):
+    managed_by: str
+
+
+class JobsResumeResponse(_JobsResumeResponseRequired, _JobsResumeResponseOptional):
+    pass
+
+
+class JobsTriggerResponse(TypedDict):
+    status: Literal["triggered"]
+    job_id: str
+    execution_id: str
+
+
+class JobsSkipResponse(TypedDict):
+    status: Literal["skipped", "unskipped"]
+    job_id: str
+    skips: list[JobSkipsItem]
+    next_run: Optional[str]
+
+
+class JobsSubmitManyLine(TypedDict):
+    line: int
+    status: Literal["submitted"]
+    job_id: str
+
+
+class _JobsSubmitManyLine2ErrorRequired(TypedDict):
+    code: str
+    message: str
+    outcome: Literal["rejected", "unknown"]
+
+
+class _JobsSubmitManyLine2ErrorOptional(TypedDict, total=False):
+    field: str
+
+
+class JobsSubmitManyLine2Error(_JobsSubmitManyLine2ErrorRequired, _JobsSubmitManyLine2ErrorOptional):
+    pass
+
+
+class JobsSubmitManyLine2(TypedDict):
+    line: int
+    error: JobsSubmitManyLine2Error
+
+
+class _JobsOccurrencesResponseOccurrencesItemRequired(TypedDict):
+    at: str
+    status: Literal["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"]
+    execution_id: Optional[str]
+    reason: Optional[str]
+    lateness_ms: Optional[float]
+
+
+class _JobsOccurrencesResponseOccurrencesItemOptional(TypedDict, total=False):
+    range_to: str
+    range_count: int
+
+
+class JobsOccurrencesResponseOccurrencesItem(_JobsOccurrencesResponseOccurrencesItemRequired, _JobsOccurrencesResponseOccurrencesItemOptional):
+    pass
+
+
+class JobsOccurrencesResponse(TypedDict):
+    occurrences: list[JobsOccurrencesResponseOccurrencesItem]
+
+
+class JobsWhyResponseBlockedByItem(TypedDict):
+    reason: Literal["paused", "placement"]
+    text: str
+    next_step: str
+
+
+class _JobsWhyResponseRequired(TypedDict):
+    job_id: str
+    at: str
+    timezone: str
+    code: Literal["ran", "running", "cancelled", "skipped", "missed", "unknown", "waiting", "will_run", "not_made", "ended", "deleted",
+            "paused", "clock_change", "outside_window", "holiday", "not_due", "aged_out"]
+    text: str
+    next_step: str
+    due_at: Optional[str]
+    execution: Optional[Execution]
+
+
+class _JobsWhyResponseOptional(TypedDict, total=False):
+    waiting_for: JobWaitingFor
+    blocked_by: list[JobsWhyResponseBlockedByItem]
+
+
+class JobsWhyResponse(_JobsWhyResponseRequired, _JobsWhyResponseOptional):
+    pass
+
+
+class JobsBackfillResponseRefusalsItem(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+JobsBackfillResponseBackfill = TypedDict("JobsBackfillResponseBackfill", {
+    "job_id": str,
+    "from": str,
+    "to": str,
+    "due_times": int,
+    "max_concurrent": int,
+})
+
+
+class _JobsBackfillResponseRequired(TypedDict):
+    operation_id: str
+    action: Literal["pause", "resume", "cancel", "trigger", "redrive", "backfill"]
+    select: dict[str, Any]
+    dry_run: bool
+    rate: Optional[int]
+    status: Literal["running", "done", "cancelled"]
+    reason: Optional[str]
+    began_by: str
+    began_at: str
+    ended_at: Optional[str]
+    done: int
+    refused: int
+    left: int
+    refusals: list[JobsBackfillResponseRefusalsItem]
+
+
+class _JobsBackfillResponseOptional(TypedDict, total=False):
+    backfill: JobsBackfillResponseBackfill
+
+
+class JobsBackfillResponse(_JobsBackfillResponseRequired, _JobsBackfillResponseOptional):
+    pass
+
+
+class ApplyGetResponseLastApplyCommit(TypedDict):
+    id: str
+    committed_at: str
+
+
+class ApplyGetResponseLastApply(TypedDict):
+    id: int
+    at: str
+    by: str
+    commit: Optional[ApplyGetResponseLastApplyCommit]
+
+
+class _ApplyGetResponseItemsItemRequired(TypedDict):
+    kind: Literal["job", "queue", "calendar", "namespace"]
+    name: str
+
+
+class _ApplyGetResponseItemsItemOptional(TypedDict, total=False):
+    digest: str
+
+
+class ApplyGetResponseItemsItem(_ApplyGetResponseItemsItemRequired, _ApplyGetResponseItemsItemOptional):
+    pass
+
+
+class ApplyGetResponse(TypedDict):
+    name: str
+    version: int
+    last_apply: Optional[ApplyGetResponseLastApply]
+    items: list[ApplyGetResponseItemsItem]
+    cursor: Optional[str]
+
+
+class _ApplyPlanItemsItemRequired(TypedDict):
+    kind: Literal["job", "queue", "calendar", "namespace"]
+    name: str
+
+
+class _ApplyPlanItemsItemOptional(TypedDict, total=False):
+    definition: Any
+    replace: bool
+
+
+class ApplyPlanItemsItem(_ApplyPlanItemsItemRequired, _ApplyPlanItemsItemOptional):
+    pass
+
+
+class _ApplyPlanResponseResultsItemPlanChangesItemRequired(TypedDict):
+    field: str
+
+
+_ApplyPlanResponseResultsItemPlanChangesItemOptional = TypedDict("_ApplyPlanResponseResultsItemPlanChangesItemOptional", {
+    "from": Any,
+    "to": Any,
+    "drift": bool,
+}, total=False)
+
+
+class ApplyPlanResponseResultsItemPlanChangesItem(_ApplyPlanResponseResultsItemPlanChangesItemRequired, _ApplyPlanResponseResultsItemPlanChangesItemOptional):
+    pass
+
+
+class _ApplyPlanResponseResultsItemPlanRequired(TypedDict):
+    action: Literal["create", "update", "replace", "remove", "adopt", "record", "none"]
+    fingerprint: str
+
+
+class _ApplyPlanResponseResultsItemPlanOptional(TypedDict, total=False):
+    changes: list[ApplyPlanResponseResultsItemPlanChangesItem]
+    drift: Literal["changed", "deleted"]
+    adopted: bool
+    note: str
+    denied: str
+    after: list[str]
+    is_follower: bool
+    followers: int
+    every_node: bool
+
+
+class ApplyPlanResponseResultsItemPlan(_ApplyPlanResponseResultsItemPlanRequired, _ApplyPlanResponseResultsItemPlanOptional):
+    pass
+
+
+class _ApplyPlanResponseResultsItemErrorRequired(TypedDict):
+    code: str
+    message: str
+
+
+class _ApplyPlanResponseResultsItemErrorOptional(TypedDict, total=False):
+    outcome: Literal["rejected", "unknown"]
+
+
+class ApplyPlanResponseResultsItemError(_ApplyPlanResponseResultsItemErrorRequired, _ApplyPlanResponseResultsItemErrorOptional):
+    pass
+
+
+class _ApplyPlanResponseResultsItemRequired(TypedDict):
+    at: int
+
+
+class _ApplyPlanResponseResultsItemOptional(TypedDict, total=False):
+    plan: ApplyPlanResponseResultsItemPlan
+    error: ApplyPlanResponseResultsItemError
+
+
+class ApplyPlanResponseResultsItem(_ApplyPlanResponseResultsItemRequired, _ApplyPlanResponseResultsItemOptional):
+    pass
+
+
+class ApplyPlanResponse(TypedDict):
+    results: list[ApplyPlanResponseResultsItem]
+
+
+class ApplyBeginResponse(TypedDict):
+    apply_id: int
+
+
+class _ApplyStepsItemsItemRequired(TypedDict):
+    kind: Literal["job", "queue", "calendar", "namespace"]
+    name: str
+    fingerprint: str
+
+
+class _ApplyStepsItemsItemOptional(TypedDict, total=False):
+    definition: Any
+    replace: bool
+
+
+class ApplyStepsItemsItem(_ApplyStepsItemsItemRequired, _ApplyStepsItemsItemOptional):
+    pass
+
+
+class ApplyStepsResponseFailedItem(TypedDict):
+    at: int
+    error: ApplyPlanResponseResultsItemError
+
+
+class ApplyStepsResponse(TypedDict):
+    failed: list[ApplyStepsResponseFailedItem]
+
+
+class ExecutionsCancelResponse(TypedDict):
+    status: Literal["cancelling", "cancelled"]
+    execution_id: str
+
+
+class ExecutionsVerifyResponse(TypedDict):
+    newest: bool
+    status: str
+
+
+class ExecutionsCheckpointResponse(TypedDict):
+    status: Literal["saved"]
+    execution_id: str
+
+
+class ExecutionsHeartbeatResponse(TypedDict):
+    status: Literal["running", "cancelling"]
+    execution_id: str
+
+
+class ExecutionsRedriveResponse(TypedDict):
+    status: Literal["redriven"]
+    job_id: str
+    execution_id: str
+
+
+class DeadLettersErrorsResponseErrorsItem(TypedDict):
+    error: str
+    count: int
+    newest_at: str
+    jobs: list[str]
+
+
+class DeadLettersErrorsResponse(TypedDict):
+    count: int
+    errors: list[DeadLettersErrorsResponseErrorsItem]
+
+
+class _DeadLettersRedriveManyJobsItemRequired(TypedDict):
+    job_id: str
+
+
+class _DeadLettersRedriveManyJobsItemOptional(TypedDict, total=False):
+    execution_id: str
+
+
+class DeadLettersRedriveManyJobsItem(_DeadLettersRedriveManyJobsItemRequired, _DeadLettersRedriveManyJobsItemOptional):
+    pass
+
+
+class DeadLettersRedriveManyResponse(TypedDict):
+    redriven: int
+    refused: list[JobsBackfillResponseRefusalsItem]
+
+
+class _DeadLettersPutAsideResponseRequired(TypedDict):
+    status: Literal["put_aside"]
+    job_id: str
+
+
+class _DeadLettersPutAsideResponseOptional(TypedDict, total=False):
+    managed_by: str
+
+
+class DeadLettersPutAsideResponse(_DeadLettersPutAsideResponseRequired, _DeadLettersPutAsideResponseOptional):
+    pass
+
+
+class AlertsMuteResponse(TypedDict):
+    status: Literal["muted"]
+    job_id: str
+    muted_until: Optional[str]
+
+
+InboxListResponseItem = TypedDict("InboxListResponseItem", {
+    "mail_id": int,
+    "received_at": str,
+    "job_id": str,
+    "execution_id": str,
+    "from": str,
+    "to": list[str],
+    "subject": str,
+})
+
+
+InboxGetResponse = TypedDict("InboxGetResponse", {
+    "mail_id": int,
+    "received_at": str,
+    "job_id": str,
+    "execution_id": str,
+    "from": str,
+    "to": list[str],
+    "subject": str,
+    "text": str,
+    "truncated": bool,
+})
+
+
+class _AuthLoginResponseRequired(TypedDict):
+    name: str
+    expires_at: str
+
+
+class _AuthLoginResponseOptional(TypedDict, total=False):
+    token: str
+
+
+class AuthLoginResponse(_AuthLoginResponseRequired, _AuthLoginResponseOptional):
+    pass
+
+
+class AuthLogoutResponse(TypedDict):
+    status: Literal["signed_out"]
+
+
+class AuthMeResponseCluster(TypedDict):
+    id: str
+    name: str
+
+
+class _AuthMeResponseRequired(TypedDict):
+    name: str
+    may: list[str]
+    may_everywhere: list[str]
+    grants: list[str]
+    via: Optional[str]
+    expires_at: Optional[str]
+    node_id: str
+    version: str
+    cluster: AuthMeResponseCluster
+
+
+class _AuthMeResponseOptional(TypedDict, total=False):
+    inbox: Literal[True]
+
+
+class AuthMeResponse(_AuthMeResponseRequired, _AuthMeResponseOptional):
+    pass
+
+
+class AuthCreateCodeResponse(TypedDict):
+    code: str
+    expires_at: str
+
+
+class UsersListResponseItem(TypedDict):
+    name: str
+    grants: list[str]
+    rate: Optional[int]
+    made_at: str
+    made_by: str
+    has_password: bool
+    code_expires_at: Optional[str]
+
+
+class UsersCreateResponse(TypedDict):
+    name: str
+    code: Optional[str]
+    expires_at: str
+
+
+class UsersRemoveResponse(TypedDict):
+    status: Literal["deleted"]
+    name: str
+
+
+class TokensListResponseItem(TypedDict):
+    id: str
+    name: str
+    owner: Optional[str]
+    grants: list[str]
+    rate: Optional[int]
+    made_at: str
+    made_by: str
+    expires_at: Optional[str]
+
+
+class TokensCreateResponse(TypedDict):
+    id: str
+    name: str
+    expires_at: str
+    token: Optional[str]
+
+
+class _AuditListItemRequired(TypedDict):
+    number: int
+    at: str
+    book: Literal["access", "work"]
+    principal: str
+    action: str
+    previous: str
+    hash: str
+
+
+_AuditListItemOptional = TypedDict("_AuditListItemOptional", {
+    "via": str,
+    "from": str,
+    "node": str,
+    "target": str,
+    "namespace": str,
+    "count": int,
+    "until": str,
+    "change": dict[str, list[Any]],
+}, total=False)
+
+
+class AuditListItem(_AuditListItemRequired, _AuditListItemOptional):
+    pass
+
+
+class QueuesRemoveResponse(TypedDict):
+    status: Literal["deleted"]
+    queue: str
+
+
+class QueuesPauseResponse(TypedDict):
+    status: Literal["paused"]
+    queue: str
+
+
+class QueuesResumeResponse(TypedDict):
+    status: Literal["resumed"]
+    queue: str
+
+
+class NamespacesListResponseItem(TypedDict):
+    name: str
+    jobs: int
+    jobs_max: Optional[int]
+
+
+class OperationsStartSelect(TypedDict, total=False):
+    namespace: str
+    labels: dict[str, str]
+    prefix: str
+    status: Literal["scheduled", "waiting", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped",
+            "unknown"]
+    queue: str
+    job_type: str
+
+
+class NodesDrainResponse(TypedDict):
+    status: Literal["draining"]
+    node_id: str
+
+
+class NodesResumeResponse(TypedDict):
+    status: Literal["resumed"]
+    node_id: str
+
+
+class ClusterPauseResponse(TypedDict):
+    status: Literal["paused"]
+
+
+class ClusterResumeResponse(TypedDict):
+    status: Literal["resumed"]
+
+
+class ClusterRotateKeyResponse(TypedDict):
+    status: Literal["replaced"]
+    secrets: int
+
+
+class ClusterConfirmClockResponse(TypedDict):
+    status: Literal["confirmed"]
+
+
+class ClusterLowerClockResponse(TypedDict):
+    status: Literal["lowered"]
+
+
+class ClusterGrowResponse(TypedDict):
+    status: Literal["grown"]
+    jobs_max: int
+
+
+class SecretsListItem(TypedDict):
+    name: str
+    namespace: str
+    revision: int
+    readable: bool
+    updated_at: str
+    updated_by: str
+
+
+class SecretsSetResponse(TypedDict):
+    name: str
+    namespace: str
+    revision: int
+
+
+class SecretsRemoveResponse(TypedDict):
+    status: Literal["deleted"]
+    name: str
+    namespace: str
+
+
+class CalendarsListResponseItemNeverDue(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
+class _CalendarsListResponseItemNextItemRequired(TypedDict):
+    date: str
+
+
+class _CalendarsListResponseItemNextItemOptional(TypedDict, total=False):
+    name: str
+
+
+class CalendarsListResponseItemNextItem(_CalendarsListResponseItemNextItemRequired, _CalendarsListResponseItemNextItemOptional):
+    pass
+
+
+class _CalendarsListResponseItemRequired(TypedDict):
+    name: str
+    weekend: list[str]
+    updated_at: str
+    updated_by: str
+    days: int
+    next: list[CalendarsListResponseItemNextItem]
+
+
+class _CalendarsListResponseItemOptional(TypedDict, total=False):
+    never_due: CalendarsListResponseItemNeverDue
+
+
+class CalendarsListResponseItem(_CalendarsListResponseItemRequired, _CalendarsListResponseItemOptional):
+    pass
+
+
+class _CalendarsGetResponseRequired(TypedDict):
+    name: str
+    weekend: list[str]
+    updated_at: str
+    updated_by: str
+    dates: list[CalendarsListResponseItemNextItem]
+
+
+class _CalendarsGetResponseOptional(TypedDict, total=False):
+    never_due: CalendarsListResponseItemNeverDue
+
+
+class CalendarsGetResponse(_CalendarsGetResponseRequired, _CalendarsGetResponseOptional):
+    pass
+
+
+class CalendarsRemoveResponse(TypedDict):
+    status: Literal["deleted"]
+    calendar: str
+
+
+class WorkersDemandResponse(TypedDict):
+    tags: list[str]
+    types: Optional[list[str]]
+    ahead: str
+    within: str
+    wanted: int
+    running: int
+    waiting: int
+    coming: int
+    members: int
+    workers: int
+    run_time_ms: int
+
+
+class ActivityResponseStepsItem(TypedDict):
+    at: str
+    started: int
+    completed: int
+    failed: int
+    cancelled: int
+    missed: int
+    skipped: int
+    unknown: int
+
+
+ActivityResponse = TypedDict("ActivityResponse", {
+    "from": str,
+    "to": str,
+    "step_minutes": int,
+    "counted_since": str,
+    "steps": list[ActivityResponseStepsItem],
+})
+
+
+class ForecastResponseStepsItem(TypedDict):
+    at: str
+    count: int
+
+
+class ForecastResponseBusiestItemJobsItem(TypedDict):
+    job_id: str
+    count: int
+
+
+class ForecastResponseBusiestItemSpread(TypedDict):
+    jitter: str
+    count: int
+    commands: list[str]
+
+
+class _ForecastResponseBusiestItemRequired(TypedDict):
+    at: str
+    count: int
+    jobs: list[ForecastResponseBusiestItemJobsItem]
+
+
+class _ForecastResponseBusiestItemOptional(TypedDict, total=False):
+    spread: ForecastResponseBusiestItemSpread
+
+
+class ForecastResponseBusiestItem(_ForecastResponseBusiestItemRequired, _ForecastResponseBusiestItemOptional):
+    pass
+
+
+ForecastResponse = TypedDict("ForecastResponse", {
+    "from": str,
+    "to": str,
+    "as_of": str,
+    "whole": bool,
+    "slots": int,
+    "steps": list[ForecastResponseStepsItem],
+    "busiest": list[ForecastResponseBusiestItem],
+})
+
+
+class _LivezResponseRequired(TypedDict):
+    status: Literal["ok"]
+
+
+class _LivezResponseOptional(TypedDict, total=False):
+    note: str
+
+
+class LivezResponse(_LivezResponseRequired, _LivezResponseOptional):
+    pass

@@ -1,0 +1,205 @@
+// Generates the routes and types of the Python client from the OpenAPI document. `npm run docs` writes them.
+
+import assert from "node:assert/strict";
+import { ask, face } from "../api/harness.ts";
+import { PythonTypes, identifier, pascal, wrapped } from "./pytypes.ts";
+import type { JsonSchema } from "./pytypes.ts";
+
+type Content = Readonly<Record<string, { readonly schema: JsonSchema }>>;
+type ApiParameter = { readonly in: string; readonly name: string; readonly required?: boolean; readonly schema: JsonSchema };
+type ApiOperation = {
+  readonly summary?: string;
+  readonly parameters?: readonly ApiParameter[];
+  readonly requestBody?: { readonly content: Content };
+  readonly responses: Readonly<Record<string, { readonly content?: Content; readonly headers?: object }>>;
+};
+export type OpenApiDocument = {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, ApiOperation>>>>;
+  readonly components: { readonly schemas: Readonly<Record<string, JsonSchema>> };
+};
+/** `name` is like "jobs.pause", or has no dot for a method of the client itself. */
+type NamedRoute = ApiOperation & { readonly method: string; readonly path: string; readonly name: string };
+type BodyCode = { readonly positional: readonly string[]; readonly keywords: readonly string[]; readonly code: string | undefined };
+
+/** Names that don't follow from the path (see `nameOf`). A route without a name here gets no method. */
+const names: Readonly<Record<string, readonly string[]>> = {
+  "POST /jobs": ["jobs.submit"],
+  "POST /jobs/batch": ["jobs.submit_many"],
+  "PUT /jobs/{job_id}": ["jobs.update"],
+  "DELETE /jobs/{job_id}": ["jobs.cancel"],
+  "DELETE /jobs/{job_id}/skip": ["jobs.unskip"],
+  "GET /executions/{execution_id}/logs": ["executions.logs", "executions.follow"],
+  "POST /dead-letters/redrive": ["dead_letters.redrive_many"],
+  "DELETE /dead-letters/{job_id}": ["dead_letters.put_aside"],
+  "POST /operations": ["operations.start"],
+  "POST /auth/codes": ["auth.create_code"],
+  "POST /auth/password": ["auth.change_password"],
+  "POST /users/{user}/code": ["users.create_code"],
+  "GET /cluster": ["cluster.status"],
+  "POST /cluster/key": ["cluster.rotate_key"],
+  "POST /cluster/clock/confirm": ["cluster.confirm_clock"],
+  "POST /cluster/clock/lower": ["cluster.lower_clock"],
+  "POST /cluster/members": ["cluster.add"],
+  "DELETE /cluster/members/{member_id}": ["cluster.remove"],
+  "POST /cluster/members/{member_id}/promote": ["cluster.promote"],
+  "POST /cluster/members/{member_id}/demote": ["cluster.demote"],
+  "GET /openapi.json": ["openapi"],
+  ...Object.fromEntries(["events", "live", "activity", "forecast", "metrics", "livez", "readyz"].map((name) => [`GET /${name}`, [name]])),
+  // The WebSocket of `pawl worker`, which changes with Pawl.
+  "GET /workers/connect": [],
+};
+
+/** The functions of _streams.py. The document doesn't describe the items of a stream. */
+const streams: Readonly<Record<string, string>> = { events: "events", live: "live", "executions.follow": "output" };
+const verbs: Readonly<Record<string, string>> = { POST: "create", PUT: "set", DELETE: "remove" };
+/** The client sets these itself. */
+const ownParameters = new Set(["follow", "Last-Event-ID", "Idempotency-Key"]);
+/** These are text in the API, and the client also takes a datetime. */
+const instants = new Set(["at", "from", "to", "start_time"]);
+const HEADER = "Generated from Pawl's OpenAPI document by `npm run docs`. Don't edit it.";
+
+export async function openApiDocument(): Promise<OpenApiDocument> {
+  const { api } = await face({ ids: () => assert.fail("not called"), get: () => assert.fail("not called") });
+  return (await ask(api, "GET", "/api/v1/openapi.json")).json();
+}
+
+export function pythonFiles(document: OpenApiDocument): { readonly path: string; readonly text: string }[] {
+  const types = new PythonTypes(document.components.schemas);
+  const routes = routesOf(document);
+  const groups = Map.groupBy(routes, ({ name }) => (name.includes(".") ? name.slice(0, name.indexOf(".")) : ""));
+  const named = [...groups.keys()].filter((group) => group !== "");
+  const methods = (group: string): string => (groups.get(group) ?? []).map((route) => methodOf(route, types)).join("\n\n");
+  const start = "    def __init__(self, caller: Caller) -> None:\n        self._caller = caller\n";
+  const members = named.map((group) => `        self.${group} = ${pascal(group)}Routes(caller)\n`).join("");
+  const classes = named.map((group) => `class ${pascal(group)}Routes:\n${start}\n${methods(group)}`);
+  const routesText = [routesHead, ...classes, `class Routes:\n${start}${members}\n${methods("")}`].join("\n\n\n");
+  const typesHead = `"""The JSON of the API as types. ${HEADER}"""\n\nfrom typing import Any, Literal, Optional, TypedDict, Union`;
+  return [
+    { path: "clients/python/src/pawl/_routes.py", text: `${routesText}\n` },
+    { path: "clients/python/src/pawl/types.py", text: `${[typesHead, ...types.definitions].join("\n\n\n")}\n` },
+  ];
+}
+
+const routesHead = `"""A method for each route of the API. ${HEADER}"""
+
+# mypy: disable-error-code="no-any-return"
+
+from __future__ import annotations
+
+import builtins
+from collections.abc import Iterable, Iterator
+from datetime import datetime
+from typing import Any, Literal, Optional, Union
+
+from . import _streams, types
+from ._caller import UNSET, Call, Caller, fields_body, json_body, key_or_new, segment`;
+
+function routesOf({ paths }: OpenApiDocument): NamedRoute[] {
+  const routes = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).flatMap(([lower, operation]) => {
+      const [method, short] = [lower.toUpperCase(), path.replace("/api/v1", "")];
+      return (names[`${method} ${short}`] ?? [nameOf(method, short)]).map((name) => ({ ...operation, method, path, name }));
+    }));
+  for (const [name, same] of Map.groupBy(routes, (route) => route.name)) {
+    assert.equal(same.length, 1, `several routes would be client.${name}() in Python; name them in test/python/generator.ts`);
+  }
+  return routes;
+}
+
+/** POST /jobs/{job_id}/pause is jobs.pause, GET /jobs is jobs.list, and PUT /queues/{queue} is queues.set. */
+function nameOf(method: string, path: string): string {
+  const [group = "", ...rest] = path.split("/").slice(1);
+  const words = rest.filter((part) => !part.startsWith("{"));
+  const verb = verbs[method] ?? (rest.length === 0 ? "list" : "get");
+  const needsVerb = words.length === 0 || method === "PUT" || method === "DELETE";
+  return `${identifier(group)}.${identifier([...(needsVerb ? [verb] : []), ...words].join("_"))}`;
+}
+
+function methodOf(route: NamedRoute, types: PythonTypes): string {
+  const typeName = pascal(route.name);
+  const all = route.parameters ?? [];
+  const success = Object.entries(route.responses).find(([status]) => status.startsWith("2"))?.[1];
+  const [mediaType, { schema }] = Object.entries(success?.content ?? {})[0] ?? ["text/plain", { schema: {} }];
+  const isPaged = "Link" in (success?.headers ?? {}) && schema.type === "array";
+  const isBatch = mediaType === "application/x-ndjson";
+  const body = bodyOf(route, types);
+  const given = all.filter(({ name }) => !ownParameters.has(name) && !(name === "cursor" && (isPaged || isBatch)))
+    .filter(({ name }) => !body.keywords.some((keyword) => keyword.startsWith(`${identifier(name)}:`)));
+  const where = (place: string): ApiParameter[] => given.filter((parameter) => parameter.in === place);
+  const hasKey = all.some(({ name }) => name === "Idempotency-Key");
+  const keywords = [
+    ...body.keywords,
+    ...[...where("query"), ...where("header")].map((parameter) => parameterOf(parameter, typeName, types)),
+    ...(hasKey ? ["idempotency_key: Optional[str] = None"] : []),
+  ];
+  const positional = [...where("path").map(({ name }) => `${identifier(name)}: str`), ...body.positional];
+  const path = route.path.replaceAll(/\{(\w+)\}/g, (_, name: string) => `{segment(${identifier(name)})}`);
+  const call = [
+    `"${route.method}"`, `${path.includes("{") ? "f" : ""}"${path}"`,
+    ...(where("query").length > 0 ? [`query=${dictOf(where("query").map(({ name }) => name))}`] : []),
+    ...(where("header").length > 0 ? [`headers=${dictOf(where("header").map(({ name }) => name))}`] : []),
+    ...(body.code === undefined ? [] : [`body=${body.code}`]),
+    ...(hasKey ? ["key=key_or_new(idempotency_key)"] : []),
+  ];
+  const [returned, code] = readerOf(route, { mediaType, schema, isPaged }, types);
+  const parameters = ["self", ...positional, ...(keywords.length > 0 ? ["*", ...keywords] : [])];
+  // In a class with a method named list, the plain word means that method.
+  const signature = `    def ${route.name.split(".").at(-1)}(${parameters.join(", ")}) -> ${returned}:`.replaceAll("list[", "builtins.list[");
+  return [wrapped(signature), docstringOf(route), wrapped(`        call = Call(${call.join(", ")})`), `        return ${code}`].join("\n");
+}
+
+function readerOf(
+  { name }: NamedRoute, { mediaType, schema, isPaged }: { mediaType: string; schema: JsonSchema; isPaged: boolean }, types: PythonTypes,
+): [returned: string, code: string] {
+  const stream = streams[name];
+  if (stream !== undefined) return ["Iterator[dict[str, Any]]", `_streams.${stream}(self._caller, call)`];
+  if (isPaged) return [`Iterator[${types.qualified(schema.items ?? {}, `${pascal(name)}Item`)}]`, "self._caller.pages(call)"];
+  if (mediaType === "application/json") return [types.qualified(schema, `${pascal(name)}Response`), "self._caller.json(call)"];
+  if (mediaType === "application/octet-stream") return ["Iterator[bytes]", "_streams.download(self._caller, call)"];
+  if (mediaType === "application/x-ndjson") {
+    const lines = schema.anyOf?.filter((line) => line.required?.includes("line") === true) ?? [];
+    return [`list[${types.qualified({ anyOf: lines }, `${pascal(name)}Line`)}]`, "_streams.batch(self._caller, call, jobs)"];
+  }
+  assert.match(mediaType, /^text\/(plain|html)/, `the Python client can't read what ${name} returns; see test/python/generator.ts`);
+  return ["str", "self._caller.text(call)"];
+}
+
+/** A body with a name in the document is one argument. The fields of any other body are keyword arguments. */
+function bodyOf({ requestBody, name }: NamedRoute, types: PythonTypes): BodyCode {
+  const [mediaType, content] = Object.entries(requestBody?.content ?? {})[0] ?? [];
+  if (content === undefined) return { positional: [], keywords: [], code: undefined };
+  const { properties, required = [] } = content.schema;
+  if (properties === undefined) {
+    const type = types.qualified(content.schema, `${pascal(name)}Request`);
+    if (mediaType === "application/x-ndjson") return { positional: [`jobs: Iterable[${type}]`], keywords: [], code: undefined };
+    return { positional: [`body: ${type}`], keywords: [], code: "json_body(body)" };
+  }
+  const fields = Object.entries(properties).map(([field, schema]) => {
+    const type = withDatetime(name, field, types.qualified(schema, pascal(name) + pascal(field)));
+    if (required.includes(field)) return { field, isAlways: true, keyword: `${identifier(field)}: ${type}` };
+    const isNullable = type.startsWith("Optional[");
+    return { field, isAlways: isNullable, keyword: `${identifier(field)}: ${isNullable ? `${type} = UNSET` : `Optional[${type}] = None`}` };
+  });
+  const [always, optional] = [true, false].map((wanted) => dictOf(fields.filter((each) => each.isAlways === wanted).map((each) => each.field)));
+  return { positional: [], keywords: fields.map(({ keyword }) => keyword), code: `fields_body(${always}, ${optional})` };
+}
+
+function parameterOf({ name, schema, required }: ApiParameter, typeName: string, types: PythonTypes): string {
+  const plain = withDatetime("", name, types.qualified(schema, typeName + pascal(name)));
+  const type = /^Literal\[("true"|"false"|, )+\]$/.test(plain) ? "bool" : plain;
+  return `${identifier(name.toLowerCase())}: ${required === true ? type : `Optional[${type}] = None`}`;
+}
+
+function withDatetime(route: string, name: string, type: string): string {
+  // The `to` of a transfer is a member.
+  return type === "str" && instants.has(name) && route !== "cluster.transfer" ? "Union[str, datetime]" : type;
+}
+
+function dictOf(fields: readonly string[]): string {
+  return `{${fields.map((field) => `"${field}": ${identifier(field.toLowerCase())}`).join(", ")}}`;
+}
+
+function docstringOf({ method, path, summary = "" }: NamedRoute): string {
+  const lines = summary.replaceAll(/["\\]/g, "\\$&").match(/\S.{0,127}(?=\s|$)/g) ?? [];
+  return [`        """${method} ${path}\n`, ...lines.map((line) => `        ${line}`), '        """'].join("\n");
+}

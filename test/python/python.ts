@@ -1,0 +1,35 @@
+// Runs Python for tests, with the package on its path. PAWL_TEST_PYTHON names another interpreter than python3.
+
+import assert from "node:assert/strict";
+import { execFile, spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { underLoad } from "../support/load.ts";
+import { root } from "../support/processes.ts";
+
+export const python = process.env["PAWL_TEST_PYTHON"] ?? "python3";
+export const packageFolder = join(root, "clients", "python");
+export const pythonEnv: Readonly<Record<string, string>> = {
+  PATH: process.env["PATH"] ?? "", PYTHONPATH: join(packageFolder, "src"), PYTHONDONTWRITEBYTECODE: "1", PYTHONUNBUFFERED: "1",
+};
+
+/** Options that skip a test unless Python 3.9 or later has these modules. */
+export function needsPython(...modules: readonly string[]): { readonly skip: string | false } {
+  const found = `all(map(importlib.util.find_spec, ${JSON.stringify(modules)}))`;
+  const { status } = spawnSync(python, ["-c", `import importlib.util, sys; assert sys.version_info >= (3, 9) and ${found}`]);
+  return { skip: status !== 0 && `not tried: needs ${["Python 3.9 or later", ...modules].join(" and ")}` };
+}
+
+/** Returns what Python printed, and fails with it unless Python exits with 0. */
+export function ranPython(args: readonly string[], env: Readonly<Record<string, string>> = {}, cwd = packageFolder): Promise<string> {
+  const options = { cwd, env: { ...pythonEnv, ...env }, timeout: underLoad(90_000), killSignal: "SIGKILL" } as const;
+  return new Promise((resolve, reject) => {
+    execFile(python, args, options, (error, stdout, stderr) => {
+      if (error === null) resolve(stdout + stderr);
+      else reject(new Error(`python ${args.join(" ")} failed:\n${stdout}${stderr}`));
+    });
+  });
+}
+
+export async function passesUnittest(file: string, env: Readonly<Record<string, string>> = {}): Promise<void> {
+  assert.match(await ranPython(["-m", "unittest", file], env, join(packageFolder, "tests")), /Ran [1-9]\d* tests? in .*\n\nOK\n/);
+}
