@@ -1,7 +1,8 @@
-// `npm run docs`: writes the tables of the manual that are made of the code, and the files of docs/install.
+// `npm run docs`: writes the tables of the manual that are made of the code, the files of docs/install, and the Python client's routes.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { openApiDocument, pythonFiles } from "../python/generator.ts";
 import { installed } from "./installed.ts";
 import { manualPages, root } from "./pages.ts";
 import { withTables } from "./tables.ts";
@@ -13,3 +14,4 @@ for (const page of manualPages()) {
   console.log(`${page.path} is written anew`);
 }
 for (const { path, text } of installed) writeFileSync(join(root, path), text);
+for (const { path, text } of pythonFiles(await openApiDocument())) writeFileSync(join(root, path), text);
