@@ -11,6 +11,8 @@ const options = needsPython();
 
 await test("the Python client retries, resumes and reports outcomes", options, () => passesUnittest("test_client.py"));
 
+await test("the Python worker handles lost calls, refusals, timeouts and stops", options, () => passesUnittest("test_worker.py"));
+
 await test("the Python package works with real nodes, also after the leader is killed", options, async (t) => {
   const { nodes, folder } = await layOut(t, ["a", "b", "c"]);
   const out = join(folder, "certs");

@@ -6,6 +6,7 @@ Once an attempt may have happened, the outcome stays unknown until one succeeds:
 
 from __future__ import annotations
 
+import copy
 import json
 import random
 import ssl
@@ -56,7 +57,7 @@ class Caller:
         self.attempts = max(attempts, len(found))
         self._token = Token(token, token_file)
         self._timeout = timeout
-        self._turn = 0
+        self.turn = 0
 
     def json(self, call: Call) -> Any:
         return self.run(call, read_json)
@@ -77,8 +78,8 @@ class Caller:
     def run(self, call: Call, read: Callable[[Response], T]) -> T:
         """Returns what `read` makes of the first successful response."""
         failures: list[PawlError] = []
-        # Other threads move `_turn` too, and this call must still reach every server.
-        first = self._turn
+        # Other threads move `turn` too, and this call must still reach every server.
+        first = self.turn
         for attempt in range(self.attempts):
             if attempt >= len(self.servers):
                 time.sleep(backoff(attempt - len(self.servers)))
@@ -89,7 +90,7 @@ class Caller:
                 failures.append(failure)
                 if failure.code not in TRANSIENT:
                     break
-                self._turn = (turn + 1) % len(self.servers)
+                self.turn = (turn + 1) % len(self.servers)
         raise _verdict(failures, call.key)
 
     def attempt(self, turn: int, call: Call, read: Callable[[Response], T]) -> T:
@@ -123,6 +124,16 @@ class Caller:
             kind = OutcomeUnknown if is_change else Rejected
             raise kind("unavailable", f"no complete response from {home.server.url}: {error}") from error
         raise failure_of(response.status, body, is_change)
+
+    def with_own_connections(self) -> Caller:
+        twin = copy.copy(self)
+        twin.servers = [Connections(each.server, each.tls) for each in self.servers]
+        return twin
+
+    def hang_up(self) -> None:
+        """Makes the call that another thread is waiting in fail. Only for a caller that one thread uses."""
+        for server in self.servers:
+            server.hang_up()
 
     def close(self) -> None:
         for server in self.servers:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import http.client
 import os
 import selectors
+import socket
 import ssl
 import time
 from collections import deque
 from collections.abc import Iterator
+from contextlib import suppress
 
 from ._errors import Rejected
 from ._settings import Server
@@ -28,8 +30,9 @@ class Connections:
 
     def __init__(self, server: Server, tls: ssl.SSLContext | None) -> None:
         self.server = server
-        self._tls = tls
+        self.tls = tls
         self._idle: deque[tuple[http.client.HTTPConnection, int, float]] = deque()
+        self._taken_last: socket.socket | None = None
 
     def take(self, timeout: float) -> http.client.HTTPConnection:
         """Returns an open connection. If this fails, nothing was sent."""
@@ -41,6 +44,7 @@ class Connections:
         else:
             connection = self._connect(min(timeout, CONNECT_SECONDS))
         connection.sock.settimeout(timeout)
+        self._taken_last = connection.sock
         return connection
 
     def send(
@@ -60,6 +64,12 @@ class Connections:
         else:
             self._idle.append((connection, os.getpid(), time.monotonic()))
 
+    def hang_up(self) -> None:
+        if self._taken_last is not None:
+            # Below TLS, whose state belongs to the thread that reads. It fails if the socket is closed already.
+            with suppress(OSError):
+                socket.socket.shutdown(self._taken_last, socket.SHUT_RDWR)
+
     def close(self) -> None:
         while (idle := self._pop()) is not None:
             idle[0].close()
@@ -73,7 +83,7 @@ class Connections:
     def _connect(self, timeout: float) -> http.client.HTTPConnection:
         host, port = self.server.host, self.server.port
         connection = (
-            http.client.HTTPSConnection(host, port, timeout=timeout, context=self._tls)
+            http.client.HTTPSConnection(host, port, timeout=timeout, context=self.tls)
             if self.server.is_tls
             else http.client.HTTPConnection(host, port, timeout=timeout)
         )

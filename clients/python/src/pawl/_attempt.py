@@ -1,0 +1,182 @@
+"""What a handler gets and what it can raise, and how its progress and its end are written for Pawl."""
+
+from __future__ import annotations
+
+import json
+import threading
+import time
+import traceback
+from datetime import datetime, timedelta
+from typing import Any, Literal, NamedTuple
+
+from ._caller import to_json
+
+VALUE_MAX_BYTES = 4096
+ERROR_MAX_CHARS = 512
+OUTPUT_MAX_CHARS = 64 * 1024
+PROGRESS_SECONDS = 1.0
+
+StopReason = Literal["cancelled", "timeout", "stopping"]
+
+
+class Cancelled(BaseException):
+    """Ends a handler whose attempt must stop. Like asyncio.CancelledError, it passes through `except Exception`."""
+
+
+class GiveUp(Exception):
+    """Raise it to fail the run without a retry."""
+
+
+class Retry(Exception):
+    """Raise it to fail the attempt. If the job has attempts left, the next comes no sooner than `after` (seconds or a timedelta)."""
+
+    def __init__(self, message: str, *, after: float | timedelta = 0) -> None:
+        super().__init__(message)
+        self.after = after.total_seconds() if isinstance(after, timedelta) else after
+        self._after_ms = max(0, round(self.after * 1000))
+
+
+class Report(NamedTuple):
+    """An entry of a request's `results` or `running`. `plain` is the same without the handler's values, in case Pawl refuses those."""
+
+    token: str
+    is_result: bool
+    text: bytes
+    plain: dict[str, Any] | None = None
+
+
+class Attempt:
+    """One attempt of a run. You can call its methods from any thread; only `sleep` blocks."""
+
+    def __init__(self, sent: dict[str, Any]) -> None:
+        self.job_type: str = sent["type"]
+        self.job_id: str = sent["job_id"]
+        #: The same for all attempts of a run, so you can use it as an idempotency key.
+        self.execution_id: str = sent["execution_id"]
+        #: Counts from 1.
+        self.number: int = sent["attempt"]
+        self.fencing_token = int(sent["token"])
+        self.payload: Any = sent["payload"]
+        #: What this or an earlier attempt saved last, or None.
+        self.checkpoint: Any = sent.get("checkpoint")
+        self.inputs: dict[str, str] = sent.get("inputs", {})
+        self.upstream: list[dict[str, Any]] = sent.get("upstream", [])
+        self.news: dict[str, str] | None = sent.get("news")
+        #: When it times out, on the clock of time.monotonic().
+        self.deadline: float = time.monotonic() + sent["timeout_ms"] / 1000
+        self._token: str = sent["token"]
+        self._scheduled_at: str = sent["scheduled_at"]
+        self._heartbeat_seconds: float = sent.get("heartbeat_timeout_ms", float("inf")) / 1000
+        self._started_at: float | None = None
+        self._reason: StopReason | None = None
+        self._stopped = threading.Event()
+        self._lock = threading.Lock()
+        self._unsent: dict[str, Any] = {}
+        self._warning: str | None = None
+        self._progress_at = self._checkpoint_at = float("-inf")
+
+    @property
+    def scheduled_at(self) -> datetime:
+        return datetime.fromisoformat(self._scheduled_at.replace("Z", "+00:00"))
+
+    @property
+    def cancelled(self) -> bool:
+        """True once the run was cancelled, timed out or went to another worker, or the worker's grace period is over."""
+        return self._reason is not None
+
+    def raise_if_cancelled(self) -> None:
+        if self._reason is not None:
+            raise Cancelled(self._reason)
+
+    def sleep(self, seconds: float) -> None:
+        """Like time.sleep, but raises Cancelled as soon as the attempt must stop. In an async handler, use asyncio.sleep."""
+        self._stopped.wait(seconds)
+        self.raise_if_cancelled()
+
+    def save_checkpoint(self, value: Any) -> None:
+        """Saves JSON of up to 4 KiB for the next attempt. The newest value is sent in the background, once a second."""
+        text = to_json(value)
+        if len(text) > VALUE_MAX_BYTES:
+            raise ValueError(f"the checkpoint has {len(text)} bytes, and the limit is {VALUE_MAX_BYTES}")
+        with self._lock:
+            self.checkpoint = value
+            # A copy, because the handler may go on changing its value.
+            self._unsent.update(checkpoint=json.loads(text), heartbeat=True)
+
+    def heartbeat(self) -> None:
+        """Reports progress, for a job with a heartbeat_timeout. Checkpoints and output count too."""
+        with self._lock:
+            self._unsent["heartbeat"] = True
+
+    def log(self, line: object) -> None:
+        """Adds a line to the run's output. Of what isn't sent yet, the last 65,536 characters are kept."""
+        text = f"{line}\n"
+        with self._lock:
+            self._unsent.update(output=(self._unsent.get("output", "") + text)[-OUTPUT_MAX_CHARS:], heartbeat=True)
+
+    def warn(self, message: str) -> None:
+        """Marks the run with a warning if it succeeds."""
+        self._warning = " ".join(message.split())[:ERROR_MAX_CHARS]
+
+    def _stop(self, reason: StopReason) -> None:
+        self._reason = reason
+        self._stopped.set()
+
+    def _progress(self, now: float) -> Report | None:
+        if self._started_at is None and self._heartbeat_seconds < float("inf"):
+            # Waiting for a thread isn't the handler's silence.
+            self.heartbeat()
+        if not self._unsent or now - self._progress_at < min(PROGRESS_SECONDS, self._heartbeat_seconds / 4):
+            return None
+        with self._lock:
+            fields, self._unsent = self._unsent, {}
+            if "checkpoint" in fields and now - self._checkpoint_at < PROGRESS_SECONDS:
+                self._unsent["checkpoint"] = fields.pop("checkpoint")
+            elif "checkpoint" in fields:
+                self._checkpoint_at = now
+        self._progress_at = now
+        return Report(self._token, False, to_json({"token": self._token, **fields}), {"token": self._token, "heartbeat": True})
+
+    def _declined(self) -> Report:
+        return Report(self._token, True, to_json({"token": self._token, "outcome": "declined"}))
+
+    def _completed(self, result: object) -> Report:
+        extra: dict[str, Any] = {} if self._warning is None else {"warning": self._warning}
+        if result is not None:
+            try:
+                if (size := len(to_json(result))) <= VALUE_MAX_BYTES:
+                    extra["result"] = result
+                else:
+                    self.log(f"The result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}.")
+            except (TypeError, ValueError, RecursionError) as error:
+                # The work is done, so failing would only repeat it.
+                extra["warning"] = f"the result was left out: {_describe(error)}"
+        return self._ended({}, extra, {"warning": "the result was left out: Pawl refused it; see the worker's log"})
+
+    def _failed(self, error: BaseException, was_stopped: bool) -> Report:
+        if was_stopped and self._reason == "timeout":
+            return self._ended({"outcome": "timeout", "error": "the attempt timed out"}, {}, {})
+        if was_stopped:
+            return self._ended({"outcome": "interrupted"}, {}, {})
+        if isinstance(error, GiveUp):
+            return self._ended({"error": _describe(error), "retry": False}, {}, {})
+        if isinstance(error, Retry):
+            return self._ended({"error": _describe(error)}, {"retry_after": f"{error._after_ms}ms"} if error._after_ms else {}, {})
+        self.log("".join(traceback.format_exception(type(error), error, error.__traceback__)).rstrip())
+        return self._ended({"error": _describe(error)}, {}, {})
+
+    def _ended(self, outcome: dict[str, Any], extra: dict[str, Any], instead: dict[str, Any]) -> Report:
+        with self._lock:
+            unsent, self._unsent = self._unsent, {}
+        unsent.pop("heartbeat", None)
+        now = time.monotonic()
+        fields = {"token": self._token, "duration_ms": round((now - (self._started_at or now)) * 1000), **outcome}
+        return Report(self._token, True, to_json({**fields, **unsent, **extra}), {**fields, **instead})
+
+
+def _describe(error: BaseException) -> str:
+    # This survives an exception whose __str__ fails.
+    text = " ".join("".join(traceback.format_exception_only(type(error), error)).split())
+    if type(error) in (GiveUp, Retry):
+        text = text.partition(": ")[2] or type(error).__name__
+    return text[:ERROR_MAX_CHARS]

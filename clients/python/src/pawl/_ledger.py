@@ -1,0 +1,146 @@
+"""The attempts that a worker holds and the reports that Pawl hasn't confirmed. It makes no calls; one lock guards all of it.
+
+An attempt is taken only if its token is above `newest`, so none starts twice. A report stays until a call that carried it succeeds.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+import time
+from collections import OrderedDict, deque
+from collections.abc import Mapping
+from typing import Any
+
+from ._attempt import Attempt, Report, StopReason
+from ._caller import to_json
+from ._runner import Handler, Runner
+
+REPORTS_MAX = 1000
+# A request can have 1 MiB and 10,000 keys. The rest is for the worker's description.
+REPORTS_MAX_BYTES = 900 * 1024
+REPORTS_MAX_KEYS = 9000
+
+
+class Ledger:
+    def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int) -> None:
+        self.newest = 0
+        self.is_leaving = False
+        self._concurrency = concurrency
+        self._runner = Runner(handlers, loop, self._ended)
+        self._changed = threading.Condition(threading.Lock())
+        self._waiting: OrderedDict[str, Attempt] = OrderedDict()
+        self._running: dict[str, Attempt] = {}
+        self._reports: deque[Report] = deque()
+        # Each attempt has at most one progress report in the queue, which bounds it while the cluster is away.
+        self._reporting: set[str] = set()
+        self._is_closed = False
+
+    def is_running(self) -> bool:
+        return bool(self._running)
+
+    def is_empty(self) -> bool:
+        with self._changed:
+            return not (self._running or self._waiting or self._reports)
+
+    def cancellable(self) -> list[str]:
+        """Leaves out attempts that were told to stop, or else every call would return at once to say so again."""
+        with self._changed:
+            return [*self._waiting, *(token for token, attempt in self._running.items() if not attempt.cancelled)]
+
+    def take(self, attempts: list[dict[str, Any]], newest: int) -> None:
+        with self._changed:
+            for attempt in map(Attempt, attempts):
+                if attempt.fencing_token <= self.newest:
+                    continue
+                if self.is_leaving:
+                    self._report(attempt._declined())
+                else:
+                    self._waiting[attempt._token] = attempt
+            self.newest = max(self.newest, newest)
+            self._start_waiting()
+
+    def cancel(self, tokens: list[str]) -> None:
+        with self._changed:
+            for token in tokens:
+                self._stop(token, "cancelled")
+
+    def leave(self) -> None:
+        """Hands back what hasn't started, now and from now on."""
+        with self._changed:
+            self.is_leaving = True
+            for token in list(self._waiting):
+                self._stop(token, "stopping")
+
+    def interrupt(self) -> None:
+        with self._changed:
+            for token in list(self._running):
+                self._stop(token, "stopping")
+
+    def tick(self) -> None:
+        """Queues progress reports, and enforces timeouts even while the cluster can't be reached."""
+        now = time.monotonic()
+        with self._changed:
+            for token, attempt in [*self._running.items(), *self._waiting.items()]:
+                if now >= attempt.deadline:
+                    self._stop(token, "timeout")
+                elif token not in self._reporting and (report := attempt._progress(now)) is not None:
+                    self._reporting.add(token)
+                    self._report(report)
+
+    def next_reports(self, most: int) -> list[Report]:
+        """Waits for the oldest reports that fit into one request. Returns none once the ledger is closed."""
+        with self._changed:
+            self._changed.wait_for(lambda: self._reports or self._is_closed)
+            chosen: dict[str, Report] = {}
+            size = keys = 0
+            for report in () if self._is_closed else self._reports:
+                size += len(report.text)
+                keys += report.text.count(b'":')
+                # An attempt's result goes in a later request than its progress, which keeps them in order.
+                if chosen and (len(chosen) == most or size > REPORTS_MAX_BYTES or keys > REPORTS_MAX_KEYS or report.token in chosen):
+                    break
+                chosen[report.token] = report
+            return list(chosen.values())
+
+    def confirm(self, count: int) -> None:
+        with self._changed:
+            for _ in range(count):
+                self._reporting.discard(self._reports.popleft().token)
+
+    def simplify_oldest(self) -> bool:
+        """Takes the handler's values out of the oldest report. Returns False if it has none."""
+        with self._changed:
+            token, is_result, _, plain = self._reports[0]
+            if plain is not None:
+                self._reports[0] = Report(token, is_result, to_json(plain))
+            return plain is not None
+
+    def close(self) -> None:
+        with self._changed:
+            self._is_closed = self.is_leaving = True
+            self._changed.notify()
+            self._runner.close()
+
+    def _ended(self, report: Report) -> None:
+        with self._changed:
+            del self._running[report.token]
+            self._report(report)
+            self._start_waiting()
+
+    def _report(self, report: Report) -> None:
+        self._reports.append(report)
+        self._changed.notify()
+
+    def _start_waiting(self) -> None:
+        while self._waiting and len(self._running) < self._concurrency:
+            token, attempt = self._waiting.popitem(last=False)
+            self._running[token] = attempt
+            self._runner.start(attempt, len(self._running))
+
+    def _stop(self, token: str, reason: StopReason) -> None:
+        if token in self._waiting:
+            self._report(self._waiting.pop(token)._declined())
+        elif (attempt := self._running.get(token)) is not None and not attempt.cancelled:
+            attempt._stop(reason)
+            self._runner.cancel(attempt)

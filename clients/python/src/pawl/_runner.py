@@ -1,0 +1,95 @@
+"""Runs handlers in threads or on an asyncio loop, and stops those on the loop. Python can't stop a thread."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import logging
+import threading
+import time
+from collections.abc import Callable, Mapping
+from queue import SimpleQueue
+from typing import Any
+
+from ._attempt import Attempt, Cancelled, GiveUp, Report, Retry
+
+Handler = Callable[[Attempt], Any]
+
+log = logging.getLogger("pawl")
+
+
+def is_async(handler: Handler) -> bool:
+    return inspect.iscoroutinefunction(handler) or inspect.iscoroutinefunction(type(handler).__call__)
+
+
+class Runner:
+    """Calls `ended` exactly once for each attempt that it starts, and never from within `start` or `cancel`."""
+
+    def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, ended: Callable[[Report], None]) -> None:
+        self._handlers = handlers
+        self._async_types = {job_type for job_type, handler in handlers.items() if is_async(handler)}
+        self._loop = loop
+        self._ended = ended
+        self._queue: SimpleQueue[Attempt | None] = SimpleQueue()
+        self._threads = 0
+        self._tasks: dict[Attempt, asyncio.Task[Report]] = {}
+
+    def start(self, attempt: Attempt, running: int) -> None:
+        """`running` counts the attempts that run now, including this one."""
+        attempt._started_at = time.monotonic()
+        if self._loop is not None and attempt.job_type in self._async_types:
+            self._loop.call_soon_threadsafe(self._start_task, attempt)
+            return
+        if self._threads < running:
+            # Daemon threads, so that a handler that never returns can't keep the process from exiting.
+            threading.Thread(target=self._work, name=f"pawl-handler-{self._threads}", daemon=True).start()
+            self._threads += 1
+        self._queue.put(attempt)
+
+    def cancel(self, attempt: Attempt) -> None:
+        if self._loop is not None and attempt.job_type in self._async_types:
+            self._loop.call_soon_threadsafe(self._cancel_task, attempt)
+
+    def close(self) -> None:
+        for _ in range(self._threads):
+            self._queue.put(None)
+
+    def _work(self) -> None:
+        while (attempt := self._queue.get()) is not None:
+            self._ended(attempt._declined() if attempt.cancelled else self._call(attempt))
+
+    def _call(self, attempt: Attempt) -> Report:
+        try:
+            result = self._handlers[attempt.job_type](attempt)
+            if inspect.iscoroutine(result):
+                result.close()
+                raise TypeError("the handler returned a coroutine; declare it, and any decorator around it, with async def")
+            return attempt._completed(result)
+        except BaseException as error:
+            return _failure(attempt, error)
+
+    def _start_task(self, attempt: Attempt) -> None:
+        def done(task: asyncio.Task[Report]) -> None:
+            del self._tasks[attempt]
+            # `_await` catches a cancellation, unless it comes before the task's first step.
+            self._ended(attempt._declined() if task.cancelled() else task.result())
+
+        self._tasks[attempt] = asyncio.create_task(self._await(attempt))
+        self._tasks[attempt].add_done_callback(done)
+
+    def _cancel_task(self, attempt: Attempt) -> None:
+        if attempt in self._tasks:
+            self._tasks[attempt].cancel()
+
+    async def _await(self, attempt: Attempt) -> Report:
+        try:
+            return attempt._completed(await self._handlers[attempt.job_type](attempt))
+        except BaseException as error:
+            return _failure(attempt, error)
+
+
+def _failure(attempt: Attempt, error: BaseException) -> Report:
+    was_stopped = attempt.cancelled and isinstance(error, (Cancelled, asyncio.CancelledError))
+    if not was_stopped and not isinstance(error, (GiveUp, Retry)):
+        log.error("attempt %d of job %s (execution %s) failed", attempt.number, attempt.job_id, attempt.execution_id, exc_info=error)
+    return attempt._failed(error, was_stopped)

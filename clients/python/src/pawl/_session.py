@@ -1,0 +1,167 @@
+"""One instance of a worker, from its first call until it has left (docs/http-workers.md).
+
+One thread keeps a long call open for attempts and cancellations, another sends reports, and the caller's thread keeps time.
+"""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from queue import Empty, SimpleQueue
+from typing import Any, Literal, Union
+
+from ._attempt import Report
+from ._caller import TRANSIENT, Call, Caller, backoff, read_json, to_json
+from ._errors import PawlError
+from ._ledger import REPORTS_MAX, Ledger
+from ._runner import log
+
+TICK_SECONDS = 0.2
+WAIT_MAX_SECONDS = 20.0
+RETRY_MAX_SECONDS = 1.0
+# How long interrupted handlers get to end, and Pawl to confirm that the worker has left.
+FAREWELL_SECONDS = 5.0
+
+Mailbox = SimpleQueue[Union[Literal["stop", "left"], BaseException]]
+
+
+class Session:
+    def __init__(self, caller: Caller, path: str, description: dict[str, Any], lost_after: float, ledger: Ledger, mailbox: Mailbox) -> None:
+        self._caller = caller.with_own_connections()
+        self._poller = caller.with_own_connections()
+        self._path = path
+        self._description = description
+        # A member that hangs costs one wait and one margin. That leaves a third of lost_after to reach another.
+        self._wait = self._margin = min(WAIT_MAX_SECONDS, lost_after / 3)
+        self._ledger = ledger
+        self._mailbox = mailbox
+        self._is_polling_to_stay = False
+        self._is_reachable: bool | None = None
+        self._over = threading.Event()
+
+    def run(self, grace: float) -> None:
+        for name, loop in (("pawl-take", self._poll), ("pawl-report", self._report)):
+            threading.Thread(target=self._guarded, args=(loop,), name=name, daemon=True).start()
+        try:
+            while self._tick() != "stop":
+                pass
+            self._leave(grace)
+        except BaseException:
+            self._ledger.leave()
+            self._ledger.interrupt()
+            deadline = time.monotonic() + FAREWELL_SECONDS
+            while self._ledger.is_running() and time.monotonic() < deadline:
+                time.sleep(TICK_SECONDS / 10)
+            raise
+        finally:
+            self._over.set()
+            self._ledger.close()
+            for caller in (self._poller, self._caller):
+                caller.hang_up()
+                caller.close()
+
+    def _tick(self) -> str | None:
+        self._ledger.tick()
+        try:
+            message = self._mailbox.get(timeout=TICK_SECONDS)
+        except Empty:
+            return None
+        if isinstance(message, BaseException):
+            raise message
+        return message
+
+    def _leave(self, grace: float) -> None:
+        log.info("stopping; running attempts have %g seconds to finish", grace)
+        self._ledger.leave()
+        busy_at = time.monotonic()
+        interrupt_at = busy_at + grace
+        has_left = False
+        while not has_left or self._ledger.is_running():
+            now = time.monotonic()
+            if self._is_polling_to_stay:
+                self._poller.hang_up()
+            if now >= interrupt_at:
+                self._ledger.interrupt()
+            if not self._ledger.is_empty():
+                busy_at = now
+            if now >= min(busy_at, interrupt_at) + FAREWELL_SECONDS:
+                log.warning("stopped before every attempt had ended and Pawl had confirmed it; Pawl will treat the rest as lost")
+                return
+            message = self._tick()
+            has_left = has_left or message == "left"
+            if message == "stop":
+                interrupt_at = min(interrupt_at, now)
+
+    def _guarded(self, loop: Callable[[], None]) -> None:
+        try:
+            loop()
+        except BaseException as error:
+            self._mailbox.put(error)
+
+    def _poll(self) -> None:
+        def request() -> bytes:
+            fields = self._fields()
+            self._is_polling_to_stay = not fields["leaving"]
+            running = [{"token": token} for token in self._ledger.cancellable()]
+            # The first answer comes at once, so that the log shows when the worker is connected.
+            return to_json({**fields, "running": running, "wait": f"{round(self._wait * 1000) if self._is_reachable else 0}ms"})
+
+        while (answer := self._call(self._poller, request, self._wait + self._margin)) is not None:
+            self._ledger.take(answer["attempts"], int(answer["newest"]))
+            self._ledger.cancel(answer["cancel"])
+            if answer["leave"] and self._ledger.is_leaving:
+                self._mailbox.put("left")
+                return
+
+    def _report(self) -> None:
+        most = REPORTS_MAX
+        while reports := self._ledger.next_reports(most):
+            try:
+                answer = self._call(self._caller, lambda: self._request_with(reports), self._wait + self._margin)
+            except PawlError as error:
+                # One value that Pawl refuses must not hold up the others, so halve the request until it is alone.
+                if error.status not in (400, 413, 422) or (len(reports) == 1 and not self._ledger.simplify_oldest()):
+                    raise
+                if len(reports) == 1:
+                    log.warning("Pawl refused a value of the attempt with token %s, so it is left out: %s", reports[0].token, error)
+                most = max(1, len(reports) // 2)
+                continue
+            if answer is None:
+                return
+            self._ledger.confirm(len(reports))
+            self._ledger.cancel(answer["cancel"])
+            most = min(REPORTS_MAX, most * 2)
+
+    def _fields(self) -> dict[str, Any]:
+        return {**self._description, "newest": str(self._ledger.newest), "leaving": self._ledger.is_leaving}
+
+    def _request_with(self, reports: list[Report]) -> bytes:
+        results, running = (b",".join(report.text for report in reports if report.is_result == wanted) for wanted in (True, False))
+        return b'%s,"results":[%s],"running":[%s]}' % (to_json({**self._fields(), "limit": 0})[:-1], results, running)
+
+    def _call(self, caller: Caller, request: Callable[[], bytes], timeout: float) -> Any:
+        """Calls one member after another until one answers, or refuses for good. Returns None when the session is over."""
+        failures = 0
+        while not self._over.is_set():
+            was_leaving = self._ledger.is_leaving
+            try:
+                answer = caller.attempt(caller.turn, Call("POST", self._path, body=request(), timeout=timeout), read_json)
+            except PawlError as error:
+                if error.code not in TRANSIENT and (error.status or 0) < 500 and error.status not in (408, 429):
+                    raise
+                if was_leaving != self._ledger.is_leaving:
+                    continue
+                caller.turn = (caller.turn + 1) % len(caller.servers)
+                failures += 1
+                if failures >= len(caller.servers):
+                    if self._is_reachable is not False and not self._over.is_set():
+                        log.warning("can't reach the cluster, and will keep trying: %s", error)
+                    self._is_reachable = False
+                    self._over.wait(min(RETRY_MAX_SECONDS, backoff(failures - len(caller.servers))))
+                continue
+            if not self._is_reachable:
+                log.info("connected to %s for %s", caller.servers[caller.turn].server.url, ", ".join(self._description["types"]))
+            self._is_reachable = True
+            return answer
+        return None

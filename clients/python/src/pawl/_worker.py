@@ -1,0 +1,117 @@
+"""The worker that programs use: its settings, its handlers, and how it is started and stopped."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+import signal
+import socket
+import threading
+import uuid
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from queue import SimpleQueue
+from typing import Any, TypeVar
+
+from ._caller import segment
+from ._client import Client
+from ._ledger import Ledger
+from ._runner import Handler, is_async
+from ._session import Mailbox, Session
+
+H = TypeVar("H", bound=Handler)
+
+SLOTS_MAX = 4096
+
+
+class Worker:
+    """Takes attempts from a cluster and runs them with your handlers.
+
+    It runs up to `concurrency` attempts at once, and holds up to `prefetch` more. `lost_after` and `grace` are seconds.
+    """
+
+    def __init__(
+        self, client: Client | None = None, *, name: str | None = None, concurrency: int = 10, prefetch: int = 0,
+        tags: Sequence[str] = (), namespaces: Sequence[str] = (), cpu: float = 0, memory_mb: int = 0,
+        lost_after: float = 15, grace: float = 20,
+    ) -> None:
+        if concurrency < 1 or prefetch < 0 or concurrency + prefetch > SLOTS_MAX:
+            raise ValueError(f"concurrency must be at least 1, prefetch at least 0, and both together at most {SLOTS_MAX}")
+        if not 15 <= lost_after <= 3600:
+            raise ValueError("lost_after must be from 15 to 3600 seconds")
+        if isinstance(tags, str) or isinstance(namespaces, str):
+            raise TypeError('tags and namespaces are lists, like ["gpu"]')
+        offered = {"tags": list(tags), "namespaces": list(namespaces), "cpu": cpu, "memory_mb": memory_mb}
+        self._offer: dict[str, Any] = {"slots": concurrency + prefetch, **{key: value for key, value in offered.items() if value}}
+        self._client = client
+        self._name = name
+        self._concurrency = concurrency
+        self._lost_after = lost_after
+        self._grace = grace
+        self._handlers: dict[str, Handler] = {}
+        self._mailbox: Mailbox = SimpleQueue()
+        self._has_run = False
+
+    def handler(self, job_type: str) -> Callable[[H], H]:
+        """Registers a function for a job type. It gets an Attempt. A `def` runs in a thread, and an `async def` on the event loop."""
+        if not isinstance(job_type, str):
+            raise TypeError('name the job type, like @worker.handler("resize")')
+
+        def register(function: H) -> H:
+            if self._has_run:
+                raise RuntimeError("register handlers before the worker runs")
+            if job_type in self._handlers:
+                raise ValueError(f"{job_type} already has a handler")
+            self._handlers[job_type] = function
+            return function
+
+        return register
+
+    def run(self) -> None:
+        """Works until `stop`, SIGTERM or SIGINT. Raises a PawlError if the cluster refuses the worker for good."""
+        signals = (signal.SIGTERM, signal.SIGINT) if threading.current_thread() is threading.main_thread() else ()
+        before = {number: signal.signal(number, lambda *_: self.stop()) for number in signals}
+        try:
+            if any(map(is_async, self._handlers.values())):
+                asyncio.run(self.run_async())
+            else:
+                self._session(None).run(self._grace)
+        finally:
+            for number, handler in before.items():
+                signal.signal(number, handler)
+
+    async def run_async(self) -> None:
+        """Like `run`, on your event loop. It leaves signals to you; `stop` or cancelling it stops the worker gracefully."""
+        loop = asyncio.get_running_loop()
+        executor = ThreadPoolExecutor(1, "pawl-worker")
+        running = loop.run_in_executor(executor, self._session(loop).run, self._grace)
+        executor.shutdown(wait=False)
+        cancelled: asyncio.CancelledError | None = None
+        while not running.done():
+            try:
+                await asyncio.wait([running])
+            except asyncio.CancelledError as error:
+                cancelled = error
+                self.stop()
+        running.result()
+        if cancelled is not None:
+            raise cancelled
+
+    def stop(self) -> None:
+        """Starts a graceful stop and returns. A second call ends the grace period. Any thread or signal handler can call it."""
+        self._mailbox.put("stop")
+
+    def _session(self, loop: asyncio.AbstractEventLoop | None) -> Session:
+        if not self._handlers:
+            raise RuntimeError('the worker has no handlers; add one with @worker.handler("resize")')
+        if self._has_run:
+            raise RuntimeError("a worker runs only once; create another")
+        caller = (self._client or Client())._caller
+        self._has_run = True
+        host = re.sub(r"[^A-Za-z0-9._-]", "-", socket.gethostname()).lstrip("._-")[:50] or "python"
+        name = self._name or os.environ.get("PAWL_WORKER_NAME") or f"{host}-{os.getpid()}"
+        lost_after = f"{round(self._lost_after * 1000)}ms"
+        description = {"instance": uuid.uuid4().hex, "types": list(self._handlers), "lost_after": lost_after, **self._offer}
+        ledger = Ledger(self._handlers, loop, self._concurrency)
+        return Session(caller, f"/api/v1/workers/{segment(name)}/take", description, self._lost_after, ledger, self._mailbox)

@@ -1,0 +1,124 @@
+"""The worker against scripted servers: what a real cluster does only by chance, or only after a long time."""
+
+import json
+import logging
+import threading
+import unittest
+from queue import Empty, SimpleQueue
+from unittest import mock
+
+import pawl
+from support import HANG_UP, closed_port, scripted, until
+
+logging.getLogger("pawl").setLevel(logging.CRITICAL)
+
+
+def attempt(token, **more):
+    return {"token": str(token), "type": "t", "payload": None, "job_id": "j", "execution_id": "e", "attempt": 1,
+            "scheduled_at": "2030-01-01T00:00:00.000Z", "timeout_ms": 600_000, **more}
+
+
+class WorkerTest(unittest.TestCase):
+    def start(self, handler, *answers, refuse=lambda body: None, **options):
+        """The worker's waiting calls get `answers`, and what is put into `self.answers` later."""
+        self.answers, self.results, self.polls, self.errors = SimpleQueue(), {}, [], []
+        for answer in answers:
+            self.answers.put(answer)
+
+        def respond(request):
+            body = json.loads(request.body)
+            if refusal := refuse(body):
+                return refusal
+            self.results.update((result["token"], result) for result in body.get("results", []))
+            answer = {"attempts": [], "cancel": [], "leave": body["leaving"] and not body["running"]}
+            if body.get("limit") != 0:
+                self.polls.append(body)
+                try:
+                    answer.update(self.answers.get(timeout=0.02))
+                except Empty:
+                    pass
+            return 200, {"newest": max([body["newest"], *(each["token"] for each in answer["attempts"])], key=int), **answer}
+
+        def run():
+            try:
+                self.worker.run()
+            except pawl.PawlError as error:
+                self.errors.append(error)
+
+        self.worker = pawl.Worker(pawl.Client([closed_port(self), scripted(self, respond).url], token="t"), **options)
+        self.worker.handler("t")(handler)
+        self.thread = threading.Thread(target=run, daemon=True)
+        self.thread.start()
+        self.addCleanup(self.thread.join, 60)
+        self.addCleanup(self.worker.stop)
+
+    def outcomes(self, count):
+        until(lambda: len(self.results) == count)
+        return {token: result.get("outcome") for token, result in self.results.items()}
+
+    def test_an_attempt_that_arrives_twice_runs_once_and_a_lost_result_is_sent_again(self):
+        started, losses = [], [HANG_UP, (503, {})]
+        self.start(
+            lambda each: started.append(each.fencing_token), {"attempts": [attempt(9)]}, {"attempts": [attempt(9), attempt(10)]},
+            refuse=lambda body: body.get("results") and losses and losses.pop(), concurrency=1,
+        )
+        self.outcomes(2)
+        self.assertEqual((started, losses), ([9, 10], []))
+
+    def test_a_refused_result_holds_up_no_other(self):
+        self.start(
+            lambda each: each.fencing_token, {"attempts": [attempt(token) for token in range(1, 21)]},
+            refuse=lambda body: any(each.get("result") == 7 for each in body.get("results", [])) and (400, {"code": "invalid"}),
+        )
+        self.outcomes(20)
+        self.assertEqual([token for token, result in self.results.items() if "warning" in result and "result" not in result], ["7"])
+
+    def test_a_timeout_needs_no_word_from_the_cluster(self):
+        self.start(lambda each: each.sleep(600), {"attempts": [attempt(1, timeout_ms=300)]})
+        self.assertEqual(self.outcomes(1), {"1": "timeout"})
+
+    def test_a_handler_that_ignores_its_cancellation_is_no_longer_listed(self):
+        started, release = threading.Event(), threading.Event()
+        self.start(lambda each: (started.set(), release.wait(), each.cancelled)[2], {"attempts": [attempt(1)]})
+        until(lambda: started.is_set() and self.polls[-1]["running"])
+        self.answers.put({"cancel": ["1", "5"]})
+        until(lambda: not self.polls[-1]["running"])
+        release.set()
+        self.outcomes(1)
+        self.assertIs(self.results["1"]["result"], True)
+
+    def test_a_stop_declines_what_waits_and_a_second_interrupts_what_runs(self):
+        started = threading.Event()
+
+        def handler(each):
+            started.set()
+            try:
+                each.sleep(600)
+            finally:
+                each.save_checkpoint(7)
+
+        self.start(handler, {"attempts": [attempt(1), attempt(2)]}, concurrency=1, prefetch=1, grace=600)
+        until(started.is_set)
+        self.worker.stop()
+        self.assertEqual(self.outcomes(1), {"2": "declined"})
+        self.worker.stop()
+        self.assertEqual((self.outcomes(2)["1"], self.results["1"]["checkpoint"]), ("interrupted", 7))
+
+    def test_a_handler_that_hangs_delays_a_stop_only_so_long_and_is_not_reported(self):
+        started, release = threading.Event(), threading.Event()
+        self.addCleanup(release.set)
+        with mock.patch("pawl._session.FAREWELL_SECONDS", 0.1):
+            self.start(lambda _: (started.set(), release.wait()), {"attempts": [attempt(1)]}, grace=0)
+            until(started.is_set)
+            self.worker.stop()
+            until(lambda: not self.thread.is_alive())
+        self.assertEqual(self.results, {})
+
+    def test_a_final_refusal_stops_the_attempts_and_is_raised(self):
+        started = []
+        self.start(
+            lambda each: (started.append(each), each.sleep(600)), {"attempts": [attempt(1)]},
+            refuse=lambda _: started and (409, {"code": "superseded"}),
+        )
+        until(lambda: self.errors)
+        self.assertEqual((self.errors[0].code, started[0].cancelled), ("superseded", True))

@@ -1,0 +1,89 @@
+// Runs the examples of docs/python.md against a real node.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Client, Execution } from "../../src/client/index.ts";
+import { blocksOf, pageAt } from "../docs/pages.ts";
+import { layOut, until } from "../support/processes.ts";
+import { needsPython, python, pythonEnv, ranPython } from "./python.ts";
+
+type Stage = { readonly client: Client; readonly folder: string; readonly env: Readonly<Record<string, string>> };
+
+const page = pageAt("docs/python.md");
+const examples = new Map(blocksOf(page, "python").map((text) => [/^# (\w+\.py)\n/.exec(text)?.[1] ?? "", text]));
+
+async function stageOf(t: TestContext): Promise<Stage> {
+  const { nodes, folder, client } = await layOut(t, ["a"]);
+  for (const node of nodes) node.start();
+  await Promise.all(nodes.map((node) => node.ready()));
+  for (const [name, text] of examples) writeFileSync(join(folder, name), text);
+  const grants = [...page.text.matchAll(/--grant '?([^\s']+)/g)].map(([, grant = ""]) => grant);
+  const { token = "" } = await client.tokens.add({ name: "python", grants });
+  return { client, folder, env: { PAWL_SERVER: nodes[0]?.api ?? "", PAWL_TOKEN: token } };
+}
+
+/** Resolves when Pawl lists the worker, with a function that sends SIGTERM and expects the exit code 0. */
+async function startWorker(t: TestContext, { client, folder, env }: Stage, file: string): Promise<() => Promise<void>> {
+  const child = spawn(python, [file], { cwd: folder, env: { ...pythonEnv, ...env }, stdio: ["ignore", "ignore", "pipe"] });
+  t.after(() => child.kill("SIGKILL"));
+  let log = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (log += text));
+  await until(`${file} is listed`, 20_000, async () => {
+    assert.equal(child.exitCode, null, log);
+    return (await client.nodes.list()).some((node) => node.node_id.endsWith(`-${child.pid}`));
+  });
+  return async () => {
+    child.kill("SIGTERM");
+    assert.deepEqual(await once(child, "close"), [0, null], log);
+    assert.doesNotMatch(log, /stopped before/);
+  };
+}
+
+function runOf(client: Client, jobId: string, status: string): Promise<Execution> {
+  return until(`${jobId} is ${status}`, 20_000, async () => {
+    const { items } = await client.executions.page({ job_id: jobId });
+    return items.find((run) => run.status === status);
+  });
+}
+
+/** A comment after a `print` is a line that the example prints. */
+async function printsWhatItSays({ env, folder }: Stage, file: string): Promise<void> {
+  const expected = [...(examples.get(file) ?? "").matchAll(/print\(.*\) {2}# (.+)/g)].map(([, line]) => `${line}\n`);
+  assert.equal(await ranPython([file], env, folder), expected.join(""));
+}
+
+await test("the examples of the Python page work", needsPython(), async (t) => {
+  assert.deepEqual([...examples.keys()], ["worker.py", "enqueue.py", "errors.py", "routes.py", "long_jobs.py"]);
+  const stage = await stageOf(t);
+  const { client } = stage;
+  const [stopResizing, stopLongJobs] = await Promise.all([startWorker(t, stage, "worker.py"), startWorker(t, stage, "long_jobs.py")]);
+  await printsWhatItSays(stage, "enqueue.py");
+  await printsWhatItSays(stage, "errors.py");
+  await printsWhatItSays(stage, "routes.py");
+  assert.deepEqual((await runOf(client, "resize-1", "completed")).result, { width: 640 });
+  const gaveUp = await runOf(client, "resize-2", "failed");
+  assert.deepEqual([gaveUp.attempt, gaveUp.error], [1, "the width must be positive"]);
+  await stopResizing();
+
+  const now = { schedule_time: new Date().toISOString(), keep_result: true };
+  await client.jobs.submit({ ...now, job_id: "pong", job_type: "ping", payload: { seconds: 0 } });
+  await client.jobs.submit({ ...now, job_id: "endless", job_type: "ping", payload: { seconds: 600 } });
+  await client.jobs.submit({ ...now, job_id: "export", job_type: "export", payload: { pages: 6000 }, retry: { max_attempts: 1 } });
+  assert.equal((await runOf(client, "pong", "completed")).result, "pong");
+  await client.executions.cancel((await runOf(client, "endless", "running")).execution_id);
+  await runOf(client, "endless", "cancelled");
+  const { execution_id: exportId } = await runOf(client, "export", "running");
+  const saved = async (): Promise<number> => Number((await client.executions.get(exportId)).checkpoint ?? 0);
+  await until("a checkpoint is saved", 20_000, async () => (await saved()) > 0);
+  await stopLongJobs();
+  const resumedAt = await saved();
+  await client.jobs.update("export", { payload: { pages: 1 } });
+  const stopAgain = await startWorker(t, stage, "long_jobs.py");
+  assert.deepEqual((await runOf(client, "export", "completed")).result, { resumed_at: resumedAt });
+  await stopAgain();
+});
