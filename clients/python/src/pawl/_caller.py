@@ -214,7 +214,7 @@ def _target_of(call: Call) -> str:
 
 
 def _headers_of(call: Call, token: str) -> dict[str, str]:
-    headers = {
+    headers: dict[str, object] = {
         "authorization": f"Bearer {token}",
         "accept": "application/json, */*",
         "content-type": None if call.body is None else "application/json",

@@ -132,4 +132,4 @@ def _read_batch(response: Response) -> list[Any]:
         raise OutcomeUnknown(last["error"]["code"], last["error"]["message"])
     if "done" not in last:
         raise ConnectionError("the response ends early")
-    return sorted((line for line in lines if "line" in line), key=lambda line: line["line"])
+    return sorted((line for line in lines if "line" in line), key=lambda line: int(line["line"]))
