@@ -14,6 +14,7 @@ import { benchListing } from "./listing.ts";
 import { benchLogins } from "./logins.ts";
 import { benchLoop } from "./loop.ts";
 import { benchOperations } from "./operations.ts";
+import { benchPython } from "./python.ts";
 import { benchRecovery } from "./recovery.ts";
 import { benchRestart } from "./restart.ts";
 import { benchGrown, benchScale } from "./scale.ts";
@@ -49,6 +50,7 @@ export const benches: readonly Bench[] = [
   { name: "apply", about: "100,000 jobs planned by `pawl apply`", run: benchApply },
   { name: "logins", about: "wrong passwords beside jobs", run: benchLogins },
   { name: "workers", about: "workers that are no members", run: benchWorkers },
+  { name: "python", about: "no-ops run by one Python process", run: benchPython },
   { name: "ended", about: "one-shots that end, 2,000 a second, and are forgotten", run: benchEnded },
   { name: "loop", about: "delays of the core threads", run: benchLoop },
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },

@@ -13,12 +13,14 @@ const rooms = [
 /** One looks at the threads of its process, and one starts a cluster. */
 const alone = ["api/passwords.", "dashboard/pages."];
 /** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */
-const slow = ["tidy/", "constants.", "dashboard/", "process/", "api/", "bench/smoke.", "bench/peers.", "docs/commands.", "released/", "sim/"];
+const slow = [
+  "tidy/", "constants.", "python/", "dashboard/", "process/", "api/", "bench/smoke.", "bench/peers.", "docs/commands.", "released/", "sim/",
+];
 /** Only `npm run test:all` runs these. */
 const deep = [
   "released/", "bench/smoke.", "bench/peers.", "docs/commands.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
   "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
-  "monitoring/promtool.",
+  "monitoring/promtool.", "python/cases.", "python/package.",
   // It waits until a processor is idle.
   "api/passwords.",
   ...[

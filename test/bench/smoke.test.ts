@@ -7,6 +7,7 @@ import { benches, runsOf } from "../../bench/benches.ts";
 import type { Bench, BenchRun } from "../../bench/benches.ts";
 import { overtaken } from "../../bench/burst.ts";
 import { nameOf } from "../../bench/figure.ts";
+import { hasPython } from "../../bench/python.ts";
 import { percentiles } from "../../bench/scrape.ts";
 import { Exposition } from "../../src/base/exposition.ts";
 import { Histogram } from "../../src/base/histogram.ts";
@@ -18,7 +19,7 @@ describe("each benchmark runs in small", { concurrency: 2 }, () => {
   // Three nodes are enough once, with submits.
   const one = (bench: Bench): BenchRun[] => runsOf(bench).slice(bench.name === "submit" ? -1 : 0).slice(0, 1);
   for (const { name, nodes, run } of benches.filter(({ name }) => !alike.has(name)).flatMap(one)) {
-    test(name, async () => {
+    test(name, { skip: name === "python" && !hasPython() && "not tried: needs Python 3.9 or later" }, async () => {
       const figures = await run("smoke", nodes === undefined ? {} : { nodes });
       assert.ok(figures.length > 0, "it gives figures");
       for (const { figure, value, unit } of figures) {
