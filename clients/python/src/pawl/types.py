@@ -1652,6 +1652,77 @@ class WorkersDemandResponse(TypedDict):
     run_time_ms: int
 
 
+class _WorkersTakeResultsItemRequired(TypedDict):
+    token: str
+
+
+class _WorkersTakeResultsItemOptional(TypedDict, total=False):
+    outcome: Literal["completed", "failed", "timeout", "declined", "interrupted"]
+    result: Any
+    warning: str
+    error: str
+    retry: bool
+    retry_after: str
+    duration_ms: float
+    checkpoint: Any
+    output: str
+
+
+class WorkersTakeResultsItem(_WorkersTakeResultsItemRequired, _WorkersTakeResultsItemOptional):
+    pass
+
+
+class _WorkersTakeRunningItemRequired(TypedDict):
+    token: str
+
+
+class _WorkersTakeRunningItemOptional(TypedDict, total=False):
+    checkpoint: Any
+    output: str
+    heartbeat: bool
+
+
+class WorkersTakeRunningItem(_WorkersTakeRunningItemRequired, _WorkersTakeRunningItemOptional):
+    pass
+
+
+class WorkersTakeResponseAttemptsItemNews(TypedDict):
+    title: str
+    text: str
+
+
+class _WorkersTakeResponseAttemptsItemRequired(TypedDict):
+    token: str
+    type: str
+    payload: Any
+    job_id: str
+    execution_id: str
+    attempt: int
+    scheduled_at: str
+    timeout_ms: int
+    at_most_once: bool
+
+
+class _WorkersTakeResponseAttemptsItemOptional(TypedDict, total=False):
+    checkpoint: Any
+    inputs: dict[str, str]
+    upstream: list[ExecutionUpstreamItem]
+    heartbeat_timeout_ms: int
+    news: WorkersTakeResponseAttemptsItemNews
+
+
+class WorkersTakeResponseAttemptsItem(_WorkersTakeResponseAttemptsItemRequired, _WorkersTakeResponseAttemptsItemOptional):
+    pass
+
+
+class WorkersTakeResponse(TypedDict):
+    attempts: list[WorkersTakeResponseAttemptsItem]
+    newest: str
+    confirmed: list[str]
+    cancel: list[str]
+    leave: bool
+
+
 class ActivityResponseStepsItem(TypedDict):
     at: str
     started: int
