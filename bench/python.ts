@@ -51,6 +51,7 @@ async function measure(cluster: BenchCluster, client: Client, kind: string, jobs
   };
   try {
     await waitUntil("the worker is listed", async () => (await client.nodes.list()).some((node) => node.node_id === kind));
+    await client.queues.set(kind, { weight: 1 });
     await client.queues.pause(kind);
     const job = { job_type: kind, queue: kind, schedule_time: new Date().toISOString() };
     for await (const { errors } of client.jobs.import(Array.from({ length: jobs }, (_, at) => ({ job_id: `${kind}-${at}`, ...job })))) {

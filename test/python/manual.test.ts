@@ -47,7 +47,8 @@ async function startWorker(t: TestContext, { client, folder, env }: Stage, file:
 function runOf(client: Client, jobId: string, status: string): Promise<Execution> {
   return until(`${jobId} is ${status}`, 20_000, async () => {
     const { items } = await client.executions.page({ job_id: jobId });
-    return items.find((run) => run.status === status);
+    const found = items.find((run) => run.status === status);
+    return found && client.executions.get(found.execution_id);
   });
 }
 
@@ -82,8 +83,8 @@ await test("the examples of the Python page work", needsPython(), async (t) => {
   await until("a checkpoint is saved", 20_000, async () => (await saved()) > 0);
   await stopLongJobs();
   const resumedAt = await saved();
-  await client.jobs.update("export", { payload: { pages: 1 } });
-  const stopAgain = await startWorker(t, stage, "long_jobs.py");
+  writeFileSync(join(stage.folder, "quick_jobs.py"), examples.get("long_jobs.py")?.replace("sleep(0.1)", "sleep(0)") ?? "");
+  const stopAgain = await startWorker(t, stage, "quick_jobs.py");
   assert.deepEqual((await runOf(client, "export", "completed")).result, { resumed_at: resumedAt });
   await stopAgain();
 });
