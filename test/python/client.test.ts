@@ -1,10 +1,6 @@
-// Runs the Python package's own tests: against scripted servers, and against three real nodes with TLS.
+// Runs the Python package's own tests against scripted servers.
 
-import assert from "node:assert/strict";
-import { cpSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
-import { TOKEN, layOut, ran } from "../support/processes.ts";
 import { needsPython, passesUnittest } from "./python.ts";
 
 const options = needsPython();
@@ -12,20 +8,3 @@ const options = needsPython();
 await test("the Python client retries, resumes and reports outcomes", options, () => passesUnittest("test_client.py"));
 
 await test("the Python worker handles lost calls, refusals, timeouts and stops", options, () => passesUnittest("test_worker.py"));
-
-await test("the Python package works with real nodes, also after the leader is killed", options, async (t) => {
-  const { nodes, folder } = await layOut(t, ["a", "b", "c"]);
-  const out = join(folder, "certs");
-  const { code, stderr } = await ran(["cluster", "certs", "--config", nodes[0]?.configFile ?? "", "--out", out]);
-  assert.equal(code, 0, stderr);
-  for (const node of nodes) {
-    cpSync(join(out, node.id), join(node.dataDir, "tls"), { recursive: true });
-    node.start();
-  }
-  await passesUnittest("test_cluster.py", {
-    PAWL_SERVER: nodes.map((node) => node.api.replace("http:", "https:")).join(","),
-    PAWL_TOKEN: TOKEN,
-    PAWL_CA_FILE: join(out, "a", "ca.pem"),
-    NODE_PIDS: JSON.stringify(Object.fromEntries(nodes.map((node) => [node.id, node.process?.pid]))),
-  });
-});

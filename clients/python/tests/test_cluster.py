@@ -1,8 +1,11 @@
-"""The package against three real nodes with TLS, which test/python/client.test.ts starts."""
+"""The package against three real nodes with TLS, which test/python/cluster.test.ts starts."""
 
+import asyncio
 import json
+import logging
 import os
 import signal
+import threading
 import unittest
 from datetime import datetime, timedelta, timezone
 from unittest import mock
@@ -12,13 +15,79 @@ from support import until
 
 client = pawl.Client()
 LATER = timedelta(days=1)
+logging.getLogger("pawl").setLevel(logging.CRITICAL)
 
 
 def setUpModule():
     until(lambda: sum(bool(member["healthy"]) for member in client.cluster.status()["members"]) == 3)
 
 
+def offered(job_type):
+    return any(job_type in (node.get("types") or []) for node in client.nodes.list())
+
+
+def run_of(job_id, status):
+    until(lambda: client.jobs.get(job_id)["status"] == status)
+    return client.executions.get(client.jobs.get(job_id)["execution_id"])
+
+
 class ClusterTest(unittest.TestCase):
+    def start(self, job_type, handler, *args):
+        worker = pawl.Worker(*args, name=job_type)
+        worker.handler(job_type)(handler)
+        thread = threading.Thread(target=worker.run, daemon=True)
+        thread.start()
+        self.addCleanup(thread.join, 60)
+        self.addCleanup(worker.stop)
+        until(lambda: offered(job_type))
+
+    def test_how_handlers_end(self):
+        def again(attempt):
+            if attempt.number == 1:
+                attempt.save_checkpoint({"row": 5})
+                raise pawl.Retry("busy", after=timedelta(milliseconds=10))
+            return attempt.checkpoint
+
+        ends = {
+            "again": again, "raises": lambda _: 1 / 0, "exits": lambda _: exit(3), "not-json": lambda _: {1}, "refused": lambda _: 2**60,
+            "large": lambda _: "x" * 2_000_000, "surrogate": lambda _: "\udc80", "warns": lambda attempt: attempt.warn("two\nlines"),
+        }
+        self.start("ends", lambda attempt: ends[attempt.job_id](attempt))
+        for name in ends:
+            client.enqueue("ends", job_id=name, keep_result=True, retry={"max_attempts": 2, "initial_delay": timedelta()})
+        self.assertEqual(run_of("again", "completed")["result"], {"row": 5})
+        raised = run_of("raises", "failed")
+        self.assertEqual((raised["error"], raised["attempt"]), ("ZeroDivisionError: division by zero", 2))
+        self.assertIn("Traceback", json.dumps(client.executions.logs(raised["execution_id"])))
+        self.assertEqual(run_of("exits", "failed")["error"], "SystemExit: 3")
+        self.assertIn("not JSON serializable", run_of("not-json", "completed")["warning"])
+        self.assertIn("Pawl refused it", run_of("refused", "completed")["warning"])
+        self.assertIn("left out", json.dumps(client.executions.logs(run_of("large", "completed")["execution_id"])))
+        self.assertEqual(run_of("surrogate", "completed")["attempt"], 1)
+        self.assertEqual(run_of("warns", "completed")["warning"], "two lines")
+
+    def test_cancelling_run_async_lets_a_handler_finish_on_the_callers_loop(self):
+        async def main():
+            worker, started, release = pawl.Worker(name="on-loop"), asyncio.Event(), asyncio.Event()
+
+            @worker.handler("on-loop")
+            async def handler(_):
+                started.set()
+                await release.wait()
+
+            task = asyncio.create_task(worker.run_async())
+            await asyncio.to_thread(until, lambda: offered("on-loop"))
+            job_id = await asyncio.to_thread(client.enqueue, "on-loop")
+            await started.wait()
+            task.cancel()
+            await asyncio.to_thread(until, lambda: any(node["state"] == "leaving" for node in client.nodes.list()))
+            release.set()
+            with self.assertRaises(asyncio.CancelledError):
+                await task
+            return job_id
+
+        self.assertEqual(run_of(asyncio.run(main()), "completed")["attempt"], 1)
+
     def test_a_job_from_its_event_to_its_output(self):
         events = client.events()
         job_id = client.enqueue("noop")
@@ -53,12 +122,20 @@ class ClusterTest(unittest.TestCase):
         with mock.patch.dict(os.environ, PAWL_CA_FILE=""), self.assertRaisesRegex(pawl.Rejected, "ca_file"):
             pawl.Client(attempts=1).enqueue("noop")
 
-    def test_zz_calls_and_events_survive_the_leader(self):
+    def test_zz_calls_events_and_a_worker_survive_the_leader(self):
         leader = client.cluster.status()["leader_id"]
         pids = json.loads(os.environ["NODE_PIDS"])
         servers = dict(zip(pids, os.environ["PAWL_SERVER"].split(",")))
         with pawl.Client([servers.pop(leader), *servers.values()], attempts=12) as at_leader:
+            started, release = [], threading.Event()
+            self.start("survivor", lambda attempt: (started.append(attempt.job_id), release.wait()), at_leader)
+            before = at_leader.enqueue("survivor", delivery="at_most_once")
+            until(lambda: started)
             events = at_leader.events()
             os.kill(pids[leader], signal.SIGKILL)
-            job_id = at_leader.enqueue("noop")
-            self.assertTrue(any(event.get("job_id") == job_id for event in events))
+            release.set()
+            after = at_leader.enqueue("survivor")
+            self.assertTrue(any(event.get("job_id") == after for event in events))
+            run_of(before, "completed")
+            run_of(after, "completed")
+            self.assertEqual(started, [before, after])

@@ -2,6 +2,8 @@
 
 import json
 import logging
+import os
+import signal
 import threading
 import unittest
 from queue import Empty, SimpleQueue
@@ -113,6 +115,24 @@ class WorkerTest(unittest.TestCase):
             self.worker.stop()
             until(lambda: not self.thread.is_alive())
         self.assertEqual(self.results, {})
+
+    def test_sigterm_stops_the_worker_but_kills_a_process_that_a_handler_forked(self):
+        def respond(request):
+            body = json.loads(request.body)
+            return 200, {"attempts": [attempt(1)], "newest": "1", "cancel": [], "leave": body["leaving"]}
+
+        worker, codes = pawl.Worker(pawl.Client(scripted(self, respond).url, token="t")), []
+
+        @worker.handler("t")
+        def forks(_):
+            if (pid := os.fork()) == 0:
+                signal.raise_signal(signal.SIGTERM)
+                os._exit(0)
+            codes.append(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+            os.kill(os.getpid(), signal.SIGTERM)
+
+        worker.run()
+        self.assertEqual((codes, signal.getsignal(signal.SIGTERM)), ([-signal.SIGTERM], signal.SIG_DFL))
 
     def test_a_final_refusal_stops_the_attempts_and_is_raised(self):
         started = []

@@ -29,6 +29,8 @@ class Runner:
         self._handlers = handlers
         self._async_types = {job_type for job_type, handler in handlers.items() if is_async(handler)}
         self._loop = loop
+        # A runner with a loop is created on that loop's thread.
+        self._loop_thread = threading.get_ident()
         self._ended = ended
         self._queue: SimpleQueue[Attempt | None] = SimpleQueue()
         self._threads = 0
@@ -38,7 +40,9 @@ class Runner:
         """`running` counts the attempts that run now, including this one."""
         attempt._started_at = time.monotonic()
         if self._loop is not None and attempt.job_type in self._async_types:
-            self._loop.call_soon_threadsafe(self._start_task, attempt)
+            # Waking the loop costs a system call, which its own thread can do without.
+            soon = self._loop.call_soon if threading.get_ident() == self._loop_thread else self._loop.call_soon_threadsafe
+            soon(self._start_task, attempt)
             return
         if self._threads < running:
             # Daemon threads, so that a handler that never returns can't keep the process from exiting.

@@ -77,7 +77,7 @@ class Session:
         busy_at = time.monotonic()
         interrupt_at = busy_at + grace
         has_left = False
-        while not has_left or self._ledger.is_running():
+        while not (has_left and self._ledger.is_empty()):
             now = time.monotonic()
             if self._is_polling_to_stay:
                 self._poller.hang_up()

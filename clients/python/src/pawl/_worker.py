@@ -71,7 +71,17 @@ class Worker:
     def run(self) -> None:
         """Works until `stop`, SIGTERM or SIGINT. Raises a PawlError if the cluster refuses the worker for good."""
         signals = (signal.SIGTERM, signal.SIGINT) if threading.current_thread() is threading.main_thread() else ()
-        before = {number: signal.signal(number, lambda *_: self.stop()) for number in signals}
+        pid = os.getpid()
+
+        def on_signal(number: int, _: object) -> None:
+            if os.getpid() == pid:
+                self.stop()
+            else:
+                # A process that a handler forked inherits this function, and multiprocessing relies on SIGTERM ending it.
+                signal.signal(number, signal.SIG_DFL)
+                signal.raise_signal(number)
+
+        before = {number: signal.signal(number, on_signal) for number in signals}
         try:
             if any(map(is_async, self._handlers.values())):
                 asyncio.run(self.run_async())

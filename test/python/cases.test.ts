@@ -1,0 +1,22 @@
+// The Python worker passes the table of cases in docs/http-workers.md, on real nodes.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { workerCases } from "../../src/cli/workercheck/cases.ts";
+import { Pawl } from "../support/processes.ts";
+import { needsPython, packageFolder, python, pythonEnv } from "./python.ts";
+
+async function passes(cases: readonly string[], kind: string): Promise<void> {
+  const worker = [python, join(packageFolder, "tests", "check_worker.py"), kind];
+  const check = new Pawl(["worker", "check", "--only", cases.join(","), "--", ...worker], pythonEnv);
+  const { code } = await check.ended;
+  assert.equal(code, 0, check.stdout + check.stderr);
+  assert.match(check.stdout, new RegExp(`^${cases.length} passed, 0 failed$`, "m"));
+}
+
+await describe("the Python worker passes the table of cases", { concurrency: true, ...needsPython() }, () => {
+  void test("in threads: all of them", () => passes(Object.keys(workerCases), "threads"));
+  void test("with asyncio: those that depend on how a handler runs", () =>
+    passes(["result", "failure", "cancel", "timeout", "checkpoint", "stop"], "async"));
+});
