@@ -20,7 +20,7 @@ const slow = [
 const deep = [
   "released/", "bench/smoke.", "bench/peers.", "docs/commands.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
   "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
-  "monitoring/promtool.", "python/cases.", "python/package.",
+  "monitoring/promtool.", "python/cases.", "python/cluster.", "python/package.",
   // It waits until a processor is idle.
   "api/passwords.",
   ...[
