@@ -144,7 +144,8 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
   const [returned, code] = readerOf(route, { mediaType, schema, isPaged }, types);
   const parameters = ["self", ...positional, ...(keywords.length > 0 ? ["*", ...keywords] : [])];
   // In a class with a method named list, the plain word means that method.
-  const signature = `    def ${route.name.split(".").at(-1)}(${parameters.join(", ")}) -> ${returned}:`.replaceAll("list[", "builtins.list[");
+  const signature = `    def ${route.name.split(".").at(-1)}(${parameters.join(", ")}) -> ${returned}:`
+    .replaceAll("list[", "builtins.list[");
   return [wrapped(signature), docstringOf(route), wrapped(`        call = Call(${call.join(", ")})`), `        return ${code}`].join("\n");
 }
 
@@ -180,7 +181,8 @@ function bodyOf({ requestBody, name }: NamedRoute, types: PythonTypes): BodyCode
     const isNullable = type.startsWith("Optional[");
     return { field, isAlways: isNullable, keyword: `${identifier(field)}: ${isNullable ? `${type} = UNSET` : `Optional[${type}] = None`}` };
   });
-  const [always, optional] = [true, false].map((wanted) => dictOf(fields.filter((each) => each.isAlways === wanted).map((each) => each.field)));
+  const always = dictOf(fields.filter(({ isAlways }) => isAlways).map(({ field }) => field));
+  const optional = dictOf(fields.filter(({ isAlways }) => !isAlways).map(({ field }) => field));
   return { positional: [], keywords: fields.map(({ keyword }) => keyword), code: `fields_body(${always}, ${optional})` };
 }
 

@@ -23,8 +23,8 @@ async function stageOf(t: TestContext): Promise<Stage> {
   await Promise.all(nodes.map((node) => node.ready()));
   for (const [name, text] of examples) writeFileSync(join(folder, name), text);
   const grants = [...page.text.matchAll(/--grant '?([^\s']+)/g)].map(([, grant = ""]) => grant);
-  const { token = "" } = await client.tokens.add({ name: "python", grants });
-  return { client, folder, env: { PAWL_SERVER: nodes[0]?.api ?? "", PAWL_TOKEN: token } };
+  const { token } = await client.tokens.add({ name: "python", grants });
+  return { client, folder, env: { PAWL_SERVER: nodes[0]?.api ?? "", PAWL_TOKEN: token ?? "" } };
 }
 
 /** Resolves when Pawl lists the worker, with a function that sends SIGTERM and expects the exit code 0. */
@@ -44,11 +44,11 @@ async function startWorker(t: TestContext, { client, folder, env }: Stage, file:
   };
 }
 
-function runOf(client: Client, jobId: string, status: string): Promise<Execution> {
+function runOf(client: Client, jobId: string, status: string): Promise<Execution & { execution_id: string }> {
   return until(`${jobId} is ${status}`, 20_000, async () => {
     const { items } = await client.executions.page({ job_id: jobId });
-    const found = items.find((run) => run.status === status);
-    return found && client.executions.get(found.execution_id);
+    const id = items.find((run) => run.status === status)?.execution_id;
+    return id ? { ...(await client.executions.get(id)), execution_id: id } : undefined;
   });
 }
 

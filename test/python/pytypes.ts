@@ -94,7 +94,7 @@ export class PythonTypes {
     if (required.length === 0 || optional.length === 0) return this.define(name, typedDict(name, fields));
     // Python 3.9 has no NotRequired, so a type with both kinds of fields inherits from two.
     const parts = [typedDict(`_${name}Required`, required), typedDict(`_${name}Optional`, optional)];
-    return this.define(name, [...parts, `class ${name}(_${name}Required, _${name}Optional):\n    pass`].join("\n\n\n"));
+    return this.define(name, [...parts, `${wrapped(`class ${name}(_${name}Required, _${name}Optional):`)}\n    pass`].join("\n\n\n"));
   }
 
   private define(name: string, text: string): string {

@@ -1069,7 +1069,8 @@ class _JobsOccurrencesResponseOccurrencesItemOptional(TypedDict, total=False):
     range_count: int
 
 
-class JobsOccurrencesResponseOccurrencesItem(_JobsOccurrencesResponseOccurrencesItemRequired, _JobsOccurrencesResponseOccurrencesItemOptional):
+class JobsOccurrencesResponseOccurrencesItem(_JobsOccurrencesResponseOccurrencesItemRequired,
+        _JobsOccurrencesResponseOccurrencesItemOptional):
     pass
 
 
@@ -1202,7 +1203,8 @@ _ApplyPlanResponseResultsItemPlanChangesItemOptional = TypedDict("_ApplyPlanResp
 }, total=False)
 
 
-class ApplyPlanResponseResultsItemPlanChangesItem(_ApplyPlanResponseResultsItemPlanChangesItemRequired, _ApplyPlanResponseResultsItemPlanChangesItemOptional):
+class ApplyPlanResponseResultsItemPlanChangesItem(_ApplyPlanResponseResultsItemPlanChangesItemRequired,
+        _ApplyPlanResponseResultsItemPlanChangesItemOptional):
     pass
 
 
