@@ -1,0 +1,242 @@
+"""Queues jobs within a database transaction: `add` and `cancel` write a row, and a `Sender` passes committed rows on to Pawl.
+
+A row is deleted only after Pawl has confirmed it, so a crash sends it again, and Pawl recognizes the job's id.
+Cancelling frees that id. So two rows with the same id never share a round: the first is deleted for good before the second is sent.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import itertools
+import json
+import logging
+import os
+import signal
+import sqlite3
+import sys
+import threading
+import uuid
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, NamedTuple, cast
+
+from ._caller import TRANSIENT, backoff, json_body
+from ._client import Client
+from ._databases import connector
+from ._errors import PawlError, Rejected
+from ._job import job as build_job
+from .types import NewJob
+
+__all__ = ["Round", "Sender", "add", "cancel"]
+
+ROUND_ROWS_MAX = 500
+# These refusals say nothing against the row itself, so it stays first in line.
+_TEMPORARY = TRANSIENT | {"capacity", "disk_full", "upgrade_pending", "unauthorized", "internal", "io"}
+_log = logging.getLogger("pawl.outbox")
+
+
+def add(cursor: Any, job: NewJob) -> str:
+    """Inserts a job that `pawl.job` built, in the transaction of this DB-API cursor. Returns its id, a random one if it has none."""
+    job_id = job.get("job_id") or uuid.uuid4().hex
+    # As ASCII, which a column of any character set can store.
+    text = json.dumps(json.loads(json_body(job)), separators=(",", ":"))
+    _execute(cursor, "INSERT INTO pawl_outbox (job_id, job) VALUES (?, ?)", job_id, text)
+    return job_id
+
+
+def cancel(cursor: Any, job_id: str) -> None:
+    """Cancels a job, and the jobs that run after it, if the transaction of this cursor commits."""
+    _execute(cursor, "INSERT INTO pawl_outbox (job_id) VALUES (?)", job_id)
+
+
+class Round(NamedTuple):
+    sent: int
+    refused: int
+
+
+class _Row(NamedTuple):
+    id: int
+    job_id: str
+    job: Any
+
+
+# By row id: None if Pawl has it, or else why it never will.
+_Verdicts = dict[int, "PawlError | None"]
+
+
+class Sender:
+    """Sends the outbox's rows in order. `connect` returns a new DB-API connection that isn't in autocommit mode."""
+
+    def __init__(self, connect: Callable[[], Any], client: Client | None = None) -> None:
+        self._connect = connect
+        self._client = client or Client()
+        self._connection: Any = None
+        self._stopped = threading.Event()
+
+    def run(self, poll_seconds: float = 0.2) -> None:
+        """Sends rows until `stop` is called. While the database or Pawl is unavailable, it logs that and retries."""
+        failures = 0
+        while not self._stopped.is_set():
+            try:
+                is_idle = self.send() == Round(0, 0)
+                failures = 0
+                self._stopped.wait(poll_seconds if is_idle else 0)
+            except Exception as error:
+                if failures % 30 == 0:
+                    _log.warning("can't send the outbox, and will keep trying: %s", error)
+                self._stopped.wait(backoff(failures))
+                failures += 1
+        self.close()
+
+    def stop(self) -> None:
+        self._stopped.set()
+
+    def close(self) -> None:
+        connection, self._connection = self._connection, None
+        if connection is not None:
+            with contextlib.suppress(Exception):
+                connection.close()
+
+    def send(self) -> Round:
+        """Sends up to 500 rows. If it raises, the rows that Pawl hasn't confirmed stay for the next call."""
+        try:
+            self._connection = self._connection or self._connect()
+            cursor = self._connection.cursor()
+            release = _wait_for_turn(cursor)
+            rows = _next_rows(cursor)
+            verdicts: _Verdicts = {}
+            try:
+                self._deliver(rows, verdicts)
+            finally:
+                _settle(cursor, rows, verdicts)
+                self._connection.commit()
+            if release is not None:
+                cursor.execute(release)
+        except BaseException:
+            self.close()
+            raise
+        refused = sum(verdict is not None for verdict in verdicts.values())
+        return Round(len(verdicts) - refused, refused)
+
+    def _deliver(self, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
+        for is_cancellation, group in itertools.groupby(rows, lambda row: row.job is None):
+            if not is_cancellation:
+                self._submit(list(group), verdicts)
+                continue
+            for row in group:
+                verdicts[row.id] = self._cancel(row)
+
+    def _cancel(self, row: _Row) -> PawlError | None:
+        try:
+            self._client.jobs.cancel(row.job_id, dependants="cancel")
+        except Rejected as refusal:
+            if refusal.code in _TEMPORARY:
+                raise
+            return None if refusal.code == "not_found" else refusal
+        return None
+
+    def _submit(self, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
+        jobs: dict[int, NewJob] = {}
+        for row in rows:
+            try:
+                jobs[row.id] = _job_of(row)
+            except Rejected as refusal:
+                verdicts[row.id] = refusal
+        obstacle: PawlError | None = None
+        for row_id, line in zip(jobs, self._client.jobs.submit_many(jobs.values())):
+            error = cast("dict[str, Any]", line).get("error")
+            if error is None or error["code"] == "exists":
+                verdicts[row_id] = None
+            elif error["code"] in _TEMPORARY:
+                obstacle = obstacle or Rejected(error["code"], error["message"])
+            # Behind an obstacle, a job may have been refused only because it runs after the one that is waiting.
+            elif obstacle is None:
+                verdicts[row_id] = Rejected(error["code"], error["message"])
+        if obstacle is not None:
+            raise obstacle
+
+
+def _execute(cursor: Any, statement: str, *values: object) -> None:
+    cursor.execute(statement if isinstance(cursor, sqlite3.Cursor) else statement.replace("?", "%s"), values)
+
+
+def _wait_for_turn(cursor: Any) -> str | None:
+    """Keeps other senders out until the commit. Returns a statement that must follow the commit, if this database needs one."""
+    if isinstance(cursor, sqlite3.Cursor):
+        return None
+    cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
+    cursor.execute("SELECT version()")
+    if cursor.fetchone()[0].startswith("PostgreSQL"):
+        cursor.execute("SELECT pg_advisory_xact_lock('pawl_outbox'::regclass::oid::bigint)")
+        return None
+    # Row locks won't do: MySQL would make the sender wait for every transaction that has inserted a row.
+    name = "CONCAT('pawl_outbox.', MD5(DATABASE()))"
+    cursor.execute(f"SELECT GET_LOCK({name}, 60)")
+    if cursor.fetchone()[0] != 1:
+        raise TimeoutError("another sender has held the outbox for a minute")
+    return f"DO RELEASE_LOCK({name})"
+
+
+def _next_rows(cursor: Any) -> list[_Row]:
+    cursor.execute(f"SELECT id, job_id, job FROM pawl_outbox WHERE error IS NULL ORDER BY id LIMIT {ROUND_ROWS_MAX}")
+    rows: dict[str, _Row] = {}
+    for row in map(_Row._make, cursor.fetchall()):
+        if row.job_id in rows:
+            break
+        rows[row.job_id] = row
+    return list(rows.values())
+
+
+def _job_of(row: _Row) -> NewJob:
+    try:
+        # Drivers parse json columns themselves.
+        fields = json.loads(row.job) if isinstance(row.job, (str, bytes)) else row.job
+        if not isinstance(fields, Mapping) or "job_type" not in fields:
+            raise ValueError("it must be a JSON object with a job_type")
+        job = build_job(**{**fields, "job_id": row.job_id})
+        json_body(job)
+    except (ValueError, RecursionError) as error:
+        raise Rejected("invalid", f"can't read the column job: {error}") from None
+    return job
+
+
+def _settle(cursor: Any, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
+    sent = [row_id for row_id, verdict in verdicts.items() if verdict is None]
+    if sent:
+        _execute(cursor, f"DELETE FROM pawl_outbox WHERE id IN ({', '.join('?' * len(sent))})", *sent)
+    for row in rows:
+        if (refusal := verdicts.get(row.id)) is not None:
+            # Escaped, because a character that the column can't store would block the outbox for good.
+            reason = str(refusal)[:1000].encode("unicode_escape").decode()
+            _log.error("Pawl refused row %s, job %r: %s", row.id, row.job_id, reason)
+            _execute(cursor, "UPDATE pawl_outbox SET error = ? WHERE id = ?", reason, row.id)
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    parser = argparse.ArgumentParser("python3 -m pawl.outbox", description="Send the rows of the table pawl_outbox to Pawl.")
+    parser.add_argument("database", nargs="?", help="postgresql://..., mysql://... or sqlite:PATH (default: $DATABASE_URL)")
+    parser.add_argument("--once", action="store_true", help="exit when the outbox is empty, with 1 if a row was refused or has to wait")
+    options = parser.parse_args(arguments)
+    logging.basicConfig(format="%(asctime)s %(message)s")
+    try:
+        sender = Sender(connector(options.database or os.environ.get("DATABASE_URL", "")))
+    except (ValueError, PawlError) as error:
+        parser.error(str(error))
+    if not options.once:
+        for number in (signal.SIGINT, signal.SIGTERM):
+            # In a thread, because the handler may interrupt this one while it holds the event's lock.
+            signal.signal(number, lambda *_: threading.Thread(target=sender.stop).start())
+        sender.run()
+        return 0
+    try:
+        rounds = list(iter(sender.send, Round(0, 0)))
+    except Exception as error:
+        _log.error("can't send the outbox: %s", error)
+        return 1
+    refused = sum(each.refused for each in rounds)
+    print(f"sent {sum(each.sent for each in rounds)}, refused {refused}")
+    return 1 if refused else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

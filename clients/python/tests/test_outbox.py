@@ -1,0 +1,133 @@
+"""The outbox against a real node, which test/python/outbox.test.ts starts. DATABASE_URL names an empty database instead of SQLite."""
+
+import contextlib
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from datetime import timedelta
+from pathlib import Path
+from unittest import mock
+
+import pawl
+from pawl import outbox
+from pawl._databases import connector
+from support import closed_port, until
+
+PAGE = (Path(__file__).parents[3] / "docs" / "outbox.md").read_text()
+LATER = timedelta(days=1)
+client = pawl.Client()
+
+
+def setUpModule():
+    until(lambda: client.enqueue("noop"))
+
+
+class OutboxTest(unittest.TestCase):
+    def setUp(self):
+        file = tempfile.NamedTemporaryFile()
+        self.addCleanup(file.close)
+        self.url = os.environ.get("DATABASE_URL") or f"sqlite:{file.name}"
+        self.connect = connector(self.url)
+        self.database = self.connect()
+        self.addCleanup(self.database.close)
+        self.cursor = self.database.cursor()
+        self.cursor.execute("DROP TABLE IF EXISTS pawl_outbox")
+        table = re.search(r"CREATE TABLE[^;]+", PAGE)[0]
+        for scheme, name in ("sqlite", "SQLite"), ("mysql", "MySQL"):
+            if self.url.startswith(scheme):
+                table = table.replace("BIGSERIAL", re.search(rf"`([A-Z_ ]+)` in {name}", PAGE)[1])
+        self.cursor.execute(table)
+        self.database.commit()
+        self.sender = outbox.Sender(self.connect, client)
+        self.addCleanup(self.sender.close)
+
+    def add(self, job_id, **fields):
+        return outbox.add(self.cursor, pawl.job("noop", job_id=job_id, **fields))
+
+    def left(self):
+        self.database.commit()
+        self.cursor.execute("SELECT job_id, error FROM pawl_outbox ORDER BY id")
+        rows = [tuple(row) for row in self.cursor.fetchall()]
+        self.database.commit()
+        return rows
+
+    def command(self, *arguments):
+        return [sys.executable, "-m", "pawl.outbox", self.url, *arguments]
+
+    def test_only_what_commits_is_sent(self):
+        self.add("rolled-back")
+        self.database.rollback()
+        job_id = outbox.add(self.cursor, pawl.job("noop", {"data": "50% of Zoë's ? 🎉"}, at=LATER))
+        self.assertEqual(self.sender.send(), (0, 0))
+        self.database.commit()
+        self.assertEqual((self.sender.send(), self.left()), ((1, 0), []))
+        self.assertEqual(client.jobs.get(job_id)["payload"], {"data": "50% of Zoë's ? 🎉"})
+        self.assertRaisesRegex(pawl.Rejected, "not_found", client.jobs.get, "rolled-back")
+
+    def test_a_crash_in_any_round_of_a_replacement_submits_each_job_once(self):
+        self.add("moved", at=LATER, owner="old")
+        outbox.cancel(self.cursor, "moved")
+        self.add("moved", at=LATER, owner="new")
+        outbox.cancel(self.cursor, "never-there")
+        self.database.commit()
+        for expected in ("old", "scheduled"), ("old", "cancelled"), ("new", "scheduled"):
+            with mock.patch.object(outbox, "_settle", side_effect=OSError("lost")), self.assertRaises(OSError):
+                self.sender.send()
+            before = client.jobs.get("moved")
+            self.assertEqual(((before["owner"], before["status"]), self.sender.send().refused), (expected, 0))
+            self.assertEqual(client.jobs.get("moved"), before)
+        self.assertEqual(self.left(), [])
+
+    def test_a_bad_row_is_set_aside_and_blocks_nothing(self):
+        texts = ["{", "[]", "", '{"job_type": "noop", "payload": 1e999}', '{"job_type": "noop", "priority": "x"}', '{"job_type": "noop"}']
+        for number, text in enumerate(texts):
+            outbox._execute(self.cursor, "INSERT INTO pawl_outbox (job_id, job) VALUES (?, ?)", f"raw-{number}", text)
+        outbox.cancel(self.cursor, "..")
+        self.database.commit()
+        ran = subprocess.run(self.command("--once"), capture_output=True, text=True)
+        self.assertEqual((ran.returncode, ran.stdout, ran.stderr.count("Pawl refused row")), (1, "sent 1, refused 6\n", 6))
+        self.assertIn("priority", dict(self.left())["raw-4"])
+        self.assertEqual(self.sender.send(), (0, 0))
+        until(lambda: client.jobs.get("raw-5")["status"] == "completed")
+
+    def test_rows_wait_for_the_cluster_the_token_and_room(self):
+        client.request("PUT", "/api/v1/namespaces/small", {"jobs_max": 1})
+        client.enqueue("noop", job_id="in-the-way", namespace="small", at=LATER)
+        self.add("waits", namespace="small", at=LATER)
+        self.add("follows", namespace="small", depends_on=[{"job_id": "waits"}])
+        self.database.commit()
+        for other in pawl.Client(closed_port(self), attempts=1), pawl.Client(token="x" * 20), client:
+            with other:
+                self.assertRaises(pawl.PawlError, outbox.Sender(self.connect, other).send)
+            self.assertEqual(self.left(), [("waits", None), ("follows", None)])
+        client.request("PUT", "/api/v1/namespaces/small", {"jobs_max": 3})
+        self.assertEqual(self.sender.send(), (2, 0))
+
+    def test_a_sender_outlasts_its_database_being_away(self):
+        self.add("patient", at=LATER)
+        self.database.commit()
+        attempts = iter([mock.Mock(side_effect=OSError("down")), self.connect])
+        sender = outbox.Sender(lambda: next(attempts)(), client)
+        thread = threading.Thread(target=sender.run)
+        with self.assertLogs("pawl.outbox"):
+            thread.start()
+            until(lambda: self.left() == [])
+        sender.stop()
+        thread.join()
+
+    def test_killed_senders_lose_nothing_and_repeat_nothing(self):
+        ids = [self.add(f"many-{number}", owner="killed") for number in range(3000)]
+        count = 1 if self.url.startswith("sqlite") else 2
+        while waiting := len(self.left()):
+            with contextlib.ExitStack() as stack:
+                for _ in range(count):
+                    stack.callback(stack.enter_context(subprocess.Popen(self.command())).kill)
+                until(lambda: len(self.left()) < waiting)
+        until(lambda: client.jobs.get(ids[-1])["status"] == "completed")
+        runs = lambda: [run["job_id"] for run in client.executions.list(limit=1000) if run["job_id"].startswith("many-")]
+        until(lambda: len(runs()) >= len(ids))
+        self.assertEqual(sorted(runs()), sorted(ids))
