@@ -953,19 +953,12 @@ class WorkersRoutes:
                 headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
-    def take(self, name: str, *, instance: str, types: builtins.list[str], slots: Optional[int] = None,
-            tags: Optional[builtins.list[str]] = None, namespaces: Optional[builtins.list[str]] = None, cpu: Optional[float] = None,
-            memory_mb: Optional[int] = None, lost_after: Optional[str] = None, newest: Optional[str] = None,
-            results: Optional[builtins.list[types.WorkersTakeResultsItem]] = None,
-            running: Optional[builtins.list[types.WorkersTakeRunningItem]] = None, wait: Optional[str] = None, limit: Optional[int] = None,
-            leaving: Optional[bool] = None) -> types.WorkersTakeResponse:
+    def take(self, name: str, body: types.TakeRequest) -> types.TakeAnswer:
         """POST /api/v1/workers/{name}/take
 
         A worker reports its results and takes the next attempts. Safe to repeat, at any member
         """
-        call = Call("POST", f"/api/v1/workers/{segment(name)}/take", body=fields_body({"instance": instance, "types": types},
-                {"slots": slots, "tags": tags, "namespaces": namespaces, "cpu": cpu, "memory_mb": memory_mb, "lost_after": lost_after,
-                "newest": newest, "results": results, "running": running, "wait": wait, "limit": limit, "leaving": leaving}))
+        call = Call("POST", f"/api/v1/workers/{segment(name)}/take", body=json_body(body))
         return self._caller.json(call)
 
 

@@ -953,6 +953,109 @@ class JobGraph(TypedDict):
     more: int
 
 
+class _TakeRequestResultsItemRequired(TypedDict):
+    token: str
+
+
+class _TakeRequestResultsItemOptional(TypedDict, total=False):
+    outcome: Literal["completed", "failed", "timeout", "declined", "interrupted"]
+    result: Any
+    warning: str
+    error: str
+    retry: bool
+    retry_after: str
+    duration_ms: float
+    checkpoint: Any
+    output: str
+
+
+class TakeRequestResultsItem(_TakeRequestResultsItemRequired, _TakeRequestResultsItemOptional):
+    pass
+
+
+class _TakeRequestRunningItemRequired(TypedDict):
+    token: str
+
+
+class _TakeRequestRunningItemOptional(TypedDict, total=False):
+    checkpoint: Any
+    output: str
+    heartbeat: bool
+
+
+class TakeRequestRunningItem(_TakeRequestRunningItemRequired, _TakeRequestRunningItemOptional):
+    pass
+
+
+class _TakeRequestRequired(TypedDict):
+    instance: str
+    types: list[str]
+
+
+class _TakeRequestOptional(TypedDict, total=False):
+    slots: int
+    tags: list[str]
+    namespaces: list[str]
+    cpu: float
+    memory_mb: int
+    lost_after: str
+    newest: str
+    results: list[TakeRequestResultsItem]
+    running: list[TakeRequestRunningItem]
+    wait: str
+    limit: int
+    leaving: bool
+
+
+class TakeRequest(_TakeRequestRequired, _TakeRequestOptional):
+    pass
+
+
+class TakenAttemptNews(TypedDict):
+    title: str
+    text: str
+
+
+class _TakenAttemptRequired(TypedDict):
+    token: str
+    type: str
+    payload: Any
+    job_id: str
+    execution_id: str
+    attempt: int
+    scheduled_at: str
+    timeout_ms: int
+    at_most_once: bool
+
+
+class _TakenAttemptOptional(TypedDict, total=False):
+    checkpoint: Any
+    inputs: dict[str, str]
+    upstream: list[ExecutionUpstreamItem]
+    heartbeat_timeout_ms: int
+    news: TakenAttemptNews
+
+
+class TakenAttempt(_TakenAttemptRequired, _TakenAttemptOptional):
+    pass
+
+
+class _TakeAnswerRequired(TypedDict):
+    attempts: list[TakenAttempt]
+    newest: str
+    confirmed: list[str]
+    cancel: list[str]
+    leave: bool
+
+
+class _TakeAnswerOptional(TypedDict, total=False):
+    valid_for_ms: int
+
+
+class TakeAnswer(_TakeAnswerRequired, _TakeAnswerOptional):
+    pass
+
+
 class _JobsSubmitResponseRequired(TypedDict):
     status: Literal["submitted"]
     job_id: str
@@ -1652,77 +1755,6 @@ class WorkersDemandResponse(TypedDict):
     members: int
     workers: int
     run_time_ms: int
-
-
-class _WorkersTakeResultsItemRequired(TypedDict):
-    token: str
-
-
-class _WorkersTakeResultsItemOptional(TypedDict, total=False):
-    outcome: Literal["completed", "failed", "timeout", "declined", "interrupted"]
-    result: Any
-    warning: str
-    error: str
-    retry: bool
-    retry_after: str
-    duration_ms: float
-    checkpoint: Any
-    output: str
-
-
-class WorkersTakeResultsItem(_WorkersTakeResultsItemRequired, _WorkersTakeResultsItemOptional):
-    pass
-
-
-class _WorkersTakeRunningItemRequired(TypedDict):
-    token: str
-
-
-class _WorkersTakeRunningItemOptional(TypedDict, total=False):
-    checkpoint: Any
-    output: str
-    heartbeat: bool
-
-
-class WorkersTakeRunningItem(_WorkersTakeRunningItemRequired, _WorkersTakeRunningItemOptional):
-    pass
-
-
-class WorkersTakeResponseAttemptsItemNews(TypedDict):
-    title: str
-    text: str
-
-
-class _WorkersTakeResponseAttemptsItemRequired(TypedDict):
-    token: str
-    type: str
-    payload: Any
-    job_id: str
-    execution_id: str
-    attempt: int
-    scheduled_at: str
-    timeout_ms: int
-    at_most_once: bool
-
-
-class _WorkersTakeResponseAttemptsItemOptional(TypedDict, total=False):
-    checkpoint: Any
-    inputs: dict[str, str]
-    upstream: list[ExecutionUpstreamItem]
-    heartbeat_timeout_ms: int
-    news: WorkersTakeResponseAttemptsItemNews
-
-
-class WorkersTakeResponseAttemptsItem(_WorkersTakeResponseAttemptsItemRequired, _WorkersTakeResponseAttemptsItemOptional):
-    pass
-
-
-class WorkersTakeResponse(TypedDict):
-    attempts: list[WorkersTakeResponseAttemptsItem]
-    newest: str
-    confirmed: list[str]
-    cancel: list[str]
-    leave: bool
 
 
 class ActivityResponseStepsItem(TypedDict):
