@@ -91,7 +91,7 @@ function comingAndGoing(parts: SignInParts): readonly Route[] {
   ];
 }
 
-function checkSite({ header }: Pick<Call<unknown, unknown>, "header">): void {
+export function checkSite({ header }: Pick<Call<unknown, unknown>, "header">): void {
   const host = header("host") ?? header(":authority") ?? "";
   refuseCrossSite({ site: header("sec-fetch-site"), origin: header("origin"), host });
 }
@@ -134,6 +134,7 @@ function about({ name, number, rights, via, expiresAtMs }: Requester, { callers:
     name, may: permissions.filter((each) => rights.mayAnywhere(each)), grants, via: via ?? null,
     may_everywhere: permissions.filter((each) => rights.may(each, "*")),
     expires_at: expiresAtMs === undefined ? null : formatInstant(expiresAtMs),
+    ...(known?.row.company && { company: true }),
   };
 }
 

@@ -1,6 +1,8 @@
 // Owns: the calls about who may do what: users, tokens, logins, the audit log, and what they send and get.
 
 import type { Caller, ClientCall } from "./caller.ts";
+import { companyCalls } from "./company.ts";
+import type { CompanyCalls } from "./company.ts";
 import type { ChangeOptions, Page, PageOptions } from "./types.ts";
 
 const API = "/api/v1";
@@ -15,6 +17,8 @@ export type User = {
   /** False until the first login by a code. */
   has_password: boolean;
   code_expires_at: string | null;
+  /** Present if the user logs in with a company account. */
+  company?: true;
 };
 /** `code` is told once: null when the request was answered before. */
 export type UserCode = { name: string; code: string | null; expires_at: string };
@@ -55,6 +59,8 @@ export type Me = {
   cluster: { id: string; name: string };
   /** Present if the node catches mail in an inbox. */
   inbox?: true;
+  /** Present after a company login. */
+  company?: true;
 };
 export type AuditRecord = {
   number: number;
@@ -94,7 +100,7 @@ type Deleted = { status: "deleted"; name: string };
 type UserChange = { grants?: readonly string[] | undefined; rate?: number | null | undefined };
 type LoginBy = { name: string; password: string } | { code: string; password?: string };
 
-export type AccessCalls = {
+export type AccessCalls = CompanyCalls & {
   readonly users: {
     list(): Promise<User[]>;
     get(name: string): Promise<User>;
@@ -133,6 +139,7 @@ export function accessCalls({ caller, json, page, pages }: AccessParts): AccessC
     json<T>({ method, path: API + path, body, change: true, idempotencyKey: options?.idempotencyKey });
   const user = (name: string, rest = ""): string => `/users/${encodeURIComponent(name)}${rest}`;
   return {
+    ...companyCalls(json),
     users: {
       list: () => get("/users"),
       get: (name) => get(user(name)),

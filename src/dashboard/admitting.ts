@@ -67,7 +67,8 @@ export function tokenCommand(typed: NewToken): string {
 
 type Standing = { readonly state: string; readonly word: string };
 
-export function userStanding({ has_password: hasPassword, code_expires_at: code }: User, nowMs: number): Standing {
+export function userStanding({ has_password: hasPassword, code_expires_at: code, company }: User, nowMs: number): Standing {
+  if (company === true) return { state: "up", word: "Company login" };
   if (hasPassword) return { state: "up", word: "Ready" };
   const isOpen = code !== null && Date.parse(code) > nowMs;
   return isOpen ? { state: "scheduled", word: "Has a code" } : { state: "retrying", word: "Needs a new code" };

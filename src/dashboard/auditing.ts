@@ -19,6 +19,8 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "token.logout": "ended a dashboard session of the token",
   "token.create": "made the token",
   "token.delete": "deleted the token",
+  "group.create": "mapped the group",
+  "group.delete": "removed the grants of the group",
   "secret.put": "set the secret",
   "secret.delete": "deleted the secret",
   "secret.reseal": "encrypted anew the secret",
@@ -58,11 +60,13 @@ const mays = (grants: readonly string[]): string => (grants.length === 0 ? "may 
 /** "changed what carla may do: may look at jobs in reports, before: may do nothing". */
 export function whatWords({ action, target = "", namespace, count = 1, until, change = {} }: AuditRecord): string {
   const [before, after] = (change["grants"] ?? []).map(grantsOf);
+  if (action === "group.update") return `changed the group ${target}${after === undefined ? "" : `, whose members ${mays(after)}`}`;
   if (/^(user|token)\.update$/.test(action)) {
     if (before?.join() === after?.join()) return `changed how ${target} signs in`;
     return `changed what ${target} may do: ${mays(after ?? [])}; before: ${mays(before ?? [])}`;
   }
   const done = `${ACTIONS[action] ?? action} ${target}`.trim();
+  if (action === "group.create") return `${done}, whose members ${mays(after ?? [])}`;
   if (action.endsWith(".create") && after !== undefined)
     return `${done}, who ${mays(after)}`.replace(/^made the token (.*), who /, "made the token $1, which ");
   // Of people it says only who may read the record.

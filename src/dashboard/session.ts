@@ -3,6 +3,7 @@
 
 import { computed, signal } from "@preact/signals";
 import { Problem, ask, signedOut, textOf } from "./api.ts";
+import * as company from "./company.ts";
 import { follow, forget } from "./live.ts";
 import { rightsOf } from "./rights.ts";
 import type { Me } from "./types.ts";
@@ -32,9 +33,31 @@ export async function startSession(): Promise<void> {
   if (isToSignIn || code !== undefined) history.replaceState(null, "", isToSignIn ? "/" : `${location.pathname}${location.search}`);
   if (code !== undefined) {
     await signIn({ code: decodeURIComponent(code) });
+  } else if (company.isBackFromProvider()) {
+    const outcome = await company.finishCompanyLogin().catch(textOf);
+    if (outcome === false) return;
+    await whoAmI();
+    if (outcome !== true) refusal.value = outcome;
   } else await whoAmI();
+  await followCompanySession();
   isKnown.value = true;
   setInterval(() => void lookAgain(), RIGHTS_EVERY_MS);
+}
+
+/** Renews a company session when it expires. Of several tabs, one goes to the provider and the others follow. */
+async function followCompanySession(): Promise<void> {
+  const offer = (isAsked: boolean): Promise<void> => {
+    return company.offerCompany(isAsked).catch((error: unknown) => void (refusal.value = textOf(error)));
+  };
+  const isAsked = company.takeStartMark();
+  company.watchInput();
+  company.onSessionInOtherTab(() => void (signedOut.value && whoAmI()));
+  if (signedOut.value) await offer(isAsked);
+  let wasOut = signedOut.value;
+  signedOut.subscribe((isOut) => {
+    if (isOut && !wasOut) void offer(false);
+    wasOut = isOut;
+  });
 }
 
 async function lookAgain(): Promise<void> {
@@ -75,6 +98,7 @@ async function whoAmI(): Promise<void> {
       const { body } = await ask<Me>("/auth/me");
       if (body.name !== me.value?.name) forget();
       me.value = body;
+      company.rememberSession(body);
       signedOut.value = false;
       refusal.value = undefined;
       return follow(true);
@@ -100,6 +124,7 @@ export async function signOut(): Promise<void> {
   try {
     await ask("/auth/logout", { method: "POST" });
     follow(false);
+    company.rememberSession(undefined);
     me.value = undefined;
     signedOut.value = true;
   } catch (error) {

@@ -18,6 +18,21 @@ export const accessLimits = {
   /** Of one user: logins that were ended before their time, each remembered until then. One more ends all of them. */
   endedLoginsMax: 16,
 
+  /** Company login: the default of `session_max`, and the time to finish a login at the provider. */
+  companySessionDefaultMs: 60 * MINUTE_MS,
+  companyPendingMs: 10 * MINUTE_MS,
+  /** Unfinished logins of one browser, and the path that each returns to. Together they must fit into a request's headers. */
+  companyPendingCookiesMax: 8,
+  companyBackMaxChars: 512,
+  /** For all requests to the provider in one step of a login; steps at the same time; the size of one answer. */
+  companyProviderMs: 8_000,
+  companyStepsMax: 64,
+  companyAnswerMaxBytes: 1_048_576,
+  companyClockSkewMs: MINUTE_MS,
+  /** Mapped groups of one person. Groups that aren't mapped don't count. */
+  companyGroupsMax: 200,
+  groupNameMaxChars: 256,
+
   /** Users and tokens, grants of one, and secrets. */
   principalsMax: 10_000,
   grantsMax: 64,

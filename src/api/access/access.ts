@@ -8,9 +8,12 @@ import type { EventEmitter } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import type { FastifyRequest } from "fastify";
+import type { CompanySettings } from "../../base/companylogin.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
 import { refuseCrossSite } from "../auth.ts";
+import { groupRoutes } from "../company/grouproutes.ts";
+import { companyLogin } from "../company/routes.ts";
 import type { Asker, Route } from "../registry.ts";
 import { signInRoutes } from "../signin.ts";
 import { auditRoutes } from "./auditroutes.ts";
@@ -44,6 +47,7 @@ export type AccessOptions = Omit<CallersOptions, "refusals"> & {
   readonly warn: (fields: object, message: string) => void;
   /** Whether the admin's tokens may change. */
   readonly isRotating: boolean;
+  readonly login?: CompanySettings | undefined;
 };
 
 export function accessTo(options: AccessOptions): Access {
@@ -55,13 +59,14 @@ export function accessTo(options: AccessOptions): Access {
   const codes = new SignInCodes(system);
   const logIn = new LogIn({ rows, callers, codes, passwords, backOff: new BackOff(system), refusals, system });
   const doors = new Doors(callers, system, options.isRotating);
+  const company = companyLogin(options.login, { rows, callers, system, warn });
   backend.watchPrincipals(() => doors.held.look());
   return {
     routes: [
-      ...signInRoutes({ rows, callers, codes, logIn, system, warn }),
+      ...signInRoutes({ rows, callers, codes, logIn, system, warn }), ...company.routes, ...groupRoutes(rows),
       ...userRoutes(rows, system), ...tokenRoutes(rows, system), ...auditRoutes(backend),
     ],
-    metrics: () => refusals.text(),
+    metrics: () => refusals.text() + company.metrics(),
     identify: (request) => callers.of(request.headers, request.ip),
     ofHeaders: (headers, address) => callers.of(headers, address),
     holdOpen: (connection, headers, caller, end) => doors.holdOpen(connection, headers, caller, end),

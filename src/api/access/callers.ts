@@ -58,6 +58,8 @@ export type CallersOptions = {
 export class Callers {
   readonly people: People;
   readonly sessions: Sessions;
+  /** Of the logins of users. */
+  readonly signers: Signers;
   private readonly adminSigners: Signers;
   private readonly adminPositionOf: (token: string) => number;
   private readonly options: CallersOptions;
@@ -68,7 +70,8 @@ export class Callers {
     const { backend, hasTls, system, tokens } = options;
     const signersOf = (keys: () => readonly string[]): Signers => new Signers(() => keys().map((key) => key + backend.loginState().epoch));
     // Right after the start of a new cluster it has no key yet.
-    const logins = new Logins(signersOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]), system);
+    this.signers = signersOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]);
+    const logins = new Logins(this.signers, system);
     this.adminSigners = signersOf(tokens);
     this.sessions = new Sessions(this.adminSigners, logins, hasTls, system);
     this.adminPositionOf = adminTokens(tokens);

@@ -44,6 +44,7 @@ export const user = Type.Object({
   name: text, grants: Type.Array(text), rate: Type.Union([rate, Type.Null()]), made_at: instant, made_by: text,
   has_password: Type.Boolean({ description: "False until the first login by a code" }),
   code_expires_at: instantOrNull,
+  company: Type.Optional(Type.Literal(true, { description: "Present if the user logs in with a company account" })),
 });
 export const users = Type.Array(user);
 export const userCode = Type.Object({

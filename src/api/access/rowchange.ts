@@ -55,8 +55,8 @@ export async function merged(backend: Backend, origin: ChangeOrigin, next: () =>
 
 /** All but what the core says of a row. */
 export function fieldsOf(row: Principal): PrincipalFields {
-  const { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins } = row;
-  return { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins };
+  const { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins, company } = row;
+  return { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins, ...(company && { company }) };
 }
 
 export function unknownName(name: string): PawlError {

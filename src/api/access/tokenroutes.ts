@@ -40,6 +40,7 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       summary: "Makes a token for a program, or with own for oneself; it is told in this answer alone",
       handle: async ({ body, caller, origin }) => {
         checkGrants(body.grants ?? []);
+        if (body.own === true && people.of(caller.number)?.row.company !== undefined) throw outlivesAccount();
         const { id, token, hash } = newToken();
         const expiresAtMs = system.wallMs() + validFor(body.expires);
         const rate = body.rate === undefined ? {} : { rate: body.rate };
@@ -67,6 +68,11 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       },
     }),
   ];
+}
+
+function outlivesAccount(): PawlError {
+  const how = "Use `pawl login` for yourself, and ask an admin for a token for a program";
+  return new PawlError("forbidden", `own: a token of your own would outlive your company account. ${how}`, { field: "own" });
 }
 
 function isOf({ owner }: Principal, { number }: Requester): boolean {

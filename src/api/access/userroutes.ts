@@ -58,7 +58,10 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       handle: async ({ body: { grants, rate }, param, origin, caller }) => {
         checkGrants(grants ?? []);
         const name = param("user");
-        const granted = (row: Principal): PrincipalFields => ({ ...fieldsOf(changeable(user(row), caller)), grants: grants ?? row.grants });
+        const granted = (row: Principal): PrincipalFields => {
+          const fields = fieldsOf(changeable(user(row), caller));
+          return grants === undefined ? fields : { ...local(fields, "their grants come from their groups (`pawl access map`)"), grants };
+        };
         await change(rows, name, (row) => withRate(granted(row), rate), origin);
         return { body: presentUser(seen(rows, caller, name), caller) };
       },
@@ -86,7 +89,10 @@ function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Ro
         const name = param("user");
         const { code, hash } = newCode(rows.backend.loginState().epoch);
         const made = { hash, expiresAtMs: system.wallMs() + limits.userCodeMs };
-        await change(rows, name, (row) => ({ ...fieldsOf(changeable(user(row), caller)), code: made }), origin);
+        const coded = (row: Principal): PrincipalFields => {
+          return { ...local(fieldsOf(changeable(user(row), caller)), "they can't have a password in Pawl"), code: made };
+        };
+        await change(rows, name, coded, origin);
         return { status: 201, body: toldCode(rows, name, code, hash) };
       },
     }),
@@ -103,6 +109,12 @@ function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Ro
       },
     }),
   ];
+}
+
+/** A password or a grant of their own would outlive a person's company account. */
+function local(fields: PrincipalFields, why: string): PrincipalFields {
+  if (fields.company === undefined) return fields;
+  throw new PawlError("unprocessable", `${fields.name} logs in with a company account, so ${why}`);
 }
 
 /** Null takes it back, undefined leaves it. */
@@ -160,5 +172,6 @@ function presentUser(row: Principal, caller: Requester): Json {
   return {
     name: row.name, grants: grantsSeen(caller, row), rate: row.rate ?? null, made_at: formatInstant(row.madeAtMs), made_by: row.madeBy,
     has_password: row.password !== undefined, code_expires_at: row.code === undefined ? null : formatInstant(row.code.expiresAtMs),
+    ...(row.company && { company: true }),
   };
 }

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { LoggedIn } from "../../client/index.ts";
+import type { Client, LoggedIn } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { findPlace, tokenVariable } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -14,6 +14,7 @@ type Place = ReturnType<typeof findPlace>;
 
 const examples = `
 Examples:
+  pawl login --server https://pawl.example.com         with your company account, if the cluster offers that
   pawl login anna --server https://10.0.0.1:7500       asks for the password
   pawl login --server https://10.0.0.1:7500 --code 4hT9...   the first time: asks for a new one
   pawl login anna < password.txt                       from a script; programs should have a token: pawl token add`;
@@ -24,12 +25,17 @@ export function addLogin(program: Command, context: Context): void {
     .argument("[name]")
     .description("log in as a user")
     .option("--code <code>", "of `pawl user add` or `pawl user code`: good once, and asks for a new password")
+    .option("--no-browser", "company login: show a code to enter on another device")
     .addHelpText("after", examples)
     .action(async (name: string | undefined, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly code?: string }>();
+      const options = command.optsWithGlobals<GlobalOptions & { readonly code?: string; readonly browser: boolean }>();
       const place = findPlace(options, context.io.env);
       const { code } = options;
-      const { auth } = context.open(place);
+      const { auth, companyLogin } = context.open(place);
+      if (name === undefined && code === undefined && (await offersCompany(companyLogin))) {
+        const { logInWithCompany } = await import("../companylogin.ts");
+        return keep(await logInWithCompany(companyLogin, context.io, options.browser), place, options, context);
+      }
       const by = code === undefined ? await namedLogin(context, name) : { code, password: await newPassword(context) };
       keep(await auth.login(by), place, options, context);
     });
@@ -51,10 +57,20 @@ export function addLogin(program: Command, context: Context): void {
       const me = await context.connect(options).auth.me();
       if (options.json) return context.out.json(me);
       const { name, via, expires_at: end, grants, cluster } = me;
-      const by = via === null ? "by the admin's token" : `by ${plain(via)}`;
+      const by = via === null ? "by the admin's token" : `by ${me.company ? "company " : ""}${plain(via)}`;
       context.out.line(`${plain(name)} at ${plain(cluster.name)}, ${by}${end === null ? "" : `, until ${context.out.time(end)}`}`);
       context.out.line(`may: ${plain(grants.join(", ")) || "nothing"}`);
     });
+}
+
+/** An older server doesn't know this route, and asks for a token. */
+async function offersCompany(calls: Client["companyLogin"]): Promise<boolean> {
+  try {
+    return (await calls.offer()).enabled;
+  } catch (error) {
+    if (error instanceof PawlError && (error.code === "unauthorized" || error.code === "not_found")) return false;
+    throw error;
+  }
 }
 
 function keep({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, options: GlobalOptions, { io, out }: Context): void {

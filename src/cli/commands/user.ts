@@ -99,6 +99,6 @@ function tellCode(made: UserCode, options: GlobalOptions, { io, out }: Context):
   if (ca !== undefined) out.line("They also need a copy of the cluster's ca.pem, which is no secret.");
 }
 
-function rowOf({ name, grants, made_at: at, made_by: by, has_password: hasPassword }: User, { time }: Display): string[] {
-  return [plain(name), plain(grants.join(", ")), time(at), plain(by), hasPassword ? "set" : "not yet"];
+function rowOf({ name, grants, made_at: at, made_by: by, has_password: hasPassword, company }: User, { time }: Display): string[] {
+  return [plain(name), plain(grants.join(", ")), time(at), plain(by), company ? "company login" : hasPassword ? "set" : "not yet"];
 }

@@ -8,6 +8,7 @@ import { Act } from "../parts/acting.tsx";
 import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
+import { Groups } from "../parts/groups.tsx";
 import { Namespaces } from "../parts/namespaces.tsx";
 import { AddToken, AddUser } from "../parts/newaccess.tsx";
 import { State } from "../parts/state.tsx";
@@ -20,6 +21,7 @@ import { count } from "../words.ts";
 export function People() {
   const users = useAnswer<User[]>("/users");
   const tokens = useAnswer<AccessToken[]>("/tokens");
+  const hasCompany = useAnswer<{ enabled: boolean }>("/auth/company").body?.enabled === true;
   const mayGive = rights.value.mayAnywhere("access:admin");
   return (
     <>
@@ -36,9 +38,10 @@ export function People() {
         {tokens.body?.length === 0 ? <Empty>None yet. A program gets one of its own, which may do no more than it needs.</Empty> : null}
         {tokens.body === undefined || tokens.body.length === 0 ? null : <Tokens tokens={tokens.body} again={tokens.again} />}
       </Section>
+      {mayGive && hasCompany ? <Groups after={users.again} /> : null}
       <Namespaces />
       {mayGive ? <AddUser after={users.again} /> : null}
-      {mayGive || me.value?.via === "login" ? <AddToken after={tokens.again} /> : null}
+      {mayGive || (me.value?.via === "login" && me.value.company !== true) ? <AddToken after={tokens.again} /> : null}
       <details class="commands">
         <summary>As commands</summary>
         <Command text="pawl user ls" />
@@ -63,7 +66,7 @@ function headline(users: readonly User[] | undefined, tokens: readonly AccessTok
       </>
     );
   const programs = tokens.filter(({ owner }) => owner === null).length;
-  const waiting = users.filter((user) => !user.has_password).length;
+  const waiting = users.filter((user) => !user.has_password && user.company !== true).length;
   return (
     <>
       {count(users.length, "user")}
@@ -109,7 +112,12 @@ function Users({ users, again }: { readonly users: readonly User[]; readonly aga
                 <Time at={user.made_at} /> by {user.made_by}
               </td>
               <td class="fit num">
-                <Act action={set} {...shared} /> <Act action={code} {...shared} /> <Act action={remove} {...shared} />
+                {user.company === true ? null : (
+                  <>
+                    <Act action={set} {...shared} /> <Act action={code} {...shared} />{" "}
+                  </>
+                )}
+                <Act action={remove} {...shared} />
               </td>
             </tr>
           );

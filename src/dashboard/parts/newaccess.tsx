@@ -18,7 +18,7 @@ type AfterProps = { readonly after: () => void };
 type MadeToken = { readonly name: string; readonly token: string | null };
 
 /** Where somebody may give rights: "" for everywhere. */
-function ownSpace(): string {
+export function ownSpace(): string {
   const [first = ""] = rights.value.where("access:admin") ?? [];
   return first;
 }
@@ -40,7 +40,7 @@ export function AddUser({ after }: AfterProps) {
 }
 
 export function AddToken({ after }: AfterProps) {
-  const isUser = me.value?.via === "login";
+  const isUser = me.value?.via === "login" && me.value.company !== true;
   const mayGive = obstacle({ permission: "access:admin" }) === undefined;
   const first: NewToken = { name: "", role: "submitter", space: ownSpace(), ends: "90d", isOwn: isUser && !mayGive };
   const [typed, type] = useState(first);
@@ -72,12 +72,12 @@ export function AddToken({ after }: AfterProps) {
 }
 
 /** Why somebody cannot make one with such rights. */
-function cannot(granted: Granted): string | undefined {
+export function cannot(granted: Granted): string | undefined {
   const space = granted.space.trim() || EVERY;
   return obstacle({ permission: "access:admin" }, space) ?? grantObstacle(rights.value, [grantOf(granted)]);
 }
 
-function Grant({ granted, put }: { readonly granted: Granted; readonly put: (changes: Partial<Granted>) => void }) {
+export function Grant({ granted, put }: { readonly granted: Granted; readonly put: (changes: Partial<Granted>) => void }) {
   return (
     <>
       <label class="field">

@@ -2,6 +2,8 @@
 // good once and the password that he chooses; the admin his token.
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import { textOf } from "../api.ts";
+import { companyUrl, goToProvider, hasUnsavedInput } from "../company.ts";
 import { invitation, me, refusal, signIn } from "../session.ts";
 import type { Proof } from "../session.ts";
 import { keep, kept } from "../settings.ts";
@@ -60,7 +62,8 @@ export function SignIn({ again }: { readonly again: boolean }) {
     <dialog ref={dialog} class="signin" aria-labelledby="signin" onCancel={(event) => event.preventDefault()}>
       <form onSubmit={(event) => void submit(event)}>
         <h2 id="signin">{invitation.value !== undefined ? "Choose a password" : again ? "You are signed out" : "Sign in to Pawl"}</h2>
-        <p class="soft">{aboutWay(way, again)}</p>
+        <CompanyButton />
+        <p class="soft">{aboutWay(way, again).replace(/^With/, companyUrl.value === undefined ? "With" : "Or with")}</p>
         {wrong === undefined ? null : (
           <p class="failed" role="alert">
             {wrong}
@@ -68,7 +71,7 @@ export function SignIn({ again }: { readonly again: boolean }) {
         )}
         <Fields way={way} typed={typed} put={put} />
         <div class="acts">
-          <button class="first" aria-disabled={isAsking}>
+          <button class={companyUrl.value === undefined ? "first" : undefined} aria-disabled={isAsking}>
             {isAsking ? "Asking…" : "Sign in"}
           </button>
           {me.value === undefined || again ? null : (
@@ -93,6 +96,18 @@ export function SignIn({ again }: { readonly again: boolean }) {
         </p>
       </form>
     </dialog>
+  );
+}
+
+function CompanyButton() {
+  if (companyUrl.value === undefined || invitation.value !== undefined) return null;
+  const go = (): void => void goToProvider().catch((error: unknown) => (refusal.value = textOf(error)));
+  return (
+    <div class="acts">
+      <button type="button" class="first" onClick={go}>
+        Sign in with your company account{hasUnsavedInput() ? ", in a new tab" : ""}
+      </button>
+    </div>
   );
 }
 

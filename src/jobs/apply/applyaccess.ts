@@ -7,6 +7,7 @@
 import { ByteReader, utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { takeActor, takeKey } from "../command.ts";
+import { groupGrantsIn } from "../companygroups.ts";
 import { refused, stale } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -91,6 +92,7 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   if (number !== 0 && present?.index !== from) return refused("conflict", "it has changed meanwhile; look at it again");
   if (text === "") {
     principals.remove(number);
+    if (present?.kind === "group") regrant(state, index);
     return done;
   }
   const fields = JSON.parse(text) as PrincipalFields;
@@ -101,5 +103,15 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   }
   const made = present ?? { number: principals.last + 1, madeAtMs: clockMs, madeBy: by };
   principals.put({ ...fields, number: made.number, index, madeAtMs: made.madeAtMs, madeBy: made.madeBy });
+  if (fields.kind === "group" || fields.company !== undefined) regrant(state, index);
   return done;
+}
+
+/** Gives company users exactly the grants of their groups (H19f). The new index makes the leader judge their changes again (A1). */
+function regrant({ principals }: State, index: number): void {
+  const grantsOf = groupGrantsIn(principals.rows.values());
+  for (const row of principals.rows.values()) {
+    const grants = row.company && grantsOf(row.company.groups);
+    if (grants !== undefined && grants.join() !== row.grants.join()) principals.put({ ...row, grants, index });
+  }
 }

@@ -12,7 +12,7 @@ export type Principal = {
   readonly number: number;
   /** Log index of its newest change (P2). */
   readonly index: number;
-  readonly kind: "user" | "token";
+  readonly kind: "user" | "token" | "group";
   readonly name: string;
   readonly grants: readonly string[];
   readonly madeAtMs: number;
@@ -29,6 +29,8 @@ export type Principal = {
   readonly code?: { readonly hash: string; readonly expiresAtMs: number } | undefined;
   readonly loginsFrom?: number | undefined;
   readonly endedLogins?: readonly { readonly id: string; readonly untilMs: number }[] | undefined;
+  /** Of a user with a company login: a hash of issuer and subject, and the mapped groups. Apply derives `grants` from these (H19f). */
+  readonly company?: { readonly subject: string; readonly groups: readonly string[] } | undefined;
 };
 
 /** What callers set of one. */

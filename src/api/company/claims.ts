@@ -1,0 +1,37 @@
+// Reads a person's name and groups from the claims that a provider sends.
+
+import type { CompanySettings } from "../../base/companylogin.ts";
+
+type Claims = Readonly<Record<string, unknown>>;
+
+const NAME_MAX_CHARS = 63;
+
+/** A claim's own name wins over a path, because some providers use URLs as names. */
+function claimAt(claims: Claims, path: string): unknown {
+  if (Object.hasOwn(claims, path)) return claims[path];
+  let value: unknown = claims;
+  for (const part of path.split(".")) {
+    value = typeof value === "object" && value !== null && Object.hasOwn(value, part) ? (value as Claims)[part] : undefined;
+  }
+  return value;
+}
+
+/** Providers send a list, a single name, or an object whose keys are the names. Undefined if the claim is absent. */
+export function groupsIn(claims: Claims, { groupsClaim }: Pick<CompanySettings, "groupsClaim">): readonly string[] | undefined {
+  const value = claimAt(claims, groupsClaim);
+  if (typeof value === "string") return [value];
+  if (Array.isArray(value)) return value.filter((each) => typeof each === "string" || typeof each === "number").map(String);
+  return typeof value === "object" && value !== null ? Object.keys(value) : undefined;
+}
+
+/** The name in the characters that user names allow. It is only a label: a person is recognized by issuer and subject. */
+export function nameIn(claims: Claims, { nameClaim }: Pick<CompanySettings, "nameClaim">): string | undefined {
+  const paths = nameClaim === undefined ? ["preferred_username", "email"] : [nameClaim];
+  return paths.map((path) => userNameOf(claimAt(claims, path))).find((name) => name !== "");
+}
+
+export function userNameOf(value: unknown): string {
+  if (typeof value !== "string") return "";
+  const plain = value.normalize("NFKD").replaceAll(/\p{M}/gu, "").toLowerCase();
+  return plain.replaceAll(/[^a-z0-9._@+-]+/g, "-").replace(/^[^a-z0-9]+/, "").slice(0, NAME_MAX_CHARS);
+}

@@ -1,0 +1,85 @@
+// Owns logins that have begun but not finished. No node stores them: each is encrypted with a key that all members have, and kept by the
+// browser in a cookie, or by the command line. A browser can only finish a login that it began itself, which prevents login CSRF.
+
+import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
+import { limits } from "../../limits.ts";
+import type { Signer, Signers } from "../access/signers.ts";
+
+export type PendingLogin = { readonly verifier: string; readonly expiresAtMs: number } & (
+  | { readonly flow: "dashboard" | "browser"; readonly state: string; readonly nonce: string; readonly back?: string }
+  | { readonly flow: "device"; readonly deviceCode: string }
+);
+
+const CIPHER = "aes-256-gcm";
+const [IV_BYTES, TAG_BYTES, NAME_CHARS] = [12, 16, 12] as const;
+
+function keyOf(signer: Signer): Buffer {
+  return Buffer.from(signer.sign("key of pending company logins"), "base64url");
+}
+
+export function sealPending(signers: Signers, pending: PendingLogin): string {
+  const iv = randomBytes(IV_BYTES);
+  const cipher = createCipheriv(CIPHER, keyOf(signers.first()), iv);
+  const content = Buffer.concat([cipher.update(JSON.stringify(pending)), cipher.final()]);
+  return Buffer.concat([iv, cipher.getAuthTag(), content]).toString("base64url");
+}
+
+/** Undefined if no member made this text, or if it has expired. */
+export function openPending(signers: Signers, text: string, nowMs: number): PendingLogin | undefined {
+  const bytes = Buffer.from(text, "base64url");
+  const pending = signers.all().map((signer) => decrypted(keyOf(signer), bytes)).find((each) => each !== undefined);
+  return pending !== undefined && pending.expiresAtMs > nowMs ? pending : undefined;
+}
+
+function decrypted(key: Buffer, bytes: Buffer): PendingLogin | undefined {
+  try {
+    const decipher = createDecipheriv(CIPHER, key, bytes.subarray(0, IV_BYTES), { authTagLength: TAG_BYTES });
+    decipher.setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES));
+    const content = Buffer.concat([decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES)), decipher.final()]);
+    return JSON.parse(content.toString()) as PendingLogin;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Each login has its own cookie, named after its state, because several tabs renew their session at the same moment. */
+export class PendingCookies {
+  private readonly prefix: string;
+  private readonly attributes: string;
+
+  constructor(isSecure: boolean) {
+    this.prefix = `${isSecure ? "__Host-" : ""}pawl-login-`;
+    this.attributes = `; Path=/; HttpOnly; SameSite=Strict${isSecure ? "; Secure" : ""}`;
+  }
+
+  /** Set-Cookie values. They also drop the oldest abandoned logins, which would otherwise grow beyond the limit of headers. */
+  add(state: string, sealed: string, header: string | undefined): string[] {
+    const names = this.in(header).map(([name]) => name);
+    const dropped = names.slice(0, Math.max(0, names.length + 1 - limits.companyPendingCookiesMax));
+    return [this.cookie(this.nameOf(state), sealed, limits.companyPendingMs), ...dropped.map((name) => this.cookie(name, "", 0))];
+  }
+
+  find(state: string, header: string | undefined): string | undefined {
+    return this.in(header).find(([name]) => name === this.nameOf(state))?.[1];
+  }
+
+  drop(state: string): string {
+    return this.cookie(this.nameOf(state), "", 0);
+  }
+
+  private nameOf(state: string): string {
+    return this.prefix + state.slice(0, NAME_CHARS);
+  }
+
+  private cookie(name: string, value: string, validMs: number): string {
+    return `${name}=${value}; Max-Age=${validMs / 1_000}${this.attributes}`;
+  }
+
+  /** Browsers send the oldest first. */
+  private in(header = ""): (readonly [name: string, value: string])[] {
+    return header.split(/; ?/).flatMap((each) => {
+      const [, name = "", value = ""] = /^([\w-]+)=([\w-]*)$/.exec(each) ?? [];
+      return name.startsWith(this.prefix) ? [[name, value] as const] : [];
+    });
+  }
+}

@@ -1,0 +1,46 @@
+// How requests reach the provider: through a proxy if one is set, trusting a private CA, with bounded answers and without redirects.
+
+import { createSecureContext } from "node:tls";
+import type { CustomFetch } from "openid-client";
+import { Agent, ProxyAgent, request } from "undici";
+import type { CompanySettings } from "../../base/companylogin.ts";
+import { limits } from "../../limits.ts";
+import { allAuthorities } from "../../worker/http/authorities.ts";
+
+/** The provider gave no usable answer. The message contains nothing that was sent or received. */
+export class ProviderAway extends Error {}
+
+export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">): (signal: AbortSignal) => CustomFetch {
+  const tls = { secureContext: createSecureContext({ ca: allAuthorities(ca) }), timeout: limits.companyProviderMs };
+  const dispatcher = proxy === undefined ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls: tls });
+  const exchange = async (...[url, { method, headers, body }, signal]: [...Parameters<CustomFetch>, AbortSignal]): Promise<Response> => {
+    const form = body instanceof URLSearchParams ? body.toString() : null;
+    // Logins are rare, so no connection is kept open.
+    const answer = await request(url, { dispatcher, method, headers, body: form, signal, reset: true });
+    const content = await bounded(answer.body);
+    if (answer.statusCode >= 500) throw new ProviderAway(`it answered with status ${answer.statusCode}`);
+    const pairs = Object.entries(answer.headers).map(([name, value]): [string, string] => [name, String(value)]);
+    return new Response(content.length === 0 ? null : content, { status: answer.statusCode, headers: pairs });
+  };
+  return (signal) => (url, options) => exchange(url, options, signal).catch((error: unknown) => {
+    if (error instanceof ProviderAway) throw error;
+    throw new ProviderAway(signal.aborted ? `no answer within ${limits.companyProviderMs / 1_000} s` : reasonOf(error, proxy));
+  });
+}
+
+async function bounded(body: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer>> {
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of body) {
+    bytes += piece.length;
+    if (bytes > limits.companyAnswerMaxBytes) throw new ProviderAway(`its answer is larger than ${limits.companyAnswerMaxBytes} bytes`);
+    pieces.push(piece);
+  }
+  return Buffer.concat(pieces);
+}
+
+function reasonOf(error: unknown, proxy: string | undefined): string {
+  const code = error instanceof Error && "code" in error ? String(error.code) : "the connection failed";
+  if (/SELF_SIGNED|UNABLE_TO_|UNTRUSTED/.test(code)) return `${code}; for a private CA, set login.ca_file`;
+  return proxy === undefined ? code : `${code}, through login.proxy`;
+}

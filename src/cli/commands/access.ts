@@ -1,0 +1,44 @@
+// `pawl access`: which groups of the company login have which grants.
+
+import type { Command } from "commander";
+import type { Context, GlobalOptions } from "../context.ts";
+import { plain } from "../output.ts";
+import { GRANT, collected } from "./user.ts";
+
+const examples = `
+Examples:
+  pawl access map platform --grant admin@*
+  pawl access map "Data Team" --grant submitter@reports --grant viewer@*`;
+
+export function addAccess(program: Command, context: Context): void {
+  const access = program.command("access").description("give grants to the groups of your company login");
+  access
+    .command("map")
+    .argument("<group>", "exactly as your provider sends it")
+    .description("set a group's grants, replacing the ones it had")
+    .requiredOption("--grant <grant>", GRANT, collected)
+    .addHelpText("after", examples)
+    .action(async (group: string, _: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions & { readonly grant: readonly string[] }>();
+      const mapped = await context.connect(options).groups.map(group, options.grant);
+      if (options.json) context.out.json(mapped);
+      else context.out.line(`members of ${plain(group)} get: ${plain(mapped.grants.join(", "))}`);
+    });
+  access.command("ls").description("list the mapped groups and their grants").action(async (_: unknown, command: Command) => {
+    const options = command.optsWithGlobals<GlobalOptions>();
+    const groups = await context.connect(options).groups.list();
+    const { out } = context;
+    if (options.json) return out.json(groups);
+    if (groups.length === 0) return out.line("none; `pawl access map` maps a group");
+    out.table(["GROUP", "MAY", "USERS", "MADE", "BY"], groups.map(({ group, grants, users, made_at: at, made_by: by }) => {
+      return [plain(group), plain(grants.join(", ")), String(users), out.time(at), plain(by)];
+    }));
+  });
+  access.command("unmap").argument("<group>").description("remove a group's grants, also from members who are logged in").action(
+    async (group: string, _: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const done = await context.connect(options).groups.unmap(group);
+      if (options.json) context.out.json(done);
+      else context.out.line(`${plain(group)} no longer has any grants`);
+    });
+}

@@ -1,0 +1,50 @@
+// The calls of company login, and of the groups that are mapped to grants.
+
+import type { ClientCall } from "./caller.ts";
+import type { ChangeOptions } from "./types.ts";
+
+export type MappedGroup = {
+  group: string;
+  grants: readonly string[];
+  /** Users who were in this group at their last login. */
+  users: number;
+  made_at: string;
+  made_by: string;
+};
+export type CompanyBegun = { url: string; expires_at: string; pending: string; user_code?: string; interval_seconds?: number };
+export type CompanyFinished = { name: string; expires_at: string; token: string } | { status: "pending" | "slow_down" };
+
+export type CompanyCalls = {
+  readonly groups: {
+    list(): Promise<MappedGroup[]>;
+    /** These grants replace the ones that the group had. */
+    map(group: string, grants: readonly string[], options?: ChangeOptions): Promise<MappedGroup>;
+    unmap(group: string, options?: ChangeOptions): Promise<{ status: "deleted"; name: string }>;
+  };
+  /** The steps of `pawl login`. They need no token. */
+  readonly companyLogin: {
+    offer(): Promise<{ enabled: boolean; dashboard_url?: string }>;
+    begin(how: { flow: "browser"; port: number } | { flow: "device" }): Promise<CompanyBegun>;
+    /** `answer` is the query string that the browser came back with. The device flow has none. */
+    finish(pending: string, answer?: string): Promise<CompanyFinished>;
+  };
+};
+
+export function companyCalls(json: <T>(call: ClientCall) => Promise<T>): CompanyCalls {
+  const login = "/api/v1/auth/company";
+  const changing = (group: string, options: ChangeOptions | undefined): Omit<ClientCall, "method"> => {
+    return { path: `/api/v1/groups/${encodeURIComponent(group)}`, change: true, idempotencyKey: options?.idempotencyKey };
+  };
+  return {
+    groups: {
+      list: () => json({ method: "GET", path: "/api/v1/groups" }),
+      map: (group, grants, options) => json({ method: "PUT", ...changing(group, options), body: { grants } }),
+      unmap: (group, options) => json({ method: "DELETE", ...changing(group, options) }),
+    },
+    companyLogin: {
+      offer: () => json({ method: "GET", path: login }),
+      begin: (how) => json({ method: "POST", path: `${login}/begin`, body: how }),
+      finish: (pending, answer) => json({ method: "POST", path: `${login}/finish`, body: { pending, answer } }),
+    },
+  };
+}

@@ -1,0 +1,41 @@
+// Reads the [login] settings, which turn company login on.
+
+import type { CompanySettings } from "../base/companylogin.ts";
+import { messageOf } from "../base/errors.ts";
+import { limits } from "../limits.ts";
+import { readAuthorities } from "./authorities.ts";
+import { keys } from "./keys.ts";
+import type { KeySpec } from "./keys.ts";
+import { isLoginOrigin, sessionMsIn } from "./loginvalues.ts";
+import { refuse } from "./place.ts";
+import { placeIn, settingOf } from "./settings.ts";
+import type { Setting, Sources } from "./settings.ts";
+
+export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => string): { readonly login?: CompanySettings } {
+  const text = (key: KeySpec): string | undefined => settingOf<string>(sources, key)?.value;
+  const missing = (key: KeySpec, given: KeySpec): never => {
+    return refuse(placeIn(sources.toml, key.path), key, `missing, but ${given.path} is set`);
+  };
+  const issuer = text(keys.loginIssuer);
+  if (issuer === undefined) return text(keys.loginClientId) === undefined ? {} : missing(keys.loginIssuer, keys.loginClientId);
+  const clientId = text(keys.loginClientId) ?? missing(keys.loginClientId, keys.loginIssuer);
+  const url = text(keys.loginDashboardUrl) ?? text(keys.alertsDashboardUrl) ?? "";
+  if (!isLoginOrigin(url)) missing(keys.loginDashboardUrl, keys.loginIssuer);
+  const caFile = settingOf<string>(sources, keys.loginCaFile);
+  const login = {
+    issuer, clientId, clientSecret: text(keys.loginClientSecret), dashboardUrl: new URL(url).origin,
+    sessionMaxMs: sessionMsIn(text(keys.loginSessionMax) ?? "") ?? limits.companySessionDefaultMs,
+    groupsClaim: text(keys.loginGroupsClaim) ?? "groups", nameClaim: text(keys.loginNameClaim),
+    scopes: settingOf<readonly string[]>(sources, keys.loginScopes)?.value,
+    proxy: text(keys.loginProxy), ca: caFile && authoritiesIn(pathOf(caFile), caFile),
+  };
+  return { login };
+}
+
+function authoritiesIn(file: string, { place }: Setting<string>): string {
+  try {
+    return readAuthorities(file);
+  } catch (error) {
+    return refuse(place, keys.loginCaFile, messageOf(error), "name a file with the certificate (PEM) of your provider's CA");
+  }
+}

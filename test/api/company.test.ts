@@ -1,0 +1,269 @@
+// Company login against a real provider and its faults. What a mapping does to the state is in test/planner/groups.test.ts.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { connect } from "node:net";
+import type { AddressInfo } from "node:net";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { pino } from "pino";
+import { generate } from "selfsigned";
+import { createApi } from "../../src/api/server.ts";
+import type { Api } from "../../src/api/server.ts";
+import type { CompanySettings } from "../../src/base/companylogin.ts";
+import { limits } from "../../src/limits.ts";
+import { until } from "../support/processes.ts";
+import { CLIENT_SECRET, TestProvider, Visitor, newKey } from "../support/provider.ts";
+import { FakeBackend } from "./fakebackend.ts";
+import { TOKEN, TestSystem, ask } from "./harness.ts";
+
+type Answer = {
+  readonly status: number; readonly body: Record<string, string>; readonly cookies: readonly string[]; readonly cookie: string;
+};
+type Headers = Record<string, string>;
+
+const HOUR_MS = 3_600_000;
+const DASHBOARD = "https://pawl.example.com";
+const admin = { authorization: `Bearer ${TOKEN}` };
+
+class Site {
+  readonly backend = new FakeBackend();
+  readonly system = new TestSystem();
+  readonly provider = new TestProvider();
+  api!: Api;
+  /** The log, and every answer. */
+  written = "";
+
+  async open(changes: Partial<CompanySettings> = {}): Promise<void> {
+    const login = {
+      issuer: this.provider.issuer, clientId: "pawl", clientSecret: CLIENT_SECRET, dashboardUrl: DASHBOARD, sessionMaxMs: HOUR_MS,
+      groupsClaim: "groups", nameClaim: undefined, scopes: undefined, proxy: undefined, ca: undefined, ...changes,
+    };
+    const logger = pino({ level: "trace" }, { write: (line) => void (this.written += line) });
+    const listen = { host: "127.0.0.1", port: 0 };
+    this.api = await createApi({ backend: this.backend, token: TOKEN, listen, system: this.system, logger, login });
+  }
+
+  async ask(request: string, body?: object, headers: Headers = {}): Promise<Answer> {
+    const [method, path] = request.split(" ") as ["GET", string];
+    const answer = await this.api.inject({ method, url: `/api/v1${path}`, headers, ...(body && { payload: body }) });
+    const cookies = [answer.headers["set-cookie"] ?? []].flat();
+    this.written += answer.body + cookies.join();
+    return { status: answer.statusCode, body: answer.json(), cookies, cookie: cookies[0]?.split(";", 1)[0] ?? "" };
+  }
+
+  begin(more: object = {}, headers: Headers = {}): Promise<Answer> {
+    return this.ask("POST /auth/company/begin", { flow: "dashboard", ...more }, headers);
+  }
+
+  /** As far as the provider's answer. */
+  async visit(more: object = {}): Promise<{ readonly answer: string; readonly cookie: string }> {
+    const { body, cookie } = await this.begin(more);
+    return { answer: await new Visitor().authorize(body["url"] ?? ""), cookie };
+  }
+
+  finish({ answer, cookie }: { readonly answer: string; readonly cookie: string }, headers: Headers = {}): Promise<Answer> {
+    return this.ask("POST /auth/company/finish", { answer }, { cookie, ...headers });
+  }
+
+  async logIn(more: object = {}): Promise<Answer> {
+    return this.finish(await this.visit(more));
+  }
+
+  async grants({ cookie }: Answer): Promise<unknown> {
+    const { status, body } = await this.ask("GET /auth/me", undefined, { cookie });
+    return status === 200 ? body["grants"] : status;
+  }
+}
+
+async function site(t: TestContext, tls?: { readonly key: string; readonly cert: string }): Promise<Site> {
+  const made = new Site();
+  await made.provider.start(t, DASHBOARD, tls);
+  await made.open();
+  assert.equal((await made.ask("PUT /groups/ops", { grants: ["operator@*"] }, admin)).status, 200);
+  t.after(() => {
+    const seen = made.written + JSON.stringify(made.backend.changes);
+    for (const secret of [CLIENT_SECRET, ...made.provider.issued]) assert.ok(!seen.includes(secret), "a secret was shown or stored");
+  });
+  return made;
+}
+
+function refused({ status, body, cookies }: Answer, wanted: number, detail: RegExp): void {
+  assert.match(body["detail"] ?? "no refusal", detail);
+  assert.deepEqual([status, cookies], [wanted, []]);
+}
+
+test("a login has its groups' grants, lasts session_max, and writes nothing the second time", async (t) => {
+  const at = await site(t);
+  const login = await at.logIn({ back: "/jobs?state=paused" });
+  assert.deepEqual([login.body["name"], login.body["back"], login.body["token"]], ["anna", "/jobs?state=paused", undefined]);
+  assert.match(login.cookies[1] ?? "", /^__Host-pawl-login-[\w-]+=; Max-Age=0; Path=\/; HttpOnly; SameSite=Strict; Secure$/);
+  const changes = at.backend.changes.length;
+  assert.equal((await at.logIn()).status, 200);
+  assert.equal(at.backend.changes.length, changes);
+  at.system.advance(HOUR_MS - 1_000);
+  assert.deepEqual(await at.grants(login), ["operator@*"]);
+  at.system.advance(1_000);
+  assert.equal(await at.grants(login), 401);
+  assert.match((await ask(at.api, "GET", "/metrics")).body, /^pawl_company_logins_total\{outcome="ok"\} 2$/m);
+});
+
+test("a company user gets nothing that outlives the account, and can be logged out", async (t) => {
+  const at = await site(t);
+  const login = await at.logIn();
+  refused(await at.ask("POST /tokens", { name: "laptop", own: true }, { cookie: login.cookie }), 403, /outlive your company account/);
+  refused(await at.ask("POST /users/anna/code", undefined, admin), 422, /can't have a password/);
+  refused(await at.ask("PUT /users/anna", { grants: ["admin@*"] }, admin), 422, /come from their groups/);
+  assert.equal((await at.ask("POST /users/anna/logout", undefined, admin)).body["company"], true);
+  assert.equal(await at.grants(login), 401);
+  assert.deepEqual(await at.grants(await at.logIn()), ["operator@*"]);
+});
+
+test("a name never opens somebody else's account, and a renamed person keeps theirs", async (t) => {
+  const at = await site(t);
+  const { provider } = at;
+  await at.ask("POST /users", { name: "ben", grants: ["admin@*"] }, admin);
+  await at.logIn();
+  const as = (subject: string, claims: object): Promise<Answer> => {
+    provider.accounts.set((provider.subject = subject), { groups: ["ops"], ...claims });
+    return at.logIn();
+  };
+  refused(await as("2", { preferred_username: "Ben" }), 403, /ben already belongs to a local user.*pawl user rm ben/);
+  refused(await as("2", { preferred_username: "anna" }), 403, /belongs to another company account/);
+  refused(await as("2", { preferred_username: "Admin" }), 403, /"admin" can't be a user's name/);
+  assert.equal((await as("1", { preferred_username: "ben" })).body["name"], "anna");
+  assert.equal((await as("3", { email: "Zoë.O'Neil@example.com" })).body["name"], "zoe.o-neil@example.com");
+});
+
+test("groups: hundreds, in userinfo only, nested, unmapped, absent and lost", async (t) => {
+  const at = await site(t);
+  const many = Array.from({ length: 900 }, (_, i) => `CN=Team ${i},OU=Groups/Europe`);
+  const having = (claims: object): Promise<Answer> => {
+    at.provider.accounts.set("1", { preferred_username: "anna", ...claims });
+    return at.logIn();
+  };
+  refused(await having({ groups: many }), 403, /Your groups: "CN=Team 0,.* and 890 more.*pawl access map/);
+  refused(await having({}), 403, /sent no "groups" claim/);
+  assert.equal(at.backend.principals.length, 1);
+  await at.ask(`PUT /groups/${encodeURIComponent(many[899] ?? "")}`, { grants: ["admin@reports"] }, admin);
+  assert.deepEqual(await at.grants(await having({ groups: [...many, "ops"] })), ["admin@reports", "operator@*"]);
+  assert.equal(at.backend.principals.at(-1)?.company?.groups.length, 2);
+  at.provider.restart({ conformIdTokenClaims: true });
+  assert.deepEqual(await at.grants(await having({ groups: "ops" })), ["operator@*"]);
+  await at.open({ groupsClaim: "realm.roles" });
+  const login = await having({ realm: { roles: [many[899]] } });
+  assert.deepEqual(await at.grants(login), ["admin@reports"]);
+  refused(await having({ realm: { roles: [] } }), 403, /Your groups: none/);
+  assert.deepEqual(await at.grants(login), []);
+});
+
+test("an admin of one namespace neither sees nor changes the groups of others", async (t) => {
+  const at = await site(t);
+  const { token } = (await at.ask("POST /tokens", { name: "lead", grants: ["admin@reports"] }, admin)).body;
+  const lead = { authorization: `Bearer ${token}` };
+  assert.deepEqual((await at.ask("GET /groups", undefined, lead)).body, []);
+  refused(await at.ask("PUT /groups/ops", { grants: ["viewer@reports"] }, lead), 403, /has grants that lead can't give/);
+  refused(await at.ask("DELETE /groups/ops", undefined, lead), 404, /isn't mapped/);
+  refused(await at.ask("PUT /groups/data", { grants: ["boss"] }, lead), 422, /is no grant/);
+});
+
+test("ID tokens: a rotated key works at once; a foreign key, a wrong claim and a skewed clock don't", async (t) => {
+  const at = await site(t);
+  const forged = (how: TestProvider["forged"]): Promise<Answer> => {
+    at.provider.forged = how;
+    return at.logIn();
+  };
+  const [now, key] = [Math.floor(Date.now() / 1_000), newKey()];
+  assert.equal((await forged({ claims: { exp: now - 5, nbf: now + 30 } })).status, 200);
+  refused(await forged({ claims: { exp: now - 120 } }), 401, /check the clocks/);
+  refused(await forged({ claims: { nbf: now + 600 } }), 401, /check the clocks/);
+  for (const claim of ["aud", "iss", "nonce"]) refused(await forged({ claims: { [claim]: "other" } }), 401, new RegExp(`wrong ${claim}`));
+  refused(await forged({ key }), 401, /failed Pawl's checks/);
+  at.provider.restart({}, key);
+  assert.equal((await forged(undefined)).status, 200);
+  await at.open({ clientSecret: "wrong" });
+  refused(await at.logIn(), 401, /invalid_client.*login.client_secret/);
+});
+
+test("an answer counts once, in the browser that asked for it, for ten minutes", async (t) => {
+  const at = await site(t);
+  const [mine, theirs, late] = [await at.visit(), await at.visit(), await at.visit()];
+  const [myName = "", myValue = ""] = mine.cookie.split("=");
+  const theirName = theirs.cookie.split("=", 1).join();
+  refused(await at.finish({ answer: theirs.answer, cookie: mine.cookie }), 401, /wasn't started here/);
+  refused(await at.finish({ answer: theirs.answer, cookie: `${theirName}=${myValue}` }), 401, /failed Pawl's checks/);
+  refused(await at.finish({ ...mine, cookie: `${myName}=${myValue.slice(0, -4)}AAAA` }), 401, /wasn't started here/);
+  refused(await at.ask("POST /auth/company/finish", { answer: mine.answer, pending: myValue }), 401, /wasn't started here/);
+  refused(await at.finish(mine, { "sec-fetch-site": "cross-site" }), 403, /another web site/);
+  refused(await at.begin({}, { "sec-fetch-site": "cross-site" }), 403, /another web site/);
+  // Another member takes the way back.
+  await at.open();
+  assert.equal((await at.finish(mine)).status, 200);
+  refused(await at.finish(mine), 401, /invalid_grant/);
+  at.system.advance(limits.companyPendingMs);
+  refused(await at.finish(late), 401, /more than 10 minutes/);
+});
+
+test("the way back stays on this site, and abandoned logins don't pile up", async (t) => {
+  const at = await site(t);
+  for (const back of ["//example.com", "/\\example.com", "/\t/example.com", "https://example.com"]) {
+    assert.equal((await at.logIn({ back })).body["back"], "/");
+  }
+  const cookie = Array.from({ length: limits.companyPendingCookiesMax }, (_, i) => `__Host-pawl-login-${i}=x`).join("; ");
+  assert.deepEqual((await at.begin({}, { cookie })).cookies.slice(1).map((each) => each.split("=", 1)[0]), ["__Host-pawl-login-0"]);
+  refused(await at.logIn({ silent: true }), 401, /login_required/);
+});
+
+test("while the provider is down or slow, nobody new gets in and everybody else works", async (t) => {
+  const at = await site(t);
+  const [login, halfway] = [await at.logIn(), await at.visit()];
+  at.provider.fault = "down";
+  refused(await at.begin(), 503, /can't use your company's provider: UND_ERR_SOCKET/);
+  at.provider.fault = "failing";
+  refused(await at.finish(halfway), 503, /status 502/);
+  at.provider.fault = "slow";
+  const waiting = Array.from({ length: limits.companyStepsMax }, () => at.begin());
+  await until("all are waiting", 5_000, () => at.provider.held === waiting.length);
+  refused(await at.begin(), 429, /too many company logins/);
+  assert.deepEqual(await at.grants(login), ["operator@*"]);
+  assert.equal((await at.ask("POST /auth/login", { token: TOKEN })).status, 200);
+  at.system.advance(limits.companyProviderMs);
+  for (const answer of await Promise.all(waiting)) refused(answer, 503, /no answer within 8 s/);
+  at.provider.fault = "none";
+  assert.equal((await at.finish(halfway)).status, 200);
+  assert.equal(at.written.match(/"outcome":"provider_error"/g)?.length, 1);
+  await at.open({ issuer: `${at.provider.issuer}/typo` });
+  refused(await at.begin(), 503, /check login.issuer/);
+});
+
+test("the command line gets a token by a code", async (t) => {
+  const at = await site(t);
+  const { url = "", user_code: code = "", pending } = (await at.begin({ flow: "device" })).body;
+  const poll = (): Promise<Answer> => at.ask("POST /auth/company/finish", { pending });
+  assert.deepEqual((await poll()).body, { status: "pending" });
+  await new Visitor().enterCode(url, code);
+  const { body, cookies } = await poll();
+  assert.deepEqual([Date.parse(body["expires_at"] ?? "") - at.system.wallMs(), cookies], [HOUR_MS, []]);
+  assert.equal((await at.ask("GET /auth/me", undefined, { authorization: `Bearer ${body["token"]}` })).body["name"], "anna");
+  refused(await poll(), 401, /invalid_grant/);
+});
+
+test("a provider with a private CA is reached through a proxy", async (t) => {
+  const extensions = [{ name: "subjectAltName" as const, altNames: [{ type: 7 as const, ip: "127.0.0.1" }] }];
+  const { private: key, cert } = await generate([{ name: "commonName", value: "provider" }], { extensions });
+  const at = await site(t, { key, cert });
+  refused(await at.begin(), 503, /set login.ca_file/);
+  const logins: unknown[] = [];
+  const proxy = createServer().on("connect", (request, socket) => {
+    logins.push(request.headers["proxy-authorization"]);
+    const onward = connect(Number(new URL(at.provider.issuer).port), "127.0.0.1");
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    socket.on("error", () => onward.destroy()).pipe(onward.on("error", () => socket.destroy())).pipe(socket);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  t.after(() => proxy.close());
+  await at.open({ ca: cert, proxy: `http://pawl:word@127.0.0.1:${(proxy.address() as AddressInfo).port}` });
+  assert.equal((await at.begin({ flow: "device" })).status, 200);
+  assert.equal(logins[0], `Basic ${btoa("pawl:word")}`);
+});

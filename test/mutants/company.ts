@@ -1,0 +1,44 @@
+// Mistakes in company login, and in the grants that groups give.
+
+import { mutant } from "./mutant.ts";
+import type { Mutant } from "./mutant.ts";
+
+const state = "test/planner/groups.test.ts";
+const logins = "test/api/company.test.ts";
+const apply = "src/jobs/apply/applyaccess.ts";
+
+export const company: readonly Mutant[] = [
+  mutant("H19f", "members keep the grants of a removed mapping", state, {
+    file: apply, find: '    if (present?.kind === "group") regrant(state, index);\n', put: "",
+  }),
+  mutant("H19f", "a login brings the grants that its node believed in", state, {
+    file: apply, find: " || fields.company !== undefined) regrant", put: ") regrant",
+  }),
+  mutant("H19f", "a change that was judged by a removed mapping is applied", state, {
+    file: apply, find: "{ ...row, grants, index }", put: "{ ...row, grants }",
+  }),
+  mutant("H14", "a group is mapped while an older member can't apply it", state, {
+    file: "src/jobs/versions.ts", find: '{ version: 3, field: "company login" }', put: '{ version: 2, field: "company login" }',
+  }),
+  mutant("H19f", "a company account takes over the user of the same name", logins, {
+    file: "src/api/company/accounts.ts", find: "({ company }) => company?.subject === subject", put: "({ name }) => name === person.name",
+  }),
+  mutant("H19d", "a company login outlasts session_max", logins, {
+    file: "src/api/company/flows.ts", find: "sessions.begin(user, bounded)", put: "sessions.begin(user)",
+  }),
+  mutant("H19d", "a company user makes a token that outlives their account", logins, {
+    file: "src/api/access/tokenroutes.ts", find: "throw outlivesAccount();", put: "outlivesAccount();",
+  }),
+  mutant("H19f", "an ID token's signature isn't checked", logins, {
+    file: "src/api/company/provider.ts", find: "oidc.enableNonRepudiationChecks, ", put: "",
+  }),
+  mutant("H19f", "the answer to somebody else's login reaches the provider", logins, {
+    file: "src/api/company/provider.ts", find: "expectedState: state", put: "expectedState: oidc.skipStateCheck",
+  }),
+  mutant("H19d", "a pending login never expires", logins, {
+    file: "src/api/company/pending.ts", find: " && pending.expiresAtMs > nowMs", put: "",
+  }),
+  mutant("H19f", "the way back from a login leads to another site", logins, {
+    file: "src/api/company/flows.ts", find: 'OWN_PATH.test(back) ? back : "/"', put: "back",
+  }),
+];

@@ -1,0 +1,83 @@
+// Mapped groups in the state: company users have exactly their groups' grants, from the entry that changes a mapping (H19f).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { rowNameOfGroup } from "../../src/jobs/companygroups.ts";
+import type { PrincipalFields } from "../../src/jobs/tables/principals.ts";
+import { upgradePending } from "../../src/jobs/versions.ts";
+import type { Change } from "../../src/jobs/views.ts";
+import { planChange } from "../../src/planner/changes.ts";
+import type { Plannable } from "../../src/planner/changes.ts";
+import { judge } from "../../src/planner/judge.ts";
+import { ScheduleBook } from "../../src/planner/schedulebook.ts";
+import { Machine } from "../jobs/machine.ts";
+
+const group = (name: string, ...grants: string[]): PrincipalFields => ({ kind: "group", name: rowNameOfGroup(name), grants });
+const anna: PrincipalFields = { kind: "user", name: "anna", grants: [], company: { subject: "1", groups: ["data", "ops"] } };
+
+class Leader {
+  readonly machine = new Machine();
+
+  constructor() {
+    this.machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  }
+
+  /** Judges a change now, and returns the function that applies it. */
+  judged(name: string, change: Plannable): () => string {
+    const { state, clockMs } = this.machine;
+    const asked = { ...change, by: { number: state.principals.named(name)?.number ?? 0, principal: name } };
+    const judged = judge(state, asked, () => false);
+    assert.ok(judged);
+    const { command } = planChange(state, new ScheduleBook(state), asked, undefined, clockMs);
+    return () => this.machine.one({ kind: "as", ...judged, command }).kind;
+  }
+
+  put(name: string, value: PrincipalFields | undefined, by = "admin"): void {
+    const row = this.machine.state.principals.named(name);
+    assert.equal(this.judged(by, { kind: "principal", name, number: row?.number ?? 0, from: row?.index ?? 0, value })(), "done");
+  }
+
+  map(name: string, ...grants: string[]): void {
+    this.put(rowNameOfGroup(name), grants.length === 0 ? undefined : group(name, ...grants));
+  }
+
+  grantsOf(name: string): readonly string[] | undefined {
+    return this.machine.state.principals.named(name)?.grants;
+  }
+}
+
+test("a user's grants follow the mappings, whatever the node that logged them in believed", () => {
+  const leader = new Leader();
+  leader.put("ben", { kind: "user", name: "ben", grants: ["viewer@shop"] });
+  leader.map("ops", "viewer@*");
+  leader.put("anna", { ...anna, grants: ["admin@*"] });
+  assert.deepEqual(leader.grantsOf("anna"), ["viewer@*"]);
+  leader.map("data", "viewer@*", "admin@reports");
+  assert.deepEqual(leader.grantsOf("anna"), ["admin@reports", "viewer@*"]);
+  assert.throws(() => leader.put(rowNameOfGroup("data"), group("data", "admin@*"), "anna"), { code: "forbidden" });
+  leader.map("data");
+  assert.deepEqual(leader.grantsOf("anna"), ["viewer@*"]);
+  leader.map("ops");
+  assert.deepEqual([leader.grantsOf("anna"), leader.grantsOf("ben")], [[], ["viewer@shop"]]);
+});
+
+test("a change that was judged before its mapping was removed has no effect", () => {
+  const leader = new Leader();
+  const change = { kind: "record", action: "cluster.backup", permission: "cluster:admin" } as const;
+  leader.map("ops", "admin@*");
+  leader.put("anna", anna);
+  const [early, late] = [leader.judged("anna", change), leader.judged("anna", change)];
+  assert.equal(early(), "done");
+  leader.map("ops");
+  assert.equal(late(), "stale");
+  assert.throws(() => leader.judged("anna", change), { code: "forbidden" });
+});
+
+test("groups and company users wait until every member knows them", () => {
+  const making = (value: PrincipalFields): Change => ({ kind: "principal", name: value.name, number: 0, from: 0, value });
+  for (const value of [group("ops", "viewer@*"), anna]) {
+    assert.match(upgradePending(2, making(value))?.message ?? "", /^company login needs every member on the same newer Pawl/);
+    assert.equal(upgradePending(3, making(value)), undefined);
+  }
+  assert.equal(upgradePending(2, making({ kind: "user", name: "ben", grants: [] })), undefined);
+});

@@ -1,0 +1,147 @@
+// Company login with real nodes, a real provider, the real command line and Chromium.
+
+import assert from "node:assert/strict";
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Page } from "playwright-core";
+import { findChromium, launch } from "../dashboard/chromium.ts";
+import { Pawl, layOut, ran, until } from "../support/processes.ts";
+import type { RealCluster, RealNode } from "../support/processes.ts";
+import { CLIENT_SECRET, TestProvider, Visitor } from "../support/provider.ts";
+
+type Stage = RealCluster & { readonly provider: TestProvider; readonly first: RealNode; readonly env: Record<string, string> };
+
+const BUTTON = { name: /^Sign in with your company account/ };
+
+async function stage(t: TestContext): Promise<Stage> {
+  const cluster = await layOut(t, ["a", "b", "c"]);
+  const first = cluster.nodes[0] as RealNode;
+  const provider = await new TestProvider().start(t, first.api);
+  const env = {
+    PAWL_LOGIN_ISSUER: provider.issuer, PAWL_LOGIN_CLIENT_ID: "pawl", PAWL_LOGIN_CLIENT_SECRET: CLIENT_SECRET,
+    PAWL_LOGIN_DASHBOARD_URL: first.api,
+  };
+  for (const node of cluster.nodes) node.start(env);
+  await Promise.all(cluster.nodes.map((node) => node.ready()));
+  await until("a group can be mapped", 20_000, () => cluster.client.groups.map("ops", ["admin@*"]).then(() => true, () => false));
+  return { ...cluster, provider, first, env };
+}
+
+async function printed(pawl: Pawl): Promise<string> {
+  assert.equal((await pawl.ended).code, 0, pawl.tail);
+  return pawl.stdout;
+}
+
+async function inDashboard({ nodes, provider, first, client }: Stage, page: Page): Promise<void> {
+  const signedIn = (): Promise<void> => page.getByRole("heading", { name: "Map a group" }).waitFor();
+  let rounds = 0;
+  const expire = async (): Promise<void> => {
+    await page.context().clearCookies({ name: /^pawl-/ });
+    await page.evaluate(`localStorage.setItem("pawl.company", "2020-01-01T00:00:00Z")`);
+    // Other grants end the page's stream, so it notices before its next poll.
+    await client.groups.map("ops", ["admin@*", `viewer@round-${++rounds}`]);
+  };
+  // It begins at a member whose address the provider doesn't know.
+  await page.goto(`${nodes[1]?.api}/people`);
+  await page.getByRole("button", BUTTON).click();
+  await signedIn();
+  assert.equal(page.url(), `${first.api}/people`);
+
+  const prompts = provider.prompts;
+  await Promise.all([page.waitForResponse(/auth\/company\/finish/), expire()]);
+  await signedIn();
+  assert.deepEqual([page.url(), provider.prompts], [`${first.api}/people`, prompts]);
+
+  // What was typed survives the next renewal, which happens in another tab.
+  await page.getByLabel("Group", { exact: true }).fill("Data Team/EU");
+  await expire();
+  await page.getByRole("button", { name: /in a new tab$/ }).click();
+  await page.getByRole("button", BUTTON).waitFor({ state: "detached" });
+  await page.context().pages()[1]?.close();
+  await page.getByRole("button", { name: "Map the group" }).click();
+  await page.getByRole("cell", { name: "Data Team/EU", exact: true }).waitFor();
+  assert.deepEqual((await client.groups.list()).map(({ group, made_by: by }) => `${group} ${by}`), ["Data Team/EU anna", "ops admin"]);
+
+  await page.reload();
+  await signedIn();
+  await client.users.logout("anna");
+  await page.getByRole("heading", { name: "You are signed out" }).waitFor();
+  provider.fault = "down";
+  await page.getByRole("button", BUTTON).click();
+  await page.getByRole("dialog").getByText("can't use your company's provider").waitFor();
+  provider.fault = "none";
+  await Promise.all([page.waitForResponse(/auth\/company\/finish/), page.getByRole("button", BUTTON).click()]);
+  await signedIn();
+
+  // Somebody whose session at the provider has ended stays out.
+  await page.context().clearCookies({ domain: "localhost" });
+  await expire();
+  await page.getByRole("dialog").getByText("login_required").waitFor();
+}
+
+async function withBrowser({ nodes, folder }: Stage, page: Page): Promise<void> {
+  const login = new Pawl(["login", "--server", nodes[2]?.api ?? ""], { HOME: folder, BROWSER: "true" });
+  await page.goto(await until("an address is shown", 20_000, () => /^ {2}(http\S+)\n/m.exec(login.stderr)?.[1]), { waitUntil: "commit" });
+  await page.getByText("You are logged in to Pawl as anna").waitFor();
+  assert.match(await printed(login), /^logged in as anna/);
+}
+
+async function withCode({ nodes, folder, first, provider, client }: Stage): Promise<void> {
+  const pawl = (...args: string[]): Pawl => new Pawl(args, { HOME: folder });
+  await client.groups.map("ops", ["admin@*"]);
+  const login = pawl("login", "--no-browser", "--server", nodes.map(({ api }) => api).join());
+  const [, url = "", code = ""] = await until("a code is shown", 20_000, () => /open (\S+) .*\n +(\S+)\n/.exec(login.stderr) ?? false);
+  await first.kill("SIGKILL");
+  await new Visitor().enterCode(url, code);
+  assert.match(await printed(login), /^logged in as anna/);
+  assert.match(await printed(pawl("whoami")), /^anna at process, by company login, until .*\nmay: admin@\*\n$/);
+  await printed(pawl("access", "map", "ops", "--grant", "admin@reports"));
+  assert.match(await printed(pawl("access", "ls")), /^ops +admin@reports +1 /m);
+  await printed(pawl("access", "unmap", "ops"));
+  const refused = pawl("job", "add", "--id", "late", "--every", "1d", "--type", "noop", "--namespace", "reports");
+  await refused.ended;
+  assert.match(refused.stderr, /anna lacks jobs:write/);
+  await client.groups.map("ops", ["viewer@*"]);
+
+  const records = (await client.audit.page({ limit: 100 })).items;
+  const actions = new Set(records.map(({ principal, action, target }) => `${principal} ${action} ${target}`));
+  for (const action of ["admin group.create ops", "anna user.create anna", "anna group.update ops", "anna group.delete ops"]) {
+    assert.ok(actions.has(action), action);
+  }
+  const logs = nodes.map(({ process }) => `${process?.stdout}${process?.stderr}`).join();
+  const kept = JSON.stringify(records) + logs + login.stderr + readFileSync(join(folder, ".pawl", "login.json"), "utf8");
+  for (const secret of [CLIENT_SECRET, ...provider.issued]) assert.ok(!kept.includes(secret));
+}
+
+async function afterRestore({ nodes, folder, first, env, client }: Stage): Promise<void> {
+  const backup = join(folder, "backup.pawl");
+  assert.equal((await ran(["backup", backup, "--server", nodes[1]?.api ?? "", "--token-file", join(folder, "admin.token")])).code, 0);
+  await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
+  rmSync(first.dataDir, { recursive: true });
+  assert.equal((await ran(["restore", backup, "--config", first.configFile], 60_000)).code, 0);
+  first.start(env);
+  await first.ready();
+  assert.deepEqual((await client.users.get("anna")).grants, ["viewer@*"]);
+  await client.groups.unmap("ops");
+  assert.deepEqual((await client.users.get("anna")).grants, []);
+}
+
+test("company login in a cluster of three", async (t) => {
+  const staged = await stage(t);
+  const chromium = await findChromium();
+  await t.test("in Chromium", { skip: "missing" in chromium && `not tried: ${chromium.missing}` }, async (inner) => {
+    assert.ok("path" in chromium);
+    const browser = await launch(chromium.path);
+    inner.after(() => browser.close());
+    const page = await (await browser.newContext()).newPage();
+    const addresses: string[] = [];
+    page.context().on("request", (request) => addresses.push(request.url()));
+    await inner.test("the dashboard", () => inDashboard(staged, page));
+    await inner.test("pawl login", () => withBrowser(staged, page));
+    for (const token of staged.provider.issued) assert.ok(!addresses.join().includes(token));
+  });
+  await t.test("pawl login by a code, while the member that began it is killed", () => withCode(staged));
+  await t.test("a restored cluster has the mappings", () => afterRestore(staged));
+});

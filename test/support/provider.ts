@@ -1,0 +1,133 @@
+// A real OpenID Connect provider on loopback, with switches for its faults, and a scripted visitor for its pages.
+
+import assert from "node:assert/strict";
+import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
+import type { KeyObject } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import type { TestContext } from "node:test";
+import Provider from "oidc-provider";
+import type { Configuration } from "oidc-provider";
+
+export const CLIENT_SECRET = "client-secret-of-the-tests-0123456789";
+type Fields = Record<string, unknown>;
+
+export const newKey = (): KeyObject => generateKeyPairSync("rsa", { modulusLength: 2_048 }).privateKey;
+const firstKey = newKey();
+
+export class TestProvider {
+  issuer = "";
+  /** Who logs in next, and the claims of each subject. */
+  subject = "1";
+  readonly accounts = new Map<string, Fields>([["1", { preferred_username: "Anna", groups: ["ops"] }]]);
+  fault: "none" | "down" | "slow" | "failing" = "none";
+  /** Claims to put into ID tokens, and another key to sign them with. */
+  forged: { readonly claims?: Fields; readonly key?: KeyObject } | undefined;
+  /** Every token that was issued, how often somebody had to log in, and how many requests were left unanswered. */
+  readonly issued: string[] = [];
+  prompts = 0;
+  held = 0;
+  private returnUrl = "";
+  private key = firstKey;
+  private serve: (request: IncomingMessage, response: ServerResponse) => unknown = () => undefined;
+
+  async start(t: TestContext, dashboardUrl: string, tls?: { readonly key: string; readonly cert: string }): Promise<this> {
+    const server = tls === undefined ? createServer() : createTlsServer(tls);
+    server.on("request", (request: IncomingMessage, response: ServerResponse) => {
+      if (this.fault === "none") this.serve(request, response);
+      if (this.fault === "down") request.socket.destroy();
+      if (this.fault === "failing") response.writeHead(502).end();
+      if (this.fault === "slow") this.held++;
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    t.after(() => server.close().closeAllConnections());
+    // For a browser, localhost is another site than the nodes' 127.0.0.1.
+    this.issuer = `${tls === undefined ? "http://localhost" : "https://127.0.0.1"}:${(server.address() as AddressInfo).port}`;
+    this.returnUrl = `${dashboardUrl}/login/company`;
+    this.restart();
+    return this;
+  }
+
+  /** By default, ID tokens carry all claims. */
+  restart(changes: Configuration = {}, key = this.key): void {
+    this.key = key;
+    const provider = new Provider(this.issuer, { ...this.configuration(), ...changes });
+    provider.use(async (context, next) => {
+      if (context.path.startsWith("/interaction/")) return context.redirect(await this.logIn(provider, context.req, context.res));
+      await next();
+      const body = context.body as { id_token?: string; access_token?: string } | undefined;
+      if (body?.id_token === undefined) return;
+      body.id_token = this.forge(body.id_token);
+      this.issued.push(body.id_token, body.access_token ?? "");
+    });
+    this.serve = provider.callback();
+  }
+
+  private configuration(): Configuration {
+    const page = (context: { body: unknown }, form = "Done"): void => void (context.body = form);
+    return {
+      clients: [{
+        client_id: "pawl", client_secret: CLIENT_SECRET, redirect_uris: [this.returnUrl],
+        grant_types: ["authorization_code", "urn:ietf:params:oauth:grant-type:device_code"],
+      }],
+      jwks: { keys: [this.key.export({ format: "jwk" })] },
+      cookies: { keys: [randomUUID()] },
+      pkce: { required: () => true },
+      conformIdTokenClaims: false,
+      claims: { profile: ["preferred_username", "realm"], email: ["email"], groups: ["groups"] },
+      ttl: Object.fromEntries(["AccessToken", "DeviceCode", "Grant", "IdToken", "Interaction", "Session"].map((name) => [name, 600])),
+      features: {
+        devInteractions: { enabled: false },
+        deviceFlow: { enabled: true, userCodeInputSource: page, userCodeConfirmSource: page, successSource: (context) => page(context) },
+      },
+      renderError: (context, { error }) => page(context, error),
+      findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, ...this.accounts.get(sub) }) }),
+    };
+  }
+
+  private async logIn(provider: Provider, request: IncomingMessage, response: ServerResponse): Promise<string> {
+    this.prompts++;
+    const { params } = await provider.interactionDetails(request, response);
+    const grant = new provider.Grant({ accountId: this.subject, clientId: "pawl" });
+    grant.addOIDCScope(String(params["scope"]));
+    return provider.interactionResult(request, response, { login: { accountId: this.subject }, consent: { grantId: await grant.save() } });
+  }
+
+  private forge(token: string): string {
+    if (this.forged === undefined) return token;
+    const [header, content = ""] = token.split(".");
+    const claims = { ...(JSON.parse(Buffer.from(content, "base64url").toString()) as Fields), ...this.forged.claims };
+    const signed = `${header}.${Buffer.from(JSON.stringify(claims)).toString("base64url")}`;
+    return `${signed}.${sign("sha256", Buffer.from(signed), this.forged.key ?? this.key).toString("base64url")}`;
+  }
+}
+
+/** Follows the provider's redirects with a fresh cookie jar. */
+export class Visitor {
+  private readonly jar = new Map<string, string>();
+
+  /** Returns the query string with which the provider sends the browser back. */
+  async authorize(url: string): Promise<string> {
+    const back = await this.open(url);
+    assert.ok(back instanceof URL, `the provider showed a page: ${String(back)}`);
+    return back.search;
+  }
+
+  async enterCode(url: string, code: string): Promise<void> {
+    const xsrf = /name="xsrf" value="(\w+)"/.exec(String(await this.open(url)))?.[1] ?? "";
+    assert.equal(await this.open(url, new URLSearchParams({ xsrf, user_code: code, confirm: "yes" })), "Done");
+  }
+
+  private async open(url: string, body?: URLSearchParams): Promise<URL | string> {
+    const headers = { cookie: [...this.jar.values()].join("; ") };
+    const response = await fetch(url, { redirect: "manual", headers, ...(body && { method: "POST", body }) });
+    for (const cookie of response.headers.getSetCookie()) this.jar.set(cookie.split("=", 1).join(), cookie.split(";", 1).join());
+    const [text, location] = [await response.text(), response.headers.get("location")];
+    if (location === null) return text;
+    const next = new URL(location, url);
+    return next.origin === new URL(url).origin ? this.open(next.href) : next;
+  }
+}
