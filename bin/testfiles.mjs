@@ -21,7 +21,7 @@ const deep = [
   "released/", "bench/smoke.", "bench/peers.", "docs/commands.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
   "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
   "monitoring/promtool.", "python/cases.", "python/cluster.", "python/package.",
-  "docs/languages.", "python/outbox.",
+  "docs/languages.", "python/outbox.", "process/company.",
   // It waits until a processor is idle.
   "api/passwords.",
   ...[

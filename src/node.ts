@@ -267,6 +267,7 @@ async function openApi(
     listen: config.api,
     tls: material,
     dashboard: config.dashboard,
+    login: config.login,
     system,
     logger,
   });

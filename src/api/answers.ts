@@ -348,6 +348,7 @@ export const me = Type.Object({
   via: orNull(Type.String({ description: 'Like "login" or "token ci"; null for the admin' })),
   expires_at: orNull(instant),
   node_id: text, version: text, cluster: Type.Object({ id: text, name: text }),
+  company: Type.Optional(Type.Literal(true, { description: "Present if the caller logged in with a company account" })),
   inbox: Type.Optional(Type.Literal(true, { description: "Present if this node catches mail in an inbox" })),
 });
 

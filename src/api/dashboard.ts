@@ -5,6 +5,7 @@
 import { extname } from "node:path";
 import { gzipSync } from "node:zlib";
 import Type from "typebox";
+import { COMPANY_RETURN_PATH } from "../base/companylogin.ts";
 import { ownFilesIn, readOwn } from "../base/packed.ts";
 import { route } from "./registry.ts";
 import type { Result, Route } from "./registry.ts";
@@ -24,6 +25,7 @@ const types: Readonly<Record<string, string>> = {
 const pages = [
   "/", "/jobs", "/jobs/{job_id}", "/jobs/{job_id}/edit", "/new", "/executions", "/executions/{execution_id}", "/failures", "/queues",
   "/forecast", "/alerts", "/nodes", "/nodes/{node_id}", "/cluster", "/people", "/secrets", "/audit", "/settings", "/login",
+  COMPANY_RETURN_PATH,
 ];
 
 const folder = "dist/dashboard";

@@ -19,6 +19,7 @@ import type { BodyStream } from "./bodystream.ts";
 import { unsupported } from "./problem.ts";
 import { isSecretName } from "../worker/secrets/references.ts";
 import { isPrincipalName } from "./access/forms.ts";
+import { isGroupName } from "./company/forms.ts";
 import { isJobId, isMemberId, isNamespace, isQueueName } from "./schemas.ts";
 import { bodyValidator, validator } from "./validation.ts";
 import type { Validator } from "./validation.ts";
@@ -34,7 +35,7 @@ export type Method = "GET" | "POST" | "PUT" | "DELETE";
 /** What a path names; each is checked before use, and one that cannot exist is not found. */
 export type ParamName =
   | "job_id" | "execution_id" | "member_id" | "node_id" | "queue" | "secret" | "user" | "token" | "namespace" | "operation_id"
-  | "calendar" | "mail_id" | "apply_name" | "name";
+  | "calendar" | "mail_id" | "apply_name" | "name" | "group";
 
 /** One request, checked. */
 export type Call<Body, Query> = {
@@ -61,7 +62,7 @@ export type CallLink = {
 
 export type Result = {
   readonly status?: number;
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
   /** JSON unless it is a text or a stream, which need `contentType`. */
   readonly body: unknown;
   readonly contentType?: string;
@@ -303,6 +304,7 @@ const paramFits: Readonly<Record<ParamName, (value: string) => boolean>> = {
   operation_id: (value) => /^[1-9][0-9]{0,14}$/.test(value),
   calendar: isQueueName,
   apply_name: isQueueName,
+  group: isGroupName,
   mail_id: (value) => /^[1-9][0-9]{0,14}$/.test(value),
 };
 

@@ -10,6 +10,7 @@ import type { InjectOptions, LightMyRequestResponse } from "fastify";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { Server as TlsServer } from "node:tls";
+import type { CompanySettings } from "../base/companylogin.ts";
 import { BugError, PawlError } from "../base/errors.ts";
 import { cannotListen } from "../base/listening.ts";
 import { limits } from "../limits.ts";
@@ -69,6 +70,8 @@ export type ApiOptions = {
   readonly system: System;
   /** Whether the dashboard is served beside the API; not unless told. */
   readonly dashboard?: boolean | undefined;
+  /** Turns company login on. */
+  readonly login?: CompanySettings | undefined;
   /** A pino logger, or false for silence. */
   readonly logger: FastifyBaseLogger | false;
 };
@@ -92,7 +95,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   checkToken(token);
   const warn = (fields: object, message: string): void => app.log.warn(fields, message);
   const tokens = { tokens: options.tokens ?? alone(token), isRotating: options.tokens !== undefined };
-  const access = accessTo({ backend, system, hasTls: options.tls !== undefined, ...tokens, warn });
+  const access = accessTo({ backend, system, hasTls: options.tls !== undefined, ...tokens, warn, login: options.login });
   const { app, connections } = bareServer(options, access);
   const workers = backend.workers && new WorkerSockets(backend, backend.workers, system, access, connections);
   // Some clients offer h2c with every request. Without this, Node would hand all of those to the workers' WebSocket.

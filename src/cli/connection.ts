@@ -111,7 +111,7 @@ export function whoseToken(error: unknown, { token, tokenFrom }: Token): unknown
   if (error instanceof PawlError && error.code === "unavailable") {
     return new PawlError(error.code, withAdvice(error.message), { cause: error, outcome: error.outcome });
   }
-  if (!(error instanceof PawlError) || error.code !== "unauthorized" || !error.message.includes("token")) return error;
+  if (!(error instanceof PawlError) || error.code !== "unauthorized" || token === "" || !error.message.includes("token")) return error;
   const { tokenMinChars: least } = limits;
   const short = token.length < least ? `, and has ${token.length} characters where a token has ${least} at least` : "";
   return new PawlError(error.code, `${error.message}; it is the one of ${tokenFrom}${short}`, { cause: error });

@@ -24,6 +24,7 @@ const groups: readonly Group[] = [
   { names: ["top", "forecast"], load: async () => (await import("./commands/insight.ts")).addInsight },
   { names: ["login", "logout", "password", "whoami"], load: async () => (await import("./commands/login.ts")).addLogin },
   { names: ["user"], load: async () => (await import("./commands/user.ts")).addUser },
+  { names: ["access"], load: async () => (await import("./commands/access.ts")).addAccess },
   { names: ["token"], load: async () => (await import("./commands/token.ts")).addToken },
   { names: ["audit"], load: async () => (await import("./commands/audit.ts")).addAudit },
   { names: ["queue"], load: async () => (await import("./commands/queue.ts")).addQueue },

@@ -20,7 +20,7 @@ export const commandSections: Readonly<Record<string, Sections>> = {
     "Common commands:": "dev job apply alert dashboard schedule inbox",
     "Run and queue commands:": "execution dead-letter queue operation calendar secret top forecast",
     "Cluster commands:": "start install uninstall cluster node worker health",
-    "Access commands:": "login logout whoami password user token namespace audit",
+    "Access commands:": "login logout whoami password user access token namespace audit",
     "Backup commands:": "backup restore recover resync",
   },
   "job": { "Common commands:": "add ls get logs history why trigger skip update pause resume rm import" },

@@ -5,6 +5,7 @@ export type { ErrorCode, Outcome } from "../base/errors.ts";
 export type {
   AccessToken, AuditFilter, AuditRecord, LoggedIn, MadeToken, Me, NewAccessToken, User, UserCode,
 } from "./access.ts";
+export type { CompanyBegun, CompanyFinished, MappedGroup } from "./company.ts";
 export { alertForms } from "./alertforms.ts";
 export type { AlertForm } from "./alertforms.ts";
 export type { AppliedName, ApplyCommit, ApplyItem, ApplyStepItem, FieldChange, PlannedItem, PlanResult } from "./apply.ts";

@@ -11,6 +11,7 @@ import { PawlError, messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { formatAddress, isLoopback, isUnspecified } from "../base/address.ts";
 import type { Address } from "../base/address.ts";
+import type { CompanySettings } from "../base/companylogin.ts";
 import { usableMemoryBytes } from "../base/machine.ts";
 import { parseMailAddress } from "../base/mailaddress.ts";
 import type { MailAddress } from "../base/mailaddress.ts";
@@ -22,6 +23,7 @@ import { dashboardUrlIn, memberUrl } from "./alerts.ts";
 import { readAuthorities } from "./authorities.ts";
 import { checkIdentity, hasJoined } from "./identity.ts";
 import { isName, keys, nameExpected } from "./keys.ts";
+import { loginOf } from "./login.ts";
 import { parseMailServer } from "./mailserver.ts";
 import type { MailServer } from "./mailserver.ts";
 import type { KeySpec, LogLevel } from "./keys.ts";
@@ -90,6 +92,8 @@ export type Config = {
   readonly inbox?: { readonly folder: string; readonly from: MailAddress } | undefined;
   /** What the messages of alerts contain. `timeZone` is undefined for the machine's. */
   readonly alerts: { readonly includesOutput: boolean; readonly dashboardUrl: string | undefined; readonly timeZone: string | undefined };
+  /** Undefined where company login is off. */
+  readonly login?: CompanySettings | undefined;
   /** How long ended executions and ended jobs are kept; that of the leader counts. */
   readonly history: { readonly retentionDays: number };
   /** How much of the log is kept behind a checkpoint, in MiB, and how many jobs there is room for. */
@@ -198,6 +202,7 @@ export function loadConfig(given: ConfigSources): Config {
     shell: shellOf(sources),
     ...containerOf(sources),
     ...emailOf(sources),
+    ...loginOf(sources, pathOf),
     alerts: alertsOf(sources, dashboard ? memberUrl(own?.fields.api ?? formatAddress(api.value), tls !== undefined) : undefined),
     history: { retentionDays: settingOf<number>(sources, keys.retentionDays)?.value ?? limits.historyRetentionDefaultDays },
     storage: {

@@ -7,6 +7,7 @@ import { parseMailAddress } from "../base/mailaddress.ts";
 import { limits } from "../limits.ts";
 import { isCidr, parseAddress } from "./address.ts";
 import { dashboardUrlIn, isTimeZone } from "./alerts.ts";
+import { isIssuer, isLoginOrigin, isProxyUrl, sessionMsIn } from "./loginvalues.ts";
 import { parseMailServer } from "./mailserver.ts";
 
 export type KeyKind = "text" | "integer" | "boolean" | "list" | "members" | "plugins";
@@ -147,6 +148,40 @@ export const keys = {
     "alerts.timezone", "text", "an IANA time zone", "Europe/Berlin", "time zone of the times in alerts; the machine's when absent",
     (value) => isTimeZone(String(value)),
   ),
+  loginIssuer: key(
+    "login.issuer", "text", "an https URL, without /.well-known/...", "https://login.example.com",
+    "issuer of your OpenID Connect provider; turns company login on", (value) => isIssuer(String(value)),
+  ),
+  loginClientId: key("login.client_id", "text", "a text", "pawl", "Pawl's client id at the provider", filled),
+  loginClientSecret: {
+    ...key("login.client_secret", "text", "a text", "secret", "the client's secret, if it has one; best set in the environment", filled),
+    isSecret: true,
+  },
+  loginDashboardUrl: key(
+    "login.dashboard_url", "text", "an https URL without a path", "https://pawl.example.com",
+    "address of the dashboard that the provider knows; `alerts.dashboard_url` when absent", (value) => isLoginOrigin(String(value)),
+  ),
+  loginSessionMax: key(
+    "login.session_max", "text", "minutes or hours, from 1m to 12h", "1h", "how long a company login lasts",
+    (value) => sessionMsIn(String(value)) !== undefined,
+  ),
+  loginGroupsClaim: key("login.groups_claim", "text", "a claim", "groups", "claim that lists a person's groups; a.b if nested", filled),
+  loginNameClaim: key(
+    "login.name_claim", "text", "a claim", "email", "claim that names a new user; `preferred_username`, then `email`, when absent", filled,
+  ),
+  loginScopes: key(
+    "login.scopes", "list", "scopes other than offline_access", "profile,email,groups",
+    "scopes besides `openid`; when absent `profile`, `email`, and `groups` if the provider offers it",
+    (value) => typeof value === "string" && /^[!-~]+$/.test(value) && value !== "offline_access",
+  ),
+  loginProxy: {
+    ...key(
+      "login.proxy", "text", "an http(s) URL", "http://proxy.example.com:3128", "proxy for requests to the provider",
+      (value) => isProxyUrl(String(value)),
+    ),
+    isSecret: true,
+  },
+  loginCaFile: key("login.ca_file", "text", "a path", "./company-ca.pem", "private CA of the provider or the proxy", filled),
   retentionDays: key(
     "history.retention_days", "integer", `an integer from 1 to ${limits.historyRetentionMaxDays}`, "30",
     "days that ended executions, and jobs that have ended, are kept", between(1, limits.historyRetentionMaxDays),

@@ -1,6 +1,7 @@
 // Owns: the answers of the API as the pages see them: the types of the route table itself, so that a changed answer breaks the build.
 
 import type { Static } from "typebox";
+import type * as company from "../api/company/forms.ts";
 import type * as forms from "../api/access/forms.ts";
 import type * as answers from "../api/answers.ts";
 
@@ -32,6 +33,7 @@ export type Secret = Static<typeof answers.secrets>[number];
 /** With its next holidays. */
 export type ListedCalendar = Static<typeof answers.calendars>[number];
 export type Namespace = Static<typeof answers.namespaces>[number];
+export type MappedGroup = Static<typeof company.groups>[number];
 export type User = Static<typeof forms.users>[number];
 export type AccessToken = Static<typeof forms.tokens>[number];
 /** What somebody changed. */
@@ -69,5 +71,7 @@ export type Me = {
   readonly version: string;
   /** Present if the node catches mail in an inbox. */
   readonly inbox?: true;
+  /** Present after a company login. */
+  readonly company?: true;
   readonly expires_at: string | null;
 };

@@ -121,6 +121,9 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "manage_begin" || change.kind === "manage_step") needs.push({ version: 3, field: "apply" });
   if (change.kind === "set") needs.push({ version: 2, field: change.what });
   if (change.kind === "principal" || change.kind === "secret") needs.push({ version: 2, field: "name", value: change.name });
+  if (change.kind === "principal" && (change.value?.kind === "group" || change.value?.company !== undefined)) {
+    needs.push({ version: 3, field: "company login" });
+  }
   if (change.kind === "operate" || change.kind === "end_operation") needs.push({ version: 2, field: "operations" });
   if (change.kind === "backfill") needs.push({ version: 2, field: "backfill" });
   if (change.kind === "calendar") needs.push({ version: 2, field: "calendar", value: change.name });

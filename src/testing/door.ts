@@ -66,8 +66,8 @@ function bodyOf({ body: schema, revised, isList }: Route, text: string | Uint8Ar
   return checked(schema, sent, () => (revised === undefined ? validator(schema, true) : bodyValidator(schema, revised)));
 }
 
-function answered(status: number, body: unknown, headers: Readonly<Record<string, string>> = {}): TransportResponse {
-  return { status, header: (name) => headers[name], body: bytesOf(body) };
+function answered(status: number, body: unknown, headers: Readonly<Record<string, string | string[]>> = {}): TransportResponse {
+  return { status, header: (name) => [headers[name]].flat()[0], body: bytesOf(body) };
 }
 
 async function* bytesOf(body: unknown): AsyncGenerator<Uint8Array> {

@@ -1,6 +1,7 @@
 // Owns: all mutants, room by room.
 
 import { access } from "./access.ts";
+import { company } from "./company.ts";
 import { bulk } from "./bulk.ts";
 import { calendars } from "./calendars.ts";
 import { chains } from "./chains.ts";
@@ -50,6 +51,7 @@ export const mutants: readonly Mutant[] = [
   ...followers,
   ...chains,
   ...access,
+  ...company,
   ...operating,
   ...managing,
   ...progress,

@@ -25,7 +25,7 @@ export const timelines: readonly string[] = [
   ...Array.from({ length: 16 }, (_, i) => `H16.${i + 1}`),
   ...lettered("H17", "g"),
   ...lettered("H18", "h"),
-  ...lettered("H19", "e"),
+  ...lettered("H19", "f"),
   ...lettered("H20", "d"),
   ...lettered("H21", "b"),
   ...lettered("H22", "d"),

@@ -53,6 +53,12 @@ viewer     list       GET    /api/v1/activity
 viewer     list       GET    /api/v1/forecast
 public     any        POST   /api/v1/auth/login                      {"name":"nobody","password":"wrong"}
 public     any        POST   /api/v1/auth/logout
+public     any        GET    /api/v1/auth/company
+public     any        POST   /api/v1/auth/company/begin              {"flow":"device"}
+public     any        POST   /api/v1/auth/company/finish             {"pending":"x"}
+admin      any        GET    /api/v1/groups
+admin      any        PUT    /api/v1/groups/nobody                   {"grants":["no grant"]}
+admin      any        DELETE /api/v1/groups/nobody
 own        any        POST   /api/v1/auth/password                   {"password":"x","new_password":"y"}
 own        any        GET    /api/v1/auth/me
 own        any        POST   /api/v1/auth/codes

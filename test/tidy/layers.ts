@@ -93,6 +93,7 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   yaml: ["cli"],
   "js-yaml": ["cli"],
   nodemailer: ["worker"],
+  "openid-client": ["api"],
   "@zxcvbn-ts/core": ["api"],
   "@zxcvbn-ts/language-common": ["api"],
 };

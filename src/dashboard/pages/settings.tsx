@@ -66,7 +66,7 @@ export function Settings() {
               Sign out
             </button>
           </div>
-          {session?.via === "login" ? <NewPassword /> : null}
+          {session?.via === "login" && session.company !== true ? <NewPassword /> : null}
         </Section>
       </div>
     </>
