@@ -151,7 +151,8 @@ function refusalOf(error: unknown): PawlError {
   const away = awayIn(error);
   if (away instanceof ProviderAway) return new PawlError("unavailable", `this node can't use your company's provider: ${away.message}`);
   const word = (field: string): string | undefined => {
-    return causesOf(error).map((cause) => cause[field]).find((value): value is string => /^\w{1,48}$/.test(String(value ?? "")));
+    const values = causesOf(error).map((cause) => cause[field]);
+    return values.filter((value) => typeof value === "string").find((value) => /^\w{1,48}$/.test(value));
   };
   const code = error instanceof oidc.WWWAuthenticateChallengeError ? error.cause[0]?.parameters.error ?? "invalid_client" : word("error");
   if (code !== undefined) {

@@ -12,6 +12,11 @@ import * as forms from "./forms.ts";
 
 export type CompanyLogin = { readonly routes: readonly Route[]; metrics(): string };
 
+export function companyMetrics(counts: Readonly<Record<string, number>>): string {
+  const about = "Company logins at this node, by outcome: ok, refused, no_access or provider_error.";
+  return new Exposition().labelled("pawl_company_logins_total", "counter", about, "outcome", Object.entries(counts)).text;
+}
+
 export function companyLogin(settings: CompanySettings | undefined, parts: CompanyParts): CompanyLogin {
   const counts: Record<CompanyOutcome, number> = { ok: 0, refused: 0, no_access: 0, provider_error: 0 };
   let loaded: Promise<Flows> | undefined;
@@ -21,9 +26,8 @@ export function companyLogin(settings: CompanySettings | undefined, parts: Compa
   };
   const path = `${PREFIX}/auth/company`;
   const open = { permission: "public", reach: "any", change: false, query: noQuery } as const;
-  const about = "Company logins at this node, by outcome.";
   return {
-    metrics: () => new Exposition().labelled("pawl_company_logins_total", "counter", about, "outcome", Object.entries(counts)).text,
+    metrics: () => companyMetrics(counts),
     routes: [
       route({
         ...open, method: "GET", path, answers: { 200: forms.offer }, summary: "Whether this node offers company login",
