@@ -25,7 +25,7 @@ function codeOf(run: () => unknown): string {
 }
 
 /** A browser has no token yet when it asks these: signin.test.ts. */
-const signIn = ["/api/v1/auth/login", "/api/v1/auth/logout"];
+const signIn = ["/api/v1/auth/login", "/api/v1/auth/logout", ...["", "/begin", "/finish"].map((step) => `/api/v1/auth/company${step}`)];
 
 test("every route but health and sign-in needs the token, and so does what is no route (T1)", async () => {
   const { api, backend } = await face();

@@ -63,6 +63,7 @@ class Stage {
     ]);
     this.places = new Map([
       ["https://example.com", targetUrl],
+      ...["https://login", "https://pawl", "http://proxy"].map((start): [string, string] => [`${start}.example.com`, "http://127.0.0.1"]),
       ["http://127.0.0.1:7500", `https://${own[1]?.[1].api}`],
       ["0.0.0.0", "127.0.0.1"],
       ["--host 10.0.0.4", "--host 127.0.0.1"],

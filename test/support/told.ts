@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Refusals } from "../../src/api/access/refusals.ts";
+import { companyMetrics } from "../../src/api/company/routes.ts";
 import { Histogram } from "../../src/base/histogram.ts";
 import { coreMetrics } from "../../src/cluster/figures/metrics.ts";
 import { FaceMetrics } from "../../src/threads/facemetrics.ts";
@@ -22,7 +23,8 @@ export async function toldMetrics(): Promise<string> {
       warnings: () => [["admin_token", 0]],
     });
     const refusals = new Refusals(realSystem, () => undefined);
-    return coreMetrics(core) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + refusals.text();
+    const access = refusals.text() + companyMetrics({ ok: 0 });
+    return coreMetrics(core) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + access;
   } finally {
     rmSync(dataDir, { recursive: true });
   }
