@@ -474,6 +474,60 @@ class AuthRoutes:
         call = Call("POST", "/api/v1/auth/codes", body=fields_body({}, {"valid_minutes": valid_minutes}))
         return self._caller.json(call)
 
+    def company(self) -> types.AuthCompanyResponse:
+        """GET /api/v1/auth/company
+
+        Whether this node offers company login
+        """
+        call = Call("GET", "/api/v1/auth/company")
+        return self._caller.json(call)
+
+    def company_begin(self, *, flow: Literal["dashboard", "browser", "device"], back: Optional[str] = None, silent: Optional[bool] = None,
+            port: Optional[int] = None) -> types.AuthCompanyBeginResponse:
+        """POST /api/v1/auth/company/begin
+
+        Begins a company login, and returns the provider's page to open
+        """
+        call = Call("POST", "/api/v1/auth/company/begin", body=fields_body({"flow": flow}, {"back": back, "silent": silent, "port": port}))
+        return self._caller.json(call)
+
+    def company_finish(self, *, pending: Optional[str] = None, answer: Optional[str] = None) -> types.AuthCompanyFinishResponse:
+        """POST /api/v1/auth/company/finish
+
+        Finishes a company login, at any member. The dashboard gets a cookie, the command line a token
+        """
+        call = Call("POST", "/api/v1/auth/company/finish", body=fields_body({}, {"pending": pending, "answer": answer}))
+        return self._caller.json(call)
+
+
+class GroupsRoutes:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> builtins.list[types.GroupsListResponseItem]:
+        """GET /api/v1/groups
+
+        Lists the groups of the company login that have grants
+        """
+        call = Call("GET", "/api/v1/groups", query={"consistency": consistency})
+        return self._caller.json(call)
+
+    def set(self, group: str, *, grants: builtins.list[str], idempotency_key: Optional[str] = None) -> types.GroupsListResponseItem:
+        """PUT /api/v1/groups/{group}
+
+        Sets the grants of a group of the company login, replacing the ones it had
+        """
+        call = Call("PUT", f"/api/v1/groups/{segment(group)}", body=fields_body({"grants": grants}, {}), key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+    def remove(self, group: str, *, idempotency_key: Optional[str] = None) -> types.GroupsRemoveResponse:
+        """DELETE /api/v1/groups/{group}
+
+        Removes a group's grants, also from members who are logged in
+        """
+        call = Call("DELETE", f"/api/v1/groups/{segment(group)}", key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
 
 class UsersRoutes:
     def __init__(self, caller: Caller) -> None:
@@ -515,7 +569,7 @@ class UsersRoutes:
                 key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def remove(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersRemoveResponse:
+    def remove(self, user: str, *, idempotency_key: Optional[str] = None) -> types.GroupsRemoveResponse:
         """DELETE /api/v1/users/{user}
 
         Takes a user away, with his tokens; nothing by him gets in any more
@@ -562,7 +616,7 @@ class TokensRoutes:
                 "own": own}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def remove(self, token: str, *, idempotency_key: Optional[str] = None) -> types.UsersRemoveResponse:
+    def remove(self, token: str, *, idempotency_key: Optional[str] = None) -> types.GroupsRemoveResponse:
         """DELETE /api/v1/tokens/{token}
 
         Ends a token; one's own also by its name without the user's
@@ -973,6 +1027,7 @@ class Routes:
         self.inbox = InboxRoutes(caller)
         self.schedules = SchedulesRoutes(caller)
         self.auth = AuthRoutes(caller)
+        self.groups = GroupsRoutes(caller)
         self.users = UsersRoutes(caller)
         self.tokens = TokensRoutes(caller)
         self.audit = AuditRoutes(caller)

@@ -1523,6 +1523,7 @@ class _AuthMeResponseRequired(TypedDict):
 
 
 class _AuthMeResponseOptional(TypedDict, total=False):
+    company: Literal[True]
     inbox: Literal[True]
 
 
@@ -1535,7 +1536,61 @@ class AuthCreateCodeResponse(TypedDict):
     expires_at: str
 
 
-class UsersListResponseItem(TypedDict):
+class _AuthCompanyResponseRequired(TypedDict):
+    enabled: bool
+
+
+class _AuthCompanyResponseOptional(TypedDict, total=False):
+    dashboard_url: str
+
+
+class AuthCompanyResponse(_AuthCompanyResponseRequired, _AuthCompanyResponseOptional):
+    pass
+
+
+class _AuthCompanyBeginResponseRequired(TypedDict):
+    url: str
+    expires_at: str
+
+
+class _AuthCompanyBeginResponseOptional(TypedDict, total=False):
+    pending: str
+    user_code: str
+    interval_seconds: int
+
+
+class AuthCompanyBeginResponse(_AuthCompanyBeginResponseRequired, _AuthCompanyBeginResponseOptional):
+    pass
+
+
+class _AuthCompanyFinishResponseRequired(TypedDict):
+    name: str
+    expires_at: str
+
+
+class _AuthCompanyFinishResponseOptional(TypedDict, total=False):
+    token: str
+    back: str
+
+
+class AuthCompanyFinishResponse(_AuthCompanyFinishResponseRequired, _AuthCompanyFinishResponseOptional):
+    pass
+
+
+class GroupsListResponseItem(TypedDict):
+    group: str
+    grants: list[str]
+    made_at: str
+    made_by: str
+    users: int
+
+
+class GroupsRemoveResponse(TypedDict):
+    status: Literal["deleted"]
+    name: str
+
+
+class _UsersListResponseItemRequired(TypedDict):
     name: str
     grants: list[str]
     rate: Optional[int]
@@ -1545,15 +1600,18 @@ class UsersListResponseItem(TypedDict):
     code_expires_at: Optional[str]
 
 
+class _UsersListResponseItemOptional(TypedDict, total=False):
+    company: Literal[True]
+
+
+class UsersListResponseItem(_UsersListResponseItemRequired, _UsersListResponseItemOptional):
+    pass
+
+
 class UsersCreateResponse(TypedDict):
     name: str
     code: Optional[str]
     expires_at: str
-
-
-class UsersRemoveResponse(TypedDict):
-    status: Literal["deleted"]
-    name: str
 
 
 class TokensListResponseItem(TypedDict):
