@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -106,6 +107,26 @@ class OutboxTest(unittest.TestCase):
             self.assertEqual(self.left(), [("waits", None), ("follows", None)])
         client.request("PUT", "/api/v1/namespaces/small", {"jobs_max": 3})
         self.assertEqual(self.sender.send(), (2, 0))
+
+    def test_a_cancellation_waits_while_the_token_file_is_being_replaced(self):
+        outbox.cancel(self.cursor, "any")
+        self.database.commit()
+        with tempfile.NamedTemporaryFile(buffering=0) as file:
+            file.write(b"x" * 20)
+            with pawl.Client(token_file=file.name) as expired:
+                file.truncate(0)
+                self.assertRaises(pawl.PawlError, outbox.Sender(self.connect, expired).send)
+        self.assertEqual(self.left(), [("any", None)])
+
+    def test_rows_can_be_dicts_but_a_cursor_must_block(self):
+        self.assertRaisesRegex(TypeError, "async", outbox.add, mock.AsyncMock(), pawl.job("noop"))
+        self.add("as-dict", at=LATER)
+        self.database.commit()
+        connection = self.connect()
+        self.addCleanup(connection.close)
+        if isinstance(connection, sqlite3.Connection):
+            connection.row_factory = lambda cursor, row: dict(sqlite3.Row(cursor, row))
+        self.assertEqual((outbox.Sender(lambda: connection, client).send(), self.left()), ((1, 0), []))
 
     def test_a_sender_outlasts_its_database_being_away(self):
         self.add("patient", at=LATER)

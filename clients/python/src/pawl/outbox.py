@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import inspect
 import itertools
 import json
 import logging
@@ -31,7 +32,7 @@ __all__ = ["Round", "Sender", "add", "cancel"]
 
 ROUND_ROWS_MAX = 500
 # These refusals say nothing against the row itself, so it stays first in line.
-_TEMPORARY = TRANSIENT | {"capacity", "disk_full", "upgrade_pending", "unauthorized", "internal", "io"}
+_TEMPORARY = TRANSIENT | {"capacity", "disk_full", "upgrade_pending", "unauthorized", "config", "internal", "io"}
 _log = logging.getLogger("pawl.outbox")
 
 
@@ -65,7 +66,7 @@ _Verdicts = dict[int, "PawlError | None"]
 
 
 class Sender:
-    """Sends the outbox's rows in order. `connect` returns a new DB-API connection that isn't in autocommit mode."""
+    """Sends the outbox's rows in order. `connect` returns a new DB-API connection, which the sender then owns."""
 
     def __init__(self, connect: Callable[[], Any], client: Client | None = None) -> None:
         self._connect = connect
@@ -100,7 +101,9 @@ class Sender:
     def send(self) -> Round:
         """Sends up to 500 rows. If it raises, the rows that Pawl hasn't confirmed stay for the next call."""
         try:
-            self._connection = self._connection or self._connect()
+            if self._connection is None:
+                self._connection = self._connect()
+                _turn_off_autocommit(self._connection)
             cursor = self._connection.cursor()
             release = _wait_for_turn(cursor)
             rows = _next_rows(cursor)
@@ -157,30 +160,53 @@ class Sender:
 
 
 def _execute(cursor: Any, statement: str, *values: object) -> None:
-    cursor.execute(statement if isinstance(cursor, sqlite3.Cursor) else statement.replace("?", "%s"), values)
+    result = cursor.execute(statement if isinstance(cursor, sqlite3.Cursor) else statement.replace("?", "%s"), values)
+    # Nobody would await it, so the transaction would commit without the row.
+    if inspect.isawaitable(result):
+        if inspect.iscoroutine(result):
+            result.close()
+        raise TypeError("the outbox needs a blocking cursor; with an async driver, write the INSERT yourself")
+
+
+def _fetch(cursor: Any, query: str) -> list[tuple[Any, ...]]:
+    cursor.execute(query)
+    return [tuple(row.values() if isinstance(row, Mapping) else row) for row in cursor.fetchall()]
+
+
+def _is_sqlite(cursor: Any) -> bool:
+    # Django wraps the driver's cursor.
+    return isinstance(getattr(cursor, "cursor", cursor), sqlite3.Cursor)
+
+
+def _turn_off_autocommit(connection: Any) -> None:
+    """PostgreSQL's lock lasts as long as its transaction, so with autocommit it would keep nobody out."""
+    # Asking for a cursor also makes Django connect.
+    if not _is_sqlite(connection.cursor()) and getattr(connection, "autocommit", None) is True:
+        if hasattr(connection, "set_autocommit"):
+            connection.set_autocommit(False)
+        else:
+            connection.autocommit = False
 
 
 def _wait_for_turn(cursor: Any) -> str | None:
     """Keeps other senders out until the commit. Returns a statement that must follow the commit, if this database needs one."""
-    if isinstance(cursor, sqlite3.Cursor):
+    if _is_sqlite(cursor):
         return None
     cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
-    cursor.execute("SELECT version()")
-    if cursor.fetchone()[0].startswith("PostgreSQL"):
+    if _fetch(cursor, "SELECT version()")[0][0].startswith("PostgreSQL"):
         cursor.execute("SELECT pg_advisory_xact_lock('pawl_outbox'::regclass::oid::bigint)")
         return None
     # Row locks won't do: MySQL would make the sender wait for every transaction that has inserted a row.
     name = "CONCAT('pawl_outbox.', MD5(DATABASE()))"
-    cursor.execute(f"SELECT GET_LOCK({name}, 60)")
-    if cursor.fetchone()[0] != 1:
+    if _fetch(cursor, f"SELECT GET_LOCK({name}, 60)")[0][0] != 1:
         raise TimeoutError("another sender has held the outbox for a minute")
     return f"DO RELEASE_LOCK({name})"
 
 
 def _next_rows(cursor: Any) -> list[_Row]:
-    cursor.execute(f"SELECT id, job_id, job FROM pawl_outbox WHERE error IS NULL ORDER BY id LIMIT {ROUND_ROWS_MAX}")
+    query = f"SELECT id, job_id, job FROM pawl_outbox WHERE error IS NULL ORDER BY id LIMIT {ROUND_ROWS_MAX}"
     rows: dict[str, _Row] = {}
-    for row in map(_Row._make, cursor.fetchall()):
+    for row in map(_Row._make, _fetch(cursor, query)):
         if row.job_id in rows:
             break
         rows[row.job_id] = row
