@@ -1,9 +1,11 @@
 """The worker against scripted servers: what a real cluster does only by chance, or only after a long time."""
 
+import asyncio
 import json
 import logging
 import os
 import signal
+import sys
 import threading
 import unittest
 from queue import Empty, SimpleQueue
@@ -66,6 +68,41 @@ class WorkerTest(unittest.TestCase):
         )
         self.outcomes(2)
         self.assertEqual((started, losses), ([9, 10], []))
+
+    def test_an_attempt_is_handed_back_once_its_answer_is_no_longer_valid(self):
+        async def on_loop(_):
+            pass
+
+        for handler in lambda _: None, on_loop:
+            self.start(handler, {"attempts": [attempt(1)], "valid_for_ms": 0}, {"attempts": [attempt(2)], "valid_for_ms": 600_000})
+            self.assertEqual(self.outcomes(2), {"1": "declined", "2": None})
+            self.worker.stop()
+            self.thread.join(60)
+
+    def test_an_attempt_waits_for_a_thread_only_while_its_answer_is_valid(self):
+        answers = {"attempts": [attempt(1)]}, {"attempts": [attempt(2)], "valid_for_ms": 100}
+        self.start(lambda each: each.sleep(600), *answers, concurrency=1, prefetch=1, grace=0)
+        self.assertEqual(self.outcomes(1), {"2": "declined"})
+
+    def test_an_async_handler_can_neither_end_the_worker_nor_keep_it_running(self):
+        started, release = threading.Event(), threading.Event()
+        self.addCleanup(release.set)
+
+        async def exits():
+            sys.exit(3)
+
+        async def handler(each):
+            if each.fencing_token == 1:
+                await asyncio.gather(exits())
+            started.set()
+            release.wait()
+
+        with mock.patch("pawl._session.FAREWELL_SECONDS", 0.1), mock.patch("pawl._runner.LOOP_CLOSE_SECONDS", 0):
+            self.start(handler, {"attempts": [attempt(1), attempt(2)]}, concurrency=1, prefetch=1, grace=0)
+            until(lambda: started.is_set() and self.results)
+            self.worker.stop()
+            until(lambda: not self.thread.is_alive())
+        self.assertEqual([result["error"] for result in self.results.values()], ["SystemExit: 3"])
 
     def test_a_refused_result_holds_up_no_other(self):
         self.start(

@@ -30,6 +30,9 @@ class GiveUp(Exception):
 class Retry(Exception):
     """Raise it to fail the attempt. If the job has attempts left, the next comes no sooner than `after` (seconds or a timedelta)."""
 
+    # For a subclass that doesn't call __init__.
+    _after_ms = 0
+
     def __init__(self, message: str, *, after: float | timedelta = 0) -> None:
         super().__init__(message)
         self.after = after.total_seconds() if isinstance(after, timedelta) else after
@@ -48,7 +51,7 @@ class Report(NamedTuple):
 class Attempt:
     """One attempt of a run. You can call its methods from any thread; only `sleep` blocks."""
 
-    def __init__(self, sent: dict[str, Any]) -> None:
+    def __init__(self, sent: dict[str, Any], start_by: float = float("inf")) -> None:
         self.job_type: str = sent["type"]
         self.job_id: str = sent["job_id"]
         #: The same for all attempts of a run, so you can use it as an idempotency key.
@@ -67,6 +70,7 @@ class Attempt:
         self._token: str = sent["token"]
         self._scheduled_at: str = sent["scheduled_at"]
         self._heartbeat_seconds: float = sent.get("heartbeat_timeout_ms", float("inf")) / 1000
+        self._start_by = start_by
         self._started_at: float | None = None
         self._reason: StopReason | None = None
         self._stopped = threading.Event()
@@ -117,6 +121,10 @@ class Attempt:
     def warn(self, message: str) -> None:
         """Marks the run with a warning if it succeeds."""
         self._warning = " ".join(message.split())[:ERROR_MAX_CHARS]
+
+    def _may_start(self) -> bool:
+        """After `_start_by`, another worker may have it. Ask just before the handler is called: the process can freeze at any time."""
+        return not self.cancelled and time.monotonic() < self._start_by
 
     def _stop(self, reason: StopReason) -> None:
         self._reason = reason

@@ -48,9 +48,9 @@ class Ledger:
         with self._changed:
             return [*self._waiting, *(token for token, attempt in self._running.items() if not attempt.cancelled)]
 
-    def take(self, attempts: list[dict[str, Any]], newest: int) -> None:
+    def take(self, attempts: list[dict[str, Any]], newest: int, start_by: float) -> None:
         with self._changed:
-            for attempt in map(Attempt, attempts):
+            for attempt in (Attempt(sent, start_by) for sent in attempts):
                 if attempt.fencing_token <= self.newest:
                     continue
                 if self.is_leaving:
@@ -78,11 +78,11 @@ class Ledger:
                 self._stop(token, "stopping")
 
     def tick(self) -> None:
-        """Queues progress reports, and enforces timeouts even while the cluster can't be reached."""
+        """Queues progress reports, hands back what has waited too long, and enforces timeouts even without the cluster."""
         now = time.monotonic()
         with self._changed:
             for token, attempt in [*self._running.items(), *self._waiting.items()]:
-                if now >= attempt.deadline:
+                if now >= attempt.deadline or (token in self._waiting and not attempt._may_start()):
                     self._stop(token, "timeout")
                 elif token not in self._reporting and (report := attempt._progress(now)) is not None:
                     self._reporting.add(token)

@@ -7,7 +7,8 @@ import inspect
 import logging
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from queue import SimpleQueue
 from typing import Any
 
@@ -15,11 +16,42 @@ from ._attempt import Attempt, Cancelled, GiveUp, Report, Retry
 
 Handler = Callable[[Attempt], Any]
 
+# How long the tasks that handlers left behind get to end.
+LOOP_CLOSE_SECONDS = 1.0
+
 log = logging.getLogger("pawl")
 
 
 def is_async(handler: Handler) -> bool:
     return inspect.iscoroutinefunction(handler) or inspect.iscoroutinefunction(type(handler).__call__)
+
+
+@contextmanager
+def own_loop() -> Iterator[asyncio.AbstractEventLoop]:
+    """An event loop in a daemon thread, so that a handler that blocks it or ignores its cancellation can't keep the worker running."""
+    loop = asyncio.new_event_loop()
+    over = loop.create_future()
+
+    def work() -> None:
+        asyncio.set_event_loop(loop)
+        while not over.done():
+            # A task that calls sys.exit() stops the loop. The handler that awaits it gets the exception too, and fails.
+            with suppress(SystemExit, KeyboardInterrupt):
+                loop.run_until_complete(over)
+        tasks = asyncio.all_tasks(loop)
+        for task in tasks:
+            task.cancel()
+        loop.run_until_complete(asyncio.gather(*tasks, return_exceptions=True))
+        loop.run_until_complete(loop.shutdown_asyncgens())
+        loop.close()
+
+    thread = threading.Thread(target=work, name="pawl-loop", daemon=True)
+    thread.start()
+    try:
+        yield loop
+    finally:
+        loop.call_soon_threadsafe(over.set_result, None)
+        thread.join(LOOP_CLOSE_SECONDS)
 
 
 class Runner:
@@ -29,8 +61,7 @@ class Runner:
         self._handlers = handlers
         self._async_types = {job_type for job_type, handler in handlers.items() if is_async(handler)}
         self._loop = loop
-        # A runner with a loop is created on that loop's thread.
-        self._loop_thread = threading.get_ident()
+        self._loop_thread: int | None = None
         self._ended = ended
         self._queue: SimpleQueue[Attempt | None] = SimpleQueue()
         self._threads = 0
@@ -60,7 +91,7 @@ class Runner:
 
     def _work(self) -> None:
         while (attempt := self._queue.get()) is not None:
-            self._ended(attempt._declined() if attempt.cancelled else self._call(attempt))
+            self._ended(self._call(attempt) if attempt._may_start() else attempt._declined())
 
     def _call(self, attempt: Attempt) -> Report:
         try:
@@ -78,6 +109,7 @@ class Runner:
             # `_await` catches a cancellation, unless it comes before the task's first step.
             self._ended(attempt._declined() if task.cancelled() else task.result())
 
+        self._loop_thread = threading.get_ident()
         self._tasks[attempt] = asyncio.create_task(self._await(attempt))
         self._tasks[attempt].add_done_callback(done)
 
@@ -86,6 +118,8 @@ class Runner:
             self._tasks[attempt].cancel()
 
     async def _await(self, attempt: Attempt) -> Report:
+        if not attempt._may_start():
+            return attempt._declined()
         try:
             return attempt._completed(await self._handlers[attempt.job_type](attempt))
         except BaseException as error:

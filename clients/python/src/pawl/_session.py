@@ -100,7 +100,11 @@ class Session:
             self._mailbox.put(error)
 
     def _poll(self) -> None:
+        sent_at = 0.0
+
         def request() -> bytes:
+            nonlocal sent_at
+            sent_at = time.monotonic()
             fields = self._fields()
             self._is_polling_to_stay = not fields["leaving"]
             running = [{"token": token} for token in self._ledger.cancellable()]
@@ -108,7 +112,7 @@ class Session:
             return to_json({**fields, "running": running, "wait": f"{round(self._wait * 1000) if self._is_reachable else 0}ms"})
 
         while (answer := self._call(self._poller, request, self._wait + self._margin)) is not None:
-            self._ledger.take(answer["attempts"], int(answer["newest"]))
+            self._ledger.take(answer["attempts"], int(answer["newest"]), sent_at + answer.get("valid_for_ms", float("inf")) / 1000)
             self._ledger.cancel(answer["cancel"])
             if answer["leave"] and self._ledger.is_leaving:
                 self._mailbox.put("left")

@@ -11,13 +11,14 @@ import threading
 import uuid
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
 from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from ._caller import segment
 from ._client import Client
 from ._ledger import Ledger
-from ._runner import Handler, is_async
+from ._runner import Handler, is_async, own_loop
 from ._session import Mailbox, Session
 
 H = TypeVar("H", bound=Handler)
@@ -83,10 +84,8 @@ class Worker:
 
         before = {number: signal.signal(number, on_signal) for number in signals}
         try:
-            if any(map(is_async, self._handlers.values())):
-                asyncio.run(self.run_async())
-            else:
-                self._session(None).run(self._grace)
+            with own_loop() if any(map(is_async, self._handlers.values())) else nullcontext() as loop:
+                self._session(loop).run(self._grace)
         finally:
             for number, handler in before.items():
                 signal.signal(number, handler)
