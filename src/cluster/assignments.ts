@@ -152,6 +152,11 @@ export class Assignments {
     return true;
   }
 
+  /** Such a leader drops every batch of results that has `warned` or `gaveUp` in it. */
+  private get mayHaveOlderLeader(): boolean {
+    return this.state.version < 3;
+  }
+
   private startOf({ slot }: Assigned, durationMs: number | undefined, { wallMs }: CallClocks): number {
     const assignedAtMs = this.state.live.startedAtMs[slot] as number;
     return Math.min(wallMs, durationMs === undefined ? assignedAtMs : Math.max(assignedAtMs, wallMs - durationMs));
@@ -159,7 +164,7 @@ export class Assignments {
 
   private writeSuccess(assigned: Assigned, { result, warning }: CallResult, startAtMs: number, clocks: CallClocks): void {
     const kept = result !== undefined && this.describe(assigned.token)[0]?.keepsResult === true ? result : "";
-    if (warning === undefined) this.write(assigned, resultOutcome.completed, startAtMs, kept, clocks);
+    if (warning === undefined || this.mayHaveOlderLeader) this.write(assigned, resultOutcome.completed, startAtMs, kept, clocks);
     else this.write(assigned, resultOutcome.warned, startAtMs, warnedText(warning, kept), clocks);
   }
 
@@ -167,7 +172,8 @@ export class Assignments {
     const { outcome, error = outcome, retryAfterMs = 0 } = result;
     if (this.isCancelling(assigned)) return this.write(assigned, resultOutcome.cancelled, startAtMs, error, clocks);
     if (outcome === "failed") {
-      return this.write(assigned, result.isFinal ? resultOutcome.gaveUp : resultOutcome.failed, startAtMs, error, clocks, retryAfterMs);
+      const isFinal = result.isFinal === true && !this.mayHaveOlderLeader;
+      return this.write(assigned, isFinal ? resultOutcome.gaveUp : resultOutcome.failed, startAtMs, error, clocks, retryAfterMs);
     }
     // Half of an at-most-once job may have happened. A timeout is how the log says so: the run ends as unknown.
     const isUnsure = outcome === "interrupted" && this.state.classOfLive(assigned.slot).delivery === "at_most_once";

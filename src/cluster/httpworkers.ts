@@ -105,7 +105,8 @@ export class HttpWorkers {
 
   private describe(about: CallingWorker, tokens: readonly number[], nowMs: number): CallVerdict {
     const state = this.io.state();
-    if (state === undefined || tokens.some((token) => token > state.tokenCounter)) return { kind: "ahead" };
+    if (state === undefined) return refused("unavailable", "this member is loading a snapshot; call again, or call another member");
+    if (tokens.some((token) => token > state.tokenCounter)) return { kind: "ahead" };
     const assignments = this.assignmentsOf(this.callerOf(about, nowMs), state);
     return { kind: "described", attempts: tokens.flatMap((token) => assignments?.describe(token) ?? []) };
   }

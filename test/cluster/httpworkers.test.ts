@@ -7,6 +7,7 @@ import { HttpWorkers } from "../../src/cluster/httpworkers.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../../src/dispatch/messages.ts";
+import { ResultCursor, resultOutcome } from "../../src/jobs/items.ts";
 import { ignoring } from "../../src/jobs/state.ts";
 import { liveState } from "../../src/jobs/tables/livetable.ts";
 import { limits } from "../../src/limits.ts";
@@ -25,6 +26,7 @@ class Cluster {
   nowMs = 1_000;
   isLeaderHeard = true;
   isLogMoving = true;
+  readonly sent: WorkerMessage[] = [];
   private readonly verdicts = new Map<number, CallVerdict>();
   private readonly mail: (() => void)[] = [];
   private lastId = 0;
@@ -52,8 +54,10 @@ class Cluster {
   }
 
   private member(): HttpWorkers {
-    const toLeader = (node: string, message: WorkerMessage): void =>
-      void this.mail.push(() => this.isLeaderHeard && this.desk.receive(node, message, this.nowMs, "member"));
+    const toLeader = (node: string, message: WorkerMessage): void => {
+      this.sent.push(message);
+      this.mail.push(() => this.isLeaderHeard && this.desk.receive(node, message, this.nowMs, "member"));
+    };
     return new HttpWorkers({ monotonicMs: () => this.nowMs, wallMs: () => NOON }, {
       state: () => this.machine.state, recordOf: () => undefined, toLeader, reply: (reply) => void this.verdicts.set(reply.id, reply),
     });
@@ -239,6 +243,17 @@ test("interrupted work runs again, unless it may run only once", () => {
   assert.deepEqual(["again", "declined"].map((jobId) => cluster.machine.liveOf(jobId).length), [1, 1]);
 });
 
+test("during an upgrade, the leader gets only outcomes that the last release can read", () => {
+  const cluster = attached();
+  const [warned, final] = [cluster.assign("warned"), cluster.assign("final")];
+  const results = [{ token: warned, outcome: "completed", warning: "w" }, { token: final, outcome: "failed", isFinal: true }] as const;
+  cluster.call({ newest: final, results });
+  const item = new ResultCursor(cluster.sent.find((message) => message.kind === "results")?.items ?? assert.fail("no results"));
+  const outcomes: number[] = [];
+  while (item.next()) outcomes.push(item.outcome);
+  assert.deepEqual(outcomes, [resultOutcome.completed, resultOutcome.failed]);
+});
+
 test("the member enforces timeouts, and heartbeats hold off only the heartbeat timeout", () => {
   const cluster = attached();
   const silent = cluster.assign("silent", { heartbeatMs: 2_000 });
@@ -273,4 +288,13 @@ test("a worker's oldest call makes room when it has too many open", () => {
   const cluster = attached();
   const answers = Array.from({ length: limits.takeCallsPerWorkerMax + 1 }, () => cluster.open({ waitMs: 30_000 }));
   assert.deepEqual([codeOf(answers[0]?.()), cluster.members[0].openCalls], ["overloaded", limits.takeCallsPerWorkerMax]);
+});
+
+test("a member that is loading a snapshot doesn't take a worker's tokens for unknown", () => {
+  const verdicts: CallVerdict[] = [];
+  const member = new HttpWorkers({ monotonicMs: () => 0, wallMs: () => NOON }, {
+    state: () => undefined, recordOf: () => undefined, toLeader: () => undefined, reply: (reply) => void verdicts.push(reply),
+  });
+  member.receive({ kind: "describe", id: 1, worker, tokens: [1] });
+  assert.deepEqual(verdicts.map(codeOf), ["unavailable"]);
 });
