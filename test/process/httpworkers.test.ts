@@ -80,6 +80,8 @@ async function alerted(worker: Worker): Promise<void> {
 async function refusals(worker: Worker): Promise<void> {
   const wrong: readonly (readonly [Partial<TakeRequest>, string, RegExp])[] = [
     [{ types: ["shell"] }, "invalid", /shell is built in/],
+    [{ types: ["a\u001b[2J"] }, "invalid", /types: a\?\[2J has a control character/],
+    [{ tags: ["node:n1"] }, "invalid", /node:n1 is reserved/],
     [{ wait: "31s" }, "invalid", /wait: expected 0s to 30s/],
     [{ lost_after: "soon" }, "invalid", /lost_after: expected a duration/],
     [{ slots: 5 }, "invalid", /slots: differs/],

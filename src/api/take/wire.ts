@@ -2,8 +2,9 @@
 
 import { hash } from "node:crypto";
 import { PawlError, assert } from "../../base/errors.ts";
-import { parseDuration } from "../../base/time.ts";
+import { parseShortDuration } from "../../base/shortduration.ts";
 import { parseToken, tokenText } from "../../base/token.ts";
+import { isNodeTag } from "../../definition/copies.ts";
 import type { UpstreamRun } from "../../jobs/about.ts";
 import { limits } from "../../limits.ts";
 import { latenessOf, withoutFindings } from "../../worker/briefing.ts";
@@ -23,7 +24,6 @@ const BUILT_IN = ["http", "shell", "container", "email"];
 /** What `pawl node ls` shows in place of a version of Pawl. */
 const VERSION = "http";
 const SHARD = 0;
-const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
 export function counterOf(token: string): number {
   return parseToken(token).counter;
@@ -49,10 +49,10 @@ export function showsProgress({ heartbeat, checkpoint, output }: NonNullable<Tak
 }
 
 function workerFrom(node: string, body: TakeBody): CallingWorker {
-  const builtIn = body.types.find((type) => BUILT_IN.includes(type));
-  if (builtIn !== undefined) {
-    throw new PawlError("invalid", `types: ${builtIn} is built in, and only Pawl's own nodes and workers run it`, { field: "types" });
-  }
+  refuseAny(body, "types", hasControls, "has a control character");
+  refuseAny(body, "tags", hasControls, "has a control character");
+  refuseAny(body, "types", (type) => BUILT_IN.includes(type), "is built in, and only Pawl's own nodes and workers run it");
+  refuseAny(body, "tags", isNodeTag, "is reserved: every node has the tag of its own name");
   const [types, namespaces] = [[...new Set(body.types)], [...new Set(body.namespaces)]];
   return {
     node,
@@ -64,17 +64,18 @@ function workerFrom(node: string, body: TakeBody): CallingWorker {
   };
 }
 
-/** "20s", or "PT20S" as everywhere else in the API. */
-function durationOf(text: string, field: string): number {
-  if (text.startsWith("P")) return parseDuration(text, field);
-  const [, count, unit = ""] = /^(\d{1,9}(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
-  if (count !== undefined) return Math.round(Number(count) * (UNITS_MS[unit] as number));
-  throw new PawlError("invalid", `${field}: expected a duration like 500ms, 20s or 5m, got ${JSON.stringify(text)}`, { field });
+function hasControls(text: string): boolean {
+  return /\p{Cc}/u.test(text);
+}
+
+function refuseAny(body: TakeBody, field: "types" | "tags", isWrong: (name: string) => boolean, why: string): void {
+  const wrong = body[field]?.find(isWrong);
+  if (wrong !== undefined) throw new PawlError("invalid", `${field}: ${wrong.replaceAll(/\p{Cc}/gu, "?")} ${why}`, { field });
 }
 
 /** The least is also the default. */
 function durationWithin(text: string | undefined, field: string, leastMs: number, mostMs: number): number {
-  const valueMs = text === undefined ? leastMs : durationOf(text, field);
+  const valueMs = text === undefined ? leastMs : parseShortDuration(text, field);
   if (valueMs >= leastMs && valueMs <= mostMs) return valueMs;
   throw new PawlError("invalid", `${field}: expected ${leastMs / 1_000}s to ${mostMs / 1_000}s`, { field });
 }
@@ -93,7 +94,7 @@ function resultFrom(sent: SentResult, at: number): CallResult {
     ...(warning && { warning: cut(warning.replaceAll(/\p{Cc}+/gu, " ")) }),
     ...(error && { error: cut(error) }),
     ...(sent.retry === false && { isFinal: true }),
-    ...(retryAfter !== undefined && { retryAfterMs: durationOf(retryAfter, `results.${at}.retry_after`) }),
+    ...(retryAfter !== undefined && { retryAfterMs: parseShortDuration(retryAfter, `results.${at}.retry_after`) }),
     ...(durationMs !== undefined && { durationMs: Math.round(durationMs) }),
   };
 }
