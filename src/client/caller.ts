@@ -24,6 +24,8 @@ export type ClientCall = {
   readonly change?: boolean;
   readonly idempotencyKey?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Of a long poll. */
+  readonly waitMs?: number | undefined;
 };
 
 export type CallerOptions = {
@@ -95,7 +97,7 @@ export class Caller {
 
   private async tryOnce<T>(call: ClientCall, key: string | undefined, read: Read<T>): Promise<T | PawlError> {
     const { servers, token, transport } = this.options;
-    const { method, path, signal, lines } = call;
+    const { method, path, signal, lines, waitMs } = call;
     const body = lines ?? (call.body === undefined ? undefined : jsonOf(call.body));
     const headers = {
       authorization: `Bearer ${token}`,
@@ -105,7 +107,7 @@ export class Caller {
     };
     const server = servers[this.turn % servers.length] as string;
     try {
-      const response = await transport.send({ server, method, path, headers, body, signal });
+      const response = await transport.send({ server, method, path, headers, body, signal, ...(waitMs && { waitMs }) });
       if (response.status < 300) return await read(response);
       return failureOf(response.status, await textOf(response), call.change === true);
     } catch (error) {

@@ -1,5 +1,6 @@
 // Owns: the calls about nodes: members that run jobs, and workers that are no members; and their shapes.
 
+import { parseShortDuration } from "../base/shortduration.ts";
 import type { ClientCall } from "./caller.ts";
 import type { TakeAnswer, TakeRequest } from "./take.ts";
 import type { Halt, ReadOptions, Resources } from "./types.ts";
@@ -58,7 +59,7 @@ export type NodeCalls = {
   readonly resume: (id: string) => Promise<OfNode<"resumed">>;
   /** How many slots of workers with these tags are wanted. */
   readonly demand: (options?: DemandOptions) => Promise<Demand>;
-  /** One call of an HTTP worker; createWorker() is easier. Keep `wait` at 10s or less, within the timeout of this client. */
+  /** One call of an HTTP worker; createWorker() is easier. */
   readonly take: (name: string, request: TakeRequest, options?: { readonly signal?: AbortSignal }) => Promise<TakeAnswer>;
 };
 
@@ -71,7 +72,10 @@ export function nodeCalls({ json, queryOf }: Parts): NodeCalls {
       json({ method: "POST", path: path(id, "/drain"), body: reason === undefined ? {} : { reason }, change: true }),
     resume: async (id) => json({ method: "POST", path: path(id, "/resume"), change: true }),
     take: async (name, body, { signal } = {}) =>
-      json({ method: "POST", path: `${API}/workers/${encodeURIComponent(name)}/take`, body, signal }),
+      json({
+        method: "POST", path: `${API}/workers/${encodeURIComponent(name)}/take`, body, signal,
+        waitMs: parseShortDuration(body.wait ?? "0s", "wait"),
+      }),
     demand: async ({ tags, types, ahead } = {}) =>
       json({ method: "GET", path: `${API}/workers/demand${queryOf({ tags: listed(tags), types: listed(types), ahead })}` }),
   };

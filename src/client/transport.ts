@@ -14,6 +14,8 @@ export type TransportRequest = {
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** How long the server may hold the request on purpose. The timeout is that much longer. */
+  readonly waitMs?: number | undefined;
 };
 
 export type TransportResponse = {
@@ -73,7 +75,6 @@ async function openNetwork(ca: string | undefined): Promise<Network> {
     allowH2: false,
     pipelining: 1,
     connect: { timeout: limits.clientConnectMs, ...(ca === undefined ? {} : { ca }) },
-    headersTimeout: limits.clientTimeoutMs,
     // Streams of events are silent for one heartbeat at most.
     bodyTimeout: 3 * limits.streamHeartbeatMs,
   });
@@ -81,9 +82,10 @@ async function openNetwork(ca: string | undefined): Promise<Network> {
 }
 
 async function sendBy({ agent, request: send }: Network, request: TransportRequest): Promise<TransportResponse> {
-  const { server, path, method, headers, body, signal } = request;
+  const { server, path, method, headers, body, signal, waitMs = 0 } = request;
   try {
-    const options = { dispatcher: agent, method, headers, body: body ?? null, signal: signal ?? null };
+    const headersTimeout = limits.clientTimeoutMs + waitMs;
+    const options = { dispatcher: agent, method, headers, headersTimeout, body: body ?? null, signal: signal ?? null };
     const response: Dispatcher.ResponseData = await send(server + path, options);
     return { status: response.statusCode, header: (name) => [response.headers[name]].flat()[0], body: response.body };
   } catch (error) {

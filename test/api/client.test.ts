@@ -301,3 +301,9 @@ function soonInstead(_delayMs: number, run: () => void): { cancel(): void } {
   setImmediate(run);
   return { cancel: () => undefined };
 }
+
+test("a worker's call may take as much longer as it asks to wait", async () => {
+  const { client, sent } = scriptedClient([{ status: 200 }]);
+  await client.nodes.take("w", { instance: "12345678", types: ["a"], wait: "30s" });
+  assert.equal(sent[0]?.waitMs, 30_000);
+});
