@@ -136,7 +136,10 @@ test("a node that is away is named: in the place of its output, or alone", async
   }
   const text = "warn n2, which ran this attempt, cannot be reached now\n";
   assert.deepEqual(outcomes, [
-    [{ attempt: 1, stream: "log", text, truncated: false, away: "n2" }, { attempt: 2, stream: "stdout", text: "two", truncated: false }],
+    [
+      { attempt: 1, stream: "log", text, truncated: false, away: "n2" },
+      { attempt: 2, stream: "stdout", text: "two", truncated: false, keptBy: "n3" },
+    ],
     "the output is kept by n2, which cannot be reached now",
   ]);
 });

@@ -22,6 +22,8 @@ export type OutputPart = {
   readonly truncated: boolean;
   /** The node that has the output of this attempt and cannot be reached: the text says so in its place. */
   readonly away?: string;
+  /** The member that has it. A worker that changes members leaves a part of the same stream on each. Not shown in the API. */
+  readonly keptBy?: string;
 };
 
 export type Health = {

@@ -55,11 +55,22 @@ export class FollowedOutputs {
   }
 }
 
+/** A worker's stream has a part on each member that it has written to, and another each time it comes back there. */
+function keyed(parts: readonly OutputPart[]): Map<string, OutputPart> {
+  const byKey = new Map<string, OutputPart>();
+  for (const part of parts) {
+    let key = `${part.attempt} ${part.stream} ${part.keptBy}`;
+    while (byKey.has(key)) key += "+";
+    byKey.set(key, part);
+  }
+  return byKey;
+}
+
 class Follower {
   private readonly backend: Backend;
   private readonly system: System;
   private execution: ExecutionView;
-  /** Bytes that were told, by attempt and stream. */
+  /** Bytes that were told, by the key of their part. */
   private readonly told = new Map<string, number>();
   private lastNode: string | undefined;
   private isStopped = false;
@@ -78,8 +89,8 @@ class Follower {
     while (!this.isStopped) {
       const hasEnded = (endings as readonly string[]).includes(this.execution.status);
       const parts = await this.parts();
-      for (const part of parts) {
-        for (const text of this.news(part, hasEnded)) {
+      for (const [key, part] of keyed(parts)) {
+        for (const text of this.news(key, part, hasEnded)) {
           yield frame("output", { attempt: part.attempt, stream: part.stream, text });
           toldAtMs = this.system.monotonicMs();
         }
@@ -103,8 +114,7 @@ class Follower {
     return parts?.filter(({ away }) => away === undefined) ?? [];
   }
 
-  private *news(part: OutputPart, isWhole: boolean): Generator<string, void, undefined> {
-    const key = `${part.attempt} ${part.stream}`;
+  private *news(key: string, part: OutputPart, isWhole: boolean): Generator<string, void, undefined> {
     const { text, writtenBytes } = outputSince(part, this.told.get(key) ?? 0, isWhole);
     this.told.set(key, writtenBytes);
     for (let at = 0; at < text.length; ) {

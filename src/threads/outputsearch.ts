@@ -38,7 +38,9 @@ export async function findOutput(sources: OutputSources, executionId: string, al
   const ranOnWorker = away.length < unreached.length;
   const rest = ranOnWorker || forgotten > 0 ? members.filter((node) => node !== self && !nodes.has(node)) : [];
   const ofRest = await Promise.all(rest.map((node) => sources.ask(node, executionId)));
-  const parts = [own, ...[...theirs, ...ofRest].map((each) => each.parts)].flatMap((each) => each ?? []);
+  const keepers = [self, ...others, ...rest];
+  const parts = [{ parts: own }, ...theirs, ...ofRest].flatMap((found, at) =>
+    (found.parts ?? []).map((part) => ({ ...part, keptBy: keepers[at] as string })));
   if (parts.length === 0 && away.length === 0) return undefined;
   if (parts.length === 0) throw new PawlError("unavailable", `the output is kept by ${away.join(" and ")}, which cannot be reached now`);
   const missing = attempts.flatMap(({ attempt, nodeId = "" }) => {

@@ -97,6 +97,21 @@ test("output comes as it is written, and the stream ends with the execution", as
   assert.equal(await next(), "undefined");
 });
 
+test("a stream that a worker wrote to several members is followed on each", async (t) => {
+  const on = await face();
+  t.after(() => on.api.close());
+  const part = (keptBy: string, text: string) => ({ attempt: 1, stream: "log", text, truncated: false, keptBy }) as const;
+  on.backend.executions.set("c-1", execution);
+  const { next } = await following(on);
+  await next();
+  on.backend.outputs.set("c-1", [part("n2", "one")]);
+  let told = await next();
+  on.backend.outputs.set("c-1", [part("n1", "two"), part("n2", "one"), part("n2", "six")]);
+  on.backend.executions.set("c-1", { ...execution, status: "failed" });
+  while (!told.includes("event: end")) told += await next();
+  assert.deepEqual(told.match(/one|two|six/g), ["one", "two", "six"]);
+});
+
 test("nobody is asked for output that nobody follows any more, nor for the head of a stream", async (t) => {
   const on = await face();
   t.after(() => on.api.close());
