@@ -36,7 +36,7 @@ async function withBrowser(calls: Calls, io: Io, opener: string): Promise<Logged
     // An opener would also start programs and open files.
     if (page === null || !/^https?:$/.test(page.protocol)) throw new PawlError("unavailable", "the server sent no web address to open");
     const answered = listener.answer(page.searchParams.get("state") ?? "");
-    io.stderr.write(`Log in with your browser. If it doesn't open, go to this address, or use --no-browser:\n  ${page.href}\n`);
+    io.stderr.write(`Log in and confirm in your browser. If it doesn't open, go to this address, or use --no-browser:\n  ${page.href}\n`);
     spawn(opener, [page.href], { stdio: "ignore", detached: true, env: io.env })
       .on("error", (error) => io.stderr.write(`warning: can't open a browser: ${plain(error.message)}\n`))
       .unref();

@@ -17,6 +17,9 @@ const BACK_MAX_CHARS = 512;
 /** The address that the provider knows; undefined if this node has no company login. */
 export const companyUrl = signal<string | undefined>(undefined);
 
+/** Where `pawl login` waits for the provider's answer, while the page asks whether to send it there. */
+export const handOverTo = signal<string | undefined>(undefined);
+
 let typedAt: string | undefined;
 
 const here = (): string => `${location.pathname}${location.search}`;
@@ -71,13 +74,13 @@ export function isBackFromProvider(): boolean {
   return location.pathname === RETURN_PATH;
 }
 
-/** Takes the provider's answer out of the address and redeems it. Returns false if it belongs to `pawl login`, which gets it instead. */
+/** Takes the provider's answer out of the address and redeems it. Returns false if it belongs to `pawl login` (see `handOverTo`). */
 export async function finishCompanyLogin(): Promise<boolean> {
   const answer = location.search;
   history.replaceState(null, "", "/");
   const port = /^[\w-]+\.(\d{4,5})$/.exec(new URLSearchParams(answer).get("state") ?? "")?.[1];
   if (port !== undefined) {
-    location.replace(`http://127.0.0.1:${port}/pawl-login${answer}`);
+    handOverTo.value = `http://127.0.0.1:${port}/pawl-login${answer}`;
     return false;
   }
   const { body } = await ask<{ back: string }>("/auth/company/finish", { method: "POST", body: { answer } });

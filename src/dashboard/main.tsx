@@ -5,6 +5,7 @@ import { render } from "preact";
 import type { ComponentType } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import { signedOut } from "./api.ts";
+import { handOverTo } from "./company.ts";
 import { showPlain } from "./everytext.ts";
 import { needing } from "./failing.ts";
 import { listenToKeys } from "./keys.ts";
@@ -31,6 +32,7 @@ import { Account } from "./parts/account.tsx";
 import { Notices, Questions, ToldOnce } from "./parts/acting.tsx";
 import { Head } from "./parts/frame.tsx";
 import { ClusterPause } from "./parts/halt.tsx";
+import { HandOver } from "./parts/handover.tsx";
 import { SignIn } from "./parts/signin.tsx";
 import { State } from "./parts/state.tsx";
 import { Trouble } from "./parts/trouble.tsx";
@@ -159,6 +161,7 @@ function Open() {
 }
 
 function App() {
+  if (handOverTo.value !== undefined) return <HandOver address={handOverTo.value} />;
   if (!isKnown.value)
     return refusal.value === undefined ? null : (
       <main>

@@ -28,6 +28,10 @@ export const accessLimits = {
   companyProviderMs: 8_000,
   companyStepsMax: 64,
   companyAnswerMaxBytes: 1_048_576,
+  /** Steps from one address at one node. Anybody can start one, and each is two to four requests to the provider. */
+  companyStepsPerSecond: 50,
+  /** Logins create users without an admin, so they leave part of `principalsMax` for tokens and mappings. */
+  companyUsersMax: 9_000,
   companyClockSkewMs: MINUTE_MS,
   /** Mapped groups of one person. Groups that aren't mapped don't count. */
   companyGroupsMax: 200,

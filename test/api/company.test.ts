@@ -134,6 +134,11 @@ test("a name never opens somebody else's account, and a renamed person keeps the
   refused(await as("2", { preferred_username: "Admin" }), 403, /"admin" can't be a user's name/);
   assert.equal((await as("1", { preferred_username: "ben" })).body["name"], "anna");
   assert.equal((await as("3", { email: "Zoë.O'Neil@example.com" })).body["name"], "zoe.o-neil@example.com");
+  const unverified = { email: "boss@example.com", email_verified: false };
+  assert.equal((await as("4", unverified)).body["name"], "4");
+  await at.ask("PUT /groups/boss@example.com", { grants: ["admin@*"] }, admin);
+  await at.open({ groupsClaim: "email" });
+  refused(await as("4", unverified), 403, /sent no "email" claim/);
 });
 
 test("groups: hundreds, in userinfo only, nested, unmapped, absent and lost", async (t) => {
@@ -154,6 +159,7 @@ test("groups: hundreds, in userinfo only, nested, unmapped, absent and lost", as
   await at.open({ groupsClaim: "realm.roles" });
   const login = await having({ realm: { roles: [many[899]] } });
   assert.deepEqual(await at.grants(login), ["admin@reports"]);
+  assert.deepEqual(await at.grants(await having({ realm: { roles: { ops: false, [many[899] ?? ""]: {} } } })), ["admin@reports"]);
   refused(await having({ realm: { roles: [] } }), 403, /Your groups: none/);
   assert.deepEqual(await at.grants(login), []);
 });
@@ -222,6 +228,8 @@ test("while the provider is down or slow, nobody new gets in and everybody else 
   refused(await at.begin(), 503, /can't use your company's provider: UND_ERR_SOCKET/);
   at.provider.fault = "failing";
   refused(await at.finish(halfway), 503, /status 502/);
+  at.provider.fault = "busy";
+  refused(await at.begin(), 503, /status 429/);
   at.provider.fault = "slow";
   const waiting = Array.from({ length: limits.companyStepsMax }, () => at.begin());
   await until("all are waiting", 5_000, () => at.provider.held === waiting.length);
@@ -242,11 +250,48 @@ test("the command line gets a token by a code", async (t) => {
   const { url = "", user_code: code = "", pending } = (await at.begin({ flow: "device" })).body;
   const poll = (): Promise<Answer> => at.ask("POST /auth/company/finish", { pending });
   assert.deepEqual((await poll()).body, { status: "pending" });
+  at.provider.fault = "slow_down";
+  assert.deepEqual((await poll()).body, { status: "slow_down" });
+  at.provider.fault = "none";
   await new Visitor().enterCode(url, code);
   const { body, cookies } = await poll();
   assert.deepEqual([Date.parse(body["expires_at"] ?? "") - at.system.wallMs(), cookies], [HOUR_MS, []]);
   assert.equal((await at.ask("GET /auth/me", undefined, { authorization: `Bearer ${body["token"]}` })).body["name"], "anna");
   refused(await poll(), 401, /invalid_grant/);
+});
+
+test("a public client, and one that must use HTTP Basic", async (t) => {
+  const at = await site(t);
+  for (const method of ["client_secret_basic", "none"] as const) {
+    at.provider.restart({ clientAuthMethods: [method], clientDefaults: { token_endpoint_auth_method: method } });
+    await at.open(method === "none" ? { clientSecret: undefined } : {});
+    assert.equal((await at.logIn()).status, 200, method);
+    assert.equal((await at.begin({ flow: "device" })).status, 200, method);
+  }
+});
+
+test("one address can't flood the provider through Pawl", async (t) => {
+  const at = await site(t);
+  for (let i = 0; i < limits.companyStepsPerSecond * limits.rateBurstSeconds; i++) await at.finish({ answer: "", cookie: "" });
+  refused(await at.begin(), 429, /requests a second/);
+  const other = { method: "POST", url: "/api/v1/auth/company/begin", payload: { flow: "device" }, remoteAddress: "127.0.0.2" } as const;
+  assert.equal((await at.api.inject(other)).statusCode, 200);
+  at.system.advance(1_000);
+  assert.equal((await at.logIn()).status, 200);
+});
+
+test("company users leave room for tokens and mappings", async (t) => {
+  const at = await site(t);
+  await at.logIn();
+  const anna = at.backend.principals.at(-1);
+  assert.ok(anna);
+  for (let i = 1; i < limits.companyUsersMax; i++) {
+    at.backend.principals.push({ ...anna, number: 100 + i, name: `user-${i}`, company: { subject: String(i), groups: [] } });
+  }
+  await at.ask("PUT /groups/data", { grants: ["viewer@*"] }, admin);
+  assert.equal((await at.logIn()).status, 200);
+  at.provider.accounts.set((at.provider.subject = "2"), { preferred_username: "ben", groups: ["ops"] });
+  refused(await at.logIn(), 403, /already has 9000 company users.*pawl user rm/);
 });
 
 test("a provider with a private CA is reached through a proxy", async (t) => {

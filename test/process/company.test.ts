@@ -34,6 +34,24 @@ async function printed(pawl: Pawl): Promise<string> {
   return pawl.stdout;
 }
 
+/** The session expires while the dialog is half filled in. */
+async function changeAndRemove(page: Page, group: string, expire: () => Promise<void>): Promise<void> {
+  const [row, dialog] = [page.getByRole("row", { name: group }), page.getByRole("dialog")];
+  await page.reload();
+  await row.getByRole("button", { name: "Change rights" }).click();
+  await dialog.getByLabel("Grants").fill("operator@billing");
+  await expire();
+  await page.getByRole("button", { name: /in a new tab$/ }).click();
+  await page.getByRole("button", BUTTON).waitFor({ state: "detached" });
+  await page.context().pages()[1]?.close();
+  await dialog.getByRole("button", { name: "Change rights" }).click();
+  await row.getByText("billing").waitFor();
+  await row.getByRole("button", { name: "Remove" }).click();
+  await dialog.getByRole("textbox").fill(group);
+  await dialog.getByRole("button", { name: "Remove" }).click();
+  await row.waitFor({ state: "detached" });
+}
+
 async function inDashboard({ nodes, provider, first, client }: Stage, page: Page): Promise<void> {
   const signedIn = (): Promise<void> => page.getByRole("heading", { name: "Map a group" }).waitFor();
   let rounds = 0;
@@ -63,6 +81,7 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
   await page.getByRole("button", { name: "Map the group" }).click();
   await page.getByRole("cell", { name: "Data Team/EU", exact: true }).waitFor();
   assert.deepEqual((await client.groups.list()).map(({ group, made_by: by }) => `${group} ${by}`), ["Data Team/EU anna", "ops admin"]);
+  await changeAndRemove(page, "Data Team/EU", expire);
 
   await page.reload();
   await signedIn();
@@ -83,7 +102,14 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
 
 async function withBrowser({ nodes, folder }: Stage, page: Page): Promise<void> {
   const login = new Pawl(["login", "--server", nodes[2]?.api ?? ""], { HOME: folder, BROWSER: "true" });
-  await page.goto(await until("an address is shown", 20_000, () => /^ {2}(http\S+)\n/m.exec(login.stderr)?.[1]), { waitUntil: "commit" });
+  const address = await until("an address is shown", 20_000, () => /^ {2}(http\S+)\n/m.exec(login.stderr)?.[1]);
+  await page.goto(address, { waitUntil: "commit" });
+  // Somebody else may have sent this link, so nothing is handed over without a click.
+  await page.getByRole("button", { name: "Cancel" }).click();
+  await page.waitForURL("**/");
+  assert.equal(login.stdout, "");
+  await page.goto(address, { waitUntil: "commit" });
+  await page.getByRole("button", { name: "Yes, I ran pawl login" }).click();
   await page.getByText("You are logged in to Pawl as anna").waitFor();
   assert.match(await printed(login), /^logged in as anna/);
 }

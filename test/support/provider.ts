@@ -23,7 +23,7 @@ export class TestProvider {
   /** Who logs in next, and the claims of each subject. */
   subject = "1";
   readonly accounts = new Map<string, Fields>([["1", { preferred_username: "Anna", groups: ["ops"] }]]);
-  fault: "none" | "down" | "slow" | "failing" = "none";
+  fault: "none" | "down" | "slow" | "failing" | "busy" | "slow_down" = "none";
   /** Claims to put into ID tokens, and another key to sign them with. */
   forged: { readonly claims?: Fields; readonly key?: KeyObject } | undefined;
   /** Every token that was issued, how often somebody had to log in, and how many requests were left unanswered. */
@@ -37,7 +37,10 @@ export class TestProvider {
   async start(t: TestContext, dashboardUrl: string, tls?: { readonly key: string; readonly cert: string }): Promise<this> {
     const server = tls === undefined ? createServer() : createTlsServer(tls);
     server.on("request", (request: IncomingMessage, response: ServerResponse) => {
-      if (this.fault === "none") this.serve(request, response);
+      if (this.fault === "slow_down" && request.method === "POST") {
+        response.writeHead(400, { "content-type": "application/json" }).end(JSON.stringify({ error: "slow_down" }));
+      } else if (this.fault === "none" || this.fault === "slow_down") this.serve(request, response);
+      if (this.fault === "busy") response.writeHead(429).end();
       if (this.fault === "down") request.socket.destroy();
       if (this.fault === "failing") response.writeHead(502).end();
       if (this.fault === "slow") this.held++;
@@ -77,7 +80,7 @@ export class TestProvider {
       cookies: { keys: [randomUUID()] },
       pkce: { required: () => true },
       conformIdTokenClaims: false,
-      claims: { profile: ["preferred_username", "realm"], email: ["email"], groups: ["groups"] },
+      claims: { profile: ["preferred_username", "realm"], email: ["email", "email_verified"], groups: ["groups"] },
       ttl: Object.fromEntries(["AccessToken", "DeviceCode", "Grant", "IdToken", "Interaction", "Session"].map((name) => [name, 600])),
       features: {
         devInteractions: { enabled: false },

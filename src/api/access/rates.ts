@@ -10,15 +10,15 @@ const SECOND_MS = 1_000;
 
 export class Rates {
   private readonly system: Pick<System, "monotonicMs">;
-  /** By number: when all of the share is there again. */
-  private readonly fullAtMs = new Map<number, number>();
+  /** By a principal's number, or by address: when all of the share is there again. */
+  private readonly fullAtMs = new Map<number | string, number>();
 
   constructor(system: Pick<System, "monotonicMs">) {
     this.system = system;
   }
 
   /** Throws overloaded when a request comes too early. */
-  take({ name, number, rate }: Pick<Requester, "name" | "number" | "rate">): void {
+  take({ name, number, rate }: Pick<Requester, "name" | "rate"> & { readonly number: number | string }): void {
     if (rate === undefined) return;
     const nowMs = this.system.monotonicMs();
     const costMs = SECOND_MS / rate;

@@ -29,6 +29,7 @@ export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin
     if (groups.length > limits.companyGroupsMax) {
       throw new PawlError("forbidden", `${person.name} is in ${groups.length} mapped groups; the limit is ${limits.companyGroupsMax}`);
     }
+    if (row === undefined) needRoom(rows);
     const present = row === undefined ? { kind: "user", name: freeName(rows, person) } as const : fieldsOf(row);
     const value = { ...present, grants: groupGrantsIn(people.all())(groups), company: { subject, groups } };
     const change = { kind: "principal", name: value.name, number: row?.number ?? 0, from: row?.index ?? 0, value } as const;
@@ -38,6 +39,12 @@ export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin
     });
   }
   throw new PawlError("conflict", `the user ${person.name} keeps changing; try again`);
+}
+
+function needRoom({ people }: PrincipalRows): void {
+  if ([...people.all()].filter(({ company }) => company !== undefined).length < limits.companyUsersMax) return;
+  const how = "An admin can remove people who have left with `pawl user rm`";
+  throw new PawlError("forbidden", `Pawl already has ${limits.companyUsersMax} company users, which is the limit. ${how}`);
 }
 
 function freeName({ people }: PrincipalRows, { name }: CompanyPerson): string {

@@ -8,6 +8,8 @@ const NAME_MAX_CHARS = 63;
 
 /** A claim's own name wins over a path, because some providers use URLs as names. */
 function claimAt(claims: Claims, path: string): unknown {
+  // Where people can enter any address, an unverified one could be somebody else's.
+  if (path === "email" && String(claims["email_verified"]) === "false") return undefined;
   if (Object.hasOwn(claims, path)) return claims[path];
   let value: unknown = claims;
   for (const part of path.split(".")) {
@@ -21,7 +23,8 @@ export function groupsIn(claims: Claims, { groupsClaim }: Pick<CompanySettings, 
   const value = claimAt(claims, groupsClaim);
   if (typeof value === "string") return [value];
   if (Array.isArray(value)) return value.filter((each) => typeof each === "string" || typeof each === "number").map(String);
-  return typeof value === "object" && value !== null ? Object.keys(value) : undefined;
+  if (typeof value !== "object" || value === null) return undefined;
+  return Object.entries(value).filter(([, held]) => held !== false && held !== null).map(([name]) => name);
 }
 
 /** The name in the characters that user names allow. It is only a label: a person is recognized by issuer and subject. */

@@ -10,6 +10,7 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Callers } from "../access/callers.ts";
 import type { Warn } from "../access/orders.ts";
+import { Rates } from "../access/rates.ts";
 import { fresh } from "../access/rowchange.ts";
 import type { PrincipalRows } from "../access/rowchange.ts";
 import type { Call, Result } from "../registry.ts";
@@ -37,6 +38,7 @@ export class Flows {
   private readonly counts: Record<CompanyOutcome, number>;
   private readonly provider: Provider;
   private readonly cookies: PendingCookies;
+  private readonly rates: Rates;
   private readonly loggedAtMs = new Map<CompanyOutcome, number>();
 
   constructor(settings: CompanySettings, parts: CompanyParts, counts: Record<CompanyOutcome, number>) {
@@ -44,13 +46,14 @@ export class Flows {
     this.parts = parts;
     this.counts = counts;
     this.provider = new Provider(settings, parts.system);
+    this.rates = new Rates(parts.system);
     this.cookies = new PendingCookies(settings.dashboardUrl.startsWith("https:"));
   }
 
   async begin(call: Begin): Promise<Result> {
     const { callers, system } = this.parts;
     const { flow, back = "/", silent = false, port } = call.body;
-    callers.needCaughtUp();
+    this.admit(call);
     if (flow === "device") return this.beginDevice(call);
     if (flow === "browser" && port === undefined) throw new PawlError("invalid", "port: the browser flow needs one", { field: "port" });
     // The page that the provider returns to finds the command line's port in the state.
@@ -74,7 +77,7 @@ export class Flows {
 
   async finish(call: Finish): Promise<Result> {
     const { rows, callers: { sessions }, system } = this.parts;
-    this.parts.callers.needCaughtUp();
+    this.admit(call);
     const pending = await this.counted(call, async () => this.pendingOf(call));
     // A code works only once, so it is saved for a retry while the cluster has no majority.
     await fresh(rows.backend);
@@ -96,6 +99,11 @@ export class Flows {
     const { cookie, expiresAtMs } = sessions.begin(user, bounded);
     const headers = { "set-cookie": [cookie, this.cookies.drop(pending.state)] };
     return { body: { name: user.name, expires_at: formatInstant(expiresAtMs), back: pending.back }, headers };
+  }
+
+  private admit({ origin: { from = "" } }: Begin | Finish): void {
+    this.parts.callers.needCaughtUp();
+    this.rates.take({ name: `for company logins, ${from}`, number: from, rate: limits.companyStepsPerSecond });
   }
 
   /** The dashboard's login counts only in its cookie, and the command line's only in the body. */

@@ -18,7 +18,7 @@ export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">
     // Logins are rare, so no connection is kept open.
     const answer = await request(url, { dispatcher, method, headers, body: form, signal, reset: true });
     const content = await bounded(answer.body);
-    if (answer.statusCode >= 500) throw new ProviderAway(`it answered with status ${answer.statusCode}`);
+    if (answer.statusCode >= 500 || answer.statusCode === 429) throw new ProviderAway(`it answered with status ${answer.statusCode}`);
     const pairs = Object.entries(answer.headers).map(([name, value]): [string, string] => [name, String(value)]);
     return new Response(content.length === 0 ? null : content, { status: answer.statusCode, headers: pairs });
   };

@@ -1,0 +1,31 @@
+// Asks before the provider's answer goes to `pawl login`. Anybody can begin a login and send its link, and the provider asks nothing of
+// somebody who is signed in. Without this question, another user of the same computer could collect the answer at their own port.
+
+import { useEffect, useRef } from "preact/hooks";
+
+export function HandOver({ address }: { readonly address: string }) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useEffect(() => dialog.current?.showModal(), []);
+  const cancel = (): void => location.replace("/");
+  return (
+    <main>
+      <h1 class="unseen">Pawl</h1>
+      <dialog ref={dialog} aria-labelledby="handover" onClose={cancel}>
+        <h2 id="handover">Log in on the command line?</h2>
+        <p>
+          A program on this computer wants to use Pawl as you. Continue only if you just ran <code>pawl login</code> yourself. If somebody
+          sent you this link, cancel.
+        </p>
+        <div class="acts">
+          {/* The first button has the focus, so a stray Enter cancels. */}
+          <button type="button" onClick={cancel}>
+            Cancel
+          </button>
+          <button type="button" class="first" onClick={() => location.replace(address)}>
+            Yes, I ran pawl login
+          </button>
+        </div>
+      </dialog>
+    </main>
+  );
+}
