@@ -1,6 +1,6 @@
 // Mistakes in company login, and in the grants that groups give.
 
-import { mutant } from "./mutant.ts";
+import { SEEDS, mutant } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
 const state = "test/planner/groups.test.ts";
@@ -8,7 +8,7 @@ const logins = "test/api/company.test.ts";
 const apply = "src/jobs/apply/applyaccess.ts";
 
 export const company: readonly Mutant[] = [
-  mutant("H19f", "members keep the grants of a removed mapping", state, {
+  mutant("H19f", "members keep the grants of a removed mapping", SEEDS, {
     file: apply, find: '    if (present?.kind === "group") regrant(state, index);\n', put: "",
   }),
   mutant("H19f", "a login brings the grants that its node believed in", state, {

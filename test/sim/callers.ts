@@ -17,6 +17,7 @@ import { ALERT } from "./followers.ts";
 import type { SimNode } from "./node.ts";
 import { PowerCut } from "../support/simdisk.ts";
 import { demand } from "./oracle.ts";
+import { groupChange } from "./groups.ts";
 import type { History } from "./history.ts";
 import type { Judge } from "./judge.ts";
 
@@ -42,6 +43,8 @@ const paces: readonly Pace[] = [
 ];
 
 const TRIES_MAX = 6;
+/** One seed in this many has mapped groups and company logins. */
+const GROUPS_EVERY = 5;
 /** The change that makes an alert. */
 const ALERT_AT = 6;
 export const QUEUES = ["etl", "mail"] as const;
@@ -82,7 +85,8 @@ export class Callers {
     if (this.world.chance(0.01)) this.quietUntilMs = this.world.nowMs + this.world.between(1000, 8000);
     if (this.quietUntilMs > this.world.nowMs) return void this.world.at(this.quietUntilMs - this.world.nowMs, () => this.begin());
     const change = this.ask(this.asker());
-    if (change.kind === "principal" && change.value === undefined) this.askLate({ number: change.number, principal: change.name });
+    const endsToken = change.kind === "principal" && change.value === undefined && change.name === this.token;
+    if (endsToken) this.askLate({ number: change.number, principal: change.name });
     this.world.at(this.gap(), () => this.begin());
   }
 
@@ -140,6 +144,9 @@ export class Callers {
     const racing = this.racing && this.known.length > 0 && world.chance(0.6);
     this.racing = false;
     if (racing) return { kind: "update", jobId: world.pick(this.known), patch: { schedule: this.cron(), description: key } };
+    if (world.seed % GROUPS_EVERY === 0 && world.chance(0.2)) {
+      return groupChange(world, world.pick(this.nodes).assembled?.replica.state);
+    }
     const dice = world.random();
     if (dice < 0.03) return this.createMany(key);
     if (dice < 0.06) return this.set();

@@ -23,11 +23,13 @@
 //   I23, I24             everynode.ts: one run or missed run for each node and due time, and for each boot
 //   I25, I26             onerun.ts: skips, and intervals that count from the end
 //   I27                  warnings.ts: a warning reaches the record of its run, and a run that gave up isn't retried
+//   I29                  groups.ts: a company user has exactly the grants of their groups
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { finishedHaveEnded } from "./finished.ts";
+import { grantsFollowGroups } from "./groups.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
 import { PawlError } from "../../src/base/errors.ts";
@@ -268,6 +270,7 @@ export class Judge {
       );
     }
     this.tokens.entry(entry.index);
+    grantsFollowGroups(this.reference.state, entry.index);
     this.manyJobs.entry();
     this.oneRun.entry(events, reference.records);
     this.everyNode?.entry();

@@ -58,7 +58,10 @@ export class World {
   private readonly events = new EventQueue<Event>();
   private order = 0;
 
+  readonly seed: number;
+
   constructor(seed: number) {
+    this.seed = seed;
     this.random = seeded(seed);
   }
 

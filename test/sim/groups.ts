@@ -1,0 +1,32 @@
+// Mapped groups and company logins in the simulator. I29: after every entry, each company user has exactly the grants of their groups.
+// The judge compares every replica with the reference, so that also holds after restarts and installed snapshots.
+
+import { rowNameOfGroup } from "../../src/jobs/companygroups.ts";
+import type { State } from "../../src/jobs/state.ts";
+import type { PrincipalFields } from "../../src/jobs/tables/principals.ts";
+import type { Change } from "../../src/jobs/views.ts";
+import { demand } from "./oracle.ts";
+import type { World } from "./world.ts";
+
+const GROUPS = ["data", "ops"] as const;
+const GRANTS = ["admin@*", "admin@reports", "viewer@*"] as const;
+
+/** A mapping, a login or a removal, made from one node's state, which may be outdated. A login brings grants that mustn't count. */
+export function groupChange(world: World, state: State | undefined): Change {
+  const [grants, person] = [[world.pick(GRANTS)], world.pick(["anna", "ben"])];
+  const value: PrincipalFields = world.chance(0.6)
+    ? { kind: "group", name: rowNameOfGroup(world.pick(GROUPS)), grants }
+    : { kind: "user", name: person, grants, company: { subject: person, groups: GROUPS.filter(() => world.chance(0.7)) } };
+  const row = state?.principals.named(value.name);
+  const isRemoved = row !== undefined && world.chance(0.4);
+  return { kind: "principal", name: value.name, number: row?.number ?? 0, from: row?.index ?? 0, value: isRemoved ? undefined : value };
+}
+
+export function grantsFollowGroups({ principals }: State, index: number): void {
+  for (const { name, grants, company } of principals.rows.values()) {
+    if (company === undefined) continue;
+    const due = new Set(company.groups.flatMap((group) => principals.named(rowNameOfGroup(group))?.grants ?? []));
+    const isRight = grants.length === due.size && grants.every((grant) => due.has(grant));
+    demand(isRight, "I29", `at ${index}, ${name} has [${grants.join()}], but their groups give [${[...due].join()}]`);
+  }
+}
