@@ -47,6 +47,10 @@ const names: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(["events", "live", "activity", "forecast", "metrics", "livez", "readyz"].map((name) => [`GET /${name}`, [name]])),
   // The WebSocket of `pawl worker`, which changes with Pawl.
   "GET /workers/connect": [],
+  // Company login needs a person with a browser. Programs use tokens.
+  "GET /auth/company": [],
+  "POST /auth/company/begin": [],
+  "POST /auth/company/finish": [],
 };
 
 /** The functions of _streams.py. The document doesn't describe the items of a stream. */

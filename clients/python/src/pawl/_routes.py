@@ -474,31 +474,6 @@ class AuthRoutes:
         call = Call("POST", "/api/v1/auth/codes", body=fields_body({}, {"valid_minutes": valid_minutes}))
         return self._caller.json(call)
 
-    def company(self) -> types.AuthCompanyResponse:
-        """GET /api/v1/auth/company
-
-        Whether this node offers company login
-        """
-        call = Call("GET", "/api/v1/auth/company")
-        return self._caller.json(call)
-
-    def company_begin(self, *, flow: Literal["dashboard", "browser", "device"], back: Optional[str] = None, silent: Optional[bool] = None,
-            port: Optional[int] = None) -> types.AuthCompanyBeginResponse:
-        """POST /api/v1/auth/company/begin
-
-        Begins a company login, and returns the provider's page to open
-        """
-        call = Call("POST", "/api/v1/auth/company/begin", body=fields_body({"flow": flow}, {"back": back, "silent": silent, "port": port}))
-        return self._caller.json(call)
-
-    def company_finish(self, *, pending: Optional[str] = None, answer: Optional[str] = None) -> types.AuthCompanyFinishResponse:
-        """POST /api/v1/auth/company/finish
-
-        Finishes a company login, at any member. The dashboard gets a cookie, the command line a token
-        """
-        call = Call("POST", "/api/v1/auth/company/finish", body=fields_body({}, {"pending": pending, "answer": answer}))
-        return self._caller.json(call)
-
 
 class GroupsRoutes:
     def __init__(self, caller: Caller) -> None:

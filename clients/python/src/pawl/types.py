@@ -1536,47 +1536,6 @@ class AuthCreateCodeResponse(TypedDict):
     expires_at: str
 
 
-class _AuthCompanyResponseRequired(TypedDict):
-    enabled: bool
-
-
-class _AuthCompanyResponseOptional(TypedDict, total=False):
-    dashboard_url: str
-
-
-class AuthCompanyResponse(_AuthCompanyResponseRequired, _AuthCompanyResponseOptional):
-    pass
-
-
-class _AuthCompanyBeginResponseRequired(TypedDict):
-    url: str
-    expires_at: str
-
-
-class _AuthCompanyBeginResponseOptional(TypedDict, total=False):
-    pending: str
-    user_code: str
-    interval_seconds: int
-
-
-class AuthCompanyBeginResponse(_AuthCompanyBeginResponseRequired, _AuthCompanyBeginResponseOptional):
-    pass
-
-
-class _AuthCompanyFinishResponseRequired(TypedDict):
-    name: str
-    expires_at: str
-
-
-class _AuthCompanyFinishResponseOptional(TypedDict, total=False):
-    token: str
-    back: str
-
-
-class AuthCompanyFinishResponse(_AuthCompanyFinishResponseRequired, _AuthCompanyFinishResponseOptional):
-    pass
-
-
 class GroupsListResponseItem(TypedDict):
     group: str
     grants: list[str]
