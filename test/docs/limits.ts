@@ -53,6 +53,8 @@ export const bounds: readonly Bound[] = [
   bound("value of a secret", "secretMaxBytes", "unprocessable"),
   bound("dashboard links of one user or token in an hour, at each node", "signInCodesPerHourMax", "overloaded"),
   bound("users, tokens and mapped groups together", "principalsMax", "capacity"),
+  bound("company users among them", "companyUsersMax", "forbidden"),
+  bound("company login requests a second from one address, at each node", "companyStepsPerSecond", "overloaded"),
   bound("mapped groups of one person", "companyGroupsMax", "forbidden"),
   bound("grants of one of them", "grantsMax", "invalid"),
   bound("passwords that a node checks and that wait for it", "passwordsWaitingMax", "overloaded"),
