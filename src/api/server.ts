@@ -55,7 +55,7 @@ import type { Route } from "./registry.ts";
 import { SharedAnswers } from "./sharedanswers.ts";
 import { takeRoutes } from "./take/route.ts";
 import { workerRoutes } from "./workers.ts";
-import { WorkerSockets, asksForWebSocket } from "./workersockets.ts";
+import { WorkerSockets } from "./workersockets.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;
@@ -98,8 +98,6 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const access = accessTo({ backend, system, hasTls: options.tls !== undefined, ...tokens, warn, login: options.login });
   const { app, connections } = bareServer(options, access);
   const workers = backend.workers && new WorkerSockets(backend, backend.workers, system, access, connections);
-  // Some clients offer h2c with every request. Without this, Node would hand all of those to the workers' WebSocket.
-  Object.assign(app.server, { shouldUpgradeCallback: workers === undefined ? () => false : asksForWebSocket });
   workers?.serve(app.server);
   const taking = takeRoutes({ backend, system, access, connections });
   const streams = eventStreams(backend, system);

@@ -290,10 +290,6 @@ export class WorkerSockets {
   }
 }
 
-export function asksForWebSocket({ headers }: IncomingMessage): boolean {
-  return headers.upgrade?.toLowerCase() === "websocket";
-}
-
 function refuse(socket: Duplex, error: unknown): void {
   const { problem, headers } = problemOf(error, false);
   const body = JSON.stringify(problem);

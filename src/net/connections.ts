@@ -101,9 +101,12 @@ export function boundConnections(server: Server, system: System, max: number = l
 /**
  * Node asks a server whether it takes up an `Upgrade`. Some versions (22.21.0 is one) forgot to give those of HTTP/2 that take HTTP/1.1 too
  * anything to ask: any such request, also one without a credential, ended the process.
+ * Only WebSockets are taken up: some clients offer h2c with every request, and expect an ordinary answer.
  */
 export function decideUpgrades(server: { listenerCount(event: "upgrade"): number }): void {
-  Object.assign(server, { shouldUpgradeCallback: () => server.listenerCount("upgrade") > 0 });
+  const shouldUpgradeCallback = ({ headers }: { readonly headers: { readonly upgrade?: string } }): boolean =>
+    headers.upgrade?.toLowerCase() === "websocket" && server.listenerCount("upgrade") > 0;
+  Object.assign(server, { shouldUpgradeCallback });
 }
 
 function oldestUnknown(open: Iterable<Open>): Open | undefined {
