@@ -15,7 +15,8 @@ export type StaleReads = {
   received(answer: StaleAnswer): void;
 };
 
-const COLLECTIONS = "apply|jobs|executions|nodes|queues|operations|secrets|calendars|alerts|dead-letters|namespaces|users|tokens|audit";
+const COLLECTIONS =
+  "apply|jobs|executions|nodes|queues|operations|secrets|calendars|alerts|dead-letters|namespaces|users|groups|tokens|audit";
 const TAKES_CONSISTENCY = new RegExp(`^/api/v1/(?:(?:${COLLECTIONS})(?:[/?]|$)|cluster(?:[?]|$))`);
 
 /** Undefined if the route has no stale answers, or the path already names a consistency. */

@@ -94,11 +94,12 @@ test("workers take no caller's place, and no more of them are taken up than may 
 });
 
 test("a server is asked whether it takes up an upgrade, also where Node gave it nothing to ask", () => {
-  const server: EventEmitter & { shouldUpgradeCallback?: () => boolean } = new EventEmitter();
+  const server: EventEmitter & { shouldUpgradeCallback?: (request: object) => boolean } = new EventEmitter();
   decideUpgrades(server);
-  assert.equal(server.shouldUpgradeCallback?.(), false);
+  const takes = (upgrade: string): boolean | undefined => server.shouldUpgradeCallback?.({ headers: { upgrade } });
+  assert.equal(takes("websocket"), false);
   server.on("upgrade", () => undefined);
-  assert.equal(server.shouldUpgradeCallback?.(), true);
+  assert.deepEqual([takes("WebSocket"), takes("h2c")], [true, false]);
 });
 
 test("a thousand connections without a good credential shut out nobody who has one", async (t) => {

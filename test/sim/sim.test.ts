@@ -16,10 +16,12 @@ const SEEDS = sized(12, 60);
 const EDGE_SEEDS = [33, 41, 52];
 /** Its chains have many joins, which few seeds do. */
 const JOINS_SEED = 19;
+/** It kills a worker, which few seeds do. */
+const KILLS_SEED = 20;
 const STORM_MS = 20_000;
 describe("simulation", () => {
   it(`finds no violation in ${SEEDS} seeds`, async (t) => {
-    const seeds = [...new Set([JOINS_SEED, ...Array.from({ length: SEEDS }, (_, i) => SEEDS - i)])];
+    const seeds = [...new Set([JOINS_SEED, KILLS_SEED, ...Array.from({ length: SEEDS }, (_, i) => SEEDS - i)])];
     const next = (): Order | undefined => {
       const seed = seeds.pop();
       return seed === undefined ? undefined : { seed, stormMs: STORM_MS, twice: false };
