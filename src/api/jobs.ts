@@ -172,7 +172,7 @@ function labelOf(text: string | undefined): JobFilter["label"] {
 
 async function list(backend: Backend, system: System, { query, url, origin, caller }: Call<unknown, JobsQuery>): Promise<Result> {
   const { fromMs: startFromMs, toMs: startToMs } = startTimeSpan(query.start_time);
-  const { status, last_status: lastStatus, job_type: jobType, queue, namespace, job_ids: ids, prefix, owner } = query;
+  const { status, last_status: lastStatus, job_type: jobType, queue, namespace, job_ids: ids, prefix, owner, search } = query;
   const named = {
     ...(ids !== undefined && { jobIds: [...new Set(ids.split(","))] }),
     ...(namespace !== undefined && { namespaces: [namespace] }),
@@ -183,7 +183,7 @@ async function list(backend: Backend, system: System, { query, url, origin, call
     origin,
     {
       kind: "jobs",
-      filter: { status, lastStatus, jobType, queue, ...named, prefix, owner, label: labelOf(query.label), startFromMs, startToMs },
+      filter: { status, lastStatus, jobType, queue, ...named, prefix, owner, search, label: labelOf(query.label), startFromMs, startToMs },
       limit: Math.min(pageLimit(query.limit), ...most),
       cursor: query.cursor,
       recent: query.recent,

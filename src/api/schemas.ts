@@ -246,6 +246,8 @@ const page = {
   limit: optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })),
   cursor: optional(Type.String({ minLength: 1, maxLength: limits.cursorMaxChars })),
 };
+const SEARCH = "Any part of the id, description, owner or a label, ignoring case; with jobs:payload, also of the URL or command";
+const search = optional(Type.String({ minLength: 1, maxLength: limits.searchMaxChars, pattern: "^[^\\x00-\\x1f]*$", description: SEARCH }));
 export const jobsQuery = input({
   ...page,
   status: optional(jobStatus),
@@ -257,6 +259,7 @@ export const jobsQuery = input({
   prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "What job ids begin with" })),
   label: optional(Type.String({ pattern: `^${LABEL_KEY_CHARS}(=.{0,${limits.labelValueMaxChars}})?$`, description: LABEL })),
   owner: optional(Type.Unsafe<string>({ ...shapeOf("owner"), minLength: 1, description: "Their owner, exactly" })),
+  search,
   start_time: optional(Type.String({ maxLength: 128, description: "An instant: from it on; or from/to, either of which may be empty" })),
   recent: optional(Type.Integer({ minimum: 1, maximum: limits.recentMax, description: RECENT })),
   payload: optional(Type.Boolean({ description: `With their payloads, at most ${limits.payloadPageMax} on a page` })),
@@ -345,6 +348,7 @@ export const newOperation = input({
     namespace: optional(namespace),
     labels: optional(labelsUpTo(limits.operationLabelsMax)),
     prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "What job ids begin with" })),
+    search,
     status: optional(jobStatus),
     queue: optional(queueName),
     job_type: optional(jobType),

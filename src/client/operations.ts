@@ -10,6 +10,8 @@ export type JobSelection = {
   labels?: Readonly<Record<string, string>> | undefined;
   /** What job ids begin with. */
   prefix?: string | undefined;
+  /** Matches the same jobs as in a list. */
+  search?: string | undefined;
   status?: JobStatus | ExecutionStatus | undefined;
   queue?: string | undefined;
   job_type?: string | undefined;

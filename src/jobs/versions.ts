@@ -125,6 +125,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
     needs.push({ version: 3, field: "company login" });
   }
   if (change.kind === "operate" || change.kind === "end_operation") needs.push({ version: 2, field: "operations" });
+  if (change.kind === "operate" && change.select.search !== undefined) needs.push({ version: 3, field: "select.search" });
   if (change.kind === "backfill") needs.push({ version: 2, field: "backfill" });
   if (change.kind === "calendar") needs.push({ version: 2, field: "calendar", value: change.name });
   if (change.kind === "record") needs.push({ version: 2, field: "audit" });

@@ -203,6 +203,9 @@ export type JobFilter = {
   /** A label that they have; without a value whatever it says. */
   readonly label?: { readonly key: string; readonly value: string | undefined } | undefined;
   readonly owner?: string | undefined;
+  /** A text that they contain (views/searchtext.ts), and the namespaces in which payloads count; the core sets those by the rights. */
+  readonly search?: string | undefined;
+  readonly payloadsIn?: "all" | readonly string[] | undefined;
   /** Jobs whose next (or, ended, last) scheduled time lies in [startFromMs, startToMs). */
   readonly startFromMs?: number | undefined;
   readonly startToMs?: number | undefined;

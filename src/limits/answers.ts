@@ -33,9 +33,12 @@ export const answerLimits = {
   readSliceMs: 1.5,
   readSpendMs: 20,
   readsAtOnceMax: 1_024,
-  /** Searches by prefix or label of which it is kept where they found something, and parts of the table in which they did. */
-  searchesKeptMax: 16,
+  /** Searches by prefix, label or text of which it is kept where they found something, and parts of the table in which they did. */
+  searchesKeptMax: 64,
   searchPartsKeptMax: 4_096,
+  searchMaxChars: 256,
+  /** Of each of the two filters that a search for a text learns about a part of the table. A power of two, up to 8 KiB. */
+  searchFilterMaxBytes: 2_048,
   /** A connection that was opened while the node loaded, and says nothing, is let go after it. */
   doorSilentMs: 2_000,
 } as const;

@@ -26,6 +26,7 @@ type ListOptions = GlobalOptions & LimitOptions & { readonly status?: string; re
   readonly namespace?: string;
   readonly label?: string;
   readonly owner?: string;
+  readonly search?: string;
 };
 
 export function addJob(program: Command, context: Context): void {
@@ -56,6 +57,7 @@ export function addJob(program: Command, context: Context): void {
 function addList(job: Command, context: Context): void {
   addLimit(job.command("ls"))
     .description("list jobs with their next run and last result")
+    .option("--search <text>", "only jobs with this in their id, description, owner, labels, URL or command")
     .option("--status <status>", "only jobs with this status")
     .option("--last-status <status>", "only active jobs with this last result, like failed or missed")
     .option("--type <type>", "only jobs of this type")
@@ -86,7 +88,7 @@ async function* listWith(extra: JobFilter, jobs: Client["jobs"], filter: JobFilt
 }
 
 /** What to filter by. Which words there are is known to the server, which refuses others by name. */
-function filterOf({ status, lastStatus, type, queue, namespace, prefix, label, owner }: ListOptions): JobFilter {
-  const given = { status, last_status: lastStatus, job_type: type || undefined, queue, namespace, prefix, label, owner };
+function filterOf({ status, lastStatus, type, queue, namespace, prefix, label, owner, search }: ListOptions): JobFilter {
+  const given = { status, last_status: lastStatus, job_type: type || undefined, queue, namespace, prefix, label, owner, search };
   return Object.fromEntries(Object.entries(given).filter(([, text]) => text !== undefined)) as JobFilter;
 }

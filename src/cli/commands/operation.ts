@@ -22,6 +22,7 @@ export type ManyOptions = GlobalOptions & {
   readonly select?: readonly string[];
   readonly namespace?: string;
   readonly prefix?: string;
+  readonly search?: string;
   readonly status?: string;
   readonly queue?: string;
   readonly type?: string;
@@ -44,6 +45,7 @@ export function takesMany(command: Command): Command {
     .option("--select <label=value>", "all jobs with this label; repeat it to require several", list)
     .option("--namespace <name>", "all jobs in this namespace")
     .option("--prefix <text>", "all jobs whose id starts with this")
+    .option("--search <text>", "all jobs that `pawl job ls --search` finds")
     .option("--status <status>", "all jobs with this status")
     .option("--queue <name>", "all jobs in this queue")
     .option("--type <type>", "all jobs of this type")
@@ -52,9 +54,9 @@ export function takesMany(command: Command): Command {
     .option("--rate <n>", "with a filter or --all: jobs per second");
 }
 
-function selectionOf({ select, namespace, prefix, status, queue, type }: ManyOptions): JobSelection {
+function selectionOf({ select, namespace, prefix, search, status, queue, type }: ManyOptions): JobSelection {
   const labels = select && pairs(select, "=", "--select");
-  const given = { labels, namespace, prefix, status, queue, job_type: type };
+  const given = { labels, namespace, prefix, search, status, queue, job_type: type };
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 

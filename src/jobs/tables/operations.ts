@@ -17,6 +17,8 @@ export type Selection = {
   readonly namespace?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly prefix?: string | undefined;
+  /** From state version 3 on: an older leader would ignore it, and select every job. */
+  readonly search?: string | undefined;
   readonly status?: string | undefined;
   readonly queue?: string | undefined;
   readonly jobType?: string | undefined;
