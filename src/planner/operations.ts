@@ -42,8 +42,8 @@ function begin(fields: OperationFields, times: readonly number[], key: KeyUse | 
 }
 
 /** "namespace=prod team=a status=paused", for people; "all jobs". */
-export function selectionText({ namespace, labels = {}, prefix, status, queue, jobType }: Selection): string {
-  const named = { namespace, ...labels, prefix, status, queue, job_type: jobType };
+export function selectionText({ namespace, labels = {}, prefix, search, status, queue, jobType }: Selection): string {
+  const named = { namespace, ...labels, prefix, search: search && JSON.stringify(search), status, queue, job_type: jobType };
   const parts = Object.entries(named).filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`);
   return parts.length === 0 ? "all jobs" : parts.join(" ");
 }

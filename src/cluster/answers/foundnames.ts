@@ -1,39 +1,60 @@
-// Owns: which jobs searches by prefix or label found, so that who asks the same again reads the definitions of what is shown, and no
-// others. How the table is looked through is tablesearch.ts's; what parts of it can have, for every search, is namedparts.ts's.
+// Owns: which jobs searches by prefix, label or text found, so that who asks the same again reads the definitions of what is shown,
+// and no others. How the table is looked through is tablesearch.ts's; what parts of it can have is namedparts.ts's.
 // (F1) What is kept of a part holds until a definition is written there (tableparts.ts). Whether a job still fits by its columns, or is
 //      there at all, is looked at each time.
 // (F2) A part is kept from its first row on, as far as a search came: one whose page was full stops in the midst of it.
+// (F3) A job that contains "repo" contains "rep", so a search starts from what one for a part of its text found, if all else is equal.
 
 import { Kept } from "../../base/kept.ts";
 import { PART_ROWS, partOf } from "../../jobs/tables/tableparts.ts";
 import type { TableParts } from "../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../jobs/views.ts";
+import { foldCase } from "../../jobs/views/searchtext.ts";
 import { limits } from "../../limits.ts";
 
 /** Of one part: the jobs that are named so among its rows before `upTo`. */
 export type Seen = { readonly jobs: readonly number[]; readonly upTo: number };
 type Noted = { readonly part: number; readonly jobs: number[]; upTo: number; readonly writes: number };
 
+/** `scope` is everything that a search asks for besides its text. */
+type Search = { readonly number: number; readonly scope: string; readonly text: string; readonly empty: Uint32Array };
+
 export class FoundNames {
   private readonly parts: TableParts;
-  private readonly empty = new Kept<string, Uint32Array>(limits.searchesKeptMax);
+  /** The one that was used last is at the end. */
+  private readonly searches: Search[] = [];
   private readonly noted = new Kept<string, Noted>(limits.searchPartsKeptMax);
+  private made = 0;
 
   constructor(parts: TableParts) {
     this.parts = parts;
   }
 
-  by({ prefix = "", label, owner }: JobFilter): FoundJobs {
-    const key = JSON.stringify([prefix, label?.key, label?.value, owner]);
-    const empty = this.empty.get(key) ?? new Uint32Array(this.parts.defined.length);
-    this.empty.add(key, empty);
-    return new FoundJobs(key, this.parts, empty, this.noted);
+  by({ prefix = "", label, owner, search, payloadsIn, namespaces, jobType, queue }: JobFilter): FoundJobs {
+    const { searches } = this;
+    const text = foldCase(search ?? "");
+    const ofText = search === undefined ? [] : [payloadsIn, namespaces, jobType, queue];
+    const scope = JSON.stringify([prefix, label?.key, label?.value, owner, ...ofText]);
+    // (F3)
+    const within = searches.filter((each) => each.scope === scope && text.includes(each.text));
+    const [longest, next] = within.sort((a, b) => b.text.length - a.text.length);
+    const isKept = longest?.text === text;
+    const own = isKept ? longest : { number: this.made++, scope, text, empty: longest?.empty.slice() ?? this.nothingKnown() };
+    if (isKept) searches.splice(searches.indexOf(own), 1);
+    if (searches.push(own) > limits.searchesKeptMax) searches.shift();
+    return new FoundJobs(own, (isKept ? next : longest)?.number, this.parts, this.noted);
+  }
+
+  private nothingKnown(): Uint32Array {
+    return new Uint32Array(this.parts.defined.length);
   }
 }
 
 /** What one search found, by all who made it. */
 export class FoundJobs {
-  private readonly key: string;
+  private readonly number: number;
+  /** Of a search for a part of this one's text (F3). */
+  private readonly broader: number | undefined;
   private readonly parts: TableParts;
   /** By part in which there is none: how often definitions were written there when that was found, plus one. */
   private readonly empty: Uint32Array;
@@ -41,8 +62,9 @@ export class FoundJobs {
   /** What was looked at last. */
   private last: Noted | undefined;
 
-  constructor(key: string, parts: TableParts, empty: Uint32Array, noted: Kept<string, Noted>) {
-    this.key = key;
+  constructor({ number, empty }: Search, broader: number | undefined, parts: TableParts, noted: Kept<string, Noted>) {
+    this.number = number;
+    this.broader = broader;
     this.parts = parts;
     this.empty = empty;
     this.noted = noted;
@@ -60,9 +82,14 @@ export class FoundJobs {
   }
 
   /** (F1) */
-  in(part: number): Seen | undefined {
-    const noted = this.noted.get(this.keyOf(part));
+  in(part: number, search: number = this.number): Seen | undefined {
+    const noted = this.noted.get(this.keyOf(part, search));
     return noted?.writes === this.parts.defined[part] ? noted : undefined;
+  }
+
+  /** What a broader search found in a part: no other job before `upTo` can match (F3). */
+  candidatesIn(part: number): Seen | undefined {
+    return this.broader === undefined ? undefined : this.in(part, this.broader);
   }
 
   none(part: number): void {
@@ -91,7 +118,7 @@ export class FoundJobs {
     return noted?.writes === this.parts.defined[part] ? noted : undefined;
   }
 
-  private keyOf(part: number): string {
-    return `${part} ${this.key}`;
+  private keyOf(part: number, search: number = this.number): string {
+    return `${part} ${search}`;
   }
 }

@@ -16,14 +16,14 @@ import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { endings } from "../../jobs/history.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
 import { turnsByMany } from "../../jobs/views/manychanges.ts";
+import { containsText, foldCase, matchesSearch, storedTexts } from "../../jobs/views/searchtext.ts";
 import { showEnded, showJob } from "../../jobs/views/show.ts";
 import { awaitedRunOf, upstreamsOf } from "../../jobs/views/upstreams.ts";
 import { blockersOf, jobWaitsFor } from "../../jobs/views/waiting.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView, Page } from "../../jobs/views.ts";
 import { cursorOf } from "./cursor.ts";
-import { FoundNames } from "./foundnames.ts";
-import { mayHaveTraits, NamedParts } from "./namedparts.ts";
+import { mayHaveTraits } from "./namedparts.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import type { Read } from "./slices.ts";
 import { asksForTraits, hasTraits, TableSearch } from "./tablesearch.ts";
@@ -43,15 +43,11 @@ export class JobList {
   private readonly state: State;
   private readonly history: HistoryReader;
   private readonly cold: ColdPages;
-  private readonly names: NamedParts;
-  private readonly found: FoundNames;
 
   constructor(state: State, history: HistoryReader, cold: ColdPages) {
     this.state = state;
     this.history = history;
     this.cold = cold;
-    this.names = new NamedParts(state.jobs.parts);
-    this.found = new FoundNames(state.jobs.parts);
   }
 
   one(jobId: string): JobView | undefined {
@@ -121,16 +117,16 @@ export class JobList {
     const job = findJob(this.state, jobId);
     if (job !== 0) {
       const view = scan.mayFind && scan.next(job, job + 1) === job ? this.show(job) : undefined;
-      return view && isIn(view, filter) && hasTraits(view.spec, filter) ? view : undefined;
+      return view && isIn(view, filter) && hasTraits(view.spec, filter) && matchesSearch(jobId, view.spec, filter) ? view : undefined;
     }
     const ended = mayHaveEnded(filter) ? findEnded(this.state, jobId) : undefined;
     const view = ended && this.showEnded(ended);
-    return view && endedFits(view, filter) ? view : undefined;
+    return view && endedFits(view, filter) && matchesSearch(jobId, view.spec, filter) ? view : undefined;
   }
 
   /** Fills `items` from the table, from the number after `seen` on; returns the last number that was looked at. */
   private async inTable(read: Read, filter: JobFilter, limit: number, seen: number, items: JobView[]): Promise<number> {
-    const search = new TableSearch(this.state, this.names, this.found, filter, seen + 1);
+    const search = new TableSearch(this.state, filter, seen + 1);
     await read.run(() => {
       const job = search.step();
       const view = job === 0 ? undefined : this.show(job);
@@ -213,13 +209,16 @@ function mayHaveEnded({ status, lastStatus }: JobFilter): boolean {
 }
 
 /** Whether rows of the wanted status may not fit all the same. */
-function isSelective({ status, jobType, queue, namespaces, label, owner, startFromMs, startToMs }: JobFilter, listed: boolean): boolean {
-  const others = [jobType, queue, namespaces, label, owner, startFromMs, startToMs];
+function isSelective(filter: JobFilter, listed: boolean): boolean {
+  const { status, jobType, queue, namespaces, label, owner, search, startFromMs, startToMs } = filter;
+  const others = [jobType, queue, namespaces, label, owner, search, startFromMs, startToMs];
   return others.some((given) => given !== undefined) || (status !== undefined && !listed);
 }
 
 /** Told by its definition alone: to show a job takes a record of the history too. */
 function mayFit({ definition }: Ended, filter: JobFilter): boolean {
+  const { search } = filter;
+  if (search !== undefined && !containsText(storedTexts(decodeDefinition(definition)), foldCase(search), filter)) return false;
   return !asksForTraits(filter) || mayHaveTraits(decodeDefinition(definition));
 }
 

@@ -3,13 +3,18 @@
 // searches pays nothing.
 // (N1) It says "no" only where that is sure. What it says of a part holds until a definition is written there (tableparts.ts).
 // - Each part has a Bloom filter of the beginnings of its ids and of its labels, as large as there are different ones: some ten bytes
-//   where ids count on, a kilobyte where each is unlike all others.
+//   where ids count on, a kilobyte where each is unlike all others. A search for a text learns other filters (textfilter.ts).
 
 import { hashText } from "../../base/checksum.ts";
+import { Kept } from "../../base/kept.ts";
 import { specOf } from "../../jobs/definition.ts";
 import type { Definition } from "../../jobs/definition.ts";
 import type { TableParts } from "../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../jobs/views.ts";
+import { storedTexts } from "../../jobs/views/searchtext.ts";
+import type { SearchedTexts } from "../../jobs/views/searchtext.ts";
+import { limits } from "../../limits.ts";
+import { mayContain, TextFilterWriter } from "./textfilter.ts";
 
 const TRAIT_KEYS = [Buffer.from('"labels":{'), Buffer.from('"owner":"')];
 /** The owner is learned like a label with this name, which no label can have. */
@@ -27,51 +32,87 @@ type Filter = Uint32Array;
 /** Texts that a job must have, as hashes. */
 export type NameHashes = readonly number[];
 
-export class NamedParts {
+/** Learns one part, of which every job must be added before it is finished. `texts` are the job's, if the search has them at hand. */
+export type Learning = { add(definition: Definition, texts: SearchedTexts | undefined): void; finish(): void };
+
+/** One filter for each part that a search has read whole. */
+abstract class LearnedParts<Learned> {
   private readonly parts: TableParts;
-  private readonly filters: Filter[] = [];
+  private readonly filters: Learned[] = [];
   /** By part: how often definitions were written there when its names were learned, plus one. */
   private readonly learnedAt: Float64Array;
-  /** What a page ended in the midst of, for the one that goes on from there. */
-  private left: { readonly at: number; readonly learning: Learning } | undefined;
+  /** By row: what pages ended in the midst of, for those that go on from there. */
+  private readonly left = new Kept<number, Learning>(limits.searchesKeptMax);
 
   constructor(parts: TableParts) {
     this.parts = parts;
     this.learnedAt = new Float64Array(parts.defined.length);
   }
 
+  protected abstract learning(keep: (filter: Learned) => void): Learning;
+
   isKnown(part: number): boolean {
     return this.learnedAt[part] === (this.parts.defined[part] as number) + 1;
   }
 
   /** (N1) */
-  mayHave(part: number, hashes: NameHashes): boolean {
-    return !this.isKnown(part) || hasAll(this.filters[part] as Filter, hashes);
+  protected filterOf(part: number): Learned | undefined {
+    return this.isKnown(part) ? this.filters[part] : undefined;
   }
 
   begin(part: number): Learning {
     const learnedAt = (this.parts.defined[part] as number) + 1;
-    return new Learning((filter) => {
+    return this.learning((filter) => {
       this.filters[part] = filter;
       this.learnedAt[part] = learnedAt;
     });
   }
 
   leave(at: number, learning: Learning): void {
-    this.left = { at, learning };
+    this.left.add(at, learning);
   }
 
   /** What was left at this row, for one who goes on with it. */
   goOn(at: number): Learning | undefined {
-    if (this.left?.at !== at) return undefined;
-    const { learning } = this.left;
-    this.left = undefined;
+    const learning = this.left.get(at);
+    this.left.forget(at);
     return learning;
   }
 }
 
-/** Learns the names of one part, of which every job must be added before it is finished. */
-export class Learning {
+export class NamedParts extends LearnedParts<Filter> {
+  mayHave(part: number, hashes: NameHashes): boolean {
+    const filter = this.filterOf(part);
+    return filter === undefined || hasAll(filter, hashes);
+  }
+
+  protected learning(keep: (filter: Filter) => void): Learning {
+    return new NameLearning(keep);
+  }
+}
+
+/** Payloads have a filter of their own, so that they don't even change how long a search takes for a caller who may see none. */
+type TextFilters = { readonly open: Filter; readonly payload: Filter };
+
+export class TextParts extends LearnedParts<TextFilters> {
+  mayHave(part: number, hashes: NameHashes, withPayloads: boolean): boolean {
+    const filters = this.filterOf(part);
+    return filters === undefined || mayContain(filters.open, hashes) || (withPayloads && mayContain(filters.payload, hashes));
+  }
+
+  protected learning(keep: (filters: TextFilters) => void): Learning {
+    const [open, payload] = [new TextFilterWriter(), new TextFilterWriter()];
+    return {
+      add: (definition, texts = storedTexts(definition)) => {
+        open.add(texts.open);
+        payload.add(texts.payload);
+      },
+      finish: () => keep({ open: open.finish(), payload: payload.finish() }),
+    };
+  }
+}
+
+class NameLearning {
   private readonly keep: (filter: Filter) => void;
   private readonly hashes = new Set<number>();
   private idBefore = "";

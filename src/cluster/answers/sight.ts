@@ -4,6 +4,7 @@
 //      short.
 
 import { PawlError } from "../../base/errors.ts";
+import { everything } from "../../jobs/access.ts";
 import type { Permission, Rights } from "../../jobs/access.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";
@@ -11,8 +12,9 @@ import type { CalendarView } from "../../jobs/followups.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
-import type { Answer, Page, Query } from "../../jobs/views.ts";
+import type { Answer, OperationView, Page, Query } from "../../jobs/views.ts";
 import type { GraphView } from "../../jobs/views/chainviews.ts";
+import { searchBy } from "../../jobs/views/searchtext.ts";
 
 const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   job: "jobs:read", jobs: "jobs:read", graph: "jobs:read", alerts: "jobs:read", operations: "jobs:read", due_times: "jobs:read",
@@ -29,7 +31,11 @@ export function narrowed(state: State, query: Query, answer: Answer): Answer {
   const permission = needed[kind];
   if (reader === 0 || permission === undefined) return answer;
   const rights = rightsOf(state, reader);
-  if (rights.where(permission) === undefined) return answer;
+  const seesAll = rights.where(permission) === undefined;
+  if (seesAll && answer.kind === "operations" && !rights.may("jobs:payload", "*")) {
+    return { ...answer, operations: withoutSearches(answer.operations, reader) };
+  }
+  if (seesAll) return answer;
   // What others do is no business of who sees some namespaces only.
   if (answer.kind === "operations") return { ...answer, operations: answer.operations.filter(({ by }) => by.number === reader) };
   const sight = new Sight(state, rights, permission);
@@ -45,7 +51,8 @@ function rightsOf(state: State, reader: number): Rights {
 }
 
 /** The question as it is about what this principal may see (V1). Throws unauthorized when he is gone. */
-export function within<Asked extends Query>(state: State, query: Asked): Asked {
+export function within<Asked extends Query>(state: State, asked: Asked): Asked {
+  const query = withSearchRights(state, asked);
   const { kind, reader = 0 } = query;
   const permission = needed[kind];
   const seen = reader === 0 || permission === undefined ? undefined : rightsOf(state, reader).where(permission);
@@ -68,6 +75,19 @@ export function within<Asked extends Query>(state: State, query: Asked): Asked {
     default:
       return query;
   }
+}
+
+function withSearchRights<Asked extends Query>(state: State, query: Asked): Asked {
+  if (query.kind !== "jobs" || query.filter.search === undefined) return query;
+  const { reader = 0, filter } = query;
+  return { ...query, filter: { ...filter, ...searchBy(filter.search, reader === 0 ? everything : rightsOf(state, reader)) } };
+}
+
+/** What somebody else searched for may be a URL or a command, and the operation's count says that jobs have it. */
+function withoutSearches(operations: readonly OperationView[], reader: number): OperationView[] {
+  return operations.map((each) => {
+    return each.select.search === undefined || each.by.number === reader ? each : { ...each, select: { ...each.select, search: "***" } };
+  });
 }
 
 /** For who asks what a job has done. */

@@ -9,44 +9,87 @@ import type { Definition } from "../../jobs/definition.ts";
 import { BLOCK_JOBS, DefinitionWalk } from "../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { PART_ROWS, partOf } from "../../jobs/tables/tableparts.ts";
+import type { TableParts } from "../../jobs/tables/tableparts.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../jobs/views.ts";
-import type { FoundJobs, FoundNames } from "./foundnames.ts";
-import { hashesOf, mayHaveTraits } from "./namedparts.ts";
-import type { Learning, NameHashes, NamedParts } from "./namedparts.ts";
+import { containsText, foldCase, storedTexts } from "../../jobs/views/searchtext.ts";
+import type { SearchedTexts } from "../../jobs/views/searchtext.ts";
+import { FoundNames } from "./foundnames.ts";
+import type { FoundJobs, Seen } from "./foundnames.ts";
+import { hashesOf, mayHaveTraits, NamedParts, TextParts } from "./namedparts.ts";
+import type { Learning, NameHashes } from "./namedparts.ts";
+import { textHashes } from "./textfilter.ts";
 
-/** Rows of the table, and parts of it, that one step passes over. */
+/** Rows of the table, and parts of it, that one step passes over; and the bytes of definitions after which it ends. */
 const STEP_ROWS = 32_768;
-const STEP_PARTS = 1_024;
+const STEP_PARTS = 128;
+const STEP_BYTES = 16_384;
+/** So few rows of a part are cheap to read again each time. */
+const FEW_ROWS = 4;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
-type Wanted = { readonly prefix: string; readonly filter: JobFilter; readonly hashes: NameHashes; readonly found: FoundJobs };
+/** `lasting` finds the rows that fit by the columns that only change with a definition. */
+type WantedText = { readonly folded: string; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
+type Wanted = {
+  readonly prefix: string;
+  readonly filter: JobFilter;
+  readonly hashes: NameHashes;
+  readonly text: WantedText | undefined;
+  readonly found: FoundJobs;
+};
+type Memory = { readonly names: NamedParts; readonly texts: TextParts; readonly found: FoundNames };
+
+/** What searches have learned about a table. Lists and operations share it, and the first search makes it. */
+const memories = new WeakMap<TableParts, Memory>();
+
+function memoryOf(parts: TableParts): Memory {
+  const memory = memories.get(parts) ?? { names: new NamedParts(parts), texts: new TextParts(parts), found: new FoundNames(parts) };
+  memories.set(parts, memory);
+  return memory;
+}
+
+function wantedText(state: State, { search, payloadsIn = [], namespaces, jobType, queue }: JobFilter): WantedText | undefined {
+  if (search === undefined) return undefined;
+  const folded = foldCase(search);
+  const lasting = new JobScan(state, { namespaces, jobType, queue });
+  return { folded, hashes: textHashes(folded), withPayloads: payloadsIn === "all" || payloadsIn.length > 0, lasting };
+}
 
 export class TableSearch {
   private readonly state: State;
-  private readonly names: NamedParts;
   private readonly scan: JobScan;
   private readonly wanted: Wanted | undefined;
   /** The number to go on from. */
   private at: number;
   private learning: Learning | undefined;
+  /** It keeps a block from step to step, which holds until a definition is written in that part. */
+  private walk: { readonly part: number; readonly writes: number; readonly definitions: DefinitionWalk } | undefined;
 
-  constructor(state: State, names: NamedParts, found: FoundNames, filter: JobFilter, from: number) {
+  constructor(state: State, filter: JobFilter, from: number) {
     const { prefix = "" } = filter;
-    const isNamed = prefix !== "" || asksForTraits(filter);
+    const text = wantedText(state, filter);
+    const isNamed = prefix !== "" || asksForTraits(filter) || text !== undefined;
     this.state = state;
-    this.names = names;
     this.scan = new JobScan(state, filter);
-    this.wanted = isNamed ? { prefix, filter, hashes: hashesOf(filter), found: found.by(filter) } : undefined;
+    this.wanted = isNamed ? { prefix, filter, hashes: hashesOf(filter), text, found: this.memory.found.by(filter) } : undefined;
     this.at = this.scan.mayFind ? from : this.end;
-    this.learning = this.wanted && names.goOn(this.at);
+    this.learning = this.wanted && this.learned.goOn(this.at);
   }
 
   /** No step follows: the number that was looked at last. */
   close(): number {
-    if (this.learning !== undefined) this.names.leave(this.at, this.learning);
+    if (this.learning !== undefined) this.learned.leave(this.at, this.learning);
     return this.at - 1;
+  }
+
+  private get memory(): Memory {
+    return memoryOf(this.state.jobs.parts);
+  }
+
+  /** The filters that this search adds to. */
+  private get learned(): NamedParts | TextParts {
+    return this.wanted?.text === undefined ? this.memory.names : this.memory.texts;
   }
 
   private get end(): number {
@@ -80,8 +123,8 @@ export class TableSearch {
       if (this.at < until && this.mayHave(wanted, until)) {
         // A part can be learned only as a whole.
         const part = partOf(this.at);
-        const isWhole = this.at === firstOf(part) && !this.names.isKnown(part);
-        return isWhole ? this.learn((this.learning = this.names.begin(part)), wanted, until) : this.read(wanted, until);
+        const isWhole = this.at === firstOf(part) && !this.learned.isKnown(part);
+        return isWhole ? this.learn((this.learning = this.learned.begin(part)), wanted, until) : this.read(wanted, until);
       }
       this.at = until;
     }
@@ -98,9 +141,10 @@ export class TableSearch {
   }
 
   /** Whether the rest of a part has rows that fit otherwise, and may be named so. */
-  private mayHave({ hashes, found }: Wanted, until: number): boolean {
+  private mayHave({ hashes, text, found }: Wanted, until: number): boolean {
     const part = partOf(this.at);
-    if (!this.names.mayHave(part, hashes)) {
+    const { names, texts } = this.memory;
+    if (!names.mayHave(part, hashes) || (text !== undefined && !texts.mayHave(part, text.hashes, text.withPayloads))) {
       found.none(part);
       return false;
     }
@@ -109,38 +153,65 @@ export class TableSearch {
 
   /** Reads the definitions of rows that fit otherwise. */
   private read(wanted: Wanted, until: number): number {
-    const walk = new DefinitionWalk(this.state);
-    for (let looked = 0; looked < BLOCK_JOBS; looked++) {
+    const { text, found } = wanted;
+    const part = partOf(this.at);
+    const walk = this.walkIn(part);
+    const candidates = found.candidatesIn(part);
+    // What is found can be kept only if no row is left out for a reason that passes, like its status.
+    const scan = text === undefined || this.fitsFew(part, until) ? this.scan : text.lasting;
+    const isKept = scan === text?.lasting || (text === undefined ? scan.isOfAll : scan.isLasting);
+    for (let looked = 0, bytes = 0; looked < BLOCK_JOBS && bytes < STEP_BYTES; looked++) {
       const from = this.at;
-      const job = this.scan.next(from, until);
+      const job = scan.next(nextCandidate(candidates, from), until);
       this.at = Math.min(job + 1, until);
-      const isNamed = job < until && isNamedSo(walk.of(job), wanted);
-      if (this.scan.isOfAll) wanted.found.looked(from, this.at, isNamed);
-      if (isNamed) return job;
-      if (job === until) return 0;
+      const definition = job < until ? walk.of(job) : undefined;
+      const isNamed = definition !== undefined && isNamedSo(definition, undefined, wanted);
+      if (isKept) found.looked(from, this.at, isNamed);
+      if (isNamed && this.scan.next(job, job + 1) === job) return job;
+      if (this.at === until) return 0;
+      bytes += definition?.specJson.length ?? 0;
     }
     return 0;
+  }
+
+  private fitsFew(part: number, until: number): boolean {
+    let job = firstOf(part) - 1;
+    for (let count = 0; count <= FEW_ROWS && job < until; count++) job = this.scan.next(job + 1, until);
+    return job >= until;
+  }
+
+  private walkIn(part: number): DefinitionWalk {
+    const writes = this.state.jobs.parts.defined[part] as number;
+    if (this.walk?.part !== part || this.walk.writes !== writes) this.walk = { part, writes, definitions: new DefinitionWalk(this.state) };
+    return this.walk.definitions;
   }
 
   /** (S2) */
   private learn(learning: Learning, wanted: Wanted, until: number): number {
     const last = Math.min(this.at + BLOCK_JOBS, until);
-    const walk = new DefinitionWalk(this.state);
-    while (this.at < last) {
+    const walk = this.walkIn(partOf(this.at));
+    for (let bytes = 0; this.at < last && bytes < STEP_BYTES; ) {
       const job = this.at++;
       const isThere = ((this.state.jobs.flags[job] as number) & HIDDEN) === jobFlags.used;
       const definition = isThere ? walk.of(job) : undefined;
-      if (definition !== undefined) learning.add(definition);
+      const texts = definition && wanted.text && storedTexts(definition);
+      if (definition !== undefined) learning.add(definition, texts);
       if (this.at === until) {
         learning.finish();
         this.learning = undefined;
       }
-      const isNamed = definition !== undefined && isNamedSo(definition, wanted);
+      const isNamed = definition !== undefined && isNamedSo(definition, texts, wanted);
       wanted.found.looked(job, this.at, isNamed);
       if (isNamed && this.scan.next(job, job + 1) === job) return job;
+      bytes += definition?.specJson.length ?? 0;
     }
     return 0;
   }
+}
+
+/** The first row from `from` on that a broader search has not ruled out. */
+function nextCandidate(seen: Seen | undefined, from: number): number {
+  return seen === undefined ? from : (seen.jobs.find((job) => job >= from) ?? Math.max(from, seen.upTo));
 }
 
 function firstOf(part: number): number {
@@ -152,7 +223,8 @@ function partEnd(job: number, end: number): number {
   return Math.min((partOf(job) + 1) * PART_ROWS, end);
 }
 
-function isNamedSo(definition: Definition, { prefix, filter }: Wanted): boolean {
+function isNamedSo(definition: Definition, texts: SearchedTexts | undefined, { prefix, filter, text }: Wanted): boolean {
+  if (text !== undefined && !containsText(texts ?? storedTexts(definition), text.folded, filter)) return false;
   if (!definition.jobId.startsWith(prefix)) return false;
   return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(specOf(definition), filter));
 }

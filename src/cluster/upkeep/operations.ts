@@ -25,6 +25,7 @@ import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import type { OperationFields, OperationRow } from "../../jobs/tables/operations.ts";
 import type { JobFilter } from "../../jobs/views.ts";
 import { isSelected } from "../../jobs/views/manychanges.ts";
+import { searchBy } from "../../jobs/views/searchtext.ts";
 import { jobStatus } from "../../jobs/views/show.ts";
 import { limits } from "../../limits.ts";
 import { settleItems } from "../../planner/changes.ts";
@@ -32,8 +33,6 @@ import type { Served } from "../../planner/misfire.ts";
 import { ResumedDue, resumedAt } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
-import { FoundNames } from "../answers/foundnames.ts";
-import { NamedParts } from "../answers/namedparts.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { hasTraits, TableSearch } from "../answers/tablesearch.ts";
 
@@ -64,8 +63,6 @@ export class OperationRunner {
   private readonly book: ScheduleBook;
   private readonly system: Pick<System, "monotonicMs">;
   private readonly failed: (error: unknown) => void;
-  private readonly names: NamedParts;
-  private readonly found: FoundNames;
   private gathered: Gathered | undefined;
   private lot: Lot | undefined;
   /** The latest time from which due times of the next step were computed. */
@@ -88,8 +85,6 @@ export class OperationRunner {
     this.book = book;
     this.system = system;
     this.failed = failed;
-    this.names = new NamedParts(state.jobs.parts);
-    this.found = new FoundNames(state.jobs.parts);
   }
 
   /** A step waits for the next entry. */
@@ -236,7 +231,7 @@ export class OperationRunner {
     const { runs, jobs } = gathered;
     const finder = new Finder(state, operation, rights);
     if (finder.filter.namespaces?.length === 0) return true;
-    const search = new TableSearch(state, this.names, this.found, finder.filter, gathered.next);
+    const search = new TableSearch(state, finder.filter, gathered.next);
     const resumed = new ResumedDue(state, clockMs);
     let isOver = false;
     for (let steps = 1; !isOver && runs.count < most && runs.bytes < limits.stepMaxBytes; steps++) {
@@ -248,8 +243,9 @@ export class OperationRunner {
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true) jobs.push(job);
       }
-      // One that found nothing has passed over many.
-      if ((steps % CHECK_EVERY === 0 || job === 0) && this.system.monotonicMs() >= untilMs) break;
+      // One that found nothing has passed over many, and one that searches for a text may have read many definitions.
+      const wasLong = job === 0 || finder.filter.search !== undefined;
+      if ((steps % CHECK_EVERY === 0 || wasLong) && this.system.monotonicMs() >= untilMs) break;
     }
     gathered.next = search.close() + 1;
     return isOver;
@@ -315,7 +311,7 @@ class Finder {
   private readonly allowed = new Map<string, boolean>();
 
   constructor(state: State, operation: OperationRow, rights: Rights) {
-    const { namespace, labels = {}, prefix, status, queue, jobType } = operation.select;
+    const { namespace, labels = {}, prefix, search, status, queue, jobType } = operation.select;
     const [label, ...moreLabels] = Object.entries(labels).map(([key, value]) => ({ key, value }));
     const seen = rights.where("jobs:read");
     const wanted = namespace === undefined ? seen && [...seen] : [namespace].filter((name) => seen?.has(name) ?? true);
@@ -324,7 +320,7 @@ class Finder {
     this.rights = rights;
     this.walk = new DefinitionWalk(state);
     this.moreLabels = moreLabels;
-    this.filter = { status: status as JobFilter["status"], queue, jobType, prefix, label, namespaces: wanted };
+    this.filter = { status: status as JobFilter["status"], queue, jobType, prefix, label, namespaces: wanted, ...searchBy(search, rights) };
   }
 
   /** Of a job that fits by its columns and its first label. */
@@ -373,7 +369,7 @@ class Finder {
     const status = ended === undefined ? jobStatus(state, job) : ended.status;
     const statuses: readonly string[] = [status, endings[ending] as string];
     const isSeen = filter.namespaces?.includes(spec.namespace) ?? true;
-    if (!isSeen || !isSelected(operation.select, jobId, spec) || definition.uid > operation.index) return undefined;
+    if (!isSeen || !isSelected(operation.select, jobId, spec, this.rights) || definition.uid > operation.index) return undefined;
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
     return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence };
   }

@@ -56,8 +56,13 @@ export class JobScan {
 
   /** Whether every job in the table fits. */
   get isOfAll(): boolean {
+    return !this.isOfClasses && this.isLasting;
+  }
+
+  /** Whether a job that fits does so until its definition changes. */
+  get isLasting(): boolean {
     const { status, lastStatus, startFromMs, startToMs } = this.filter;
-    return !this.isOfClasses && [status, lastStatus, startFromMs, startToMs].every((asked) => asked === undefined);
+    return [status, lastStatus, startFromMs, startToMs].every((asked) => asked === undefined);
   }
 
   /** False when no row fits, whatever rows there are. */

@@ -2,11 +2,14 @@
 // W4): it is worked out from what they remember of themselves, for as long as that is kept (tables/operations.ts, O2).
 // (M1) Which jobs were selected is judged by what they are today. An operation is left out where that may have been otherwise.
 
+import { everything } from "../access.ts";
+import type { Rights } from "../access.ts";
 import type { Turn } from "../past.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import type { OperationRow, Selection } from "../tables/operations.ts";
+import { matchesSearch, searchBy } from "./searchtext.ts";
 
 type Named = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
 
@@ -15,8 +18,9 @@ export function turnsByMany({ operations, principals, clockMs }: State, job: num
   const turns: Turn[] = [];
   for (const operation of operations.rows.values()) {
     const { action, by, beganAtMs, endedAtMs } = operation;
-    if ((action !== "pause" && action !== "resume") || !hasReached(operation, job, named)) continue;
-    if (by.number !== 0 && principals.rightsOf(by.number)?.may("jobs:write", named.spec.namespace) === false) continue;
+    if (action !== "pause" && action !== "resume") continue;
+    const rights = by.number === 0 ? everything : principals.rightsOf(by.number);
+    if (!hasReached(operation, job, named, rights) || rights?.may("jobs:write", named.spec.namespace) === false) continue;
     // A job is changed at some time between: what was due before it was paused, or after it was resumed, has its record.
     const atMs = action === "pause" ? beganAtMs : endedAtMs || clockMs;
     turns.push({ atMs, did: action, by: by.principal, withOthers: operation.done > 1 });
@@ -24,16 +28,19 @@ export function turnsByMany({ operations, principals, clockMs }: State, job: num
   return turns.sort((a, b) => a.atMs - b.atMs);
 }
 
-function hasReached({ isDry, done, index, at, select, action }: OperationRow, job: number, { jobId, uid, spec }: Named): boolean {
+function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: Named, rights: Rights | undefined): boolean {
+  const { isDry, done, index, at, select, action } = operation;
   if (isDry === true || done === 0 || uid > index || job >= Number(at)) return false;
   const { status } = select;
   // (M1)
   if (status !== undefined && status !== (action === "pause" ? "scheduled" : "paused")) return false;
-  return isSelected(select, jobId, spec);
+  return isSelected(select, jobId, spec, rights);
 }
 
-/** By all that does not change by itself. */
-export function isSelected({ namespace, labels = {}, prefix = "", queue, jobType }: Selection, jobId: string, spec: JobSpec): boolean {
+/** By all that does not change by itself. `rights` are those of whoever selects. */
+export function isSelected(select: Selection, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
+  const { namespace, labels = {}, prefix = "", search, queue, jobType } = select;
+  if (!matchesSearch(jobId, spec, searchBy(search, rights))) return false;
   const { class: shared } = spec;
   if (!jobId.startsWith(prefix) || (namespace ?? spec.namespace) !== spec.namespace) return false;
   if ((jobType ?? shared.jobType) !== shared.jobType || (queue !== undefined && queue !== (shared.queue ?? DEFAULT_QUEUE))) return false;

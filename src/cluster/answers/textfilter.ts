@@ -1,0 +1,72 @@
+// A Bloom filter of all sequences of one, two and three characters in the texts of one part of the job table.
+// It never rules out a text that was added. It starts at its largest size and is folded in half while it stays sparse.
+
+import { limits } from "../../limits.ts";
+
+/** A longer text would hold the loop for too long, so its part matches every search. */
+const TEXT_MAX_CHARS = 16_384;
+/** Folding stops before more than one bit in this many is set. */
+const SPARSE = 8;
+const HASH_SHIFT = 16;
+
+/** Writes the four hashes of the sequences that end with `third`. Those of three characters have two, because they tell most. */
+function hashInto(hashes: Uint32Array, first: number, second: number, third: number): void {
+  const one = Math.imul(third + 1, 0x9e3779b1);
+  const two = Math.imul(one ^ (one >>> 15) ^ second, 0x85ebca6b);
+  const three = Math.imul(two ^ (two >>> 13) ^ first, 0xc2b2ae35);
+  hashes[0] = one >>> HASH_SHIFT;
+  hashes[1] = two >>> HASH_SHIFT;
+  hashes[2] = three >>> HASH_SHIFT;
+  hashes[3] = Math.imul(three ^ (three >>> 16), 0x27d4eb2f) >>> HASH_SHIFT;
+}
+
+const four = new Uint32Array(4);
+
+/** The hashes that a filter has if one of its texts contains this one. */
+export function textHashes(text: string): number[] {
+  const hashes = new Set<number>();
+  for (let at = 0; at < text.length; at++) {
+    hashInto(four, text.charCodeAt(at - 2), text.charCodeAt(at - 1), text.charCodeAt(at));
+    for (const hash of four.subarray(0, at < 2 ? at + 1 : four.length)) hashes.add(hash);
+  }
+  return [...hashes];
+}
+
+export function mayContain(filter: Uint32Array, hashes: readonly number[]): boolean {
+  const mask = filter.length - 1;
+  for (const hash of hashes) if (((filter[(hash >>> 5) & mask] as number) & (1 << (hash & 31))) === 0) return false;
+  return true;
+}
+
+export class TextFilterWriter {
+  private readonly words = new Uint32Array(limits.searchFilterMaxBytes / Uint32Array.BYTES_PER_ELEMENT);
+
+  add(text: string): void {
+    const { words } = this;
+    if (text.length > TEXT_MAX_CHARS) return void words.fill(0xffff_ffff);
+    const mask = words.length - 1;
+    for (let at = 0, first = 0, second = 0; at < text.length; at++) {
+      const third = text.charCodeAt(at);
+      hashInto(four, first, second, third);
+      for (let each = 0; each < 4; each++) {
+        const hash = four[each] as number;
+        const word = (hash >>> 5) & mask;
+        words[word] = (words[word] as number) | (1 << (hash & 31));
+      }
+      first = second;
+      second = third;
+    }
+  }
+
+  finish(): Uint32Array {
+    const { words } = this;
+    let set = 0;
+    for (const word of words) for (let rest = word | 0; rest !== 0; rest &= rest - 1) set++;
+    let { length } = words;
+    while (length > 1 && set * SPARSE <= (length / 2) * 32) {
+      length /= 2;
+      for (let at = 0; at < length; at++) words[at] = (words[at] as number) | (words[at + length] as number);
+    }
+    return words.slice(0, length);
+  }
+}
