@@ -246,8 +246,9 @@ const page = {
   limit: optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })),
   cursor: optional(Type.String({ minLength: 1, maxLength: limits.cursorMaxChars })),
 };
-const SEARCH = "Any part of the id, description, owner or a label, ignoring case; with jobs:payload, also of the URL or command";
-const search = optional(Type.String({ minLength: 1, maxLength: limits.searchMaxChars, pattern: "^[^\\x00-\\x1f]*$", description: SEARCH }));
+const SEARCH = "a part of the id, description, owner, a label, the URL or the command, without control characters; case is ignored";
+const searchText = { minLength: 1, maxLength: limits.searchMaxChars, pattern: "^[^\\x00-\\x1f]*$" };
+const search = optional(Type.String({ ...searchText, description: SEARCH }));
 export const jobsQuery = input({
   ...page,
   status: optional(jobStatus),

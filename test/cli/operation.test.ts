@@ -18,6 +18,8 @@ test("many jobs are named by what they have in common, and the end is told with 
   assert.deepEqual(fake.asked[0]?.body, { action: "pause", select: { labels: { team: "a", tier: "b" }, status: "scheduled" }, rate: 5 });
   await ranWith(["job", "pause", "--select", "what=a, b,tier=b"], { env: fake.env });
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "pause", select: { labels: { what: "a, b", tier: "b" } } });
+  await ranWith(["job", "pause", "--search", "a report"], { env: fake.env });
+  assert.deepEqual(fake.asked.at(-2)?.body, { action: "pause", select: { search: "a report" } });
   await ranWith(["job", "rm", "--all", "--dry-run", "--running"], { env: fake.env });
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "cancel", select: {}, all: true, dry_run: true, running: "cancel" });
 });

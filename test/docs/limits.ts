@@ -74,6 +74,7 @@ export const bounds: readonly Bound[] = [
   bound("connections to the API of a node", "connectionsMax", { text: "the oldest without a good credential goes, else the new one" }),
   bound("event streams of a node", "streamsMax", "overloaded"),
   bound("events that can be asked for again", "eventsKeptMax", "gone"),
+  bound("the text of a search", "searchMaxChars", "invalid"),
   bound("jobs or executions on a page", "pageMax", "invalid"),
   bound("lists of jobs that a node takes in at once", "bulkRequestsMax", "overloaded"),
   bound("running work, when a node is told to stop", "drainMs", { text: "what takes longer is ended, and runs again elsewhere" }),
