@@ -15,7 +15,7 @@ import { ask, latencyOf } from "./asking.ts";
 import { load } from "./bulkload.ts";
 import { BenchCluster, WORK } from "./cluster.ts";
 import type { BenchNode } from "./cluster.ts";
-import { coreRanOf, cpuOf } from "./cpu.ts";
+import { coreRanOf, cpuOf, memoryOf } from "./cpu.ts";
 import { type BenchOptions, type Figure, figuresOf, known, progress, quantile, say, type Scale } from "./figure.ts";
 import { fill } from "./filled.ts";
 import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestHoldsMs } from "./holds.ts";
@@ -23,6 +23,7 @@ import type { Thread } from "./holds.ts";
 import { burden } from "./onlookers.ts";
 import type { Looking } from "./onlookers.ts";
 import { opened } from "./opening.ts";
+import { firstSearch, laterSearches, searchText } from "./searching.ts";
 import { caughtUp } from "./ticking.ts";
 
 const HOUR_MS = 3_600_000;
@@ -101,6 +102,7 @@ export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate
       add(await searched(place, name, path));
       add(await asked(place, plan.asks, name, () => path));
     }
+    add(await searchedTexts(place, plan));
     for (const [name, path] of questions) add(await asked(place, plan.asks, name, path));
     await load(cluster, [place.node], { kind: "ticks", from: TICKS, count: plan.perSecond - TICKS });
     await wait(plan.settleMs);
@@ -113,15 +115,33 @@ export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate
   }
 }
 
+async function searchedTexts(place: Place, { jobs, asks }: Plan): Promise<Figure[]> {
+  const { cluster, node } = place;
+  const memoryMib = (): number => memoryOf(node.pid)?.anonymousMib ?? Number.NaN;
+  const beforeMib = memoryMib();
+  const first = await timed(place, 1, firstSearch.name, (at) => searchText(cluster, node, firstSearch, at));
+  // The aim for the time is that of repeated searches.
+  const figures = first.map(({ aim, ...figure }): Figure => (figure.figure === "p99" || aim === undefined ? figure : { ...figure, aim }));
+  for (const search of laterSearches(jobs)) {
+    if (search.name.includes("again")) await searchText(cluster, node, search, 0);
+    figures.push(...(await timed(place, asks, search.name, (at) => searchText(cluster, node, search, at))));
+  }
+  return [...figures, ...known([{ figure: "memory that all searches added", value: memoryMib() - beforeMib, unit: "MiB" }])];
+}
+
+function asked(place: Place, times: number, name: string, path: () => string): Promise<Figure[]> {
+  return timed(place, times, name, () => ask(place.cluster, place.node, path()));
+}
+
 /** One after the other, with a little time between them. */
-async function asked({ cluster, node, holds }: Place, times: number, name: string, path: () => string): Promise<Figure[]> {
+async function timed({ node, holds }: Place, times: number, name: string, once: (at: number) => Promise<unknown>): Promise<Figure[]> {
   const tookMs: number[] = [];
   const spans: (readonly [fromMs: number, toMs: number])[] = [];
   const before = cpuOf(node.pid);
   for (let at = 0; at < times; at++) {
     const fromMs = Date.now();
     const sinceMs = performance.now();
-    await ask(cluster, node, path());
+    await once(at);
     tookMs.push(performance.now() - sinceMs);
     await wait(PAUSE_MS);
     spans.push([fromMs, Date.now()]);

@@ -1,0 +1,234 @@
+// A search for a text finds what a naive scan finds while jobs change, for callers with different rights, in lists and in operations.
+// Searches that are repeated or typed letter by letter read few definitions.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { mayContain, TextFilterWriter, textHashes } from "../../src/cluster/answers/textfilter.ts";
+import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
+import { Rights } from "../../src/jobs/access.ts";
+import { BulkWriter } from "../../src/jobs/bulk.ts";
+import type { OperationRow } from "../../src/jobs/tables/operations.ts";
+import { upgradePending } from "../../src/jobs/versions.ts";
+import type { JobFilter } from "../../src/jobs/views.ts";
+import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
+import { limits } from "../../src/limits.ts";
+import { planChange } from "../../src/planner/changes.ts";
+import type { Plannable } from "../../src/planner/changes.ts";
+import { ScheduleBook } from "../../src/planner/schedulebook.ts";
+import { realSystem } from "../../src/system.ts";
+import { hourly, Machine, spec } from "../jobs/machine.ts";
+import fc from "../support/fc.ts";
+import { coldOf, queriesOf } from "./answering.ts";
+
+const JOBS = 600;
+const seed = Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31);
+/** By principal number; 0 is the admin. */
+const GRANTS = [["admin@*"], ["viewer@*", "jobs:write@*"], ["submitter@a"], ["submitter@a", "viewer@b", "jobs:write@b"]] as const;
+const [ADMIN, NO_PAYLOADS, ONLY_A, PAYLOADS_IN_A] = [0, 1, 2, 3];
+const rightsOf = (reader: number): Rights => new Rights(GRANTS[reader] ?? []);
+
+/** The fields of a job, what anybody finds it by, and what only those find it by who may see payloads. */
+const kinds: readonly (readonly [fields: Partial<JobSpec>, open: readonly string[], hidden: readonly string[]])[] = [
+  [{ description: "Nightly REPORT" }, ["nightly report"], []],
+  [{ description: "Repository Überblick" }, ["repository überblick"], []],
+  [{ owner: "Reps", labels: { team: "Data" } }, ["reps", "team=data"], []],
+  [{ payload: { url: "https://Example.com/report", body: "nightly" } }, [], ["https://example.com/report"]],
+  [{ payload: { argv: ["pg_dump", "repo"], env: { TEAM: "data" } } }, [], ["pg_dump repo"]],
+  [{ payload: { command: 'echo "a\\b"' } }, [], ['echo "a\\b"']],
+  [{ payload: { description: "report", labels: { team: "data" } } }, [], []],
+];
+const plainKind = [{}, [], []] as const;
+const TEXTS = [
+  "r", "re", "rep", "repo", "REPORT", "ü", "team=d", "data", "nightly", "example.com", "dump rep", '"a\\b', "job-5", "b-25", "9", "new", "no",
+];
+
+type Modelled = { readonly namespace: string; kind: number; isPaused: boolean; isEnded: boolean };
+
+class Jobs {
+  readonly machine = new Machine({ jobsMax: 4 * JOBS, liveMax: 100 });
+  readonly model = new Map<string, Modelled>();
+  private nowMs = 0;
+  /** The clock moves whenever it is read, so that pages and steps end in the midst of parts. */
+  private readonly system = { ...realSystem, monotonicMs: () => (this.nowMs += 0.9) };
+  readonly queries = queriesOf(this.machine, this.system);
+
+  constructor(kindOf: (at: number) => number) {
+    this.machine.entry([{ kind: "raiseVersion", to: 2 }]);
+    this.machine.entry([{ kind: "raiseVersion", to: 3 }]);
+    Object.assign(this.machine.state.principals, { rightsOf, indexOf: () => 1 });
+    const writer = new BulkWriter();
+    for (let at = 0; at < JOBS; at++) writer.add(`job-${at}`, this.note(`job-${at}`, at % 3 === 0 ? "b" : "a", kindOf(at)));
+    this.change({ kind: "create_many", batch: writer.take() });
+  }
+
+  note(jobId: string, namespace: string, kind: number): JobSpec {
+    this.model.set(jobId, { namespace, kind, isPaused: false, isEnded: false });
+    return spec(hourly, { namespace }, { namespace, ...kinds[kind]?.[0] });
+  }
+
+  change(change: Plannable): string {
+    const { state, clockMs } = this.machine;
+    const reply = this.machine.one(planChange(state, new ScheduleBook(state), change, undefined, clockMs).command);
+    assert.ok(reply.kind !== "refused" && reply.kind !== "stale", JSON.stringify(reply));
+    return reply.kind === "done" ? (reply.jobId ?? "") : "";
+  }
+
+  async listed(filter: JobFilter, reader = ADMIN): Promise<string[]> {
+    const ids: string[] = [];
+    let cursor: string | undefined;
+    do {
+      const answer = await this.queries.answer({ kind: "jobs", filter, limit: 200, cursor, reader });
+      assert.ok(answer.kind === "jobs");
+      ids.push(...answer.page.items.map(({ jobId }) => jobId));
+      cursor = answer.page.cursor;
+    } while (cursor !== undefined);
+    return ids.sort();
+  }
+
+  scanned({ search = "", status, prefix = "" }: JobFilter, reader: number): string[] {
+    const rights = rightsOf(reader);
+    const fitting = [...this.model].filter(([jobId, { namespace, kind, isPaused, isEnded }]) => {
+      const [, open, hidden] = kinds[kind] ?? plainKind;
+      const texts = [jobId, ...open, ...(rights.may("jobs:payload", namespace) ? hidden : [])];
+      const hasStatus = status === undefined || (!isEnded && isPaused === (status === "paused"));
+      const isSeen = rights.may("jobs:read", namespace) && jobId.startsWith(prefix);
+      return isSeen && hasStatus && texts.some((text) => text.includes(search.toLowerCase()));
+    });
+    return fitting.map(([jobId]) => jobId).sort();
+  }
+
+  /** Every step is made by a new leader. */
+  operate(action: "pause" | "resume", search: string, reader: number, isDry = false): OperationRow {
+    const { machine, machine: { state } } = this;
+    const by = { number: reader, principal: `caller-${reader}` } as Plannable["by"];
+    const number = Number(this.change({ kind: "operate", action, select: { search }, rate: 1_000, isDry, by }));
+    const row = (): OperationRow => state.operations.rows.get(number) as OperationRow;
+    for (let steps = 0; steps < 100 && row().endedAtMs === 0; steps++) {
+      const runner = new OperationRunner({ state, cold: coldOf(machine) }, new ScheduleBook(state), this.system, assert.ifError);
+      for (let turns = 0; turns < 100 && !runner.isReady; turns++) runner.tick((this.nowMs += 40), machine.clockMs);
+      machine.entry(runner.take(machine.clockMs, Number.NEGATIVE_INFINITY));
+    }
+    assert.notEqual(row().endedAtMs, 0);
+    return row();
+  }
+}
+
+const step = fc.record({
+  what: fc.constantFrom("make", "edit", "cancel", "pause", "resume"),
+  which: fc.nat({ max: JOBS - 1 }),
+  kind: fc.nat({ max: kinds.length }),
+  search: fc.constantFrom(...TEXTS),
+  reader: fc.nat({ max: GRANTS.length - 1 }),
+  status: fc.constantFrom(undefined, undefined, "paused", "scheduled"),
+  prefix: fc.constantFrom(undefined, undefined, "job-3"),
+});
+type Step = typeof step extends fc.Arbitrary<infer Made> ? Made : never;
+
+function take(jobs: Jobs, { what, which, kind, search, reader }: Step, at: number): void {
+  const jobId = `job-${which}`;
+  const job = jobs.model.get(jobId) as Modelled;
+  if (what === "make") return void jobs.change({ kind: "create", jobId: `new-${at}`, spec: jobs.note(`new-${at}`, job.namespace, kind) });
+  if (what === "pause" || what === "resume") {
+    const expected = jobs.scanned({ search, status: what === "pause" ? "scheduled" : "paused" }, reader);
+    assert.deepEqual([true, false].map((isDry) => jobs.operate(what, search, reader, isDry).done), [expected.length, expected.length]);
+    for (const id of expected) (jobs.model.get(id) as Modelled).isPaused = what === "pause";
+  } else if (job.isEnded) return;
+  else if (what === "cancel") {
+    jobs.change({ kind: "cancel", jobId, running: "leave" });
+    job.isEnded = true;
+  } else {
+    jobs.change({ kind: "update", jobId, patch: { description: "", owner: "", labels: {}, payload: null, ...kinds[kind]?.[0] } });
+    job.kind = kind;
+  }
+}
+
+test("lists and operations find what a naive scan finds, whoever searched for what before", async () => {
+  const property = fc.asyncProperty(fc.integer({ min: 20, max: 300 }), fc.array(step, { minLength: 4, maxLength: 8 }), async (gap, steps) => {
+    const jobs = new Jobs((at) => (at % gap === 0 ? (at / gap + gap) % kinds.length : kinds.length));
+    for (const [at, each] of steps.entries()) {
+      const { search, status, prefix, reader } = each;
+      // What is kept of a first page ends in the midst of a part.
+      await jobs.queries.answer({ kind: "jobs", filter: { search: search.slice(0, 2), prefix }, limit: 2, cursor: undefined, reader });
+      take(jobs, each, at);
+      for (const filter of [{ search, status, prefix }, { search, prefix }, { search: "rep" }, { search: "repo" }]) {
+        assert.deepEqual(await jobs.listed(filter, reader), jobs.scanned(filter, reader), JSON.stringify({ filter, reader }));
+      }
+    }
+    assert.deepEqual(await jobs.listed({ status: "paused" }), jobs.scanned({ status: "paused" }, ADMIN));
+  });
+  await fc.assert(property, { numRuns: Number(process.env["PAWL_RUNS"] ?? 10), seed });
+});
+
+test("URLs and commands are searched only where the caller may see payloads, also after an admin's search", async () => {
+  const jobs = new Jobs((at) => (at >= 300 && at <= 303 ? 3 : kinds.length));
+  jobs.change({ kind: "cancel", jobId: "job-302", running: "leave" });
+  const search = "example.com";
+  const expected = [["job-300", "job-301", "job-302", "job-303"], [], ["job-301", "job-302"], ["job-301", "job-302"]];
+  const jobIds = expected[ADMIN];
+  for (const reader of [NO_PAYLOADS, ADMIN, NO_PAYLOADS, ONLY_A, PAYLOADS_IN_A, ADMIN]) {
+    assert.deepEqual(await jobs.listed({ search }, reader), expected[reader]);
+    assert.deepEqual(await jobs.listed({ search, jobIds }, reader), expected[reader]);
+  }
+  assert.deepEqual([NO_PAYLOADS, PAYLOADS_IN_A].map((reader) => jobs.operate("pause", search, reader).done), [0, 1]);
+  assert.deepEqual(await jobs.listed({ status: "paused" }), ["job-301"]);
+  const turnsOf = async (jobId: string): Promise<number> => {
+    const answer = await jobs.queries.answer({ kind: "job", jobId });
+    assert.ok(answer.kind === "job" && answer.job !== undefined);
+    return turnsByMany(jobs.machine.state, jobs.machine.job(jobId), answer.job).length;
+  };
+  assert.deepEqual([await turnsOf("job-301"), await turnsOf("job-300"), await turnsOf("job-1")], [1, 0, 0], "for `job why`");
+  const shownTo = async (reader: number): Promise<unknown> => {
+    const answer = await jobs.queries.answer({ kind: "operations", reader });
+    return answer.kind === "operations" && answer.operations.map(({ select }) => select.search);
+  };
+  assert.deepEqual([await shownTo(ADMIN), await shownTo(NO_PAYLOADS)], [[search, search], ["***", search]]);
+});
+
+test("a search builds on earlier ones, until a definition is written", async () => {
+  const jobs = new Jobs((at) => ({ 40: 0, 70: 1, 300: 2 })[at] ?? kinds.length);
+  const { cold } = jobs.machine;
+  const get = cold.get.bind(cold);
+  let reads = 0;
+  cold.get = (key) => {
+    reads++;
+    return get(key);
+  };
+  /** Jobs that are shown are read too, but their blocks are kept after the first time. */
+  const readsOf = async (search: string, count: number, reader = ADMIN): Promise<number> => {
+    reads = 0;
+    assert.equal((await jobs.listed({ search, status: "scheduled" }, reader)).length, count);
+    return reads;
+  };
+  assert.ok((await readsOf("rep", 3)) >= JOBS / 16);
+  assert.equal(await readsOf("rep", 3), 0);
+  assert.ok((await readsOf("repo", 2)) <= 3, "only what the shorter one found");
+  assert.ok((await readsOf("report", 1)) <= 2);
+  assert.equal(await readsOf("unheard of", 0), 0, "a new word");
+  assert.ok((await readsOf("report", 1, ONLY_A)) >= 16);
+  assert.equal(await readsOf("report", 1, ONLY_A), 0, "also for a caller who sees one namespace");
+  jobs.change({ kind: "update", jobId: "job-599", patch: { description: "unheard of reports" } });
+  assert.ok((await readsOf("unheard of", 1)) < JOBS / 16, "only the part that changed");
+  assert.deepEqual(await jobs.listed({ search: "reports" }), ["job-599"]);
+});
+
+test("an operation with a search is refused by name while a member could ignore the search", () => {
+  const change = { kind: "operate", action: "cancel", select: { search: "report" } } as const;
+  for (const version of [1, 2]) assert.throws(() => assert.ifError(upgradePending(version, change)), /select\.search needs every member/);
+  assert.equal(upgradePending(3, change), undefined);
+  assert.equal(upgradePending(2, { ...change, select: { prefix: "report" } }), undefined);
+});
+
+test("a filter never rules out a part of a text, and stays within its bound", () => {
+  const text = fc.string({ unit: "binary", minLength: 1, maxLength: 300, size: "max" });
+  fc.assert(fc.property(fc.array(text, { minLength: 1, maxLength: 30 }), fc.nat(), fc.nat({ max: 8 }), (texts, from, more) => {
+    const writer = new TextFilterWriter();
+    for (const each of texts) writer.add(each);
+    const filter = writer.finish();
+    assert.ok(filter.byteLength <= limits.searchFilterMaxBytes);
+    for (const each of texts) assert.ok(mayContain(filter, textHashes(each.slice(from % each.length).slice(0, 1 + more))));
+  }), { seed, numRuns: 30 });
+  const long = new TextFilterWriter();
+  long.add(`${"x".repeat(100_000)}report`);
+  assert.ok(mayContain(long.finish(), textHashes("report")));
+});

@@ -1,0 +1,39 @@
+// Mistakes in the search for a text, which decides which jobs an operation changes.
+
+import { mutant } from "./mutant.ts";
+import type { Mutant } from "./mutant.ts";
+
+const model = "test/cluster/textsearch.test.ts";
+
+export const searching: readonly Mutant[] = [
+  mutant("H22e", "an operation ignores its search", model, {
+    file: "src/cluster/upkeep/operations.ts",
+    find: ", ...searchBy(search, rights) };",
+    put: " };",
+  }),
+  mutant("H22e", "an operation with a search begins while an older member could lead", model, {
+    file: "src/jobs/versions.ts",
+    find: 'version: 3, field: "select.search"',
+    put: 'version: 2, field: "select.search"',
+  }),
+  mutant("H22e", "a search finds URLs in namespaces whose payloads the caller may not see", model, {
+    file: "src/jobs/views/searchtext.ts",
+    find: "payloadsIn.includes(namespace)",
+    put: "payloadsIn.length > 0",
+  }),
+  mutant("H22e", "callers with different rights share what a search found", model, {
+    file: "src/cluster/answers/foundnames.ts",
+    find: "[payloadsIn, namespaces, jobType, queue]",
+    put: "[namespaces, jobType, queue]",
+  }),
+  mutant("H22e", "a search builds on one for another text", model, {
+    file: "src/cluster/answers/foundnames.ts",
+    find: " && text.includes(each.text)",
+    put: "",
+  }),
+  mutant("H22e", "a search trusts what it learned before a job changed", model, {
+    file: "src/cluster/answers/namedparts.ts",
+    find: "this.isKnown(part) ? this.filters[part] : undefined",
+    put: "this.filters[part]",
+  }),
+];
