@@ -19,6 +19,7 @@ import { leading } from "./leading.ts";
 import { managing } from "./managed.ts";
 import { progress } from "./progress.ts";
 import { operating } from "./operations.ts";
+import { searching } from "./searching.ts";
 import { replication } from "./replication.ts";
 import { restoring } from "./restoring.ts";
 import { limiting } from "./sharing.ts";
@@ -53,6 +54,7 @@ export const mutants: readonly Mutant[] = [
   ...access,
   ...company,
   ...operating,
+  ...searching,
   ...managing,
   ...progress,
   ...verdicting,

@@ -28,7 +28,7 @@ export const timelines: readonly string[] = [
   ...lettered("H19", "f"),
   ...lettered("H20", "d"),
   ...lettered("H21", "b"),
-  ...lettered("H22", "d"),
+  ...lettered("H22", "e"),
   ...lettered("H23", "d"),
   ...lettered("H24", "f"),
   ...lettered("H25", "f"),

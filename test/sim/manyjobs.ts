@@ -66,7 +66,8 @@ export class ManyJobs {
     }
     this.asked = operations.rows.size + 1;
     const action = operations.rows.size % 2 === 0 ? "pause" : "resume";
-    return { kind: "operate", action, select: { prefix: PREFIX }, rate: PER_SECOND };
+    const select = version >= 3 && operations.rows.size % 3 !== 0 ? { search: PREFIX.slice(1).toUpperCase() } : { prefix: PREFIX };
+    return { kind: "operate", action, select, rate: PER_SECOND };
   }
 
   event({ type, job, generation }: StoredEvent): void {
