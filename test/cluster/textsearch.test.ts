@@ -40,7 +40,8 @@ const kinds: readonly (readonly [fields: Partial<JobSpec>, open: readonly string
 ];
 const plainKind = [{}, [], []] as const;
 const TEXTS = [
-  "r", "re", "rep", "repo", "REPORT", "ü", "team=d", "data", "nightly", "example.com", "dump rep", '"a\\b', "job-5", "b-25", "9", "new", "no",
+  "r", "re", "rep", "repo", "REPORT", "ü", "team=d", "data", "nightly", "example.com", "dump rep", '"a\\b', "job-5", "b-25", "9",
+  "new", "no",
 ];
 
 type Modelled = { readonly namespace: string; kind: number; isPaused: boolean; isEnded: boolean };
@@ -144,7 +145,8 @@ function take(jobs: Jobs, { what, which, kind, search, reader }: Step, at: numbe
 }
 
 test("lists and operations find what a naive scan finds, whoever searched for what before", async () => {
-  const property = fc.asyncProperty(fc.integer({ min: 20, max: 300 }), fc.array(step, { minLength: 4, maxLength: 8 }), async (gap, steps) => {
+  const gaps = fc.integer({ min: 20, max: 300 });
+  const property = fc.asyncProperty(gaps, fc.array(step, { minLength: 4, maxLength: 8 }), async (gap, steps) => {
     const jobs = new Jobs((at) => (at % gap === 0 ? (at / gap + gap) % kinds.length : kinds.length));
     for (const [at, each] of steps.entries()) {
       const { search, status, prefix, reader } = each;
