@@ -1,30 +1,30 @@
-// Owns: the list of jobs behind the filters of the address. The node filters and tells where a list goes on; a page of it may be short,
-// even empty, before its end. What an id holds elsewhere than at its beginning is looked for here, among as many jobs as can be looked at
-// quickly.
+// Owns: the list of jobs behind the filters of the address. The node filters and searches. A page of its answer may be short or even
+// empty before the end, so nothing is known to be absent until the last page has arrived.
 
 import { useEffect, useState } from "preact/hooks";
 import { ask, isSilence, sharing, textOf } from "./api.ts";
 import { returns } from "./live.ts";
 import type { Filters } from "./operating.ts";
-import type { Execution, Job, ListedJob } from "./types.ts";
+import type { Job, ListedJob } from "./types.ts";
 
 export type Found = { readonly jobs: readonly ListedJob[]; readonly next: string | undefined };
 
 const PAGE = 100;
-const PAGES_MAX = 50;
+/** After this many requests the list says that it hasn't reached the end, and offers to go on. */
+const PAGES_MAX = 2_000;
 const RUNS = 24;
-const HELD_MAX = 25;
-const LOOK_MAX = 5_000;
-/** More than that nobody wants to select at once, and the browser would hold them all. */
+/** The most jobs that the browser changes one by one. */
 export const SELECT_MAX = 10_000;
+export const SEARCH_MAX_CHARS = 256;
 const EVERY_MS = 10_000;
-/** To look through thousands of jobs is work for the node: seldomer than the rest. */
-const HELD_EVERY_MS = 60_000;
-const SEARCHED = /^[\w.:-]{0,128}$/;
+/** Letters come quickly, one after the other. */
+export const TYPING_MS = 120;
 const due: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
 
-function queryOf({ status, last, type, label, queue, owner, due: within }: Filters): URLSearchParams {
+function queryOf({ search, namespace, status, last, type, label, queue, owner, due: within }: Filters): URLSearchParams {
   const query = new URLSearchParams();
+  if (search !== "") query.set("search", search);
+  if (namespace !== "") query.set("namespace", namespace);
   if (status !== "") query.set("status", status);
   if (last !== "") query.set("last_status", last);
   if (type !== "") query.set("job_type", type);
@@ -44,10 +44,12 @@ type Walk = {
   readonly signal?: AbortSignal;
   /** An answer that others got so many seconds ago will do. */
   readonly maxAgeS?: number;
+  /** Is given what was found so far, whenever that has grown and the walk goes on. */
+  readonly tell?: ((found: Found) => void) | undefined;
 };
 
 /** Goes on from page to page until there are enough, or no more. */
-async function walk({ query, cursor, most, signal, maxAgeS = 0 }: Walk): Promise<Found> {
+export async function walk({ query, cursor, most, signal, maxAgeS = 0, tell }: Walk): Promise<Found> {
   const jobs: ListedJob[] = [];
   let next = cursor;
   for (let page = 0; page < PAGES_MAX && jobs.length < most; page++) {
@@ -56,54 +58,25 @@ async function walk({ query, cursor, most, signal, maxAgeS = 0 }: Walk): Promise
     jobs.push(...answer.body);
     next = answer.next;
     if (next === undefined) break;
+    if (answer.body.length > 0 && jobs.length < most) tell?.({ jobs: [...jobs], next });
   }
   return { jobs, next };
 }
 
-export async function findJobs(
-  filters: Filters,
-  cursor: string | undefined,
-  signal: AbortSignal,
-  maxAgeS = 0,
-): Promise<Found> {
-  const { search } = filters;
-  if (!SEARCHED.test(search)) return { jobs: [], next: undefined };
+function findJobs(filters: Filters, how: Omit<Walk, "query" | "most">): Promise<Found> {
   const query = queryOf(filters);
   query.set("limit", String(PAGE));
   query.set("recent", String(RUNS));
-  if (search !== "") query.set("prefix", search);
-  return walk({ query, cursor, most: PAGE, signal, maxAgeS });
+  return walk({ ...how, query, most: PAGE });
 }
 
-/** Jobs whose ids have the words somewhere behind their beginning. */
-async function holding(filters: Filters, signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
-  if (filters.search === "" || !SEARCHED.test(filters.search)) return [];
-  const words = filters.search.toLowerCase();
+/** All jobs that match, for filters that an operation can't express. It never returns only some of them. */
+export async function allThatMatch(filters: Filters): Promise<readonly ListedJob[]> {
   const query = queryOf(filters);
   query.set("limit", "1000");
-  const { jobs } = await walk({ query, most: LOOK_MAX, signal, maxAgeS });
-  const held = jobs.filter(({ job_id: id }) => id.toLowerCase().includes(words) && !id.startsWith(filters.search)).slice(0, HELD_MAX);
-  return Promise.all(held.map((job) => withRuns(job, signal)));
-}
-
-async function withRuns(job: ListedJob, signal: AbortSignal): Promise<ListedJob> {
-  const { body } = await ask<Execution[]>(`/jobs/${encodeURIComponent(job.job_id)}/executions?limit=${RUNS}`, { signal });
-  const recent = body.map(({ execution_id, scheduled_at, status, start_time: start, end_time: end }) => {
-    return { execution_id, scheduled_at, status, took_ms: start === null || end === null ? null : Date.parse(end) - Date.parse(start) };
-  });
-  return { ...job, recent };
-}
-
-/** The ids of all jobs that match, SELECT_MAX at most. */
-export async function idsOf(filters: Filters): Promise<readonly string[]> {
-  const query = queryOf(filters);
-  query.set("limit", "1000");
-  const { jobs } = await walk({ query, most: SELECT_MAX });
-  const words = filters.search.toLowerCase();
-  return jobs
-    .map(({ job_id: id }) => id)
-    .filter((id) => id.toLowerCase().includes(words))
-    .slice(0, SELECT_MAX);
+  const { jobs, next } = await walk({ query, most: SELECT_MAX + 1 });
+  if (next === undefined && jobs.length <= SELECT_MAX) return jobs;
+  throw new Error(`With these filters you can select up to ${SELECT_MAX.toLocaleString("en")} jobs, and more may match. Narrow the list.`);
 }
 
 /** The ids of all jobs with the schedule of this one, SELECT_MAX at most: they are due next when it is. */
@@ -119,56 +92,65 @@ export async function idsWithSchedule(id: string): Promise<readonly string[]> {
 export type Listing = Partial<Found> & {
   /** Another one when somebody asked for something else or more, or did something: the list may change then. */
   readonly turn: string;
+  /** The jobs are still those of the previous filters. */
+  readonly isStale: boolean;
+  /** The node is still searching, so more jobs may come. */
+  readonly isLooking: boolean;
   readonly error: string | undefined;
   readonly more: () => void;
   readonly again: () => void;
 };
+type Kept = Found & { readonly key: string; readonly turn: string; readonly isLooking?: boolean };
+/** "Show more" was pressed on this. */
+type Extended = Found & { readonly key: string };
 
 /** The first page is asked again while it is all there is. */
 export function useJobs(filters: Filters): Listing {
   const key = JSON.stringify(filters);
-  const [found, find] = useState<Found & { readonly key: string; readonly turn: string; readonly hasMore?: boolean }>();
+  const [found, find] = useState<Kept>();
   const [error, fail] = useState<string>();
   const [pulse, again] = useState(0);
-  const isMore = found !== undefined && found.key === key && found.hasMore === true;
+  const [extended, extend] = useState<Extended>();
+  const base = extended?.key === key ? extended : undefined;
   useEffect(() => {
     const stop = new AbortController();
-    let held: readonly ListedJob[] = [];
-    let heldAtMs = 0;
-    const look = async (maxAgeS = 0): Promise<void> => {
+    if (base === undefined) extend(undefined);
+    const show = ({ jobs, next }: Found, isLooking = false): void => {
+      const all = [...(base?.jobs ?? []), ...jobs];
+      const turn = `${key} ${pulse} ${base?.jobs.length} ${isLooking ? all.length : ""}`;
+      if (!stop.signal.aborted) find({ jobs: all, next, key, turn, isLooking });
+    };
+    const look = async (isFirst: boolean): Promise<void> => {
       try {
-        const begun = await findJobs(filters, undefined, stop.signal, maxAgeS);
-        if (Date.now() - heldAtMs >= HELD_EVERY_MS) {
-          held = await holding(filters, stop.signal, maxAgeS);
-          heldAtMs = Date.now();
+        const tell = isFirst ? (part: Found): void => show(part, true) : undefined;
+        if (isFirst || !document.hidden) {
+          show(await findJobs(filters, { cursor: base?.next, signal: stop.signal, maxAgeS: isFirst ? 0 : 8, tell }));
+          fail(undefined);
         }
-        const page = { ...begun, jobs: [...begun.jobs, ...held] };
-        if (stop.signal.aborted) return;
-        find({ ...page, key, turn: `${key} ${pulse}` });
-        fail(undefined);
       } catch (failure) {
         // Of a node that is silent the bar at the top tells.
         if (!stop.signal.aborted && !isSilence(failure)) fail(textOf(failure));
       }
+      if (!stop.signal.aborted && base === undefined) timer = setTimeout(() => void look(false), EVERY_MS);
     };
-    // Letters come quickly one after the other.
-    const first = setTimeout(() => void look(), found === undefined ? 0 : 150);
-    const timer = setInterval(() => document.hidden || isMore || void look(8), EVERY_MS);
+    fail(undefined);
+    let timer = setTimeout(() => void look(true), found === undefined ? 0 : TYPING_MS);
     return () => {
       stop.abort();
-      clearTimeout(first);
-      clearInterval(timer);
+      clearTimeout(timer);
     };
-  }, [key, pulse, isMore, returns.value]);
-  const more = (): void => {
-    if (found === undefined) return;
-    findJobs(filters, found.next, new AbortController().signal).then(
-      (page) => {
-        const jobs = [...found.jobs, ...page.jobs];
-        find({ key, jobs, next: page.next, turn: `${key} ${pulse} ${jobs.length}`, hasMore: true });
-      },
-      (failure: unknown) => fail(textOf(failure)),
-    );
+  }, [key, pulse, base, returns.value]);
+  const isStale = found?.key !== key;
+  return {
+    turn: "",
+    ...found,
+    isStale,
+    isLooking: error === undefined && (isStale || found?.isLooking === true),
+    error,
+    more: () => found !== undefined && extend({ ...found }),
+    again: () => {
+      extend(undefined);
+      again((n) => n + 1);
+    },
   };
-  return { turn: "", ...found, error, more, again: () => again((n) => n + 1) };
 }

@@ -1,8 +1,13 @@
-// Owns: the keyboard: letters that press what stands on the page (data-key), ways to other pages, and moving in a table. None of them does
-// anything while somebody types, or while a dialog is open.
+// Owns: the keyboard. An element names its key with data-key: a link follows the key alone, and a button needs Alt with it.
+// Only Ctrl-K works while you type in a field, and nothing works while a dialog is open.
 
+import { effect, signal } from "@preact/signals";
 import { go, to } from "./router.ts";
-import { otherZone } from "./settings.ts";
+import { keep, kept, otherZone } from "./settings.ts";
+import { shortcutOf } from "./shortcuts.ts";
+
+/** Whether shortcuts without a modifier work. WCAG 2.1.4 requires a way to turn them off. */
+export const hasSingleKeys = signal(kept("pawl.single-keys") !== "off");
 
 export const ways: Readonly<Record<string, readonly string[]>> = {
   o: [],
@@ -18,7 +23,10 @@ export const ways: Readonly<Record<string, readonly string[]>> = {
 };
 
 const WITHIN_MS = 1_500;
+/** A letter that follows a letter without a meaning this quickly is part of a word. */
+const WORD_MS = 1_000;
 let wentMs = 0;
+let typedMs = 0;
 
 function isTyping(target: EventTarget | null): boolean {
   return target instanceof HTMLElement && target.matches("input:not([type=checkbox]), textarea, select, [contenteditable]");
@@ -31,19 +39,18 @@ function move(by: number): void {
   next?.querySelector<HTMLElement>("a")?.focus();
 }
 
-function press(key: string): boolean {
-  const button = document.querySelector<HTMLElement>(`[data-key="${CSS.escape(key)}"]`);
-  button?.click();
-  return button !== null;
+/** Never guesses: a key presses something in a row only if that row has the focus, and nothing if it has two meanings. */
+function press(tag: "a" | "button", key: string): boolean {
+  const all = [...document.querySelectorAll<HTMLElement>(`${tag}[data-key="${CSS.escape(key)}"]`)];
+  const inRow = all.filter((each) => each.closest("tr, li")?.contains(document.activeElement) === true);
+  const [only, other] = inRow.length > 0 ? inRow : all.filter((each) => each.closest("tr, li") === null);
+  if (only === undefined || other !== undefined) return false;
+  only.click();
+  return true;
 }
 
 const keys: Readonly<Record<string, () => void>> = {
-  "/": () => {
-    const field = document.getElementById("find");
-    if (field === null) go(to(["jobs"]));
-    else field.focus();
-  },
-  t: otherZone,
+  g: () => (wentMs = Date.now()),
   j: () => move(1),
   k: () => move(-1),
   x: () => document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]")?.click(),
@@ -51,23 +58,44 @@ const keys: Readonly<Record<string, () => void>> = {
   "?": () => go(to(["settings"])),
 };
 
-export function listenToKeys(): void {
+/** Returns whether the key meant something. */
+function single(key: string): boolean {
+  const way = Date.now() - wentMs < WITHIN_MS ? ways[key] : undefined;
+  wentMs = 0;
+  const does = way === undefined ? keys[key] : () => go(to(way));
+  if (Date.now() - typedMs >= WORD_MS) {
+    does?.();
+    if (does !== undefined || press("a", key)) return true;
+  }
+  typedMs = Date.now();
+  return false;
+}
+
+/** Both must move the focus before they return, or the next keystroke is lost. */
+type Finders = { readonly findJob: () => void; readonly findAnything: () => void };
+
+function handle(event: KeyboardEvent, { findJob, findAnything }: Finders): boolean {
+  // A browser that fills in a form sends events without a key.
+  const shortcut = event instanceof KeyboardEvent ? shortcutOf(event) : undefined;
+  if (shortcut === undefined || event.defaultPrevented || document.querySelector("dialog[open]") !== null) return false;
+  const { kind, key } = shortcut;
+  // A key that is held down keeps moving, but does nothing else twice.
+  if (event.repeat && !(kind === "single" && "jk".includes(key))) return false;
+  if (kind === "find") findAnything();
+  else if (isTyping(event.target) || (kind === "single" && !hasSingleKeys.value)) return false;
+  else if (kind === "single" && key === "/") findJob();
+  else if (kind === "act" && key === "t") otherZone();
+  else return kind === "single" ? single(key) : press("button", key);
+  return true;
+}
+
+export function listenToKeys(finders: Finders): void {
+  effect(() => {
+    const state = hasSingleKeys.value ? "on" : "off";
+    keep("pawl.single-keys", state);
+    document.documentElement.dataset["keys"] = state;
+  });
   addEventListener("keydown", (event) => {
-    const { key, ctrlKey, metaKey, altKey, target } = event;
-    if (ctrlKey || metaKey || altKey || isTyping(target) || document.querySelector("dialog[open]") !== null) return;
-    const way = ways[key];
-    if (Date.now() - wentMs < WITHIN_MS && way !== undefined) {
-      wentMs = 0;
-      event.preventDefault();
-      return go(to(way));
-    }
-    wentMs = key === "g" ? Date.now() : 0;
-    // A key that is held down moves on, but does nothing twice.
-    if (event.repeat && key !== "j" && key !== "k") return;
-    if (press(key)) return event.preventDefault();
-    const does = keys[key];
-    if (does === undefined) return;
-    event.preventDefault();
-    does();
+    if (handle(event, finders)) event.preventDefault();
   });
 }

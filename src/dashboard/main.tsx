@@ -33,6 +33,7 @@ import { Notices, Questions, ToldOnce } from "./parts/acting.tsx";
 import { Head } from "./parts/frame.tsx";
 import { ClusterPause } from "./parts/halt.tsx";
 import { HandOver } from "./parts/handover.tsx";
+import { openPalette } from "./parts/palette.tsx";
 import { SignIn } from "./parts/signin.tsx";
 import { State } from "./parts/state.tsx";
 import { Trouble } from "./parts/trouble.tsx";
@@ -83,6 +84,20 @@ function pageAt(parts: readonly string[]): Page | undefined {
   return pagesHere().find(({ path }) => path.length === parts.length && path.every((part, i) => part === "*" || part === parts[i]));
 }
 
+function findAnything(): void {
+  if (me.value === undefined) return;
+  const allowed = pagesHere().filter(({ permission }) => permission === undefined || rights.value.mayAnywhere(permission));
+  openPalette(allowed.flatMap(({ path, title }) => (title === undefined ? [] : [{ name: title, address: to(path) }])));
+}
+
+/** The list of jobs has its own field. */
+function findJob(): void {
+  const field = document.querySelector<HTMLInputElement>("input#find-job");
+  if (field === null) return findAnything();
+  field.focus();
+  return field.select();
+}
+
 function Bar() {
   const [open = ""] = place.value.parts;
   const failing = needing(live.value);
@@ -112,10 +127,13 @@ function Bar() {
           ))}
       </nav>
       <div class="tools">
-        <a class="find bare soft" href={to(["jobs"])}>
-          Find a job <kbd>/</kbd>
-        </a>
-        <button type="button" class="plain zone" title="In which zone times are shown: change it (t)" onClick={otherZone}>
+        <button type="button" class="plain finder" aria-keyshortcuts="Control+K Meta+K" onClick={findAnything}>
+          <span>
+            Find<span class="wide"> a job</span>
+          </span>
+          <kbd>{navigator.userAgent.includes("Mac") ? "⌘K" : "Ctrl K"}</kbd>
+        </button>
+        <button type="button" class="plain zone" title="In which zone times are shown: change it (Alt+T)" onClick={otherZone}>
           {zoneWord.value}
         </button>
         {lostSinceMs.value === undefined ? <State state="up" word="Live" /> : <State state="down" word="Not live" />}
@@ -200,7 +218,7 @@ function App() {
 showPlain();
 applySettings();
 startClock();
-listenToKeys();
+listenToKeys({ findJob, findAnything });
 const root = document.getElementById("page");
 if (root !== null) render(<App />, root);
 // First, since it takes a code out of the address.

@@ -6,6 +6,7 @@ import { count, typeable } from "./words.ts";
 /** What the list of jobs is filtered by; "" where it is not. */
 export type Filters = {
   readonly search: string;
+  readonly namespace: string;
   readonly status: string;
   readonly last: string;
   readonly type: string;
@@ -17,6 +18,8 @@ export type Filters = {
 export type Selection = {
   readonly labels?: Readonly<Record<string, string>>;
   readonly prefix?: string;
+  readonly search?: string;
+  readonly namespace?: string;
   readonly status?: string;
   readonly queue?: string;
   readonly job_type?: string;
@@ -24,12 +27,13 @@ export type Selection = {
 export type ManyAction = "pause" | "resume" | "cancel" | "trigger";
 
 /** Undefined where an operation cannot select what the filters do: by the last run, the next one, the owner, or a label of any value. */
-export function selectionOf({ search, status, last, type, label, queue, due, owner }: Filters): Selection | undefined {
+export function selectionOf({ search, namespace, status, last, type, label, queue, due, owner }: Filters): Selection | undefined {
   const [, name = "", value = ""] = /^([^=]+)=(.*)$/s.exec(label) ?? [];
   if (last !== "" || due !== "" || owner !== "" || (label !== "" && name === "")) return undefined;
   return {
     ...(label === "" ? {} : { labels: { [name]: value } }),
-    ...(search === "" ? {} : { prefix: search }),
+    ...(search === "" ? {} : { search }),
+    ...(namespace === "" ? {} : { namespace }),
     ...(status === "" ? {} : { status }),
     ...(queue === "" ? {} : { queue }),
     ...(type === "" ? {} : { job_type: type }),
@@ -40,20 +44,22 @@ export function requestOf(action: ManyAction, select: Selection, isDry = false):
   return { action, select, ...(Object.keys(select).length === 0 ? { all: true } : {}), ...(isDry ? { dry_run: true } : {}) };
 }
 
-export function manyCommand(action: ManyAction, { labels = {}, prefix, status, queue, job_type: type }: Selection): string {
+export function manyCommand(action: ManyAction, select: Selection): string {
+  const { labels = {}, prefix, search, namespace, status, queue, job_type: type } = select;
   const pairs = Object.entries(labels).flatMap(([name, value]) => ["--select", `${name}=${value}`]);
-  const others = Object.entries({ prefix, status, queue, type });
+  const others = Object.entries({ prefix, search, namespace, status, queue, type });
   const options = [...pairs, ...others.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))];
   return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...(options.length === 0 ? ["--all"] : options)]);
 }
 
 /** "jobs with team=a, in the queue etl"; "all jobs". */
 export function selectionWords(select: Operation["select"]): string {
-  const { labels, prefix, status, queue, job_type: type, namespace } = select as Selection & { readonly namespace?: string };
+  const { labels, prefix, search, status, queue, job_type: type, namespace } = select as Selection;
   const pairs = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
   const parts = [
     ...(pairs.length === 0 ? [] : [`with ${pairs.join(" and ")}`]),
     ...(prefix === undefined ? [] : [`whose id begins with ${prefix}`]),
+    ...(search === undefined ? [] : [`that contain "${search}"`]),
     ...(status === undefined ? [] : [`that are ${status}`]),
     ...(type === undefined ? [] : [`of the type ${type}`]),
     ...(queue === undefined ? [] : [`in the queue ${queue}`]),

@@ -2,12 +2,14 @@
 
 import { Fragment } from "preact";
 import type { ComponentChildren } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
-import { useJobs } from "../finding.ts";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useAnswer } from "../asking.ts";
+import { SEARCH_MAX_CHARS, useJobs } from "../finding.ts";
 import { useHeld } from "../held.ts";
 import { isHeldUp, lastRun, tookMs } from "../lastrun.ts";
 import { live, nowMs } from "../live.ts";
-import { columnOf, ordered } from "../order.ts";
+import { marksOf } from "../marks.ts";
+import { columnOf, directionOf, ordered } from "../order.ts";
 import type { Column } from "../order.ts";
 import type { Filters } from "../operating.ts";
 import { Bulk } from "../parts/bulk.tsx";
@@ -20,7 +22,7 @@ import { State } from "../parts/state.tsx";
 import { Strip } from "../parts/strip.tsx";
 import { Time } from "../parts/time.tsx";
 import { place, refine, to } from "../router.ts";
-import type { ListedJob } from "../types.ts";
+import type { ListedJob, Namespace } from "../types.ts";
 import { waitText } from "../waiting.ts";
 import { count, duration, scheduleWords } from "../words.ts";
 
@@ -42,44 +44,55 @@ const FILTERS = ["q", "status", "last", "type", "label", "queue", "due"];
 const LABELS_MAX = 100;
 const idOf = ({ job_id: id }: ListedJob): string => id;
 
+function filtersIn(query: URLSearchParams): Filters {
+  const [search = "", status = "", last = "", type = "", label = "", queue = "", due = ""] = FILTERS.map((name) => query.get(name) ?? "");
+  const [owner, namespace] = [query.get("owner") ?? "", query.get("namespace") ?? ""];
+  return { search: search.trim(), namespace, status, last, type, label, queue, due, owner };
+}
+
+/** The namespaces that you can see. Empty while everything is in the default one. */
+function useSpaces(jobs: readonly ListedJob[] = []): readonly string[] {
+  const { body = [] } = useAnswer<Namespace[]>("/namespaces", 60_000);
+  const names = new Set([...body.map(({ name }) => name), ...jobs.map(({ namespace }) => namespace)]);
+  return [...names].every((name) => name === "default") ? [] : [...names].sort();
+}
+
 export function Jobs() {
   const { query } = place.value;
-  const [search = "", status = "", last = "", type = "", label = "", queue = "", due = ""] = FILTERS.map((name) => query.get(name) ?? "");
-  const filters = { search, status, last, type, label, queue, due, owner: query.get("owner") ?? "" };
+  const filters = filtersIn(query);
   const key = JSON.stringify(filters);
-  const { jobs, next, turn, error, more, again } = useJobs(filters);
+  const { jobs, next, turn, isStale, isLooking, error, more, again } = useJobs(filters);
   // Only a list that is there as a whole has an order of its own.
   const by = next === undefined ? columnOf(query.get("by") ?? "") : undefined;
-  const inOrder = useMemo(() => jobs && ordered(jobs, by), [jobs, by]);
-  const { rows, fresh, gone, show } = useHeld(inOrder, `${turn} ${by}`, idOf);
+  const isReversed = query.has("reverse");
+  const inOrder = useMemo(() => jobs && ordered(jobs, by, isReversed), [jobs, by, isReversed]);
+  const { rows: held, fresh, gone, show } = useHeld(inOrder, `${turn} ${by} ${isReversed}`, idOf);
+  const rows = isStale && error !== undefined ? undefined : held;
   const [picked, pick] = useState<ReadonlySet<string>>(new Set());
-  useEffect(() => pick(new Set()), [key]);
+  useEffect(() => pick(new Set()), [key, isStale]);
   const isFiltered = Object.values(filters).some((value) => value !== "");
   const operations = useOperations();
+  const spaces = useSpaces(rows);
+  const isKnown = rows !== undefined && !isStale && (rows.length > 0 || next === undefined);
+  const unknown = isLooking ? "Looking…" : error === undefined ? "None found so far." : "The jobs could not be listed.";
+  const sorting = next === undefined ? { by, isReversed } : undefined;
   return (
-    <div onPointerMove={operations.moved} onPointerDown={operations.moved}>
-      <Head title="Jobs">{rows === undefined ? "Looking…" : headline(rows, next !== undefined, filters)}</Head>
+    <div class="joblist" onPointerMove={operations.moved} onPointerDown={operations.moved}>
+      <Head title="Jobs">{isKnown ? headline(rows, next !== undefined, filters) : unknown}</Head>
       <Operations {...operations} />
-      <Filters filters={filters} jobs={rows ?? []} />
+      <Filters filters={filters} jobs={rows ?? []} spaces={spaces} isStale={isStale} />
       {error === undefined ? null : (
         <p class="note failed" role="alert">
           {error}
         </p>
       )}
-      {rows?.length === 0 ? <None isFiltered={isFiltered} /> : null}
+      {isKnown && rows.length === 0 ? <None isFiltered={isFiltered} /> : null}
       <Fresh fresh={fresh} gone={gone.size} show={show} />
       {rows === undefined || rows.length === 0 ? null : (
-        <Table jobs={rows} by={next === undefined ? (by ?? "made") : undefined} gone={gone} picked={picked} pick={pick} />
+        <Table jobs={rows} sorting={sorting} hasSpaces={spaces.length > 0} gone={gone} picked={picked} pick={pick} />
       )}
-      {next === undefined ? null : (
-        <p class="more soft">
-          {count(rows?.length ?? 0, "job")} shown.{" "}
-          <button type="button" class="plain link" onClick={more}>
-            Show more
-          </button>
-        </p>
-      )}
-      {picked.size === 0 ? null : (
+      {next === undefined || isStale ? null : <More shown={rows?.length ?? 0} isLooking={isLooking} more={more} />}
+      {picked.size === 0 || isStale ? null : (
         <Bulk
           picked={picked}
           jobs={rows ?? []}
@@ -94,11 +107,23 @@ export function Jobs() {
   );
 }
 
+function More({ shown, isLooking, more }: { readonly shown: number; readonly isLooking: boolean; readonly more: () => void }) {
+  if (isLooking) return <p class="more soft">Looking for more…</p>;
+  return (
+    <p class="more soft">
+      {shown === 0 ? "Not all jobs have been searched yet." : `${count(shown, "job")} shown. You can sort the list once it is complete.`}{" "}
+      <button type="button" class="plain link" onClick={more}>
+        {shown === 0 ? "Keep looking" : "Show more"}
+      </button>
+    </p>
+  );
+}
+
 function headline(jobs: readonly ListedJob[], isMore: boolean, filters: Filters): ComponentChildren {
   const all = live.value?.jobs;
   const isFiltered = Object.values(filters).some((value) => value !== "");
   const total =
-    !isFiltered && all !== undefined && isMore ? count(all, "job") : `${isMore ? "More than " : ""}${count(jobs.length, "job")}`;
+    !isFiltered && all !== undefined && isMore ? count(all, "job") : `${isMore ? "At least " : ""}${count(jobs.length, "job")}`;
   const states = jobs.map((job) => lastRun(job).state);
   const notes = NOTES.map((note) => ({ ...note, n: states.filter((state) => state === note.state).length })).filter(({ n }) => n > 0);
   const query = Object.fromEntries(place.value.query);
@@ -129,13 +154,31 @@ const NOTES = [
   { state: "paused", filter: "status", words: "paused" },
 ] as const;
 
-/** Enter, after what was looked for, goes to the first that was found. */
-function toFirst(event: Event): void {
-  event.preventDefault();
-  document.querySelector<HTMLElement>("table.jobs a.job")?.focus();
+/** Enter in the search field goes to the first job that is found, as soon as there is one. */
+function useToFirst(isStale: boolean): (event: Event) => void {
+  const isWanted = useRef(false);
+  const follow = (): void => {
+    if (!isWanted.current || isStale) return;
+    isWanted.current = false;
+    document.querySelector<HTMLElement>("table.jobs a.job")?.focus();
+  };
+  useEffect(follow, [isStale]);
+  return (event) => {
+    event.preventDefault();
+    isWanted.current = true;
+    follow();
+  };
 }
 
-function Filters({ filters, jobs }: { readonly filters: Filters; readonly jobs: readonly ListedJob[] }) {
+type FiltersProps = {
+  readonly filters: Filters;
+  readonly jobs: readonly ListedJob[];
+  readonly spaces: readonly string[];
+  readonly isStale: boolean;
+};
+
+function Filters({ filters, jobs, spaces, isStale }: FiltersProps) {
+  const toFirst = useToFirst(isStale);
   const owners = [...new Set(jobs.flatMap((job) => job.owner ?? []))].sort().slice(0, LABELS_MAX);
   const labels = new Set(jobs.flatMap((job) => Object.entries(job.labels).map(([name, value]) => `${name}=${value}`)));
   const types = new Set(["http", "shell", "container", "noop", ...jobs.map((job) => job.job_type)]);
@@ -143,12 +186,16 @@ function Filters({ filters, jobs }: { readonly filters: Filters; readonly jobs: 
     <form class="filters" role="search" onSubmit={toFirst}>
       <input
         type="search"
-        id="find"
-        placeholder="Job id"
-        aria-label="Job id"
-        value={filters.search}
-        onInput={(event) => refine({ q: event.currentTarget.value.trim() })}
+        id="find-job"
+        placeholder="Id, URL, command…"
+        aria-label="Search by id, description, owner, URL, command or label"
+        maxLength={SEARCH_MAX_CHARS}
+        value={place.value.query.get("q") ?? ""}
+        onInput={(event) => refine({ q: event.currentTarget.value })}
       />
+      {spaces.length === 0 && filters.namespace === "" ? null : (
+        <Filter label="Namespace" name="namespace" value={filters.namespace} words={spaces} />
+      )}
       <Filter label="Last run" name="last" value={filters.last} words={ENDINGS} />
       <Filter label="State" name="status" value={filters.status} words={STATES} />
       <Filter label="Type" name="type" value={filters.type} words={[...types]} />
@@ -177,27 +224,31 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
   );
 }
 
+type Sorting = { readonly by: Column | undefined; readonly isReversed: boolean };
 type TableProps = Picking & {
   readonly jobs: readonly ListedJob[];
-  /** By which column they are ordered; undefined where they cannot be. */
-  readonly by: Column | "made" | undefined;
+  /** Undefined where the list can't be sorted. */
+  readonly sorting: Sorting | undefined;
+  readonly hasSpaces: boolean;
   readonly gone: ReadonlySet<string>;
 };
+type OrderProps = Pick<TableProps, "sorting"> & { readonly column: Column; readonly children: string; readonly look?: string };
 
-/** The head of a column that orders the list, and when pressed again puts it back as it was. */
-function Order({ column, by, children, look = "" }: Pick<TableProps, "by"> & { column: Column; children: string; look?: string }) {
-  if (by === undefined) return <th class={look}>{children}</th>;
-  const isBy = by === column;
+/** The head of a column. One press sorts the list, the second reverses it, and the third puts it back as it was. */
+function Order({ column, sorting, children, look = "" }: OrderProps) {
+  if (sorting === undefined) return <th class={look}>{children}</th>;
+  const isBy = sorting.by === column;
+  const next = { by: isBy && sorting.isReversed ? undefined : column, reverse: isBy && !sorting.isReversed ? 1 : undefined };
   return (
-    <th class={look} aria-sort={isBy ? "ascending" : "none"}>
-      <button type="button" class="link order" onClick={() => refine({ by: isBy ? undefined : column })}>
+    <th class={look} aria-sort={isBy ? directionOf(column, sorting.isReversed) : undefined}>
+      <button type="button" class="link order" onClick={() => refine(next)}>
         {children}
       </button>
     </th>
   );
 }
 
-function Table({ jobs, by, gone, picked, pick }: TableProps) {
+function Table({ jobs, sorting, hasSpaces, gone, picked, pick }: TableProps) {
   const isAll = jobs.every(({ job_id: id }) => picked.has(id));
   return (
     <table class="stack jobs">
@@ -211,29 +262,34 @@ function Table({ jobs, by, gone, picked, pick }: TableProps) {
               onChange={() => pick(new Set(isAll ? [] : jobs.map(idOf)))}
             />
           </th>
-          <Order column="state" by={by}>
+          <Order column="state" sorting={sorting}>
             Last run
           </Order>
-          <Order column="job" by={by}>
+          <Order column="job" sorting={sorting}>
             Job
           </Order>
+          {hasSpaces ? (
+            <Order column="namespace" sorting={sorting}>
+              Namespace
+            </Order>
+          ) : null}
           <th class="what">What it does</th>
           <th>Schedule</th>
           <th>Last 24 runs</th>
-          <Order column="started" by={by}>
+          <Order column="started" sorting={sorting}>
             Started
           </Order>
-          <Order column="took" by={by} look="took">
+          <Order column="took" sorting={sorting} look="took">
             Took
           </Order>
-          <Order column="next" by={by} look="num">
+          <Order column="next" sorting={sorting} look="num">
             Next run
           </Order>
         </tr>
       </thead>
       <tbody>
         {jobs.map((job) => (
-          <Row key={job.job_id} job={job} isGone={gone.has(job.job_id)} picked={picked} pick={pick} />
+          <Row key={job.job_id} job={job} hasSpaces={hasSpaces} isGone={gone.has(job.job_id)} picked={picked} pick={pick} />
         ))}
       </tbody>
     </table>
@@ -247,10 +303,12 @@ function untimedWords({ status, schedule, running }: ListedJob): string {
   return schedule?.after_end === true && running > 0 ? "after this run" : "none";
 }
 
-function Row({ job, isGone, picked, pick }: Picking & { readonly job: ListedJob; readonly isGone: boolean }) {
+type RowProps = Picking & { readonly job: ListedJob; readonly hasSpaces: boolean; readonly isGone: boolean };
+
+function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
   const { job_id: id, description, owner, error, start_time: start, next_run: next, recent = [] } = job;
   const wait = isHeldUp(job) ? job.waiting_for : undefined;
-  const trouble = job.copies !== undefined && job.copies.completed < job.copies.total ? job.copies.text : error;
+  const trouble = job.copies !== undefined && job.copies.completed < job.copies.total ? job.copies.text : (error ?? job.warning);
   const told = wait === undefined ? (trouble ?? [description, owner && `Owner: ${owner}`].filter(Boolean).join(" · ")) : waitText(wait);
   const took = tookMs(job, nowMs.value);
   const flip = (): void =>
@@ -271,8 +329,14 @@ function Row({ job, isGone, picked, pick }: Picking & { readonly job: ListedJob;
         <a class="job" href={to(["jobs", id])} title={id}>
           {id}
         </a>
+        {marksOf(job).map(({ word, detail }) => (
+          <span key={word} class="mark" title={detail}>
+            {word}
+          </span>
+        ))}
       </td>
-      <td class={wait === undefined ? "cut soft what" : "cut soft what waits"} title={told}>
+      {hasSpaces ? <td class="fit soft space">{job.namespace}</td> : null}
+      <td class={wait === undefined && job.warning === undefined ? "cut soft what" : "cut soft what waits"} title={told}>
         {told}
       </td>
       <td class="fit cron">{scheduleWords(job)}</td>

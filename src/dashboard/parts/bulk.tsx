@@ -7,7 +7,8 @@ import { jobActions } from "../actions.ts";
 import type { Action } from "../actions.ts";
 import { textOf } from "../api.ts";
 import { notice, obstacle } from "../doing.ts";
-import { SELECT_MAX, idsOf } from "../finding.ts";
+import { allThatMatch } from "../finding.ts";
+import { managedAmong } from "../marks.ts";
 import { manyCommand, selectionOf } from "../operating.ts";
 import type { Filters, ManyAction, Selection } from "../operating.ts";
 import type { ListedJob } from "../types.ts";
@@ -28,6 +29,8 @@ const MANY: Readonly<Record<string, string>> = {
 };
 /** So many are changed one by one, and quickly. */
 const FEW = 100;
+/** A dry run doesn't say who manages the jobs that it counts. */
+const MAYBE_MANAGED = "If pawl apply manages any that aren't shown, it may undo this for them.";
 
 export type Picking = { readonly picked: ReadonlySet<string>; readonly pick: Dispatch<StateUpdater<ReadonlySet<string>>> };
 type BulkProps = Picking & {
@@ -42,44 +45,44 @@ type BulkProps = Picking & {
 export function Bulk({ picked, jobs, isMore, filters, pick, again, begun }: BulkProps) {
   const [isLooking, look] = useState(false);
   // As soon as one is picked or left out, those are meant that are selected, and no others.
-  const [whole, setWhole] = useState<ReadonlySet<string>>();
+  const [whole, setWhole] = useState<{ readonly ids: ReadonlySet<string>; readonly jobs: readonly ListedJob[] }>();
   const [asked, ask] = useState<Asked>();
-  const shown = jobs.map(({ job_id: id }) => id);
   const select = selectionOf(filters);
-  const isAllShown = shown.length > FEW && !isMore && shown.every((id) => picked.has(id) && id.startsWith(filters.search));
+  const isAllShown = !isMore && jobs.every(({ job_id: id }) => picked.has(id));
   const all = async (): Promise<void> => {
-    const ids = new Set(shown);
-    if (isMore && select === undefined) {
-      look(true);
-      try {
-        pick(new Set(await idsOf(filters)));
-      } catch (error) {
-        notice.value = { text: textOf(error), isBad: true };
-      }
-      return look(false);
+    look(true);
+    try {
+      const found = select === undefined ? await allThatMatch(filters) : jobs;
+      const ids = new Set(found.map(({ job_id: id }) => id));
+      setWhole({ ids, jobs: found });
+      // The filters or the selection may have changed meanwhile.
+      pick((now) => (now === picked ? ids : now));
+    } catch (error) {
+      notice.value = { text: textOf(error), isBad: true };
     }
-    if (isMore) setWhole(ids);
-    return pick(ids);
+    look(false);
   };
   const after = (): void => {
     pick(new Set());
     again();
   };
-  const isWhole = select !== undefined && (picked === whole || isAllShown);
-  const isAll = isWhole || picked.size >= (isMore ? Math.min(SELECT_MAX, shown.length + 1) : shown.length);
+  const isWhole = select !== undefined && (picked === whole?.ids || (isAllShown && jobs.length > FEW));
+  const isAll = picked === whole?.ids || isAllShown;
+  const known = new Map([...(whole?.jobs ?? []), ...jobs].map((job) => [job.job_id, job]));
+  const chosen = isWhole ? jobs : [...picked].flatMap((id) => known.get(id) ?? []);
   const close = (): void => ask(undefined);
   return (
     <>
       <div class="bulk" role="region" aria-label="Selected jobs">
         <p>
-          <b role="status">{isWhole ? "All" : picked.size.toLocaleString("en")} selected</b>
+          <b role="status">{isWhole ? "All that match are" : picked.size.toLocaleString("en")} selected</b>
           {isAll ? null : (
             <button type="button" class="plain link" onClick={() => void all()}>
-              {isLooking ? "Looking…" : isMore ? "Select all that match" : `Select all ${shown.length}`}
+              {isLooking ? "Looking…" : "Select all that match"}
             </button>
           )}
         </p>
-        {isWhole ? <Whole select={select} ask={ask} /> : <Picked picked={picked} jobs={jobs} after={after} />}
+        {isWhole ? <Whole select={select} ask={ask} /> : <Picked picked={picked} jobs={chosen} after={after} />}
         <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Set())}>
           Clear <kbd>Esc</kbd>
         </button>
@@ -87,6 +90,7 @@ export function Bulk({ picked, jobs, isMore, filters, pick, again, begun }: Bulk
       {asked === undefined ? null : (
         <Many
           {...asked}
+          managed={managedAmong(jobs, isMore) || (isMore ? MAYBE_MANAGED : "")}
           close={close}
           after={() => {
             after();
@@ -98,17 +102,19 @@ export function Bulk({ picked, jobs, isMore, filters, pick, again, begun }: Bulk
   );
 }
 
-function warned(action: Action): Action {
-  const warning = MANY[action.name];
-  return warning === undefined ? action : { ...action, warning };
+function warned(action: Action, managed = ""): Action {
+  const warning = [MANY[action.name], action.name === "trigger" ? "" : managed].filter(Boolean).join(" ");
+  return warning === "" ? action : { ...action, warning };
 }
 
 function Picked({ picked, jobs, after }: Pick<BulkProps, "picked" | "jobs"> & { readonly after: () => void }) {
-  const spaces = jobs.filter(({ job_id: id }) => picked.has(id)).map(({ namespace }) => namespace);
+  const spaces = jobs.map(({ namespace }) => namespace);
+  // No key acts on a selection.
+  const fitted = ({ key: _, ...action }: Action): Action => (picked.size === 1 ? action : warned(action, managedAmong(jobs)));
   return (
     <>
       {bulk.map(([name, action]) => (
-        <Act key={name} action={picked.size === 1 ? action : warned(action)} ids={[...picked]} spaces={spaces} after={after} look="small" />
+        <Act key={name} action={fitted(action)} ids={[...picked]} spaces={spaces} after={after} look="small" />
       ))}
     </>
   );
@@ -120,7 +126,7 @@ function Whole({ select, ask }: { readonly select: Selection; readonly ask: (ask
   return (
     <>
       {bulk.map(([what, action]) => {
-        const why = obstacle(action) ?? obstacle(jobActions.trigger);
+        const why = obstacle(action, select.namespace) ?? obstacle(jobActions.trigger);
         const press = (): void => {
           if (why === undefined) ask({ what, action: warned(action), select });
           else notice.value = { text: `${action.label}: ${why}.` };
@@ -132,7 +138,6 @@ function Whole({ select, ask }: { readonly select: Selection; readonly ask: (ask
             class="small"
             aria-disabled={why !== undefined}
             title={why ?? manyCommand(what, select)}
-            data-key={action.key}
             onClick={press}
           >
             {action.label}

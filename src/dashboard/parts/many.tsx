@@ -1,11 +1,12 @@
 // Owns: the question before something is done to all jobs that match: a dry run tells how many these are. The cluster then does it by
 // itself, as one operation.
-// - Nothing is begun before the dry run has counted, and what cannot be undone needs that number.
+// - Nothing is begun before the dry run has counted, and what would be costly needs that number typed.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Action } from "../actions.ts";
 import { ask, change, textOf } from "../api.ts";
 import { notice } from "../doing.ts";
+import { needsTyping } from "../harm.ts";
 import { actionWords, manyCommand, requestOf, selectionWords } from "../operating.ts";
 import type { ManyAction, Selection } from "../operating.ts";
 import type { Operation } from "../types.ts";
@@ -18,6 +19,8 @@ export type ManyProps = {
   readonly what: ManyAction;
   readonly action: Action;
   readonly select: Selection;
+  /** What to say about jobs that `pawl apply` manages. */
+  readonly managed: string;
   readonly close: () => void;
   /** Called when it goes on. */
   readonly after: () => void;
@@ -49,7 +52,7 @@ function useDryRun(what: ManyAction, select: Selection): Counted {
   return counted;
 }
 
-export function Many({ what, action, select, close, after }: ManyProps) {
+export function Many({ what, action, select, managed, close, after }: ManyProps) {
   const { label, warning } = action;
   const { found, error } = useDryRun(what, select);
   const [typed, type] = useState("");
@@ -57,7 +60,8 @@ export function Many({ what, action, select, close, after }: ManyProps) {
   const [refusal, refuse] = useState<string>();
   const [does, doing] = actionWords(what);
   const number = found?.status === "done" ? found.done : undefined;
-  const isSure = warning === undefined || (number !== undefined && typed.replace(/[,.\s]/g, "") === String(number));
+  const isTyped = needsTyping(action.name, number ?? 0);
+  const isSure = !isTyped || typed.replace(/[,.\s]/g, "") === String(number);
   const isReady = number !== undefined && number > 0 && isSure && !isBusy;
   const begin = async (): Promise<void> => {
     busy(true);
@@ -87,7 +91,8 @@ export function Many({ what, action, select, close, after }: ManyProps) {
       <p role="status">
         <b>{countedText(what, found)}</b>
       </p>
-      {warning === undefined ? null : (
+      {managed === "" || what === "trigger" ? null : <p>{managed}</p>}
+      {!isTyped ? null : (
         <label class="field">
           <span>Type the number of jobs to go on</span>
           <input type="text" inputMode="numeric" value={typed} autocomplete="off" onInput={(event) => type(event.currentTarget.value)} />
