@@ -5,6 +5,7 @@ import { commandText } from "../actions.ts";
 import type { Action, OnlyOnce } from "../actions.ts";
 import { notice, obstacle, progress, question, run, start } from "../doing.ts";
 import type { Question } from "../doing.ts";
+import { needsTyping } from "../harm.ts";
 import type { Spaces } from "../rights.ts";
 import { count } from "../words.ts";
 import { Blanks } from "./blanks.tsx";
@@ -34,7 +35,7 @@ export function Act({ action, ids, after, look = "", label = action.label, over,
   return (
     <button type="button" class={look} aria-disabled={why !== undefined} title={title} onClick={press} data-key={action.key}>
       {label}
-      {action.key === undefined || ids.length !== 1 || look === "small" ? null : <kbd>{action.key}</kbd>}
+      {action.key === undefined || ids.length !== 1 || look === "small" ? null : <kbd>Alt+{action.key.toUpperCase()}</kbd>}
     </button>
   );
 }
@@ -69,22 +70,25 @@ function Sure(asked: Question) {
   const { action, ids } = asked;
   const [typed, type] = useState("");
   const wanted = ids.length === 1 ? (ids[0] ?? "") : String(ids.length);
+  const isTyped = needsTyping(action.name, ids.length);
   return (
     <FormDialog
       title={`${action.label} ${ids.length === 1 ? wanted : count(ids.length, "job")}?`}
       command={ids.length === 1 ? commandText(action, wanted) : undefined}
       label={action.label}
-      isReady={typed.trim() === wanted}
+      isReady={!isTyped || typed.trim() === wanted}
       submit={() => run(asked)}
       close={() => (question.value = undefined)}
     >
-      <p>{action.warning} This can't be undone.</p>
-      <label class="field">
-        <span>
-          Type <b>{wanted}</b> to go on
-        </span>
-        <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => type(event.currentTarget.value)} />
-      </label>
+      <p>{isTyped ? `${action.warning} This can't be undone.` : action.warning}</p>
+      {isTyped ? (
+        <label class="field">
+          <span>
+            Type <b>{wanted}</b> to go on
+          </span>
+          <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => type(event.currentTarget.value)} />
+        </label>
+      ) : null}
     </FormDialog>
   );
 }
