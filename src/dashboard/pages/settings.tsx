@@ -5,22 +5,12 @@ import { FactList } from "../parts/factlist.tsx";
 import type { FactRow } from "../parts/factlist.tsx";
 import { Head, Section } from "../parts/frame.tsx";
 import { Holidays } from "../parts/holidays.tsx";
+import { KeyList } from "../parts/keylist.tsx";
 import { Time } from "../parts/time.tsx";
 import { NewPassword } from "../parts/newpassword.tsx";
 import { me, signOut } from "../session.ts";
 import { theme, zoneChoice } from "../settings.ts";
 import type { Theme, ZoneChoice } from "../settings.ts";
-
-const keys: readonly (readonly [string, string])[] = [
-  ["/", "find"],
-  ["g, then o j e d q f a c p s", "go to overview, jobs, executions, failures, queues, forecast, alerts, cluster, people, settings"],
-  ["j k", "move in a table"],
-  ["x", "select"],
-  ["n", "new job"],
-  ["r p e", "run, pause or resume, edit the job that is open"],
-  ["t", "times in UTC, in this computer's zone, in the job's"],
-  ["?", "this list"],
-];
 
 export function Settings() {
   const session = me.value;
@@ -45,18 +35,7 @@ export function Settings() {
             words={{ UTC: "UTC", local: `This computer's zone, ${here}`, job: "The zone of the job that is open, else UTC" }}
           />
           <Choice<Theme> label="Theme" of={theme} words={{ system: "As the system has it", light: "Light", dark: "Dark" }} />
-          <Section title="Keys">
-            <dl class="facts-list">
-              {keys.map(([key, does]) => (
-                <div key={key}>
-                  <dt>
-                    <kbd>{key}</kbd>
-                  </dt>
-                  <dd>{does}</dd>
-                </div>
-              ))}
-            </dl>
-          </Section>
+          <KeyList />
           <Holidays />
         </div>
         <Section title="Connection">
