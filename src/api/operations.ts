@@ -10,7 +10,7 @@ import type { System } from "../system.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
 import type { Json } from "./present.ts";
-import { read, span } from "./reading.ts";
+import { read, span, startTimeSpan } from "./reading.ts";
 import type { Reader } from "./reading.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Call, Result, Route } from "./registry.ts";
@@ -103,8 +103,12 @@ function unknown(id: string): never {
 }
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
-  const { action, select: { job_type: jobType, ...others }, all, rate, dry_run: isDry, running, dependants } = body;
-  const named: Selection = { ...others, ...(jobType === undefined ? {} : { jobType }) };
+  const { action, all, rate, dry_run: isDry, running, dependants } = body;
+  const { job_type: jobType, last_status: lastStatus, start_time: start, ...others } = body.select;
+  if (action === "redrive" && start !== undefined) {
+    throw new PawlError("unprocessable", "select.start_time: a redrive can't select by the next run", { field: "select.start_time" });
+  }
+  const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
   const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSaid(value)));
   if (Object.keys(select).length === 0 && all !== true) {
     throw new PawlError("unprocessable", 'select: names nothing; say "all": true where all jobs are meant', { field: "select" });
@@ -127,10 +131,12 @@ function isSaid(value: unknown): boolean {
 
 export function presentOperation(operation: OperationView): Json {
   const { number, action, select, isDry = false, rate, endedAtMs, reason, by, beganAtMs, done, refused, left, refusals } = operation;
-  const { jobType, ...named } = select;
+  const { jobType, lastStatus, due, ...named } = select;
+  const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
+  const renamed = Object.entries({ job_type: jobType, last_status: lastStatus, start_time: start }).filter(([, value]) => isSaid(value));
   const { backfill: of } = operation;
   return {
-    operation_id: String(number), action, select: { ...named, ...(jobType === undefined ? {} : { job_type: jobType }) },
+    operation_id: String(number), action, select: { ...named, ...Object.fromEntries(renamed) },
     dry_run: isDry, rate: rate ?? null,
     status: endedAtMs === 0 ? "running" : reason === undefined ? "done" : "cancelled", reason: reason ?? null,
     began_by: by.principal, began_at: formatInstant(beganAtMs), ended_at: endedAtMs === 0 ? null : formatInstant(endedAtMs),

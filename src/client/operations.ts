@@ -12,6 +12,10 @@ export type JobSelection = {
   prefix?: string | undefined;
   /** Matches the same jobs as in a list. */
   search?: string | undefined;
+  last_status?: ExecutionStatus | undefined;
+  owner?: string | undefined;
+  /** When they run next: "from/to", either of which may be empty. */
+  start_time?: string | undefined;
   status?: JobStatus | ExecutionStatus | undefined;
   queue?: string | undefined;
   job_type?: string | undefined;

@@ -126,6 +126,9 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   }
   if (change.kind === "operate" || change.kind === "end_operation") needs.push({ version: 2, field: "operations" });
   if (change.kind === "operate" && change.select.search !== undefined) needs.push({ version: 3, field: "select.search" });
+  if (change.kind === "operate" && (change.select.lastStatus ?? change.select.owner ?? change.select.due) !== undefined) {
+    needs.push({ version: 3, field: "selecting by last_status, owner or start_time" });
+  }
   if (change.kind === "backfill") needs.push({ version: 2, field: "backfill" });
   if (change.kind === "calendar") needs.push({ version: 2, field: "calendar", value: change.name });
   if (change.kind === "record") needs.push({ version: 2, field: "audit" });

@@ -1,5 +1,6 @@
 // Owns: what somebody asks for many jobs, as the command that begins it, and what the leader works out for each of its jobs.
 
+import { formatInstant } from "../base/time.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
@@ -42,9 +43,12 @@ function begin(fields: OperationFields, times: readonly number[], key: KeyUse | 
 }
 
 /** "namespace=prod team=a status=paused", for people; "all jobs". */
-export function selectionText({ namespace, labels = {}, prefix, search, status, queue, jobType }: Selection): string {
+export function selectionText(select: Selection): string {
+  const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = select;
+  const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
   const named = { namespace, ...labels, prefix, search: search && JSON.stringify(search), status, queue, job_type: jobType };
-  const parts = Object.entries(named).filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`);
+  const pairs = [...Object.entries(named), ...Object.entries({ last_status: lastStatus, owner, start_time: start })];
+  const parts = pairs.filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`);
   return parts.length === 0 ? "all jobs" : parts.join(" ");
 }
 

@@ -23,6 +23,9 @@ export type ManyOptions = GlobalOptions & {
   readonly namespace?: string;
   readonly prefix?: string;
   readonly search?: string;
+  readonly lastStatus?: string;
+  readonly owner?: string;
+  readonly nextRun?: string;
   readonly status?: string;
   readonly queue?: string;
   readonly type?: string;
@@ -47,6 +50,9 @@ export function takesMany(command: Command): Command {
     .option("--prefix <text>", "all jobs whose id starts with this")
     .option("--search <text>", "all jobs that `pawl job ls --search` finds")
     .option("--status <status>", "all jobs with this status")
+    .option("--last-status <status>", "all jobs with this last result, like failed")
+    .option("--owner <name>", "all jobs with this owner")
+    .option("--next-run <from/to>", "all jobs that run next between these two instants")
     .option("--queue <name>", "all jobs in this queue")
     .option("--type <type>", "all jobs of this type")
     .option("--all", "all jobs")
@@ -54,9 +60,9 @@ export function takesMany(command: Command): Command {
     .option("--rate <n>", "with a filter or --all: jobs per second");
 }
 
-function selectionOf({ select, namespace, prefix, search, status, queue, type }: ManyOptions): JobSelection {
+function selectionOf({ select, namespace, prefix, search, status, queue, type, lastStatus, owner, nextRun }: ManyOptions): JobSelection {
   const labels = select && pairs(select, "=", "--select");
-  const given = { labels, namespace, prefix, search, status, queue, job_type: type };
+  const given = { labels, namespace, prefix, search, status, queue, job_type: type, last_status: lastStatus, owner, start_time: nextRun };
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 

@@ -311,7 +311,7 @@ class Finder {
   private readonly allowed = new Map<string, boolean>();
 
   constructor(state: State, operation: OperationRow, rights: Rights) {
-    const { namespace, labels = {}, prefix, search, status, queue, jobType } = operation.select;
+    const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = operation.select;
     const [label, ...moreLabels] = Object.entries(labels).map(([key, value]) => ({ key, value }));
     const seen = rights.where("jobs:read");
     const wanted = namespace === undefined ? seen && [...seen] : [namespace].filter((name) => seen?.has(name) ?? true);
@@ -320,7 +320,10 @@ class Finder {
     this.rights = rights;
     this.walk = new DefinitionWalk(state);
     this.moreLabels = moreLabels;
-    this.filter = { status: status as JobFilter["status"], queue, jobType, prefix, label, namespaces: wanted, ...searchBy(search, rights) };
+    this.filter = {
+      status: status as JobFilter["status"], queue, jobType, prefix, label, namespaces: wanted, ...searchBy(search, rights),
+      lastStatus: lastStatus as JobFilter["lastStatus"], owner, startFromMs: due?.fromMs, startToMs: due?.toMs,
+    };
   }
 
   /** Of a job that fits by its columns and its first label. */
@@ -370,6 +373,7 @@ class Finder {
     const statuses: readonly string[] = [status, endings[ending] as string];
     const isSeen = filter.namespaces?.includes(spec.namespace) ?? true;
     if (!isSeen || !isSelected(operation.select, jobId, spec, this.rights) || definition.uid > operation.index) return undefined;
+    if (filter.lastStatus !== undefined && filter.lastStatus !== endings[ending]) return undefined;
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
     return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence };
   }

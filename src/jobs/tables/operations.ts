@@ -19,6 +19,10 @@ export type Selection = {
   readonly prefix?: string | undefined;
   /** From state version 3 on: an older leader would ignore it, and select every job. */
   readonly search?: string | undefined;
+  /** These three need state version 3 too. `due` spans the next due time, as `start_time` of a list does. */
+  readonly lastStatus?: string | undefined;
+  readonly owner?: string | undefined;
+  readonly due?: { readonly fromMs?: number | undefined; readonly toMs?: number | undefined } | undefined;
   readonly status?: string | undefined;
   readonly queue?: string | undefined;
   readonly jobType?: string | undefined;

@@ -33,6 +33,7 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
   if (isDry === true || done === 0 || uid > index || job >= Number(at)) return false;
   const { status } = select;
   // (M1)
+  if (select.lastStatus !== undefined || select.due !== undefined) return false;
   if (status !== undefined && status !== (action === "pause" ? "scheduled" : "paused")) return false;
   return isSelected(select, jobId, spec, rights);
 }
@@ -41,6 +42,7 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
 export function isSelected(select: Selection, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
   const { namespace, labels = {}, prefix = "", search, queue, jobType } = select;
   if (!matchesSearch(jobId, spec, searchBy(search, rights))) return false;
+  if (select.owner !== undefined && select.owner !== spec.owner) return false;
   const { class: shared } = spec;
   if (!jobId.startsWith(prefix) || (namespace ?? spec.namespace) !== spec.namespace) return false;
   if ((jobType ?? shared.jobType) !== shared.jobType || (queue !== undefined && queue !== (shared.queue ?? DEFAULT_QUEUE))) return false;
