@@ -4,6 +4,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { ask, isSilence, sharing, textOf } from "./api.ts";
 import { returns } from "./live.ts";
+import { namedFilters } from "./operating.ts";
 import type { Filters } from "./operating.ts";
 import type { Job, ListedJob } from "./types.ts";
 
@@ -13,29 +14,12 @@ const PAGE = 100;
 /** After this many requests the list says that it hasn't reached the end, and offers to go on. */
 const PAGES_MAX = 2_000;
 const RUNS = 24;
-/** The most jobs that the browser changes one by one. */
+/** The most jobs that the browser holds at once. */
 export const SELECT_MAX = 10_000;
 export const SEARCH_MAX_CHARS = 256;
 const EVERY_MS = 10_000;
 /** Letters come quickly, one after the other. */
 export const TYPING_MS = 120;
-const due: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
-
-function queryOf({ search, namespace, status, last, type, label, queue, owner, due: within }: Filters): URLSearchParams {
-  const query = new URLSearchParams();
-  if (search !== "") query.set("search", search);
-  if (namespace !== "") query.set("namespace", namespace);
-  if (status !== "") query.set("status", status);
-  if (last !== "") query.set("last_status", last);
-  if (type !== "") query.set("job_type", type);
-  if (label !== "") query.set("label", label);
-  if (queue !== "") query.set("queue", queue);
-  if (owner !== "") query.set("owner", owner);
-  const nowMs = Date.now();
-  if (due[within] !== undefined)
-    query.set("start_time", `${new Date(nowMs).toISOString()}/${new Date(nowMs + due[within]).toISOString()}`);
-  return query;
-}
 
 type Walk = {
   readonly query: URLSearchParams;
@@ -64,19 +48,8 @@ export async function walk({ query, cursor, most, signal, maxAgeS = 0, tell }: W
 }
 
 function findJobs(filters: Filters, how: Omit<Walk, "query" | "most">): Promise<Found> {
-  const query = queryOf(filters);
-  query.set("limit", String(PAGE));
-  query.set("recent", String(RUNS));
+  const query = new URLSearchParams({ ...namedFilters(filters, Date.now()), limit: String(PAGE), recent: String(RUNS) });
   return walk({ ...how, query, most: PAGE });
-}
-
-/** All jobs that match, for filters that an operation can't express. It never returns only some of them. */
-export async function allThatMatch(filters: Filters): Promise<readonly ListedJob[]> {
-  const query = queryOf(filters);
-  query.set("limit", "1000");
-  const { jobs, next } = await walk({ query, most: SELECT_MAX + 1 });
-  if (next === undefined && jobs.length <= SELECT_MAX) return jobs;
-  throw new Error(`With these filters you can select up to ${SELECT_MAX.toLocaleString("en")} jobs, and more may match. Narrow the list.`);
 }
 
 /** The ids of all jobs with the schedule of this one, SELECT_MAX at most: they are due next when it is. */

@@ -39,8 +39,8 @@ function jobHit(job: ListedJob): Hit {
 
 function runHit(name: string, run: Execution): Hit {
   const actions = isOpen(run) ? [executionActions.cancel] : [];
-  const { job_id: detail, namespace, status: state } = run;
-  return { kind: "Run", name, address: to(["executions", name]), detail, namespace, state: { state }, actions };
+  const { job_id: detail, status: state } = run;
+  return { kind: "Run", name, address: to(["executions", name]), detail, state: { state }, actions };
 }
 
 /** What doesn't exist, or what you may not see, is simply not found. */

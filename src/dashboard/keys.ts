@@ -63,7 +63,10 @@ function single(key: string): boolean {
   const way = Date.now() - wentMs < WITHIN_MS ? ways[key] : undefined;
   wentMs = 0;
   const does = way === undefined ? keys[key] : () => go(to(way));
-  if (Date.now() - typedMs >= WORD_MS) {
+  const isInWord = Date.now() - typedMs < WORD_MS;
+  // The space after a word must not press a button that happens to have the focus.
+  if (key === " ") return isInWord;
+  if (!isInWord) {
     does?.();
     if (does !== undefined || press("a", key)) return true;
   }

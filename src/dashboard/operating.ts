@@ -23,21 +23,29 @@ export type Selection = {
   readonly status?: string;
   readonly queue?: string;
   readonly job_type?: string;
+  readonly last_status?: string;
+  readonly owner?: string;
+  readonly start_time?: string;
 };
 export type ManyAction = "pause" | "resume" | "cancel" | "trigger";
 
-/** Undefined where an operation cannot select what the filters do: by the last run, the next one, the owner, or a label of any value. */
-export function selectionOf({ search, namespace, status, last, type, label, queue, due, owner }: Filters): Selection | undefined {
-  const [, name = "", value = ""] = /^([^=]+)=(.*)$/s.exec(label) ?? [];
-  if (last !== "" || due !== "" || owner !== "" || (label !== "" && name === "")) return undefined;
-  return {
-    ...(label === "" ? {} : { labels: { [name]: value } }),
-    ...(search === "" ? {} : { search }),
-    ...(namespace === "" ? {} : { namespace }),
-    ...(status === "" ? {} : { status }),
-    ...(queue === "" ? {} : { queue }),
-    ...(type === "" ? {} : { job_type: type }),
-  };
+const DUE_MS: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
+
+/** The filters under the names of the API. The list and an operation both use this, so that they mean the same jobs. */
+export function namedFilters(filters: Filters, nowMs: number): Readonly<Record<string, string>> {
+  const { search, namespace, status, last, type, label, queue, owner, due } = filters;
+  const dueMs = Object.hasOwn(DUE_MS, due) ? DUE_MS[due] : undefined;
+  const start = dueMs === undefined ? "" : [nowMs, nowMs + dueMs].map((ms) => new Date(ms).toISOString()).join("/");
+  const named = { search, namespace, status, last_status: last, job_type: type, label, queue, owner, start_time: start };
+  return Object.fromEntries(Object.entries(named).filter(([, value]) => value !== ""));
+}
+
+/** Undefined for a label without a value, which only a hand-written address has: an operation can't select by that. */
+export function selectionOf(filters: Filters, nowMs: number): Selection | undefined {
+  const { label, ...others } = namedFilters(filters, nowMs);
+  if (label === undefined) return others;
+  const [, name, value = ""] = /^([^=]+)=(.*)$/s.exec(label) ?? [];
+  return name === undefined ? undefined : { labels: { [name]: value }, ...others };
 }
 
 export function requestOf(action: ManyAction, select: Selection, isDry = false): object {
@@ -45,22 +53,26 @@ export function requestOf(action: ManyAction, select: Selection, isDry = false):
 }
 
 export function manyCommand(action: ManyAction, select: Selection): string {
-  const { labels = {}, prefix, search, namespace, status, queue, job_type: type } = select;
+  const { labels = {}, prefix, search, namespace, status, queue, job_type: type, last_status: last, owner, start_time: start } = select;
   const pairs = Object.entries(labels).flatMap(([name, value]) => ["--select", `${name}=${value}`]);
-  const others = Object.entries({ prefix, search, namespace, status, queue, type });
+  const others = Object.entries({ prefix, search, namespace, status, queue, type, "last-status": last, owner, "next-run": start });
   const options = [...pairs, ...others.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))];
   return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...(options.length === 0 ? ["--all"] : options)]);
 }
 
 /** "jobs with team=a, in the queue etl"; "all jobs". */
 export function selectionWords(select: Operation["select"]): string {
-  const { labels, prefix, search, status, queue, job_type: type, namespace } = select as Selection;
+  const { labels, prefix, search, status, queue, job_type: type, namespace, last_status: last, owner, start_time: start } = select as Selection;
+  const [from, to] = start?.split("/").map((at) => at && `${at.slice(0, 16).replace("T", " ")} UTC`) ?? [];
   const pairs = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
   const parts = [
     ...(pairs.length === 0 ? [] : [`with ${pairs.join(" and ")}`]),
     ...(prefix === undefined ? [] : [`whose id begins with ${prefix}`]),
     ...(search === undefined ? [] : [`that contain "${search}"`]),
     ...(status === undefined ? [] : [`that are ${status}`]),
+    ...(last === undefined ? [] : [`whose last result is ${last}`]),
+    ...(owner === undefined ? [] : [`owned by ${owner}`]),
+    ...(start === undefined ? [] : [`due next${from ? ` from ${from}` : ""}${to ? ` until ${to}` : ""}`]),
     ...(type === undefined ? [] : [`of the type ${type}`]),
     ...(queue === undefined ? [] : [`in the queue ${queue}`]),
     ...(namespace === undefined ? [] : [`in the namespace ${namespace}`]),

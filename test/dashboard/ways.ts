@@ -235,13 +235,9 @@ export async function byKeyboard(page: BrowserPage, client: Client): Promise<voi
   await page.open("/");
   await page.sees(/Needs you/);
   await keyboard.press("/");
-  await page.sees(/Last 24 runs/);
-  await keyboard.press("/");
   await keyboard.type("by-k");
-  await page.sees(/1 job found/);
-  await keyboard.press("Enter");
   await keyboard.press("Enter");
   await page.sees(/by-keys has not run yet/);
-  await keyboard.press("r");
+  await keyboard.press("Alt+r");
   await page.sees(/by-keys runs now/);
 }

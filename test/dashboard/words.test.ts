@@ -91,27 +91,36 @@ test("characters that nobody sees are named, and colours of terminals left out",
   ]);
 });
 
-const none = { search: "", status: "", last: "", type: "", label: "", queue: "", due: "", owner: "" };
+const none = { search: "", namespace: "", status: "", last: "", type: "", label: "", queue: "", due: "", owner: "" };
 
 test("what a list of jobs is filtered by is one operation, as a request, a command and in words, or none", () => {
   const rows = [
     [{}, {}, "pawl job rm --all", "all jobs"],
     [
-      { label: "team=a, b", search: "etl-" }, { labels: { team: "a, b" }, prefix: "etl-" },
-      "pawl job rm --select 'team=a, b' --prefix etl-", "jobs with team=a, b, whose id begins with etl-",
+      { label: "team=a, b", search: "etl-" }, { labels: { team: "a, b" }, search: "etl-" },
+      "pawl job rm --select 'team=a, b' --search etl-", 'jobs with team=a, b, that contain "etl-"',
     ],
     [
       { status: "paused", type: "http", queue: "mails" }, { status: "paused", queue: "mails", job_type: "http" },
       "pawl job rm --status paused --queue mails --type http", "jobs that are paused, of the type http, in the queue mails",
     ],
+    [
+      { last: "failed", owner: "data", namespace: "shop" }, { last_status: "failed", owner: "data", namespace: "shop" },
+      "pawl job rm --namespace shop --last-status failed --owner data",
+      "jobs whose last result is failed, owned by data, in the namespace shop",
+    ],
+    [
+      { due: "hour" }, { start_time: "1970-01-01T00:00:00.000Z/1970-01-01T01:00:00.000Z" },
+      "pawl job rm --next-run 1970-01-01T00:00:00.000Z/1970-01-01T01:00:00.000Z",
+      "jobs due next from 1970-01-01 00:00 UTC until 1970-01-01 01:00 UTC",
+    ],
   ] as const;
   for (const [filters, select, command, words] of rows) {
-    const found = selectionOf({ ...none, ...filters });
+    const found = selectionOf({ ...none, ...filters }, 0);
     assert.deepEqual(found, select);
     assert.deepEqual([manyCommand("cancel", select), selectionWords(select)], [command, words]);
   }
-  const beyond = [{ last: "failed" }, { due: "hour" }, { label: "team" }];
-  for (const filter of beyond) assert.equal(selectionOf({ ...none, ...filter }), undefined);
+  assert.equal(selectionOf({ ...none, label: "team" }, 0), undefined);
   assert.deepEqual(requestOf("pause", {}, true), { action: "pause", select: {}, all: true, dry_run: true });
   assert.deepEqual(requestOf("pause", { queue: "a" }), { action: "pause", select: { queue: "a" } });
 });
@@ -136,8 +145,4 @@ test("an operation is told while it goes on, and at its end with what was refuse
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z"), [going, done, refused]);
   assert.deepEqual(shownAt("2026-11-21T12:00:00Z"), [going, refused]);
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z", ["7@2026-11-21T09:00:00.000Z"]), [going]);
-});
-
-test("an operation can't select by owner, so it is never offered for a list that is filtered by one", () => {
-  assert.equal(selectionOf({ ...none, type: "http", owner: "data" }), undefined);
 });

@@ -5,9 +5,7 @@ import { useState } from "preact/hooks";
 import type { Dispatch, StateUpdater } from "preact/hooks";
 import { jobActions } from "../actions.ts";
 import type { Action } from "../actions.ts";
-import { textOf } from "../api.ts";
 import { notice, obstacle } from "../doing.ts";
-import { allThatMatch } from "../finding.ts";
 import { managedAmong } from "../marks.ts";
 import { manyCommand, selectionOf } from "../operating.ts";
 import type { Filters, ManyAction, Selection } from "../operating.ts";
@@ -43,33 +41,23 @@ type BulkProps = Picking & {
 };
 
 export function Bulk({ picked, jobs, isMore, filters, pick, again, begun }: BulkProps) {
-  const [isLooking, look] = useState(false);
   // As soon as one is picked or left out, those are meant that are selected, and no others.
-  const [whole, setWhole] = useState<{ readonly ids: ReadonlySet<string>; readonly jobs: readonly ListedJob[] }>();
+  const [whole, setWhole] = useState<ReadonlySet<string>>();
   const [asked, ask] = useState<Asked>();
-  const select = selectionOf(filters);
+  const select = selectionOf(filters, Date.now());
   const isAllShown = !isMore && jobs.every(({ job_id: id }) => picked.has(id));
-  const all = async (): Promise<void> => {
-    look(true);
-    try {
-      const found = select === undefined ? await allThatMatch(filters) : jobs;
-      const ids = new Set(found.map(({ job_id: id }) => id));
-      setWhole({ ids, jobs: found });
-      // The filters or the selection may have changed meanwhile.
-      pick((now) => (now === picked ? ids : now));
-    } catch (error) {
-      notice.value = { text: textOf(error), isBad: true };
-    }
-    look(false);
+  const all = (): void => {
+    const ids = new Set(jobs.map(({ job_id: id }) => id));
+    setWhole(ids);
+    pick(ids);
   };
   const after = (): void => {
     pick(new Set());
     again();
   };
-  const isWhole = select !== undefined && (picked === whole?.ids || (isAllShown && jobs.length > FEW));
-  const isAll = picked === whole?.ids || isAllShown;
-  const known = new Map([...(whole?.jobs ?? []), ...jobs].map((job) => [job.job_id, job]));
-  const chosen = isWhole ? jobs : [...picked].flatMap((id) => known.get(id) ?? []);
+  const isWhole = select !== undefined && (picked === whole || (isAllShown && jobs.length > FEW));
+  const isAll = isWhole || isAllShown || select === undefined;
+  const chosen = jobs.filter(({ job_id: id }) => picked.has(id));
   const close = (): void => ask(undefined);
   return (
     <>
@@ -77,8 +65,8 @@ export function Bulk({ picked, jobs, isMore, filters, pick, again, begun }: Bulk
         <p>
           <b role="status">{isWhole ? "All that match are" : picked.size.toLocaleString("en")} selected</b>
           {isAll ? null : (
-            <button type="button" class="plain link" onClick={() => void all()}>
-              {isLooking ? "Looking…" : "Select all that match"}
+            <button type="button" class="plain link" onClick={all}>
+              Select all that match
             </button>
           )}
         </p>

@@ -13,9 +13,10 @@ import { count } from "../words.ts";
 import { Act } from "./acting.tsx";
 import { State } from "./state.tsx";
 
-/** Pages that the bar doesn't link to. */
+/** Pages to offer even if the bar doesn't link to them. */
 const UNLISTED: readonly Destination[] = [
   { name: "New job", address: to(["new"]) },
+  { name: "Nodes", address: to(["nodes"]) },
   { name: "Wall", address: to(["wall"]) },
 ];
 

@@ -1,0 +1,44 @@
+// What keys mean, how hard a question is, what marks a job in the list, and how much a first visit downloads.
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { gzipSync } from "node:zlib";
+import { needsTyping } from "../../src/dashboard/harm.ts";
+import { managedAmong, marksOf } from "../../src/dashboard/marks.ts";
+import { shortcutOf } from "../../src/dashboard/shortcuts.ts";
+
+test("only a key with Alt acts, on any keyboard layout", () => {
+  const plain = { code: "", ctrlKey: false, metaKey: false, altKey: false, shiftKey: false };
+  const rows = [
+    [{ key: "r" }, "single r"], [{ key: "R", shiftKey: true }, "single R"], [{ key: "r", altKey: true }, "act r"],
+    [{ key: "®", code: "KeyR", altKey: true }, "act r"], [{ key: "p", code: "KeyR", altKey: true }, "act p"],
+    [{ key: "r", ctrlKey: true, altKey: true }, ""], [{ key: "r", ctrlKey: true }, ""], [{ key: "ArrowLeft", altKey: true }, ""],
+    [{ key: "k", ctrlKey: true }, "find k"], [{ key: "л", code: "KeyK", metaKey: true }, "find k"],
+    [{ key: "K", ctrlKey: true, shiftKey: true }, ""], [{ key: "Escape" }, "escape Escape"], [{ key: "Tab" }, ""],
+  ] as const;
+  for (const [press, meant] of rows) {
+    assert.equal(Object.values(shortcutOf({ ...plain, ...press }) ?? {}).join(" "), meant, JSON.stringify(press));
+  }
+});
+
+test("a number is typed to delete, and to start many runs", () => {
+  const rows = [["redrive", 6, false], ["trigger", 25, false], ["trigger", 26, true], ["pause", 1e6, false], ["delete", 1, true]] as const;
+  for (const [action, count, isTyped] of rows) assert.equal(needsTyping(action, count), isTyped, `${action} ${count}`);
+});
+
+test("the list marks what sets a job apart, and a question names who manages jobs", () => {
+  const copies = { total: 2, completed: 2, text: "2 of 2" };
+  const marks = marksOf({ copies, managed_by: "shop", skips: [{ at: null, by: "anna", reason: "disk swap", requested_at: "" }] });
+  assert.deepEqual(marks.map(({ word }) => word), ["every node", "managed", "skips a run"]);
+  assert.deepEqual([marksOf({}), managedAmong([{}])], [[], ""]);
+  assert.equal(managedAmong([{ managed_by: "shop" }, {}], true), "At least 1 of them is managed by pawl apply (shop), which may undo this.");
+});
+
+test("the first load is at most 130 kB compressed", () => {
+  const folder = new URL("../../dist/dashboard/", import.meta.url);
+  const names = readdirSync(folder).filter((name) => name !== "licenses.txt");
+  assert.ok(names.some((name) => name.endsWith(".js")));
+  const bytes = names.reduce((sum, name) => sum + gzipSync(readFileSync(new URL(name, folder))).length, 0);
+  assert.ok(bytes <= 130_000, `${names.join(", ")} have ${bytes} bytes`);
+});
