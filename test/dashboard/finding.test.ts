@@ -149,6 +149,8 @@ async function list({ page, client }: Scene): Promise<void> {
     assert.equal(await page.tab.locator("a.job").first().innerText(), first);
   }
   assert.deepEqual(await findingsOn(page), []);
+  await page.press("Queues");
+  await page.tab.locator("th[aria-sort=ascending]", { hasText: "Queue" }).waitFor();
 }
 
 async function palette({ page, client, changes }: Scene): Promise<void> {

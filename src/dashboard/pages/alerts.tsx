@@ -121,7 +121,7 @@ function Table({ alerts, gone, defined, again }: TableProps) {
   return (
     <section>
       <table class="stack alerts">
-        <Columns names={["State", "Alert", "Tells", "When", "Told last", "Next"]} hasActions />
+        <Columns ascending="Alert" names={["State", "Alert", "Tells", "When", "Told last", "Next"]} hasActions />
         <tbody>
           {alerts.map((alert) => (
             <Row key={alert.job_id} alert={alert} defined={defined.get(alert.job_id)} isGone={gone.has(alert.job_id)} again={again} />

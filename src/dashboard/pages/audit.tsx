@@ -144,7 +144,7 @@ function Table({ records }: { readonly records: readonly AuditRecord[] }) {
   return (
     <section>
       <table class="stack audit">
-        <Columns names={["When", "Who", "What", "How", "Record"]} numbers={["Record"]} />
+        <Columns descending="When" names={["When", "Who", "What", "How", "Record"]} numbers={["Record"]} />
         <tbody>
           {records.map((record) => (
             <tr key={numberOf(record)}>

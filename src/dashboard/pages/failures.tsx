@@ -153,7 +153,7 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
             />
           </th>
           <th>Ended</th>
-          <th>Job</th>
+          <th aria-sort="ascending">Job</th>
           <th>What happened</th>
           <th class="num">In a row</th>
           <th>Since</th>

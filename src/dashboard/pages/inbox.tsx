@@ -44,7 +44,7 @@ function Mails({ mails }: { readonly mails: ListedMails }) {
             <th>Mail</th>
             <th>Subject</th>
             <th>To</th>
-            <th>Received</th>
+            <th aria-sort="descending">Received</th>
           </tr>
         </thead>
         <tbody>

@@ -401,7 +401,7 @@ function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
       {forecast !== undefined && rows.length === 0 ? <Empty>Nothing is due in the time shown.</Empty> : null}
       {rows.length === 0 ? null : (
         <table class="coming">
-          <Columns names={["Due", "From now", "Starts", "Among them"]} numbers={["Starts"]} />
+          <Columns ascending="Due" names={["Due", "From now", "Starts", "Among them"]} numbers={["Starts"]} />
           <tbody>
             {rows.map(({ at, count: due }) => (
               <tr key={at}>

@@ -92,7 +92,7 @@ function May({ grants }: { readonly grants: readonly string[] }) {
 function Users({ users, again }: { readonly users: readonly User[]; readonly again: () => void }) {
   return (
     <table class="stack people">
-      <Columns names={["State", "User", "May do", "Made"]} hasActions />
+      <Columns ascending="User" names={["State", "User", "May do", "Made"]} hasActions />
       <tbody>
         {users.map((user) => {
           const { set, code, remove } = userActions(user);
@@ -131,7 +131,7 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
   const own = me.value?.name;
   return (
     <table class="stack people">
-      <Columns names={["State", "Token", "May do", "Made", "Ends"]} hasActions />
+      <Columns ascending="Token" names={["State", "Token", "May do", "Made", "Ends"]} hasActions />
       <tbody>
         {tokens.map((token) => (
           <tr key={token.id}>

@@ -83,6 +83,7 @@ function Table({ queues, gone, again }: TableProps) {
     <section>
       <table class="stack queues">
         <Columns
+          ascending="Queue"
           names={["State", "Queue", "Running", "Waiting", "For what", "Oldest due", "Rate", "Weight"]}
           numbers={["Running", "Waiting", "Oldest due", "Weight"]}
           hasActions

@@ -26,7 +26,7 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
             <thead>
               <tr>
                 <th>Last run</th>
-                <th>Node</th>
+                <th aria-sort="ascending">Node</th>
                 <th>Copy</th>
               </tr>
             </thead>

@@ -10,7 +10,7 @@ import { Time } from "./time.tsx";
 export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
   return (
     <table class="stack errors">
-      <Columns names={["Jobs", "Error", "Newest", "Among them"]} numbers={["Jobs"]} />
+      <Columns descending="Jobs" names={["Jobs", "Error", "Newest", "Among them"]} numbers={["Jobs"]} />
       <tbody>
         {errors.map(({ error, count, newest_at: newest, jobs }) => (
           <tr key={error}>

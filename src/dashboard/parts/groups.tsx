@@ -71,7 +71,7 @@ export function Groups({ after }: { readonly after: () => void }) {
 function GroupTable({ groups, again }: { readonly groups: readonly MappedGroup[]; readonly again: () => void }) {
   return (
     <table class="stack people">
-      <Columns names={["Group", "May do", "Seen"]} hasActions />
+      <Columns ascending="Group" names={["Group", "May do", "Seen"]} hasActions />
       <tbody>
         {groups.map((row) => {
           const shared = { ids: [row.group], after: again, look: "small", over: grantObstacle(rights.value, row.grants) };

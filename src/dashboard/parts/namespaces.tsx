@@ -34,7 +34,7 @@ export function Namespaces() {
     <Section title="Namespaces" note="How many jobs each has, and may have">
       <Waiting asked={asked} what="Namespaces" />
       <table class="stack">
-        <Columns names={["Namespace", "Jobs"]} hasActions />
+        <Columns ascending="Namespace" names={["Namespace", "Jobs"]} hasActions />
         <tbody>
           {asked.body?.map((space) => (
             <tr key={space.name}>

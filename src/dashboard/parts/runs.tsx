@@ -40,7 +40,7 @@ export function Runs({ held: { rows = [], fresh, gone, show }, ofJob = false }: 
           <tr>
             <th>State</th>
             {ofJob ? null : <th>Job</th>}
-            <th>Due</th>
+            <th aria-sort={ofJob ? "descending" : undefined}>Due</th>
             <th class="num">Late</th>
             <th class="num">Took</th>
             <th class="num">Tries</th>
