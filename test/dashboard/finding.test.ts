@@ -220,7 +220,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   const page = new BrowserPage(await context.newPage(), node.api);
   const errors: string[] = [];
   const changes: string[] = [];
-  page.tab.on("pageerror", (error) => errors.push(error.message));
+  page.tab.on("pageerror", (error) => errors.push(`${page.tab.url()}: ${error.stack}`));
   page.tab.on("request", (request) => {
     const path = new URL(request.url()).pathname.replace("/api/v1", "");
     if (request.method() !== "GET" && !path.startsWith("/schedules")) changes.push(path);

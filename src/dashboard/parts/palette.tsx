@@ -87,7 +87,8 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   useEffect(() => document.getElementById(`hit-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);
   useEffect(() => {
     if (!isEntered || (isStale && chosen === undefined)) return;
-    if (hit !== undefined) open(hit);
+    // Preact may run an effect in the middle of the next render, where the palette must not be unmounted.
+    if (hit !== undefined) queueMicrotask(() => open(hit));
     else if (isDone) enter(false);
   }, [isEntered, isStale, isDone, hit]);
   const onKeyDown = (event: KeyboardEvent): void => {
