@@ -147,7 +147,7 @@ function Busiest({ coming }: { readonly coming: Coming }) {
   return (
     <Section title="Busiest minutes" note={coming.whole ? undefined : "An estimate, from a part of the jobs"}>
       <table class="stack">
-        <Columns names={["Due", "From now", "Starts", "Among them"]} />
+        <Columns descending="Starts" names={["Due", "From now", "Starts", "Among them"]} />
         <tbody>
           {coming.busiest.map(({ at, count: due, jobs }) => (
             <tr key={at}>
