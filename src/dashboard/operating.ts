@@ -62,7 +62,8 @@ export function manyCommand(action: ManyAction, select: Selection): string {
 
 /** "jobs with team=a, in the queue etl"; "all jobs". */
 export function selectionWords(select: Operation["select"]): string {
-  const { labels, prefix, search, status, queue, job_type: type, namespace, last_status: last, owner, start_time: start } = select as Selection;
+  const { labels, prefix, search, status, queue, job_type: type, namespace, owner } = select as Selection;
+  const { last_status: last, start_time: start } = select as Selection;
   const [from, to] = start?.split("/").map((at) => at && `${at.slice(0, 16).replace("T", " ")} UTC`) ?? [];
   const pairs = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
   const parts = [

@@ -32,7 +32,8 @@ test("the list marks what sets a job apart, and a question names who manages job
   const marks = marksOf({ copies, managed_by: "shop", skips: [{ at: null, by: "anna", reason: "disk swap", requested_at: "" }] });
   assert.deepEqual(marks.map(({ word }) => word), ["every node", "managed", "skips a run"]);
   assert.deepEqual([marksOf({}), managedAmong([{}])], [[], ""]);
-  assert.equal(managedAmong([{ managed_by: "shop" }, {}], true), "At least 1 of them is managed by pawl apply (shop), which may undo this.");
+  const said = managedAmong([{ managed_by: "shop" }, {}], true);
+  assert.equal(said, "At least 1 of them is managed by pawl apply (shop), which may undo this.");
 });
 
 test("the first load is at most 130 kB compressed", () => {

@@ -111,7 +111,7 @@ function More({ shown, isLooking, more }: { readonly shown: number; readonly isL
   if (isLooking) return <p class="more soft">Looking for more…</p>;
   return (
     <p class="more soft">
-      {shown === 0 ? "Not all jobs have been searched yet." : `${count(shown, "job")} shown. You can sort the list once it is complete.`}{" "}
+      {shown === 0 ? "Not all jobs have been searched yet." : `${count(shown, "job")} shown. Only a complete list can be sorted.`}{" "}
       <button type="button" class="plain link" onClick={more}>
         {shown === 0 ? "Keep looking" : "Show more"}
       </button>

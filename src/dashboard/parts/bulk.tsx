@@ -97,8 +97,11 @@ function warned(action: Action, managed = ""): Action {
 
 function Picked({ picked, jobs, after }: Pick<BulkProps, "picked" | "jobs"> & { readonly after: () => void }) {
   const spaces = jobs.map(({ namespace }) => namespace);
-  // No key acts on a selection.
-  const fitted = ({ key: _, ...action }: Action): Action => (picked.size === 1 ? action : warned(action, managedAmong(jobs)));
+  const fitted = (action: Action): Action => {
+    // No key acts on a selection.
+    const { key: _, ...keyless } = action;
+    return picked.size === 1 ? keyless : warned(keyless, managedAmong(jobs));
+  };
   return (
     <>
       {bulk.map(([name, action]) => (
