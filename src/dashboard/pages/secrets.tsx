@@ -77,7 +77,9 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
   return (
     <section>
       <table class="stack secrets">
-        <Columns ascending="Namespace" names={["State", "Secret", "Namespace", "Changed", "By", "Revision"]} numbers={["Revision"]} hasActions />
+        <Columns
+          ascending="Namespace" names={["State", "Secret", "Namespace", "Changed", "By", "Revision"]} numbers={["Revision"]} hasActions
+        />
         <tbody>
           {secrets.map((secret) => {
             const { name, namespace, readable, updated_at: at, updated_by: by, revision } = secret;
