@@ -81,7 +81,7 @@ async function searching({ page }: Scene): Promise<void> {
   });
   await page.tab.evaluate(WATCH);
   await page.tab.getByRole("searchbox").fill("other-99999");
-  await page.sees(/1 job found.*sync-other-99999/);
+  await page.sees(/(?<!least )1 job found.*sync-other-99999/);
   const said = await page.tab.evaluate<string[]>("[...said]");
   assert.deepEqual(said.filter((text) => !text.startsWith("At least 1 ")), ["Looking…", "1 job found."]);
   await page.tab.unrouteAll();
