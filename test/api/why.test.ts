@@ -59,6 +59,7 @@ const toSeven = { ...fromNine, startMs: undefined, endMs: at("07:00:00") } as co
 const thrice = { ...fromNine, startMs: undefined, runsMax: 3 } as const;
 const over = { status: "completed", endedAtMs: at("07:00:04"), lastScheduledAtMs: at("07:00:00") } as const;
 const queued = { ...run, status: "queued", startAtMs: undefined, endAtMs: undefined } as const;
+const unstarted = { ...queued, attempt: 0, scheduledAtMs: at("07:00:00") } as const;
 const overlap = { ...unrun, status: "skipped", reason: "overlap" } as const;
 const own = { reason: "self", text: "waits for its own execution" } as const;
 const paused: Turn = { atMs: at("07:10:00"), did: "pause", by: "alice" };
@@ -76,9 +77,18 @@ const table: readonly (readonly [asked: string, known: Known, code: Cause["code"
   ["08:00", { runs: [{ ...run, status: "running", endAtMs: undefined }] }, "running", /^It runs on node-a since 08:00:00\.?/, /--follow/],
   ["08:00", { runs: [{ ...run, status: "cancelled", startAtMs: undefined }] }, "cancelled", /before it started/, /c-1/],
   [
-    "08:00", { runs: [overlap], beside: { ...run, scheduledAtMs: at("07:00:00"), endAtMs: at("08:07:00") } },
+    "08:00", { runs: [overlap], beside: { ...run, scheduledAtMs: at("07:00:00"), startAtMs: at("07:00:00"), endAtMs: at("08:07:00") } },
     "skipped", /run before it was not over\. The one of 07:00 ran until 08:07\.$/, /--overlap queue/,
   ],
+  [
+    "08:00", { runs: [overlap], beside: { ...unstarted, waitingFor: { reason: "placement", text: "no node has the tag gpu" } } },
+    "skipped", /still waiting to start\. The one of 07:00 still waits: no node has the tag gpu\.$/, /^`pawl node ls/,
+  ],
+  [
+    "08:00", { runs: [overlap], beside: { ...unstarted, attempt: 1, startAtMs: at("08:05:00") } },
+    "skipped", /still waiting to start\. The one of 07:00 started at 08:05\.$/, /pawl execution get c-1/,
+  ],
+  ["08:00", { runs: [overlap], beside: { ...unstarted, endAtMs: at("08:05:00") } }, "skipped", /07:00 never started\.$/, /execution get/],
   ["08:00", { runs: [{ ...unrun, status: "skipped", reason: "capacity" }] }, "skipped", /as many executions/, /pawl job trigger report/],
   ["08:00", { runs: [{ ...range, status: "missed" }] }, "missed", /one run stands for all .* 2 other due times/, /pawl job trigger/],
   ["08:00", { runs: [{ ...unrun, status: "unknown", reason: "restore" }] }, "unknown", /before the backup was restored/, /trigger/],

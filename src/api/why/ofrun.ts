@@ -63,7 +63,8 @@ function lengthOf({ startAtMs = 0, endAtMs = startAtMs }: ExecutionView): number
 }
 
 /** What became no execution, and what nobody knows the end of. */
-function missedOrSkipped({ job, beside, clock }: Facts, { status, reason = "", executionId, rangeCount = 1 }: ExecutionView): Told {
+function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Told {
+  const { status, reason = "", executionId, rangeCount = 1 } = run;
   const id = job.jobId;
   const again = `\`pawl job trigger ${id}\` runs it now`;
   const others = ["", "", " So was another due time beside it."][rangeCount] ?? ` So were ${rangeCount - 1} other due times around it.`;
@@ -86,6 +87,14 @@ function missedOrSkipped({ job, beside, clock }: Facts, { status, reason = "", e
     return { code: "unknown", text, next: `\`pawl execution get ${executionId}\` shows where it ran` };
   }
   if (isSkipNote(reason)) return ofSkipped(id, reason);
+  if (reason === "overlap" && beside !== undefined && !hadStarted(beside, run.scheduledAtMs)) {
+    const { waitingFor: wait, startAtMs, endAtMs } = beside;
+    const since = startAtMs !== undefined ? `started at ${clock.at(startAtMs)}` : endAtMs === undefined ? "still waits" : "never started";
+    const cause = wait === undefined ? "" : wait.text.startsWith("waits ") ? wait.text.slice("waits".length) : `: ${wait.text}`;
+    const which = `The one of ${clock.at(beside.scheduledAtMs)} ${since}${cause}`;
+    const next = wait === undefined ? `\`pawl execution get ${beside.executionId}\` shows that run` : steps[wait.reason](job);
+    return { code: "skipped", text: `It was skipped, since the run before it was still waiting to start. ${which}.${others}`, next };
+  }
   if (reason === "overlap") {
     const which = beside === undefined ? "" : ` The one of ${clock.at(beside.scheduledAtMs)} ran ${ranUntil(beside, clock)}.`;
     const next = `\`pawl job update ${id} --overlap queue\` lets it wait instead`;
@@ -97,6 +106,11 @@ function missedOrSkipped({ job, beside, clock }: Facts, { status, reason = "", e
   }
   const text = reason === "upstream" ? `It was skipped: ${deadEnd(job.upstreams ?? [])}.` : `It was skipped: ${reason}.`;
   return { code: "skipped", text, next: `\`pawl job graph ${id}\` shows what it runs after` };
+}
+
+/** A run only has the start of its last attempt, so one that was retried counts as started. */
+export function hadStarted({ attempt, startAtMs }: ExecutionView, atMs: number): boolean {
+  return startAtMs === undefined ? attempt > 0 : attempt > 1 || startAtMs <= atMs;
 }
 
 const wanted = { success: "succeeds", failure: "fails", completion: "ends" } as const;

@@ -26,6 +26,7 @@ import type { Cause, Facts } from "./facts.ts";
 import { checkZone, Clock, momentOf } from "./moment.ts";
 import type { Moment } from "./moment.ts";
 import { ofCopiesAt, ofCopiesNow, withoutCopies } from "./ofcopies.ts";
+import { hadStarted } from "./ofrun.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
 
 const PAGES_MAX = 8;
@@ -114,7 +115,8 @@ async function found(backend: Backend, reader: Reader, known: Omit<Facts, "runs"
   if (skipped === undefined) return { ...known, runs, isCut: runs.length === 0 && cursor !== undefined };
   const filter = { jobId, toMs: skipped.scheduledAtMs };
   const { answer } = await read(backend, reader, { kind: "executions", filter, limit: BESIDE }, consistency);
-  const beside = answer.page.items.find(({ endAtMs = Infinity, executionId }) => executionId !== "" && endAtMs > skipped.scheduledAtMs);
+  const open = answer.page.items.filter(({ endAtMs = Infinity, executionId }) => executionId !== "" && endAtMs > skipped.scheduledAtMs);
+  const beside = open.find((run) => hadStarted(run, skipped.scheduledAtMs)) ?? open[0];
   return { ...known, runs, beside };
 }
 
