@@ -43,7 +43,8 @@ export function executionTable(executions: readonly Execution[], { paint, time }
     plain(execution.execution_id ?? dueTimesText(execution.range_count)),
     plain(execution.job_id), time(execution.scheduled_at), wordOf(execution, paint),
     plain(execution.attempt || ""), plain(execution.fencing_token), plain(execution.node_id),
-    latenessText(execution.lateness_ms), plain(execution.error ?? execution.warning ?? execution.reason),
+    latenessText(execution.kind === "backfill" || execution.kind === "redrive" ? null : execution.lateness_ms),
+    plain(execution.error ?? execution.warning ?? execution.reason),
   ]);
   return { head: ["EXECUTION", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "ERROR"], rows };
 }

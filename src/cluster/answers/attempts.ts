@@ -19,6 +19,12 @@ const endings: Readonly<Partial<Record<StoredEvent["type"], AttemptView["status"
   "execution.unknown": "unknown",
 };
 
+/** Events have the times of log entries. The record has the last attempt's times as its node measured them, which lists show too. */
+function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }: ExecutionView): AttemptView {
+  const isRecorded = attempt.attempt === last && attempt.status !== "retried" && attempt.status !== "running";
+  return isRecorded && startAtMs !== undefined && endAtMs !== undefined ? { ...attempt, startAtMs, endAtMs } : attempt;
+}
+
 export class Attempts {
   private readonly state: State;
 
@@ -43,7 +49,7 @@ export class Attempts {
     const last = attempts.at(-1);
     const isOfLast = last?.endAtMs !== undefined && !hadLosses && (last.status === "retried" || last.status === "failed");
     if (last && isOfLast) attempts[attempts.length - 1] = { ...last, error: execution.error };
-    return { ...execution, attempts };
+    return { ...execution, attempts: attempts.map((each) => asRecorded(each, execution)) };
   }
 
   private attemptsIn(events: readonly StoredEvent[]): AttemptView[] {
