@@ -4,19 +4,22 @@
 import { change } from "./api.ts";
 import { redriveMany, toPutAside, toRedrive } from "./deciding.ts";
 import type { Seen } from "./deciding.ts";
+import { tookMs } from "./lastrun.ts";
 import { managedText } from "./managed.ts";
 import type { OfManaged } from "./managed.ts";
 import { queueChange, queueOptions, settingsOf } from "./queueing.ts";
 import type { Typed } from "./queueing.ts";
 import type { Permission } from "./rights.ts";
 import { to } from "./router.ts";
-import type { ListedJob, Queue } from "./types.ts";
-import { typeable } from "./words.ts";
+import type { Execution, ListedJob, Queue } from "./types.ts";
+import { duration, typeable } from "./words.ts";
 
 export type Done = {
   readonly text: string;
   readonly link?: { readonly text: string; readonly address: string };
   readonly once?: OnlyOnce;
+  /** The run that it started, for the page of its job to show. */
+  readonly started?: { readonly jobId: string; readonly executionId: string };
 };
 /** What no answer will tell again, and ways to use it. */
 export type OnlyOnce = {
@@ -51,7 +54,7 @@ export type Action = {
   readonly key?: string;
   /** What cannot be undone, in one sentence: then the name is asked for (D2). */
   readonly warning?: string;
-  /** What is typed first (D2); `about` says what will happen. */
+  /** What is typed first (D2); `about` says what will happen. With an empty list, the dialog only asks whether to go on. */
   readonly asks?: readonly Blank[];
   readonly about?: string;
   readonly command: (id: string, typed?: Typed) => readonly string[];
@@ -62,6 +65,10 @@ export type Action = {
 
 const job = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
 
+export function startedRun(jobId: string, executionId: string, text = `${jobId} runs now.`): Done {
+  return { text, link: { text: "Look at it", address: to(["executions", executionId]) }, started: { jobId, executionId } };
+}
+
 export const jobActions = {
   trigger: {
     name: "trigger",
@@ -71,7 +78,7 @@ export const jobActions = {
     command: (id) => ["pawl", "job", "trigger", id],
     call: async (id) => {
       const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${job(id)}/trigger`);
-      return { text: `${id} runs now.`, link: { text: "Look at it", address: to(["executions", started]) } };
+      return startedRun(id, started);
     },
   },
   pause: {
@@ -109,11 +116,15 @@ export const jobActions = {
   },
 } satisfies Record<string, Action>;
 
+const CANCELLING = "A cancelled run isn't retried, and what it has done so far stays done.";
+
 export const executionActions = {
   cancel: {
     name: "cancel",
-    label: "Cancel",
+    label: "Cancel run",
     permission: "executions:cancel",
+    asks: [],
+    about: CANCELLING,
     command: (id) => ["pawl", "execution", "cancel", id],
     call: async (id) => {
       const { status } = await change<{ status: string }>(`Cancelling ${id}`, "POST", `/executions/${encodeURIComponent(id)}/cancel`);
@@ -121,6 +132,13 @@ export const executionActions = {
     },
   },
 } satisfies Record<string, Action>;
+
+/** Its question says how much work would be lost. */
+export function cancelRun(run: Execution, nowMs: number): Action {
+  const ms = tookMs(run, nowMs);
+  const state = ms === undefined ? "is waiting to start" : `has been running for ${duration(ms)}`;
+  return { ...executionActions.cancel, about: `${run.job_id} ${state}. ${CANCELLING}` };
+}
 
 /** Of what is done to many jobs. */
 export const operationActions = {
@@ -305,10 +323,7 @@ export function letterActions(seen: Seen): { readonly redrive: Action; readonly 
       call: async (id) => {
         const path = `${letter(id)}/redrive`;
         const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id} again`, "POST", path, toRedrive(id, seen));
-        return {
-          text: `${id} runs again, and what waits for it goes on after it.`,
-          link: { text: "Look at it", address: to(["executions", started]) },
-        };
+        return startedRun(id, started, `${id} runs again, and what waits for it goes on after it.`);
       },
       callMany: (ids, tell) => redriveMany(ids, seen, tell),
     },

@@ -2,9 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { executionActions, jobActions, letterActions } from "../actions.ts";
+import { cancelRun, executionActions, jobActions, letterActions } from "../actions.ts";
 import { useAnswer } from "../asking.ts";
-import { isBad, isOpen } from "../lastrun.ts";
+import { notice } from "../doing.ts";
+import { isBad, isOpen, tookMs } from "../lastrun.ts";
 import { nowMs } from "../live.ts";
 import { Act, Commands } from "../parts/acting.tsx";
 import { Attempts } from "../parts/attempts.tsx";
@@ -12,10 +13,14 @@ import { Followed, decisions } from "../parts/following.tsx";
 import { FactList } from "../parts/factlist.tsx";
 import type { FactRow } from "../parts/factlist.tsx";
 import { Head, Section, Waiting } from "../parts/frame.tsx";
+import { LastLine } from "../parts/lastline.tsx";
 import { Outputs } from "../parts/output.tsx";
+import { Slower } from "../parts/slower.tsx";
 import { State } from "../parts/state.tsx";
 import { Time } from "../parts/time.tsx";
-import { place, to } from "../router.ts";
+import { go, place, to } from "../router.ts";
+import { isForPast } from "../runwords.ts";
+import { useTimesOf } from "../timing.ts";
 import type { Execution as Run, Job } from "../types.ts";
 import { runWith, setOptions } from "../onerun.ts";
 import { waitText } from "../waiting.ts";
@@ -62,6 +67,7 @@ export function Execution() {
         {run.warning === undefined ? <b class={run.status}>{words[run.status]}</b> : <b class="warned">completed with a warning</b>}
         {took(run)}
       </Head>
+      <Pace run={run} />
       <Why run={run} />
       <div class="two">
         <div>
@@ -86,11 +92,26 @@ export function Execution() {
   );
 }
 
+function Pace({ run }: { readonly run: Run }) {
+  const times = useTimesOf(run.job_id);
+  return (
+    <p class="pace">
+      <Slower run={run} times={times} />
+    </p>
+  );
+}
+
+/** Opens the run that was just started, unless the user has gone elsewhere meanwhile. */
+function follow(from: Run): void {
+  const started = notice.value?.started;
+  if (started !== undefined && place.value.parts[1] === from.execution_id) go(to(["executions", started.executionId]));
+}
+
 /** No button takes the place of another one: somebody may press it at that moment. */
 function Buttons({ run, again }: { readonly run: Run; readonly again: () => void }) {
   const [wasOpen] = useState(isOpen(run));
   const { body: job } = useAnswer<Job>(`/jobs/${encodeURIComponent(run.job_id)}`, 0);
-  const shared = { spaces: job?.namespace };
+  const shared = { spaces: job?.namespace, ids: [run.job_id], after: () => follow(run) };
   const trigger = (run.inputs && job && runWith(job, run.inputs)) ?? jobActions.trigger;
   // Until the job is known, the button would run it with its default inputs.
   const unready = run.inputs !== undefined && job === undefined ? "Its job hasn't loaded" : undefined;
@@ -98,14 +119,14 @@ function Buttons({ run, again }: { readonly run: Run; readonly again: () => void
   const { redrive } = letterActions(new Map([[run.job_id, { execution_id: run.execution_id, status: "unknown" }]]));
   return (
     <div class="acts">
-      {isOpen(run) ? <Act {...shared} action={executionActions.cancel} ids={[run.execution_id ?? ""]} after={again} /> : null}
+      {isOpen(run) ? <Act {...shared} action={cancelRun(run, nowMs.value)} ids={[run.execution_id ?? ""]} after={again} /> : null}
       {wasOpen && !isOpen(run) ? (
         <button type="button" aria-disabled="true" title="It has ended">
-          Cancel
+          Cancel run
         </button>
       ) : null}
-      {isBad(run) && !wasOpen && run.put_aside === undefined ? <Act {...shared} action={redrive} ids={[run.job_id]} after={again} /> : null}
-      <Act {...shared} action={trigger} ids={[run.job_id]} label={isBad(run) ? "Run the job now" : "Run the job again"} over={unready} />
+      {isBad(run) && !wasOpen && run.put_aside === undefined ? <Act {...shared} action={redrive} /> : null}
+      <Act {...shared} action={trigger} label={isBad(run) ? "Run the job now" : "Run the job again"} over={unready} />
       <a class="button" href={to(["jobs", run.job_id])}>
         To the job
       </a>
@@ -126,12 +147,13 @@ const words: Readonly<Record<Run["status"], string>> = {
   paused: "is paused",
 };
 
-function took({ status, start_time: start, end_time: end, scheduled_at: due, attempts = [] }: Run): ComponentChildren {
-  const from = attempts[0]?.start_time ?? start;
-  if (from === null) return end === null ? <span>, due {duration(Math.max(0, nowMs.value - Date.parse(due)))} ago.</span> : ".";
-  const ms = Math.max(0, (end === null ? nowMs.value : Date.parse(end)) - Date.parse(from));
-  if (status === "unknown") return <span>. It was lost after {duration(ms)}.</span>;
-  return <span> {end === null ? `for ${duration(ms)} so far.` : `after ${duration(ms)}.`}</span>;
+function took(run: Run): ComponentChildren {
+  const { status, end_time: end, attempt } = run;
+  const ms = tookMs(run, nowMs.value);
+  const isDue = end === null && !isForPast(run);
+  if (ms === undefined) return isDue ? <span>, due {duration(Math.max(0, nowMs.value - Date.parse(run.scheduled_at)))} ago.</span> : ".";
+  const text = `${duration(ms)}${end === null ? " so far" : ""}${attempt > 1 ? `, in attempt ${attempt}` : ""}`;
+  return <span>{status === "unknown" ? ". It was lost after" : end === null ? " for" : " after"} {text}.</span>;
 }
 
 function Why({ run }: { readonly run: Run }) {
@@ -152,7 +174,15 @@ function Why({ run }: { readonly run: Run }) {
   if (why === "" || why === run.status) return null;
   return (
     <p class={run.status === "failed" ? "why" : "why calm"}>
-      <State state={run.detail ?? run.status} /> {wait === undefined ? <code>{why}</code> : `${why}.`}
+      <State state={run.detail ?? run.status} />{" "}
+      {wait === undefined ? (
+        <code>
+          {why}
+          {isOpen(run) ? null : <LastLine id={run.execution_id} error={why} attempt={run.attempt} />}
+        </code>
+      ) : (
+        `${why}.`
+      )}
     </p>
   );
 }
@@ -160,10 +190,10 @@ function Why({ run }: { readonly run: Run }) {
 function Facts({ run }: { readonly run: Run }) {
   const { next_attempt_at: next, attempts = [] } = run;
   const first = attempts.find(({ attempt }) => attempt === 1)?.start_time ?? (run.attempt > 1 ? undefined : run.start_time);
-  const lateMs = first === null || first === undefined ? undefined : Date.parse(first) - Date.parse(run.scheduled_at);
+  const lateMs = first === null || first === undefined || isForPast(run) ? undefined : Date.parse(first) - Date.parse(run.scheduled_at);
   const rows: readonly FactRow[] = [
     [
-      run.kind === "trigger" ? "Started by hand" : run.kind === "redrive" || run.kind === "backfill" ? "Was due" : "Due",
+      run.kind === "trigger" ? "Started by hand" : run.kind === "backfill" ? "Backfill for" : run.kind === "redrive" ? "Was due" : "Due",
       <>
         <Time at={run.scheduled_at} seconds />
         {(run.range_count ?? 1) > 1 ? (

@@ -3,11 +3,15 @@
 import { useMemo } from "preact/hooks";
 import { useAnswer } from "../asking.ts";
 import { useHeld } from "../held.ts";
+import { tookMs } from "../lastrun.ts";
+import { nowMs } from "../live.ts";
 import { Filter } from "../parts/filter.tsx";
 import { Empty, Head, Waiting } from "../parts/frame.tsx";
 import { Runs, runId } from "../parts/runs.tsx";
 import { place, refine, to } from "../router.ts";
+import { useTimedJobs } from "../timing.ts";
 import type { Execution } from "../types.ts";
+import { SLOWER_BY_MS } from "../usual.ts";
 import { count } from "../words.ts";
 
 const STATUSES = ["queued", "running", "completed", "warned", "failed", "cancelled", "missed", "skipped", "unknown"];
@@ -42,6 +46,8 @@ export function Executions() {
   const asked = useAnswer<Execution[]>(path);
   const held = useHeld(asked.body, path, runId);
   const { rows } = held;
+  const long = rows?.filter((run) => (tookMs(run, nowMs.value) ?? 0) > SLOWER_BY_MS) ?? [];
+  const jobs = useTimedJobs([...new Set(long.map(({ job_id: id }) => id))].sort());
   const status = query.get("status") ?? "";
   const job = query.get("job") ?? "";
   return (
@@ -72,7 +78,9 @@ export function Executions() {
           )}
         </Empty>
       ) : null}
-      {rows === undefined || rows.length === 0 ? null : <Runs held={query.has("cursor") ? { ...held, fresh: 0 } : held} />}
+      {rows === undefined || rows.length === 0 ? null : (
+        <Runs held={query.has("cursor") ? { ...held, fresh: 0 } : held} timesOf={(id) => jobs.get(id)?.recent} />
+      )}
       {asked.next === undefined ? null : (
         <p class="more">
           <a href={to(["executions"], { ...Object.fromEntries(query), cursor: asked.next })}>Older ones</a>

@@ -4,27 +4,22 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { actionsOf } from "../actions.ts";
 import { useAnswer } from "../asking.ts";
-import type { Asked } from "../asking.ts";
-import { useHeld } from "../held.ts";
 import { atMoment } from "../instants.ts";
-import { isBad, isOpen } from "../lastrun.ts";
 import { nowMs } from "../live.ts";
 import { Act, Commands } from "../parts/acting.tsx";
-import { Attempts, wholeMs } from "../parts/attempts.tsx";
-import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
+import { Head, Section, Waiting } from "../parts/frame.tsx";
 import { DidItRun } from "../parts/diditrun.tsx";
 import { Chain } from "../parts/graph.tsx";
 import { About } from "../parts/definition.tsx";
 import { JobRibbon } from "../parts/jobribbon.tsx";
 import { Managed } from "../parts/managed.tsx";
 import { NextTimes } from "../parts/nexttimes.tsx";
-import { LinkToRun, Outputs } from "../parts/output.tsx";
-import { Runs, runId } from "../parts/runs.tsx";
+import { LatestRuns, isOver } from "../parts/latestruns.tsx";
 import { place, to } from "../router.ts";
 import { jobZone, zone } from "../settings.ts";
 import type { Execution, Graph, Job as Definition } from "../types.ts";
 import { waitText } from "../waiting.ts";
-import { count, duration, fromNow, typeable, whyOf } from "../words.ts";
+import { fromNow, typeable } from "../words.ts";
 import { NextAfterEnd, OneRunButtons, SkipMark, SkippedRuns } from "../parts/onerun.tsx";
 import { lastWords } from "../onerun.ts";
 import { CopyList, CopyOf } from "../parts/copies.tsx";
@@ -70,22 +65,22 @@ export function Job() {
       {job.copy_of === undefined ? null : <CopyOf parent={job.copy_of} />}
       {hasTimes(job) && job.copies === undefined ? <JobRibbon id={id} /> : null}
       {chain === null ? null : <Chain key={id} graph={chain} id={id} />}
-      <div class="two">
-        {job.copies === undefined ? <Past key={id} id={id} history={history} /> : <CopyList copies={job.copies} />}
+      <SkippedRuns job={job} again={again} />
+      {job.copies === undefined ? <LatestRuns key={id} job={job} history={history} again={again} /> : <CopyList copies={job.copies} />}
+      <div class="job-facts">
+        {job.schedule === null || !hasTimes(job) ? null : (
+          <Section title="Next times">
+            {job.schedule.after_end === true ? (
+              <NextAfterEnd job={job} />
+            ) : (
+              <NextTimes schedule={job.schedule} job={id} mark={(at) => <SkipMark job={job} at={at} again={again} />} />
+            )}
+          </Section>
+        )}
         <div>
-          {job.schedule === null || !hasTimes(job) ? null : (
-            <Section title="Next times">
-              {job.schedule.after_end === true ? (
-                <NextAfterEnd job={job} />
-              ) : (
-                <NextTimes schedule={job.schedule} job={id} mark={(at) => <SkipMark job={job} at={at} again={again} />} />
-              )}
-            </Section>
-          )}
-          <SkippedRuns job={job} again={again} />
-          <DidItRun key={id} id={id} />
           <About job={job} />
         </div>
+        <DidItRun key={id} id={id} />
       </div>
       <Commands id={id} actions={actionsOf(job)} others={others} />
     </>
@@ -107,50 +102,6 @@ function useChain(path: string): Graph | null | undefined {
   useEffect(() => stand(has === false), [has]);
   if (body === undefined) return error === undefined ? undefined : null;
   return has === true ? body : null;
-}
-
-/** Has run to an end. */
-function isOver(run: Execution): boolean {
-  return !isOpen(run) && run.status !== "skipped";
-}
-
-/** What is going on, or went wrong last. It stays while somebody reads it: newer runs are told of by a button. */
-function Past({ id, history }: { readonly id: string; readonly history: Asked<Execution[]> }) {
-  const { body: runs } = history;
-  const held = useHeld(runs, id, runId);
-  const [pinned, pin] = useState<{ readonly run: Execution | undefined }>();
-  const newest = runs?.find(isOver);
-  const now = runs?.find(({ status }) => status === "running") ?? (newest !== undefined && isBad(newest) ? newest : undefined);
-  useEffect(() => {
-    if (pinned === undefined && runs !== undefined) pin({ run: now });
-  }, [pinned, runs]);
-  const detail = useDetail(pinned?.run);
-  if (history.error !== undefined && runs === undefined) return <Waiting asked={history} what="Executions" />;
-  // Nothing stands here yet that would be moved by what comes later.
-  if (pinned === undefined || (pinned.run !== undefined && detail === undefined)) return <div aria-busy="true" />;
-  const isOld = now?.execution_id !== pinned.run?.execution_id;
-  return (
-    <div>
-      {isOld ? (
-        <p class="fresh">
-          <button type="button" onClick={() => pin(undefined)}>
-            A newer run {now === undefined ? "went well" : now.status === "running" ? "is going" : "went wrong"}
-          </button>
-        </p>
-      ) : null}
-      {detail === undefined ? null : <Detail key={detail.execution_id} run={detail} />}
-      <Section
-        title="Executions"
-        more={
-          <a class="soft" href={to(["executions"], { job: id })}>
-            All
-          </a>
-        }
-      >
-        {held.rows === undefined || held.rows.length === 0 ? <Empty>It has not run yet.</Empty> : <Runs held={held} ofJob />}
-      </Section>
-    </div>
-  );
 }
 
 /** Times may be shown in the zone of the job that is open. */
@@ -185,41 +136,6 @@ function Buttons({ job, again }: { readonly job: Definition; readonly again: () 
         <Act key={action.name} action={action} ids={[id]} spaces={job.namespace} after={again} look="plain" />
       ))}
     </div>
-  );
-}
-
-/** The same execution with its attempts, or as it was listed where that fails. */
-function useDetail(listed: Execution | undefined): Execution | undefined {
-  const id = listed?.execution_id ?? undefined;
-  const everyMs = listed !== undefined && isOpen(listed) ? 2_000 : 0;
-  const { body, error } = useAnswer<Execution>(id === undefined ? undefined : `/executions/${encodeURIComponent(id)}`, everyMs, true);
-  if (id === undefined) return undefined;
-  return body?.execution_id === id ? body : error === undefined ? undefined : listed;
-}
-
-function detailTitle(run: Execution): string {
-  if (isOpen(run)) return "Running now";
-  if (run.status === "unknown") return "How did it end?";
-  // It ran when the page was opened, and has ended since.
-  return isBad(run) ? "Why it failed" : "It has ended";
-}
-
-/** What runs now, or why the newest run went wrong: its attempts and what it wrote. */
-function Detail({ run }: { readonly run: Execution }) {
-  const why = whyOf(run) || run.status;
-  return (
-    <Section
-      title={detailTitle(run)}
-      more={<LinkToRun run={run} text="This execution" />}
-    >
-      {isOpen(run) ? null : (
-        <p class="soft">
-          <b class={run.status}>{why}</b>, {count(run.attempt, "attempt")} in {duration(wholeMs(run))}
-        </p>
-      )}
-      <Attempts run={run} />
-      <Outputs run={run} />
-    </Section>
   );
 }
 
@@ -324,7 +240,7 @@ function endOf(newest: Execution | undefined): ComponentChildren {
     skipped: "was skipped",
   }[newest.status as string];
   return (
-    <a class={newest.status === "completed" ? "" : newest.status} href={to(["executions", newest.execution_id ?? ""])}>
+    <a class={newest.status === "completed" ? (newest.detail ?? "") : newest.status} href={to(["executions", newest.execution_id ?? ""])}>
       {word} {when}
     </a>
   );

@@ -10,18 +10,14 @@ type Attempt = NonNullable<Execution["attempts"]>[number];
 
 const WIDE = 500;
 
-/** From when it was due to its end, or to now. */
-export function wholeMs(run: Execution): number {
-  const { end_time: end, next_attempt_at: next, scheduled_at: due } = run;
-  const endMs = end === null ? Math.max(nowMs.value, Date.parse(next ?? due)) : Date.parse(end);
-  return Math.max(1, endMs - Date.parse(due));
-}
-
 export function Attempts({ run }: { readonly run: Execution }) {
-  const { attempts = [], next_attempt_at: next } = run;
-  if (attempts.length === 0) return null;
-  const scale = WIDE / wholeMs(run);
-  const xOf = (at: string): number => Math.max(0, (Date.parse(at) - Date.parse(run.scheduled_at)) * scale);
+  const { attempts = [], next_attempt_at: next, end_time: end } = run;
+  if (attempts[0] === undefined) return null;
+  // The line begins with the first attempt: a backfill may have been due days before.
+  const fromMs = Date.parse(attempts[0].start_time);
+  const endMs = end === null ? Math.max(nowMs.value, next === undefined ? 0 : Date.parse(next)) : Date.parse(end);
+  const scale = WIDE / Math.max(1, endMs - fromMs);
+  const xOf = (at: string): number => Math.max(0, (Date.parse(at) - fromMs) * scale);
   return (
     <table class="tries">
       <thead>
@@ -29,7 +25,7 @@ export function Attempts({ run }: { readonly run: Execution }) {
           <th>State</th>
           <th class="num">Try</th>
           <th class="at">Started</th>
-          <th>{duration(wholeMs(run))} from when it was due</th>
+          <th>Timeline</th>
           <th>Took</th>
           <th class="at">Node</th>
           <th class="at">Why</th>

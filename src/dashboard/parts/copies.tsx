@@ -1,12 +1,20 @@
 // A job that runs on every node: its copy on each of them, and from a copy the way back.
 
 import type { ComponentChildren } from "preact";
+import { tookMs } from "../lastrun.ts";
+import { nowMs } from "../live.ts";
 import { to } from "../router.ts";
-import type { Job } from "../types.ts";
+import { useTimedJobs } from "../timing.ts";
+import type { Job, ListedJob } from "../types.ts";
+import { duration } from "../words.ts";
 import { Empty, Section } from "./frame.tsx";
+import { LastLine } from "./lastline.tsx";
 import { State } from "./state.tsx";
+import { Time } from "./time.tsx";
 
 type Copies = NonNullable<Job["copies"]>;
+
+const EVERY_MS = 3_000;
 
 /** For statuses that no run has. */
 const looks: Readonly<Record<string, { readonly state: string; readonly word: string }>> = {
@@ -16,6 +24,7 @@ const looks: Readonly<Record<string, { readonly state: string; readonly word: st
 };
 
 export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }): ComponentChildren {
+  const jobs = useTimedJobs(nodes.flatMap(({ job_id: id, status }) => (status === "no_copy" ? [] : id)), EVERY_MS);
   return (
     <div>
       <Section title="On each node">
@@ -28,6 +37,9 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
                 <th>Last run</th>
                 <th aria-sort="ascending">Node</th>
                 <th>Copy</th>
+                <th>Started</th>
+                <th class="num">Took</th>
+                <th>Why</th>
               </tr>
             </thead>
             <tbody>
@@ -39,7 +51,8 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
                   <td class="fit">
                     <a href={to(["nodes", node])}>{node}</a>
                   </td>
-                  <td class="cut">{reason ?? <a href={to(["jobs", id])}>{id}</a>}</td>
+                  <td class="name">{status === "no_copy" ? null : <a class="job" href={to(["jobs", id])} title={id}>{id}</a>}</td>
+                  <RunCells job={jobs.get(id)} why={reason ?? warning} />
                 </tr>
               ))}
             </tbody>
@@ -47,6 +60,23 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
         )}
       </Section>
     </div>
+  );
+}
+
+function RunCells({ job, why }: { readonly job: ListedJob | undefined; readonly why: string | undefined }): ComponentChildren {
+  const ms = job && tookMs(job, nowMs.value);
+  const text = why ?? job?.error;
+  return (
+    <>
+      <td class="fit">
+        {job?.start_time && <a href={to(["executions", job.execution_id ?? ""])}><Time at={job.start_time} seconds /></a>}
+      </td>
+      <td class="fit num when">{ms === undefined ? "" : duration(ms)}</td>
+      <td class="cut soft" title={text ?? ""}>
+        {text}
+        {job?.end_time && <LastLine id={job.execution_id} error={text} />}
+      </td>
+    </>
   );
 }
 

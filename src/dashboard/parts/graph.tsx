@@ -3,20 +3,27 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { chainWords, standings, together } from "../chainstates.ts";
 import type { Standing } from "../chainstates.ts";
+import { estimateOf, isInStep, jobTime, slowestOf } from "../chaintimes.ts";
+import type { Estimate, JobTime } from "../chaintimes.ts";
 import { BOX_HIGH, pictureOf } from "../graphing.ts";
 import type { Box, Picture } from "../graphing.ts";
+import { nowMs } from "../live.ts";
 import { sidesFrom } from "../ranking.ts";
 import { to } from "../router.ts";
+import { useTimedJobs } from "../timing.ts";
 import type { Graph } from "../types.ts";
-import { count } from "../words.ts";
+import { isSlow } from "../usual.ts";
+import { count, duration } from "../words.ts";
+import { ChainTime } from "./chaintime.tsx";
 import { Section } from "./frame.tsx";
 import { State } from "./state.tsx";
 
 type GraphProps = { readonly graph: Graph; readonly id: string };
-type Of = ReadonlyMap<string, Standing>;
+type Of = ReadonlyMap<string, Standing & { readonly time: JobTime | undefined }>;
 
 /** Where nothing is drawn there is no width. */
 const USUAL_PX = 1_190;
+const TIMES_EVERY_MS = 5_000;
 
 export function Chain({ graph, id }: GraphProps) {
   const box = useRef<HTMLDivElement>(null);
@@ -31,9 +38,17 @@ export function Chain({ graph, id }: GraphProps) {
   // States come and go without moving anything.
   const shape = `${graph.nodes.map(({ job_id: each }) => each).join()} ${graph.edges.map(({ from, to: end }) => `${from}>${end}`).join()}`;
   const picture = useMemo(() => (wide === 0 ? undefined : pictureOf(graph, id, wide)), [shape, id, wide]);
-  const of = standings(graph);
+  const jobs = useTimedJobs(graph.nodes.map(({ job_id: each }) => each), TIMES_EVERY_MS);
+  const timed = [...standings(graph)].map(([each, own]) => [each, { ...own, time: jobTime(each, jobs.get(each), nowMs.value) }] as const);
+  const of: Of = new Map(timed);
+  const slowest = slowestOf(timed.flatMap(([, { time }]) => time ?? []));
+  const estimate = useRef<Estimate | undefined>(undefined);
+  if (isInStep(graph, jobs)) estimate.current = estimateOf(graph, id, jobs, nowMs.value);
+  // Of a larger chain only the nearest jobs are known, and the slowest may be another.
+  const isAllKnown = graph.more === 0 && jobs.size >= graph.nodes.length;
   return (
     <Section title="Before and after it" note={chainWords(graph, of)}>
+      <ChainTime estimate={estimate.current} slowest={isAllKnown ? slowest : undefined} />
       <div ref={box} class="chain">
         {picture === undefined ? null : <Drawn picture={picture} graph={graph} of={of} choose={choose} />}
       </div>
@@ -88,7 +103,15 @@ function Boxed({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly 
   const own = ids.flatMap((each) => of.get(each) ?? []);
   const standing = ids.length === 1 ? own[0] : together(own);
   const look = `box ${standing?.state ?? ""}`;
-  const state = standing === undefined ? null : <State {...standing} />;
+  // A fold is named after a job that failed, or else after its slowest, and shows that job's time.
+  const hasFailed = standing?.state === "failed" || standing?.state === "unknown";
+  const time = hasFailed ? own[0]?.time : slowestOf(own.flatMap((each) => each.time ?? []));
+  const state = (
+    <span class="timed">
+      {standing === undefined ? null : <State {...standing} />}
+      <Took time={time} />
+    </span>
+  );
   if (side === "self")
     return (
       <p class={look} data-side={side} title={id} aria-current="true">
@@ -107,12 +130,20 @@ function Boxed({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly 
   return (
     <button type="button" class={`${look} fold`} data-side={side} title="Show them in the list" onClick={() => choose(ids)}>
       <span class="names">
-        <b>{isFar ? `${more} ${side === "before" ? "earlier" : "later"} ones` : id}</b>
+        <b>{isFar ? `${more} ${side === "before" ? "earlier" : "later"} ones` : (time?.id ?? id)}</b>
         {isFar ? null : <span class="soft">and {more} more</span>}
       </span>
       {state}
     </button>
   );
+}
+
+function Took({ time }: { readonly time: JobTime | undefined }) {
+  if (time === undefined) return null;
+  const { id, ms, usual } = time;
+  const title = usual && `${id} usually takes ${duration(usual.ms)}`;
+  const isSlower = isSlow(ms, usual);
+  return <span class={isSlower ? "warned" : "soft"} title={title}>{isSlower ? "slow, " : ""}{duration(ms)}</span>;
 }
 
 const HANGS: Readonly<Record<string, string>> = { success: "succeeds", failure: "fails", completion: "ends" };
@@ -154,6 +185,7 @@ function List({ graph, id, of, chosen, choose }: ListProps) {
                         {each}
                       </a>
                       <State {...(of.get(each) ?? { state: "scheduled" })} />
+                      <Took time={of.get(each)?.time} />
                       {direct.has(each) ? (
                         <span class="soft">
                           when {side === "before" ? "it" : id} {HANGS[direct.get(each) ?? ""]}

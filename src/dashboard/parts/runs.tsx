@@ -2,12 +2,16 @@
 // figures of those that are shown change in place.
 
 import type { Held } from "../held.ts";
-import { isOpen } from "../lastrun.ts";
+import { isOpen, tookMs } from "../lastrun.ts";
 import { nowMs } from "../live.ts";
 import { to } from "../router.ts";
+import { isForPast, unstartedBefore } from "../runwords.ts";
 import type { Execution } from "../types.ts";
+import type { TimedRun } from "../usual.ts";
 import { waitText } from "../waiting.ts";
 import { duration, whyOf } from "../words.ts";
+import { LastLine } from "./lastline.tsx";
+import { Slower } from "./slower.tsx";
 import { State } from "./state.tsx";
 import { Time } from "./time.tsx";
 
@@ -27,9 +31,15 @@ export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; reado
   );
 }
 
-type RunsProps = { readonly held: Held<Execution>; readonly ofJob?: boolean };
+type RunsProps = {
+  readonly held: Held<Execution>;
+  readonly ofJob?: boolean;
+  /** How many rows to show. */
+  readonly most?: number;
+  readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
+};
 
-export function Runs({ held: { rows = [], fresh, gone, show }, ofJob = false }: RunsProps) {
+export function Runs({ held: { rows = [], fresh, gone, show }, ofJob = false, most = Infinity, timesOf }: RunsProps) {
   // Older ones fall off the end of a list; only of live ones it matters that they are no longer so.
   const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
   return (
@@ -49,8 +59,8 @@ export function Runs({ held: { rows = [], fresh, gone, show }, ofJob = false }: 
           </tr>
         </thead>
         <tbody>
-          {rows.map((run) => (
-            <Row key={runId(run)} run={run} ofJob={ofJob} isGone={stale.includes(run)} />
+          {rows.slice(0, most).map((run) => (
+            <Row key={runId(run)} run={run} rows={rows} times={timesOf?.(run.job_id)} ofJob={ofJob} isGone={stale.includes(run)} />
           ))}
         </tbody>
       </table>
@@ -58,13 +68,28 @@ export function Runs({ held: { rows = [], fresh, gone, show }, ofJob = false }: 
   );
 }
 
-type RowProps = { readonly run: Execution; readonly ofJob: boolean; readonly isGone: boolean };
+const KINDS = { trigger: "started by hand", backfill: "backfill", redrive: "run again after a failure" } as const;
 
-function Row({ run, ofJob, isGone }: RowProps) {
-  const { execution_id: id, job_id: job, start_time: start, end_time: end, range_count: many = 1 } = run;
-  const took = start === null ? undefined : (end === null ? nowMs.value : Date.parse(end)) - Date.parse(start);
-  const { waiting_for: wait } = run;
-  const why = wait === undefined ? whyOf(run) || (run.kind === "trigger" ? "started by hand" : "") : waitText(wait);
+function whyIn(run: Execution, rows: readonly Execution[]): string {
+  const { waiting_for: wait, kind } = run;
+  if (wait !== undefined) return waitText(wait);
+  const before = unstartedBefore(run, rows);
+  if (before === undefined) return whyOf(run) || (kind === undefined ? "" : KINDS[kind]);
+  return `an earlier run was still waiting to start${before.waiting_for === undefined ? "" : `. ${waitText(before.waiting_for)}`}`;
+}
+
+type RowProps = {
+  readonly run: Execution;
+  readonly rows: readonly Execution[];
+  readonly times: readonly TimedRun[] | undefined;
+  readonly ofJob: boolean;
+  readonly isGone: boolean;
+};
+
+function Row({ run, rows, times, ofJob, isGone }: RowProps) {
+  const { execution_id: id, job_id: job, range_count: many = 1 } = run;
+  const why = whyIn(run, rows);
+  const took = tookMs(run, nowMs.value);
   const due = <Time at={run.scheduled_at} seconds />;
   return (
     <tr class={isGone ? "gone" : ""}>
@@ -88,12 +113,14 @@ function Row({ run, ofJob, isGone }: RowProps) {
         )}
         {many > 1 ? `, ${many.toLocaleString("en")} times` : ""}
       </td>
-      <td class="fit num soft later">{run.lateness_ms === null || run.attempt > 1 ? "" : duration(run.lateness_ms)}</td>
-      <td class="fit num when">{took === undefined ? "" : duration(Math.max(0, took))}</td>
+      <td class="fit num soft later">{run.lateness_ms === null || run.attempt > 1 || isForPast(run) ? "" : duration(run.lateness_ms)}</td>
+      <td class="fit num when">{took === undefined ? "" : duration(took)}</td>
       <td class="fit num later">{run.attempt || ""}</td>
       <td class="fit later">{run.node_id}</td>
       <td class="cut soft" title={why}>
+        {isGone ? null : <Slower run={run} times={times} />}
         {why}
+        {isOpen(run) ? null : <LastLine id={id} error={why} attempt={run.attempt} />}
       </td>
     </tr>
   );

@@ -1,0 +1,176 @@
+// Starting, watching, stopping and understanding runs on the pages of a job and of an execution, in a real browser.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Client } from "../../src/client/index.ts";
+import { duration } from "../../src/dashboard/words.ts";
+import { layOut, until } from "../support/processes.ts";
+import { BrowserPage, WITHIN_MS } from "./browsing.ts";
+import { findChromium, launch } from "./chromium.ts";
+import { findingsOn } from "./looks.ts";
+import { signIn } from "./ways.ts";
+
+const YEARLY = { cron: "0 0 1 1 *" };
+const FULL = "echo copying; echo 'cp: <b>No space left on device</b>' >&2; exit 1";
+const SAID = "exit code 1: cp: <b>No space left on device</b>";
+
+function shell(id: string, script: string): Parameters<Client["jobs"]["submit"]>[0] {
+  return { job_id: id, job_type: "shell", schedule: YEARLY, retry: { max_attempts: 1 }, payload: { argv: ["sh", "-c", script] } };
+}
+
+async function runToEnd(client: Client, jobId: string): Promise<string> {
+  const { execution_id: id } = await client.jobs.trigger(jobId);
+  await until(`${jobId} ends`, WITHIN_MS, async () => (await client.executions.get(id)).end_time !== null);
+  return id;
+}
+
+async function look(page: BrowserPage): Promise<void> {
+  assert.deepEqual(await findingsOn(page), []);
+}
+
+async function runAndCancel(page: BrowserPage, client: Client): Promise<void> {
+  await client.jobs.submit(shell("export", "echo exported 7 rows"));
+  for (let runs = 0; runs < 4; runs++) await runToEnd(client, "export");
+  await page.open("/jobs/export");
+  await page.press("Run now");
+  await page.sees(/It has ended.*exported 7 rows/);
+  await until("the table has it", WITHIN_MS, async () => (await page.count("table.runs tbody tr")) === 5);
+
+  await client.jobs.update("export", { payload: { argv: ["sh", "-c", "echo still exporting; sleep 600"] } });
+  const { execution_id: id } = await client.jobs.trigger("export");
+  await page.open("/jobs/export");
+  await page.sees(/Running now.*Slower than usual \(\d.*still exporting.*Executions.*Slower than usual/);
+  await page.press("Cancel run");
+  await page.sees(/export has been running for \d.*isn't retried/);
+  await look(page);
+  await page.press("Leave it");
+  await page.open("/executions?job=export");
+  await page.sees(/Running.*Slower than usual/);
+  await page.open(`/executions/${id}`);
+  await page.sees(/export is running.*Slower than usual/);
+  await page.press("Cancel run");
+  await page.sees(/has been running for/);
+  const { status, detail } = await client.executions.get(id);
+  assert.deepEqual([status, detail], ["running", undefined]);
+  await page.press("Cancel run");
+  await page.sees(/export was cancelled/);
+}
+
+async function nameFailure(page: BrowserPage, client: Client): Promise<void> {
+  await client.jobs.submit(shell("backup", FULL));
+  const id = await runToEnd(client, "backup");
+  for (const address of ["/", "/failures", "/executions", "/jobs/backup"]) {
+    await page.open(address);
+    await page.sees(new RegExp(SAID));
+  }
+  const { start_time: start, end_time: end } = await client.executions.get(id);
+  const took = duration(Date.parse(end ?? "") - Date.parse(start ?? ""));
+  assert.deepEqual(await page.tab.locator(".run-line .soft, .runs td.when").allInnerTexts(), [`after ${took}`, took]);
+  await page.open(`/executions/${id}`);
+  await page.sees(new RegExp(`backup failed after ${took}\\..*${SAID}.*Failed 1 .{0,30} ${took} `));
+  await page.press("Run the job now");
+  await page.tab.waitForURL((url) => !url.pathname.endsWith(id));
+  await page.sees(new RegExp(`${SAID}.*Started by hand`));
+}
+
+async function boundRequests(page: BrowserPage, client: Client): Promise<void> {
+  await client.jobs.submit(shell("often", FULL));
+  await Promise.all(Array.from({ length: 40 }, () => runToEnd(client, "often")));
+  const asked: string[] = [];
+  page.tab.on("request", (request) => void (request.url().endsWith("/logs") && asked.push(request.url())));
+  await page.tab.setViewportSize({ width: 1280, height: 450 });
+  await page.open("/executions?job=often&status=failed");
+  await page.sees(new RegExp(`(${SAID}.*){3}`));
+  assert.ok(asked.length < 10, `${asked.length} outputs were fetched for the few rows on the screen`);
+  const last = page.tab.locator("table.runs tbody tr").last();
+  await last.scrollIntoViewIfNeeded();
+  await last.getByText("No space left").waitFor();
+  assert.equal(new Set(asked).size, asked.length);
+  await page.tab.setViewportSize({ width: 1280, height: 900 });
+}
+
+async function explainSkips(page: BrowserPage, client: Client): Promise<void> {
+  const skips = async (): Promise<readonly { at: string; status: string }[]> =>
+    (await client.jobs.occurrences("train", { limit: 100 })).filter(({ status }) => status === "skipped");
+  await until("more skips than `why` reads at once", WITHIN_MS, async () => (await skips()).length > 6);
+  await page.open("/jobs/train");
+  await page.sees(/Skipped.{0,40}an earlier run was still waiting to start\. No node .{0,30}gpu/);
+  const why = await client.jobs.why("train", { at: (await skips()).at(-1)?.at ?? "" });
+  assert.match(why.text, /still waiting to start.*no node .*gpu/);
+  assert.match(why.next_step, /pawl node ls/);
+}
+
+async function backfill(page: BrowserPage, client: Client): Promise<void> {
+  await client.jobs.submit({ job_id: "yearly", job_type: "noop", schedule: YEARLY });
+  await client.jobs.backfill("yearly", { from: "2020-01-01T00:00:00Z", to: "2020-06-01T00:00:00Z" });
+  const id = await until("it is backfilled", WITHIN_MS, async () => {
+    const { execution_id: last, end_time: end } = await client.jobs.get("yearly");
+    return end !== null && (last ?? false);
+  });
+  await page.open("/jobs/yearly");
+  assert.doesNotMatch(await page.sees(/Completed.*backfill/), /\d{4} d/);
+  await page.open(`/executions/${id}`);
+  assert.doesNotMatch(await page.sees(/Backfill for/), /later|\d{4} d/);
+}
+
+async function timeChain(page: BrowserPage, client: Client): Promise<void> {
+  const loads = Array.from({ length: 30 }, (_, i) => `load-${i + 1}`);
+  await client.jobs.submit({ job_id: "extract", job_type: "noop", schedule: YEARLY });
+  const shared = { job_type: "noop", depends_on: [{ job_id: "extract" }] };
+  await Promise.all(loads.map((id) => client.jobs.submit({ ...shared, job_id: id, payload: { duration_ms: id === "load-17" ? 200 : 0 } })));
+  await client.jobs.submit({ job_id: "summary", job_type: "noop", depends_on: loads.map((id) => ({ job_id: id })) });
+  for (let round = 0; round < 5; round++) {
+    const { execution_id: before } = await client.jobs.get("summary");
+    await client.jobs.trigger("extract");
+    await until("summary has run", WITHIN_MS, async () => {
+      const { execution_id: id, end_time: end } = await client.jobs.get("summary");
+      return id !== before && end !== null;
+    });
+  }
+  await page.open("/jobs/extract");
+  await page.sees(/The next run of summary should finish .*This is an estimate.*The slowest job is load-17: .* last time, usually/);
+  await client.jobs.update("load-17", { payload: { duration_ms: 600_000 } });
+  await client.jobs.trigger("extract");
+  await page.open("/jobs/summary");
+  await page.sees(/or later\..*load-17 is already taking longer.*slowest job is load-17: .* so far.*load-17 and \d+ more.*slow, /);
+  await look(page);
+}
+
+async function showOthers(page: BrowserPage, client: Client): Promise<void> {
+  await client.jobs.submit({ ...shell("rotate", FULL), every_node: true });
+  await page.open("/jobs/rotate");
+  await page.press("Run now");
+  await page.sees(new RegExp(`On each node.*Failed node-a .*${SAID}`));
+  await client.jobs.submit({ ...shell("sync", "echo 2 files vanished; exit 24"), exit_codes: "24=warn", inputs: { region: "eu" } });
+  await page.open("/jobs/sync");
+  await page.press("Run with");
+  await page.write("region", "us");
+  await page.press("Run");
+  await page.sees(/It completed with a warning.*with region=us.*exit code 24: 2 files vanished/);
+}
+
+async function inBrowser(t: TestContext, chromium: string): Promise<void> {
+  const { nodes, client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  nodes[0]?.start();
+  const browser = await launch(chromium);
+  t.after(() => browser.close());
+  await nodes[0]?.ready();
+  const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+  const page = new BrowserPage(await context.newPage(), nodes[0]?.api ?? "");
+  const errors: string[] = [];
+  page.tab.on("pageerror", ({ message }) => errors.push(message));
+  await client.jobs.submit({ job_id: "train", job_type: "noop", schedule: { every: "PT1S" }, placement: { tags: ["gpu"] } });
+  await signIn(page);
+  await t.test("a failure has its last line and one duration", () => nameFailure(page, client));
+  await t.test("shows a run that was started, says when it is slow, and asks before cancelling", () => runAndCancel(page, client));
+  await t.test("fetches output only for rows on the screen", () => boundRequests(page, client));
+  await t.test("a backfill isn't late", () => backfill(page, client));
+  await t.test("a chain has its slowest job and an estimate", () => timeChain(page, client));
+  await t.test("shows runs on every node, inputs and warnings", () => showOthers(page, client));
+  await t.test("a skip names the missing node", () => explainSkips(page, client));
+  assert.deepEqual(errors, []);
+}
+
+const chromium = await findChromium();
+test("runs in the dashboard", (t) => ("path" in chromium ? inBrowser(t, chromium.path) : t.diagnostic(`not tried: ${chromium.missing}`)));
