@@ -1,9 +1,9 @@
 // The actions for one run that differs: running a job with other inputs, skipping a run, and undoing that.
 
+import { startedRun } from "./actions.ts";
 import type { Action } from "./actions.ts";
 import { change } from "./api.ts";
 import type { Typed } from "./queueing.ts";
-import { to } from "./router.ts";
 import type { Job } from "./types.ts";
 import { isoWords } from "./words.ts";
 
@@ -33,7 +33,7 @@ export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inpu
     call: async (id, typed) => {
       const body = { inputs: Object.fromEntries(valuesIn(typed)) };
       const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${pathOf(id)}/trigger`, body);
-      return { text: `${id} runs now.`, link: { text: "Look at it", address: to(["executions", started]) } };
+      return startedRun(id, started);
     },
   };
 }

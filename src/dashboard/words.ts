@@ -46,7 +46,7 @@ export function fromNow(atMs: number, nowMs: number): string {
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  overlap: "the run before was still going",
+  overlap: "an earlier run was still waiting or running",
   capacity: "too many others were waiting",
   misfire: "the cluster was away, or busy, when it was due",
   "its node was lost": "its node went away while it ran: it may have been done",
