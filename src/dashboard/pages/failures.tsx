@@ -14,6 +14,7 @@ import { Act } from "../parts/acting.tsx";
 import { Command } from "../parts/command.tsx";
 import { Errors } from "../parts/errors.tsx";
 import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
+import { LastLine } from "../parts/lastline.tsx";
 import { Letter } from "../parts/letter.tsx";
 import { Fresh } from "../parts/runs.tsx";
 import { State } from "../parts/state.tsx";
@@ -212,6 +213,7 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
         <button type="button" class="link opens" aria-expanded={isOpen} onClick={() => refine({ job: isOpen ? undefined : id })}>
           {attempts > 1 ? `${attempts} attempts: ` : ""}
           {error === "" ? "no reason was told" : error}
+          <LastLine id={letter.execution_id} error={error} attempt={attempts} />
         </button>
       </td>
       <td class="fit num later">{failures.toLocaleString("en")}</td>

@@ -14,6 +14,7 @@ import { Among } from "../parts/among.tsx";
 import { EndingCertificates } from "../parts/certificates.tsx";
 import { Errors } from "../parts/errors.tsx";
 import { Empty, Head, Section } from "../parts/frame.tsx";
+import { LastLine } from "../parts/lastline.tsx";
 import { spanName } from "../parts/plane.tsx";
 import type { Said } from "../parts/plane.tsx";
 import { NeverDue } from "../parts/neverdue.tsx";
@@ -320,6 +321,7 @@ function FailingRow({ job, again }: { readonly job: ListedJob; readonly again: (
       <td class="cut" title={what}>
         <a class="bare" href={run}>
           {what}
+          {job.end_time === null ? null : <LastLine id={job.execution_id} error={job.error} />}
         </a>
       </td>
       <td class="fit strips">

@@ -11,6 +11,7 @@ import { Among } from "./among.tsx";
 import { Attempts } from "./attempts.tsx";
 import { FactList } from "./factlist.tsx";
 import type { FactRow } from "./factlist.tsx";
+import { LastLine } from "./lastline.tsx";
 import { LinkToRun, Outputs } from "./output.tsx";
 import { Time } from "./time.tsx";
 
@@ -36,7 +37,10 @@ export function Letter({ letter }: { readonly letter: DeadLetter }) {
     <div class="two letter">
       <div>
         <p class="why">
-          <code>{error === "" ? "No reason was told" : error}</code>
+          <code>
+            {error === "" ? "No reason was told" : error}
+            <LastLine id={execution} error={error} attempt={letter.attempts} />
+          </code>
         </p>
         {letter.status === "unknown" ? (
           <p>
