@@ -81,7 +81,7 @@ function madeFrom(
   backend: Backend, body: JobChangeBody, jobId: string, job: JobView | undefined, condition: Condition | undefined, nowMs: number,
 ): JobPatch | PawlError {
   try {
-    if (job !== undefined && condition !== undefined) check(condition, job);
+    if (job !== undefined && condition !== undefined) checkCondition(condition, job);
     const present = job && presentMergeable(job.spec);
     const change = body.schedule ? { ...body, schedule: changeWithoutPhrase(body.schedule, present?.schedule, nowMs) } : body;
     const patch = jobPatchOf(mergedChange(change, present), backend, nowMs, jobId, job?.spec);
@@ -126,7 +126,7 @@ export async function firstAnswer(backend: Backend, origin: ChangeOrigin, refusa
 /** Also as a bare revision, and as weak, which proxies that compress make of it. */
 const TAG = /^(?:W\/)?"?(?:(\d{1,15})\.)?(\d{1,10})"?$/;
 
-function conditionOf(header: string | undefined, told: number | undefined): Condition | undefined {
+export function conditionOf(header: string | undefined, told: number | undefined): Condition | undefined {
   if (header === undefined || header.trim() === "*") return told === undefined ? undefined : [{ uid: undefined, revision: told }];
   return header.split(",").map((text) => {
     const [, uid, revision] = TAG.exec(text.trim()) ?? [];
@@ -136,7 +136,7 @@ function conditionOf(header: string | undefined, told: number | undefined): Cond
   });
 }
 
-function check(condition: Condition, { jobId, uid, revision }: JobView): void {
+export function checkCondition(condition: Condition, { jobId, uid, revision }: JobView): void {
   if (condition.some((from) => from.revision === revision && (from.uid ?? uid) === uid)) return;
   const was = condition.map((from) => from.revision);
   const since = was.includes(revision) ? "was deleted and made anew" : `has revision ${revision} by now, not ${was.join(" or ")}`;

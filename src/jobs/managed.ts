@@ -31,9 +31,16 @@ export type SetRow = {
   readonly by: string;
   /** Of the newest apply that named one. */
   readonly commit?: SourceCommit | undefined;
+  /** The newest apply named none, so its changes don't come from that commit. */
+  readonly isCommitInherited?: boolean | undefined;
   /** How many items it has in each namespace. */
   readonly counts: readonly (readonly [namespace: string, count: number])[];
 };
+
+/** The commit that a set's newest apply came from. */
+export function ownCommit({ commit, isCommitInherited }: SetRow): string | undefined {
+  return isCommitInherited === true ? undefined : commit?.id;
+}
 
 export type ItemRow = {
   readonly set: string;

@@ -3,7 +3,7 @@
 
 import type { Permission, Rights } from "../jobs/access.ts";
 import type { AuditTold, Command, KeyUse } from "../jobs/command.ts";
-import { EVERYWHERE } from "../jobs/managed.ts";
+import { EVERYWHERE, ownCommit } from "../jobs/managed.ts";
 import type { State } from "../jobs/state.ts";
 import { findSet } from "../jobs/tables/managedrows.ts";
 import type { Change, StepChange } from "../jobs/views.ts";
@@ -43,7 +43,15 @@ export function judgeManaging(state: State, change: Managing, rights: Rights, { 
   }
   const { kind, id, namespace, row } = change.step;
   need(permissions[kind], namespace);
+  if (change.change?.kind === "create") return { ...of(change.change), change: originOf(state, set) };
   if (change.change !== undefined) return of(change.change);
   const action = row === "drop" ? "apply.release" : "apply.record";
   return { book: "work", action, target: `${kind} ${id}`, ...(namespace !== EVERYWHERE && { namespace }) };
+}
+
+/** A new job stores no author, so its audit record says which apply made it. */
+function originOf(state: State, set: string): AuditTold["change"] {
+  const row = findSet(state, set);
+  const commit = row && ownCommit(row);
+  return { apply: [null, set], ...(commit !== undefined && { commit: [null, commit] }) };
 }

@@ -37,7 +37,7 @@ export type ItemDecision = {
   readonly row: Exclude<ApplyStep["row"], "keep">;
 };
 
-const DUE_FIELD = /^(?:schedule|schedule_time|depends_on|alert)(?:\.|$)/;
+export const DUE_FIELD = /^(?:schedule|schedule_time|depends_on|alert)(?:\.|$)/;
 const fixedNames: readonly string[] = allFields.filter(({ fixed, name }) => fixed && name !== "paused").map(({ name }) => name);
 
 /** Undefined if there is nothing to do or to say. Throws what keeps the item from being applied. */
@@ -176,7 +176,7 @@ function whyReplaced(present: JobSpec, { schedule }: JobSpec, changes: readonly 
 }
 
 /** Names only what differs: a new schedule moves the next due time, and a new command takes `shell:write`. */
-function patchOf(present: JobSpec, wanted: JobSpec, isRetimed: boolean): JobPatch {
+export function patchOf(present: JobSpec, wanted: JobSpec, isRetimed: boolean): JobPatch {
   const differing = (fields: readonly Field[], from: FieldValues, to: FieldValues): FieldValues => {
     const changed = fields.filter(({ key, fixed }) => !fixed && !isDeepStrictEqual(from[key], to[key]));
     return Object.fromEntries(changed.map(({ key, omitted }) => [key, to[key] ?? omitted]));

@@ -10,9 +10,9 @@ import type { ColdPages } from "./stores.ts";
 type Asked = Extract<Query, { kind: "audit" }>;
 
 /** A page may be short, even empty, before the end: its cursor goes on. */
-export async function auditPage(
-  cold: ColdPages, lastOf: (book: Book) => number, { book, limit, cursor, principal, fromMs = 0, toMs = Infinity, namespaces }: Asked,
-): Promise<Page<StoredAuditRecord>> {
+export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number, asked: Asked): Promise<Page<StoredAuditRecord>> {
+  const { book, limit, cursor, principal, atMs: exactlyMs, fromMs = 0, toMs = Infinity, namespaces } = asked;
+  if (exactlyMs !== undefined) return { items: await recordsAt(cold, book, lastOf(book), exactlyMs, limit) };
   const below = cursor === undefined ? lastOf(book) + 1 : Number(cursor) || 0;
   const from = Math.max(1, below - limits.pageMax);
   const range = { gte: coldKeys.audit(book, from), lt: coldKeys.audit(book, below), limit: limits.pageMax };
@@ -27,4 +27,20 @@ export async function auditPage(
   const last = items.length === limit ? (items.at(-1)?.number ?? from) : from;
   const isOver = rows.length === 0 || last <= 1 || Date.parse(records.at(-1)?.at ?? "") < fromMs;
   return isOver ? { items } : { items, cursor: String(last) };
+}
+
+/** Bisects by number. Records are nearly in the order of time; where they aren't, this finds fewer, but never a wrong one. */
+async function recordsAt(cold: ColdPages, book: Book, last: number, atMs: number, limit: number): Promise<StoredAuditRecord[]> {
+  const from = async (first: number, most: number): Promise<StoredAuditRecord[]> => {
+    const rows = await cold.page({ gte: coldKeys.audit(book, first), lt: coldKeys.audit(book, first + most), limit: most });
+    return rows.map(([, value]) => JSON.parse(utf8Text(value)) as StoredAuditRecord);
+  };
+  let [low, high] = [Math.max(1, last - limits.auditRecordsMax), last];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const [record] = await from(middle, 1);
+    if (record === undefined || Date.parse(record.at) < atMs) low = middle + 1;
+    else high = middle;
+  }
+  return (await from(low, limit)).filter(({ at }) => Date.parse(at) === atMs).reverse();
 }

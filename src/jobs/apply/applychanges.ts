@@ -12,6 +12,7 @@ import { splitText, untimedIn } from "../../definition/stored.ts";
 import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore } from "../past.ts";
 import type { Turn } from "../past.ts";
+import { undoOf } from "../undo.ts";
 import { isMessage } from "../patience.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -214,7 +215,7 @@ function revise(state: State, job: number, specJson: Uint8Array, did: Turn["did"
   const old = jobs.revision[job] as number;
   const definition = definitionOf(state, job);
   const revision = old === 0xffffffff ? 1 : old + 1;
-  const past = state.version === 1 ? undefined : pastAfter(state, definition, old, specJson, did);
+  const past = state.version === 1 ? undefined : pastAfter(state, definition, [old, revision], specJson, did);
   addDefinition(state, job, revision, { ...definition, specJson, past });
   jobs.revision[job] = revision;
   dropVersion(state, job, old);
@@ -222,13 +223,17 @@ function revise(state: State, job: number, specJson: Uint8Array, did: Turn["did"
   return definition;
 }
 
-/** A schedule that is set to what it was is no change of it. */
+/** A schedule that is set to what it was is no change of it. Saving a job unchanged leaves no trace, so it can't push out real changes. */
 function pastAfter(
-  { clockMs, changedBy: by }: State, definition: Definition, revision: number, specJson: Uint8Array, did: Turn["did"] | undefined,
+  state: State, definition: Definition, [old, revision]: readonly [number, number], specJson: Uint8Array, did: Turn["did"] | undefined,
 ): string {
+  const { clockMs, changedBy: by, appliedBy: apply } = state;
   const schedule = did === "reschedule" ? scheduleBefore(definition.specJson, specJson) : undefined;
-  const isTurn = did !== undefined && (did !== "reschedule" || schedule !== undefined);
-  return pastWith(definition, revision, clockMs, isTurn ? { did, by, schedule } : undefined);
+  const turn = did !== undefined && (did !== "reschedule" || schedule !== undefined) ? { did, by, schedule } : undefined;
+  if (state.version < 3) return pastWith(definition, old, clockMs, turn);
+  const undo = undoOf(definition.specJson, specJson);
+  const made = turn ?? (undo && ({ did: "edit", by } as const));
+  return pastWith(definition, old, clockMs, made && { ...made, apply, revision, undo }, true);
 }
 
 export function applyCancel(state: State, body: ByteReader, index: number): Reply {
@@ -313,8 +318,8 @@ function cancelJob(state: State, job: number, cancelRunning: boolean): string {
   jobs.flags[job] = ((jobs.flags[job] as number) & ~jobFlags.dead) | jobFlags.deleted;
   jobs.dueAtMs[job] = 0;
   state.timers.disarm(job);
-  const { clockMs, changedBy: by } = state;
-  const past = state.version === 1 ? undefined : pastWith(definition, jobs.revision[job] as number, clockMs, { did: "delete", by });
+  const deletion = { did: "delete", by: state.changedBy, apply: state.appliedBy } as const;
+  const past = state.version === 1 ? undefined : pastWith(definition, jobs.revision[job] as number, state.clockMs, deletion);
   retire(state, job, "cancelled", { ...definition, past });
   jobs.rows.touch(job);
   jobEvent(state, eventCode["job.cancelled"], job);

@@ -6,6 +6,7 @@ import { digest } from "../../base/checksum.ts";
 import { limits } from "../../limits.ts";
 import { decodeDefinition } from "../definition.ts";
 import type { Definition } from "../definition.ts";
+import { ownCommit } from "../managed.ts";
 import type { ApplyBegin, ApplyStep, ItemRow, ItemStanding, ManagedItem, SetRow } from "../managed.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
@@ -81,7 +82,8 @@ export function applyManageBegin(state: State, body: ByteReader, index: number):
   }
   const by = state.changedBy ?? "";
   const row = { apply: index, version: index, atMs: state.clockMs, by, commit: commit ?? before?.commit, counts: before?.counts ?? [] };
-  putSet(state, set, row, before === undefined);
+  const inherited = commit === undefined && row.commit !== undefined && { isCommitInherited: true };
+  putSet(state, set, { ...row, ...inherited }, before === undefined);
   return done(index);
 }
 
@@ -99,7 +101,9 @@ export function applyManageStep(state: State, body: ByteReader, index: number, a
   if (hasCommand) {
     const kind = body.u8();
     const inner = body.raw(body.u32());
+    state.appliedBy = { name: step.set, commit: ownCommit(set) };
     const reply = applyInner(kind, new ByteReader(inner), inner.length);
+    state.appliedBy = undefined;
     if (reply !== undefined && reply.kind !== "done") return reply;
   }
   writeRow(state, step, standing, index);

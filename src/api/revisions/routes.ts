@@ -1,0 +1,154 @@
+// The routes of a job's revisions: their list, the difference between two, and the way back to one.
+// A rollback is an ordinary update, so the leader judges its rights and it makes a new revision.
+// As with `why`, only callers who may read the audit log learn who made a change.
+
+import { PawlError } from "../../base/errors.ts";
+import type { JobRevision, JobRevisions } from "../../client/revisions.ts";
+import { isTimed } from "../../definition/spec.ts";
+import type { JobPatch } from "../../definition/spec.ts";
+import { ownCommit } from "../../jobs/managed.ts";
+import type { Consistency, JobView } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import type { Requester } from "../access/callers.ts";
+import { scoped } from "../access/newjobs.ts";
+import * as answers from "../answers.ts";
+import { DUE_FIELD, patchOf } from "../applying/decide.ts";
+import { fieldChanges } from "../applying/fieldchanges.ts";
+import { jobFields, specIn } from "../applying/wanted.ts";
+import type { Backend } from "../backend.ts";
+import { changed, isNotFound, notThere } from "../changed.ts";
+import { refuseCopy } from "../everynode.ts";
+import { read } from "../reading.ts";
+import type { Reader } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Call, Result, Route } from "../registry.ts";
+import { noQuery, readQuery } from "../schemas.ts";
+import { checkSecrets } from "../secrets.ts";
+import { checkFuture } from "../times.ts";
+import { checkCondition, conditionOf, etagOf, firstAnswer } from "../updatejob.ts";
+import { diffAnswer, diffQuery, revisionsAnswer, rollbackBody } from "./shapes.ts";
+import { changesBetween, specOfRevision, storyOf } from "./story.ts";
+
+/** Records of one instant among which a job's creation is looked for. */
+const RECORDS_SEARCHED = 128;
+
+export function revisionRoutes(backend: Backend, system: System): readonly Route[] {
+  const one = `${PREFIX}/jobs/{job_id}`;
+  return [
+    route({
+      method: "GET", path: `${one}/revisions`, permission: "jobs:read", reach: "job", change: false,
+      summary: `Who changed the job, when and how, newest first: its present revision and up to ${limits.revisionsKeptMax} earlier ones`,
+      query: readQuery, answers: { 200: revisionsAnswer },
+      handle: async ({ param, query, origin, caller: { rights } }) => {
+        const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
+        const { namespace } = job.spec;
+        const sight = { seesPayload: rights.may("jobs:payload", namespace), seesNames: rights.may("audit:read", namespace) };
+        const revisions = await Promise.all(storyOf(job, sight).map(async (each) => {
+          if (each.action !== "created") return each;
+          const { by, apply } = await creatorOf(backend, job);
+          return { ...each, by: sight.seesNames ? by : null, ...(apply && { apply }) };
+        }));
+        const managed = await driftOf(backend, job, sight.seesPayload);
+        return { body: { job_id: job.jobId, revision: job.revision, revisions, ...(managed && { managed }) }, headers };
+      },
+    }),
+    route({
+      method: "GET", path: `${one}/diff`, permission: "jobs:read", reach: "job", change: false,
+      summary: "The fields that differ between two revisions of the job",
+      query: diffQuery, answers: { 200: diffAnswer },
+      handle: async ({ param, query, origin, caller }) => {
+        const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
+        const { from, to = job.revision } = query;
+        const seesPayload = caller.rights.may("jobs:payload", job.spec.namespace);
+        const changes = changesBetween(specOfRevision(job, from, "from"), specOfRevision(job, to, "to"), seesPayload);
+        return { body: { job_id: job.jobId, from, to, ...changes }, headers };
+      },
+    }),
+    route({
+      method: "POST", path: `${one}/rollback`, permission: "jobs:write", reach: "job", change: true, audit: "command",
+      summary: "Makes a new revision with the fields of an earlier one, and leaves a pause as it is. Takes If-Match, as PUT does",
+      body: rollbackBody, query: noQuery, answers: { 200: answers.updated },
+      handle: (call) => rollBack(backend, system, call),
+    }),
+  ];
+}
+
+type ReadJob = { readonly job: JobView; readonly headers: Readonly<Record<string, string>> };
+
+async function readJob(backend: Backend, reader: Reader, jobId: string, consistency: Consistency | undefined): Promise<ReadJob> {
+  const { answer: { job }, headers } = await read(backend, reader, { kind: "job", jobId }, consistency);
+  if (job === undefined) throw notThere(jobId, undefined);
+  return { job, headers: { ...headers, etag: etagOf(job) } };
+}
+
+/** A new job stores no author, so this asks the audit log. The job was just read, so stale answers are new enough. */
+async function creatorOf(backend: Backend, { jobId, uid, createdAtMs, managedBy }: JobView): Promise<Pick<JobRevision, "by" | "apply">> {
+  const asked = { kind: "audit", book: "work", atMs: createdAtMs, limit: RECORDS_SEARCHED } as const;
+  const { items } = (await read(backend, "itself", asked, "stale")).answer.page;
+  const record = items.find(({ action, target }) => action === "job.create" && target === jobId);
+  if (record !== undefined) {
+    const [name, commit = null] = ["apply", "commit"].map((key) => record.change?.[key]?.[1] as string | undefined);
+    return { by: record.principal, ...(name !== undefined && { apply: { name, commit } }) };
+  }
+  if (managedBy === undefined) return { by: null };
+  // The audit log only counts the jobs of a large apply. The name's own row knows its newest one.
+  const { row } = (await read(backend, "itself", { kind: "managed_set", set: managedBy, limit: 1 }, "stale")).answer;
+  if (row === undefined || uid < row.apply) return { by: null };
+  return { by: row.by, apply: { name: managedBy, commit: ownCommit(row) ?? null } };
+}
+
+async function driftOf(backend: Backend, { jobId, managedBy: name }: JobView, seesPayload: boolean): Promise<JobRevisions["managed"]> {
+  if (name === undefined) return undefined;
+  const asked = { kind: "managed_items", set: name, items: [{ kind: "job", id: jobId, text: "" }] } as const;
+  const [look] = (await read(backend, "itself", asked, "stale")).answer.looks;
+  if (typeof look !== "object" || look.row === undefined || look.text === undefined) return { name, changes: [] };
+  const applied = specIn(look.row.text);
+  const drift = changesBetween(applied, specIn(look.text), seesPayload);
+  // A pause by hand is no drift, unless the file says `paused: false`, which isn't stored.
+  const isResumed = applied.paused && look.job?.isPaused === false && !look.job.hasEnded;
+  return { name, ...drift, changes: isResumed ? [...drift.changes, { field: "paused", from: true, to: false }] : drift.changes };
+}
+
+/** The update names the revision that it was made from, so it never mixes with another change. */
+async function rollBack(backend: Backend, system: System, call: Call<{ readonly to: number }, unknown>): Promise<Result> {
+  const { param, header, body, origin, caller } = call;
+  const jobId = param("job_id");
+  refuseCopy(jobId, "change");
+  const condition = conditionOf(header("if-match"), undefined);
+  for (let tries = 0; tries < limits.changeMergesMax; tries++) {
+    const { job } = (await read(backend, origin, { kind: "job", jobId })).answer;
+    let patch: JobPatch;
+    try {
+      if (job === undefined || job.endedAtMs !== undefined) throw notThere(jobId, job);
+      if (condition !== undefined) checkCondition(condition, job);
+      patch = await patchBack(backend, caller, job, body.to, system.wallMs());
+    } catch (refusal) {
+      return firstAnswer(backend, origin, refusal);
+    }
+    try {
+      return await changed(backend, { kind: "update", jobId, patch, from: { uid: job.uid, revision: job.revision } }, origin);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+  }
+  throw new PawlError("conflict", `${jobId} keeps changing; retry the rollback`);
+}
+
+/** What was valid then may not be now: a job type can be off, a secret gone, a schedule over. */
+async function patchBack(backend: Backend, caller: Requester, job: JobView, to: number, nowMs: number): Promise<JobPatch> {
+  const wanted = specOfRevision(job, to, "to");
+  const { schedule, payload, class: { jobType } } = wanted;
+  const isRetimed = fieldChanges(jobFields(job.spec), jobFields(wanted), undefined).some(({ field }) => DUE_FIELD.test(field));
+  if (isRetimed && schedule.kind === "at" && schedule.atMs <= nowMs) {
+    const why = `the time of revision ${to} has passed, so the job would run at once; update its other fields instead`;
+    throw new PawlError("unprocessable", why, { field: "to" });
+  }
+  if (isRetimed && isTimed(schedule)) checkFuture(schedule, job.jobId, nowMs);
+  const patch = patchOf(job.spec, wanted, isRetimed);
+  if ("payload" in patch || patch.class?.jobType !== undefined) {
+    backend.validatePayload(jobType, payload, schedule.kind === "alert");
+    await checkSecrets(backend, caller.rights, wanted, payload);
+  }
+  return scoped(patch, wanted.namespace, caller);
+}

@@ -1,0 +1,44 @@
+// The requests and answers of the revision routes as JSON Schema. Their types for callers are in client/revisions.ts.
+
+import Type from "typebox";
+import { revisionActions } from "../../client/revisions.ts";
+import { consistency } from "../schemas.ts";
+
+const closed = { additionalProperties: false } as const;
+const text = Type.String();
+const textOrNull = Type.Union([text, Type.Null()]);
+const bounds = { minimum: 1, maximum: 0xffff_ffff };
+const number = Type.Integer(bounds);
+const anything = Type.Optional(Type.Unknown());
+
+export const diffQuery = Type.Object(
+  { consistency, from: number, to: Type.Optional(Type.Integer({ ...bounds, description: "The present revision by default" })) },
+  closed,
+);
+export const rollbackBody = Type.Object({ to: Type.Integer({ ...bounds, description: "The revision to go back to" }) }, closed);
+
+const hidden = Type.Optional(Type.Boolean({ description: "The payload changed, and the caller may not see how" }));
+const differences = {
+  changes: Type.Array(Type.Object({ field: text, from: anything, to: anything, hidden })),
+  more: Type.Optional(Type.Integer({ description: "How many further fields differ" })),
+};
+
+const revision = Type.Object({
+  revision: Type.Union([number, Type.Null()], { description: "Null for a deletion, and for an operation on many jobs" }),
+  at: textOrNull,
+  action: Type.Enum([...revisionActions]),
+  by: Type.Union([text, Type.Null()], { description: "Null if unknown, or if the caller may not read the audit log" }),
+  apply: Type.Optional(Type.Object({ name: text, commit: textOrNull })),
+  ...differences,
+  same_as: Type.Optional(Type.Integer({ description: "The newest earlier revision with the same fields" })),
+  truncated: Type.Optional(Type.Boolean({ description: "Earlier revisions aren't kept, so what this one changed is unknown" })),
+});
+
+export const revisionsAnswer = Type.Object({
+  job_id: text,
+  revision: number,
+  revisions: Type.Array(revision),
+  managed: Type.Optional(Type.Object({ name: text, ...differences }, { description: "How the job differs from what was last applied" })),
+});
+
+export const diffAnswer = Type.Object({ job_id: text, from: number, to: number, ...differences });

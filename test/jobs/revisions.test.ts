@@ -1,0 +1,102 @@
+// What a definition keeps of its revisions, within which bounds, and that older state versions keep none.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { keptRevisions, specOfRevision, storyOf } from "../../src/api/revisions/story.ts";
+import { utf8Bytes, utf8Text } from "../../src/base/bytes.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
+import { specBytes } from "../../src/definition/stored.ts";
+import type { Command } from "../../src/jobs/command.ts";
+import { pastOf } from "../../src/jobs/past.ts";
+import { undone, undoOf } from "../../src/jobs/undo.ts";
+import type { JobView } from "../../src/jobs/views.ts";
+import { showJob } from "../../src/jobs/views/show.ts";
+import { limits } from "../../src/limits.ts";
+import { daily, fieldsOf, HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
+
+const all = { seesPayload: true, seesNames: true };
+
+function machine(version = 3): Machine {
+  const made = new Machine();
+  made.entry([{ kind: "raiseVersion", to: version }]);
+  made.create("report", spec(hourly), NOON + HOUR);
+  return made;
+}
+
+function run(on: Machine, principal: string, command: Command): void {
+  const event = { book: "work", action: "job.update", target: "report" } as const;
+  assert.equal(on.one({ kind: "as", actor: { number: 0, principal, index: 0 }, event, command }).kind, "done");
+}
+
+function save(on: Machine, fields: Partial<JobSpec>, schedule = hourly): void {
+  const change = { ref: on.ref("report"), nextDueMs: NOON + HOUR, reschedule: true, ...fieldsOf({ ...spec(schedule), ...fields }) };
+  run(on, "anna", { kind: "update", key: undefined, ...change });
+}
+
+const view = (on: Machine): JobView => showJob(on.state, on.job("report"), undefined);
+const numbers = (on: Machine): number[] => keptRevisions(view(on)).map(({ revision }) => revision);
+
+test("an undo leads back to exactly the older fields", () => {
+  const objects = [[1, 1], [1], { a: 1, b: 2 }, { b: 2, a: 1 }, JSON.parse('{"__proto__":1}')];
+  const values = [undefined, null, "", "a", "aa", "aba", "😀", "😁", ...objects];
+  for (const older of values) {
+    for (const newer of values) {
+      const [from, to] = [older, newer].map((payload) => utf8Bytes(JSON.stringify({ type: "noop", payload }))) as [Uint8Array, Uint8Array];
+      const stored = JSON.parse(utf8Text(utf8Bytes(JSON.stringify(undoOf(from, to) ?? []))));
+      assert.equal(utf8Text(undone(to, stored)), utf8Text(from));
+    }
+  }
+});
+
+test("each revision has its author and its changes, after a restart too", () => {
+  let on = machine();
+  assert.equal(view(on).past, undefined, "a job that was never changed stores nothing");
+  save(on, { description: "sales" });
+  save(on, { description: "sales" });
+  save(on, {});
+  on = on.restarted();
+  const at = new Date(NOON).toISOString();
+  const changed = { at, action: "changed", by: "anna" };
+  assert.deepEqual(storyOf(view(on), all), [
+    { revision: 4, ...changed, changes: [{ field: "description", from: "sales", to: "" }], same_as: 1 },
+    { revision: 2, ...changed, changes: [{ field: "description", from: "", to: "sales" }] },
+    { revision: 1, at, action: "created", by: null, changes: [] },
+  ]);
+  assert.equal(specOfRevision(view(on), 3, "to").description, "sales");
+  assert.throws(() => specOfRevision(view(on), 5, "to"), /revision 5 doesn't exist: report has revisions 1 to 4/);
+});
+
+test("the oldest revisions are dropped, and edits never push out a pause", () => {
+  const on = machine();
+  run(on, "ben", { kind: "pause", key: undefined, ref: on.ref("report"), specJson: specBytes({ ...spec(hourly), paused: true }) });
+  for (let edit = 1; edit <= limits.revisionsKeptMax + 5; edit++) save(on, { description: `edit ${edit}` });
+  assert.deepEqual([numbers(on).length, numbers(on).at(-1)], [limits.revisionsKeptMax + 1, 7]);
+  assert.equal(specOfRevision(view(on), 7, "to").description, "edit 5");
+  assert.throws(() => specOfRevision(view(on), 6, "to"), /no longer kept/);
+  assert.deepEqual([storyOf(view(on), all).at(-1)?.truncated, storyOf(view(on), all).at(-1)?.by], [true, "anna"]);
+  assert.deepEqual(pastOf(view(on), 0)?.turns[0], { atMs: NOON, did: "pause", by: "ben" });
+});
+
+test("a small change of a large payload is small, and of large ones only the last is kept", () => {
+  const on = machine();
+  const script = "echo\n".repeat(10_000);
+  for (const line of ["a", "b", "c"]) save(on, { payload: { script: script + line + script } });
+  assert.deepEqual(numbers(on), [4, 3, 2, 1]);
+  assert.ok((view(on).past?.length ?? 0) < 600);
+  for (const letter of ["x", "y"]) save(on, { payload: letter.repeat(limits.revisionsKeptMaxBytes) });
+  assert.deepEqual(numbers(on), [6, 5]);
+  assert.equal(specOfRevision(view(on), 5, "to").payload, "x".repeat(limits.revisionsKeptMaxBytes));
+});
+
+test("state version 2 stores what it always did, and revisions begin with the upgrade", () => {
+  const on = machine(2);
+  save(on, { description: "one" });
+  assert.equal(view(on).past, `{"sinceMs":${NOON},"turns":[]}`);
+  save(on, {}, daily);
+  const turn = `{"atMs":${NOON},"did":"reschedule","by":"anna","schedule":${JSON.stringify(hourly)}}`;
+  assert.equal(view(on).past, `{"sinceMs":${NOON},"turns":[${turn}]}`);
+  on.entry([{ kind: "raiseVersion", to: 3 }]);
+  save(on, { description: "two" }, daily);
+  assert.deepEqual(storyOf(view(on), all).at(-1), { revision: 3, at: null, action: "changed", by: null, changes: [], truncated: true });
+  assert.deepEqual(numbers(on), [4, 3]);
+});

@@ -1,0 +1,43 @@
+// I30: each revision that a job keeps is exactly what the job was then, and it keeps as many as it should, but no more (H23e).
+
+import { keptRevisions, specOfRevision } from "../../src/api/revisions/story.ts";
+import { specText } from "../../src/definition/stored.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
+import type { State } from "../../src/jobs/state.ts";
+import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
+import { showJob } from "../../src/jobs/views/show.ts";
+import { limits } from "../../src/limits.ts";
+import { demand } from "./oracle.ts";
+
+const textOf = (spec: JobSpec): string => specText({ ...spec, paused: false });
+
+export class Revisions {
+  private readonly state: State;
+  /** By job and revision: what it was at the end of an entry, since revisions are kept. */
+  private readonly seen = new Map<string, Map<number, string>>();
+
+  constructor(state: State) {
+    this.state = state;
+  }
+
+  event({ type, job, generation }: StoredEvent): void {
+    const { state } = this;
+    if (state.version < 3 || !type.startsWith("job.") || type === "job.cancelled") return;
+    if (!state.jobs.pool.has(job) || state.jobs.generation[job] !== generation) return;
+    const view = showJob(state, job, undefined);
+    const { jobId, uid, revision } = view;
+    const seen = this.seen.get(`${uid} ${jobId}`) ?? new Map<number, string>();
+    this.seen.set(`${uid} ${jobId}`, seen.set(revision, textOf(view.spec)));
+    const kept = keptRevisions(view);
+    demand(kept.length <= limits.revisionsKeptMax + 1, "I30", `${jobId} keeps ${kept.length} revisions`);
+    for (const [number, text] of seen) {
+      if (number < (kept.at(-1)?.revision ?? 0)) {
+        demand(number < revision - limits.revisionsKeptMax, "I30", `${jobId} has lost revision ${number} at ${revision}`);
+        seen.delete(number);
+        continue;
+      }
+      const rebuilt = textOf(specOfRevision(view, number, "revision"));
+      demand(rebuilt === text, "I30", `revision ${number} of ${jobId} was ${text}, and is shown as ${rebuilt}`);
+    }
+  }
+}
