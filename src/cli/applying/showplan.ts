@@ -59,7 +59,7 @@ function addFields(lines: string[], path: string, value: unknown): void {
   for (const name in value) if (path !== "" || name !== "job_id") addFields(lines, path === "" ? name : `${path}.${name}`, value[name]);
 }
 
-function changeText({ field, from, to }: FieldChange): string {
+export function changeText({ field, from, to }: FieldChange): string {
   return plain(`${field}: ${valueText(from)} -> ${valueText(to)}`);
 }
 

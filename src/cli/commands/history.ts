@@ -11,18 +11,21 @@ import { addExecutionFilter, executionFilterOf } from "./executionfilter.ts";
 import type { ExecutionOptions } from "./executionfilter.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
+import { showRevisions } from "./revisions.ts";
 import { runsAreOnNodes } from "../placing.ts";
 
-type Options = GlobalOptions & LimitOptions & ExecutionOptions & { readonly earlier?: boolean };
+type Options = GlobalOptions & LimitOptions & ExecutionOptions & { readonly earlier?: boolean; readonly changes?: boolean };
 
 export function addHistory(job: Command, context: Context): void {
   addExecutionFilter(addLimit(job.command("history").argument("<job>")))
     .description("list a job's runs, newest first")
     .option("--earlier", "search the whole history for runs of deleted jobs with the same id")
+    .option("--changes", "list the job's revisions instead: who changed what, and when")
     .action((id: string, _: unknown, command: Command) => history(id, command.optsWithGlobals<Options>(), context));
 }
 
 async function history(id: string, options: Options, context: Context): Promise<void> {
+  if (options.changes === true) return showRevisions(id, options, context);
   const limit = limitOf(options);
   const { executions, jobs } = context.connect(options);
   const filter = executionFilterOf(options);
