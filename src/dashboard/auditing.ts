@@ -48,6 +48,8 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "job.pause": "paused",
   "job.resume": "resumed",
   "job.trigger": "ran",
+  "job.skip": "skipped a run of",
+  "job.backfill": "backfilled",
   "job.redrive": "ran again",
   "job.put_aside": "put aside the failure of",
   "alert.mute": "muted, or let speak,",
@@ -72,6 +74,33 @@ export function whatWords({ action, target = "", namespace, count = 1, until, ch
   // Of people it says only who may read the record.
   const where = namespace === undefined || /^(user|token)\./.test(action) ? "" : ` in ${namespace}`;
   return count > 1 ? `${done} to ${until}, ${count.toLocaleString("en")} times${where}` : `${done}${where}`;
+}
+
+type LinkedWords = {
+  readonly before: string;
+  readonly after: string;
+  readonly path: readonly string[];
+  readonly query: Readonly<Record<string, string>>;
+};
+
+function pathOf(action: string, target: string): readonly string[] | undefined {
+  const [sort = ""] = action.split(".");
+  if (sort === "job" || sort === "alert") return ["jobs", target];
+  if (sort === "execution") return ["executions", target];
+  if (sort === "drain") return ["nodes", target];
+  if (action.endsWith(".delete") && sort !== "queue") return undefined;
+  const page = { user: "people", token: "people", group: "people", secret: "secrets", queue: "queues", member: "cluster" }[sort];
+  return page === undefined ? undefined : [page];
+}
+
+/** A record's words around its target, and the page that shows the target. Undefined if none does, as for "500 jobs" of an import. */
+export function linkedWords(record: AuditRecord): LinkedWords | undefined {
+  const { action, target = "", namespace } = record;
+  const path = target === "" || /^\d+ jobs$/.test(target) ? undefined : pathOf(action, target);
+  // A name can also be a word of the sentence, so a mark finds its place.
+  const [before = "", after] = whatWords({ ...record, target: "\0" }).split("\0");
+  if (path === undefined || after === undefined) return undefined;
+  return { before, after, path, query: path[0] === "secrets" && namespace !== undefined ? { namespace } : {} };
 }
 
 /** "by login, from 10.0.0.9 at node-b" */

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { ask, textOf } from "../api.ts";
 import { useAnswer } from "../asking.ts";
-import { BOOKS, auditCommand, auditQuery, fieldOf, wayWords, whatWords } from "../auditing.ts";
+import { BOOKS, auditCommand, auditQuery, fieldOf, linkedWords, wayWords, whatWords } from "../auditing.ts";
 import { notice } from "../doing.ts";
 import { useHeld } from "../held.ts";
 import { instantIn } from "../instants.ts";
@@ -152,10 +152,12 @@ function Table({ records }: { readonly records: readonly AuditRecord[] }) {
                 <Time at={record.at} seconds />
               </td>
               <td class="name" title={record.principal}>
-                <b>{record.principal}</b>
+                <a href={to(["audit"], { ...Object.fromEntries(place.value.query), who: record.principal, cursor: undefined })}>
+                  <b>{record.principal}</b>
+                </a>
               </td>
               <td class="cut" title={whatWords(record)}>
-                {whatWords(record)}
+                <What record={record} />
               </td>
               <td class="fit soft later">{wayWords(record)}</td>
               <td class="fit num soft later">{record.number}</td>
@@ -164,5 +166,17 @@ function Table({ records }: { readonly records: readonly AuditRecord[] }) {
         </tbody>
       </table>
     </section>
+  );
+}
+
+function What({ record }: { readonly record: AuditRecord }) {
+  const link = linkedWords(record);
+  if (link === undefined) return <>{whatWords(record)}</>;
+  return (
+    <>
+      {link.before}
+      <a href={to(link.path, link.query)}>{record.target}</a>
+      {link.after}
+    </>
   );
 }

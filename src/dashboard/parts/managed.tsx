@@ -1,12 +1,25 @@
-// Says that `pawl apply` manages a job, on the pages where you can change it.
+// Says that `pawl apply` manages a job, on the pages where you can change it, and whether it has drifted where that is known.
 
 import type { ComponentChildren } from "preact";
+import type { Differences } from "../story.ts";
+import { Changes } from "./changes.tsx";
 
-export function Managed({ name }: { readonly name: string | undefined }): ComponentChildren {
+type ManagedProps = { readonly name: string | undefined; readonly drift?: Differences | undefined };
+
+export function Managed({ name, drift }: ManagedProps): ComponentChildren {
   if (name === undefined) return null;
+  const hasDrifted = drift !== undefined && drift.changes.length > 0;
   return (
-    <p class="about" role="note">
-      Managed by <code>pawl apply --name {name}</code>. The next apply undoes what you change here, unless the files change too.
-    </p>
+    <div class="about" role="note">
+      Managed by <code>pawl apply --name {name}</code>.{" "}
+      {hasDrifted ? (
+        <>
+          <b>It has drifted.</b> The next apply undoes these changes, unless the files change too:
+          <Changes {...drift} />
+        </>
+      ) : (
+        <>{drift && "It matches what was last applied. "}The next apply undoes what you change here, unless the files change too.</>
+      )}
+    </div>
   );
 }

@@ -1,0 +1,54 @@
+// The words of a job's story, when it may blame a change, and the links of the audit page.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { linkedWords } from "../../src/dashboard/auditing.ts";
+import { decisive, storyLines, suspects } from "../../src/dashboard/story.ts";
+import type { Revision } from "../../src/dashboard/story.ts";
+import type { AuditRecord, Execution } from "../../src/dashboard/types.ts";
+
+const STATUSES: Readonly<Record<string, string>> = { "+": "completed", "-": "failed", "s": "skipped", "?": "unknown" };
+const FIELDS: Readonly<Record<string, string>> = { U: "payload.url", D: "description" };
+
+/** Oldest first, one sign a minute: a run, a change of the URL or description, or T for the oldest revision that is kept. */
+function played(signs: string): { revisions: Revision[]; runs: Execution[] } {
+  const [revisions, runs]: [Revision[], Execution[]] = [[], []];
+  for (const [minute, sign] of [...signs].entries()) {
+    const at = new Date(minute * 60_000).toISOString();
+    const [status, field] = [STATUSES[sign], FIELDS[sign]];
+    const what = field === undefined ? { changes: [], truncated: true } : { changes: [{ field }] };
+    if (status === undefined) revisions.unshift({ revision: minute, at, action: "changed", by: "anna", ...what });
+    else runs.unshift({ execution_id: String(minute), status, scheduled_at: at, start_time: at } as Execution);
+  }
+  return { revisions, runs };
+}
+
+test("a change is named only if the job worked right before it and never since", async () => {
+  const table: [string, number[]][] = [
+    ["+U--", [1]], ["+sUs-s", [2]], ["+U-U-", [1, 3]], ["U+DU-", [3]], ["T+U-", [2]],
+    ["+-U-", []], ["+?U-", []], ["+U+-", []], ["+U-+", []], ["U--", []], ["+D-", []], ["+-U", []], ["+TU-", []], ["+U?", []],
+  ];
+  for (const [signs, wanted] of table) {
+    const { revisions, runs } = played(signs);
+    const found = await suspects(revisions, decisive(runs) as Execution, async ({ status, to = "9" }) => {
+      return decisive(runs.filter((run) => (status ?? run.status) === run.status && run.scheduled_at < to));
+    });
+    assert.deepEqual(found.map(({ revision }) => revision), wanted, signs);
+  }
+});
+
+test("runs that ended alike are one line, unless a change lies between them", () => {
+  const { revisions, runs } = played("U++D+--U");
+  const lines = storyLines(revisions, runs)
+    .map((line) => ("newest" in line ? `${line.count} ${line.newest.status}` : line.revision.revision));
+  assert.deepEqual(lines, [7, "2 failed", "1 completed", 3, "2 completed", 0]);
+});
+
+test("an audit record links its target where a page shows it", () => {
+  const linked = (action: string, target: string) => linkedWords({ action, target, namespace: "shop" } as AuditRecord);
+  assert.deepEqual(linked("job.update", "changed"), { before: "changed ", after: " in shop", path: ["jobs", "changed"], query: {} });
+  assert.deepEqual(linked("secret.put", "key")?.query, { namespace: "shop" });
+  assert.deepEqual(linked("drain.set", "node-a")?.path, ["nodes", "node-a"]);
+  const without = [linked("job.create", "500 jobs"), linked("jobs.pause", "team=a"), linked("user.delete", "ben")];
+  assert.deepEqual(without, [undefined, undefined, undefined]);
+});
