@@ -42,6 +42,7 @@ import { parseBody } from "./json.ts";
 import { linger } from "./lingering.ts";
 import { occurrenceRoutes } from "./occurrences.ts";
 import { progressRoutes } from "./progress.ts";
+import { revisionRoutes } from "./revisions/routes.ts";
 import { whyRoutes } from "./why/routes.ts";
 import { backfillRoutes, operationRoutes } from "./operations.ts";
 import { previewRoutes } from "./preview.ts";
@@ -118,6 +119,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...(backend.inbox === undefined ? [] : (await import("./inbox.ts")).inboxRoutes(backend.inbox)),
     ...occurrenceRoutes(backend),
     ...whyRoutes(backend, system),
+    ...revisionRoutes(backend, system),
     ...previewRoutes(backend, system),
     ...streams.routes,
     ...looking.routes,

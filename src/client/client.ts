@@ -29,6 +29,7 @@ import type {
   JobUpdate, ListedJob, Live, Namespace, NewJob, NewMember, Occurrence, OfNamespace, Page, PageOptions, PawlEvent, Preview,
   PreviewedSchedule, Queue, QueueChange, ReadOptions, Redriven, Secret, SpanOptions, Submitted, Triggered, UpdateOptions,
 } from "./types.ts";
+import type { JobDiff, JobRevisions } from "./revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
 import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./onerun.ts";
 
@@ -116,6 +117,7 @@ type Json = <T>(call: ClientCall) => Promise<T>;
 
 function jobCalls(caller: Caller, json: Json) {
   const path = (jobId: string, rest = ""): string => `${API}/jobs/${encodeURIComponent(jobId)}${rest}`;
+  const get = <T>(jobId: string, rest: string): Promise<T> => json<T>({ method: "GET", path: path(jobId, rest) });
   const change = <T>(method: "POST" | "PUT" | "DELETE", at: string, options: UpdateOptions | undefined, body?: unknown): Promise<T> => {
     const headers = options?.revision === undefined ? undefined : { "if-match": `"${options.revision}"` };
     return json<T>({ method, path: at, body, headers, change: true, idempotencyKey: options?.idempotencyKey });
@@ -132,6 +134,13 @@ function jobCalls(caller: Caller, json: Json) {
         "DELETE", path(jobId, queryOf({ running: options?.running, dependants: options?.dependants })), options),
     /** Which jobs it runs after and which run after it, and so on. */
     graph: (jobId: string, read: ReadOptions = {}) => json<JobGraph>({ method: "GET", path: path(jobId, `/graph${queryOf(read)}`) }),
+    /** Who changed the job, when and how, newest first. */
+    revisions: (jobId: string, read: ReadOptions = {}) => get<JobRevisions>(jobId, `/revisions${queryOf(read)}`),
+    /** What differs between two revisions; `to` is the present one by default. */
+    diff: (jobId: string, between: ReadOptions & { from: number; to?: number }) => get<JobDiff>(jobId, `/diff${queryOf(between)}`),
+    /** Makes a new revision with the fields of revision `to`. With `options.revision`, only if the job still has that one. */
+    rollback: (jobId: string, to: number, options?: UpdateOptions) =>
+      change<Changed<"updated">>("POST", path(jobId, "/rollback"), options, { to }),
     pause: (jobId: string, options?: ChangeOptions) => change<Changed<"paused">>("POST", path(jobId, "/pause"), options),
     resume: (jobId: string, options?: ChangeOptions) => change<Changed<"resumed">>("POST", path(jobId, "/resume"), options),
     trigger: (jobId: string, options?: TriggerOptions) =>

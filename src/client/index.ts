@@ -18,6 +18,7 @@ export type { Demand, DemandOptions, Node, NodeState } from "./nodes.ts";
 export type { TakeAnswer, TakeRequest, TakeResult, TakenAttempt } from "./take.ts";
 export type { Skip, SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./onerun.ts";
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
+export type { JobDiff, JobRevision, JobRevisions, RevisionChange } from "./revisions.ts";
 export type { StaleAnswer, StaleReads } from "./stalereads.ts";
 export { TransportError } from "./transport.ts";
 export type { Transport, TransportRequest, TransportResponse } from "./transport.ts";

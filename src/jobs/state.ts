@@ -3,6 +3,7 @@
 // (S1) Nothing here is evaluated from clocks, zones or chance: the only time is `clockMs`, the highest time applied (H13).
 // (S2) Timers are armed and disarmed by apply alone; the wheel behind them is an index that can be rebuilt from the rows (H3).
 
+import type { AppliedBy } from "./past.ts";
 import { ByteReader, ByteWriter, utf8Text } from "../base/bytes.ts";
 import { checksum } from "../base/checksum.ts";
 import { assert, PawlError } from "../base/errors.ts";
@@ -191,6 +192,7 @@ export class State {
   afterEndSchedules = 0;
   /** Who asked for the change that is being applied. Not state. */
   changedBy: string | undefined;
+  appliedBy: AppliedBy | undefined;
   /** Failures that were run again, in entries that this process applied. Not state. */
   redriven = 0;
   /** Jobs that ended and are kept. */

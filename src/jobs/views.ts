@@ -172,6 +172,8 @@ type Question =
       readonly limit: number;
       readonly cursor?: string | undefined;
       readonly principal?: string | undefined;
+      /** Instead of a page: the records of this very instant, as far as a short search finds them. */
+      readonly atMs?: number | undefined;
       readonly fromMs?: number | undefined;
       readonly toMs?: number | undefined;
     } & Within

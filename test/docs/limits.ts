@@ -22,6 +22,8 @@ export const bounds: readonly Bound[] = [
   bound("names of nodes that ever ran executions", "nodeNamesMax", { text: "further ones are given none" }),
   bound("new Idempotency-Keys in an hour", "keysPerGenerationMax", "overloaded"),
   bound("payload of a job", "payloadMaxBytes", "too_large"),
+  bound("earlier [revisions](changing-jobs.md#who-changed-what) of a job", "revisionsKeptMax", { text: "the oldest is dropped" }),
+  bound("differences between them", "revisionsKeptMaxBytes", { text: "the oldest are dropped, but never the last change" }),
   bound("inputs of a job", "inputsMax", "invalid"),
   bound("value of an input", "inputValueMaxChars", "invalid"),
   bound("upcoming runs of a job that are marked as skipped", "skipsPerJobMax", "conflict"),

@@ -25,6 +25,7 @@ import { restoring } from "./restoring.ts";
 import { limiting } from "./sharing.ts";
 import { storage } from "./storage.ts";
 import { duetimes } from "./times.ts";
+import { revisions } from "./revisions.ts";
 import { reasons } from "./why.ts";
 import { httpWorkers } from "./httpworkers.ts";
 import { attaching } from "./workers.ts";
@@ -63,4 +64,5 @@ export const mutants: readonly Mutant[] = [
   ...calendars,
   ...everyNode,
   ...reasons,
+  ...revisions,
 ];

@@ -29,7 +29,7 @@ export const timelines: readonly string[] = [
   ...lettered("H20", "d"),
   ...lettered("H21", "b"),
   ...lettered("H22", "e"),
-  ...lettered("H23", "d"),
+  ...lettered("H23", "f"),
   ...lettered("H24", "f"),
   ...lettered("H25", "f"),
   ...lettered("H26", "g"),

@@ -22,6 +22,9 @@ viewer     job        GET    /api/v1/jobs/JOB
 submitter  job        PUT    /api/v1/jobs/JOB                        {"description":"x"}
 submitter  job        DELETE /api/v1/jobs/JOB
 viewer     job        GET    /api/v1/jobs/JOB/graph
+viewer     job        GET    /api/v1/jobs/JOB/revisions
+viewer     job        GET    /api/v1/jobs/JOB/diff?from=1
+submitter  job        POST   /api/v1/jobs/JOB/rollback               {"to":1}
 submitter  job        POST   /api/v1/jobs/JOB/skip
 submitter  job        DELETE /api/v1/jobs/JOB/skip
 submitter  job        POST   /api/v1/jobs/JOB/pause

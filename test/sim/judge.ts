@@ -24,6 +24,7 @@
 //   I25, I26             onerun.ts: skips, and intervals that count from the end
 //   I27                  warnings.ts: a warning reaches the record of its run, and a run that gave up isn't retried
 //   I29                  groups.ts: a company user has exactly the grants of their groups
+//   I30                  revisions.ts: each revision that is kept is what the job was then
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -60,6 +61,7 @@ import type { SimNode } from "./node.ts";
 import { demand, Oracle } from "./oracle.ts";
 import { groupsAgree, Places } from "./places.ts";
 import { digest, Reference } from "./reference.ts";
+import { Revisions } from "./revisions.ts";
 import { Target } from "./target.ts";
 import { Tokens } from "./tokens.ts";
 import { Turns } from "./turns.ts";
@@ -95,6 +97,7 @@ export class Judge {
   readonly checkpoints = new Checkpoints();
   readonly manyJobs: ManyJobs;
   readonly oneRun = new OneRun(this.reference.state);
+  readonly revisions = new Revisions(this.reference.state);
   readonly turns: Turns;
   private term = 0;
   /** Where the seed has drawn a graph. */
@@ -261,6 +264,7 @@ export class Judge {
       this.manyJobs.event(event);
       this.everyNode?.event(event, recordOf(event));
       this.causes.event(event);
+      this.revisions.event(event);
       this.followers.event(event, recordOf(event));
       this.warnings.event(state, event, recordOf(event));
       this.oracle.event(

@@ -16,6 +16,7 @@ import { addBackfill } from "./operation.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { blockersOf, showOne, tellBlockers, tellPlaces } from "./showing.ts";
+import { addRevisions } from "./revisions.ts";
 import { addSwitches } from "./switches.ts";
 import { addWhy } from "./why.ts";
 import { addSkip } from "./skip.ts";
@@ -48,6 +49,7 @@ export function addJob(program: Command, context: Context): void {
     if (blockers === undefined) await tellPlaces(found.placement, client, context);
   });
   addGraph(job, context);
+  addRevisions(job, context);
   addWhy(job, context);
   addBackfill(job, context);
   addSwitches(job, context);

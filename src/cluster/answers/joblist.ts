@@ -140,13 +140,13 @@ export class JobList {
     const ordinal = this.state.jobs.history(job);
     const view = showJob(this.state, job, ordinal === 0 ? undefined : this.history.record(ordinal));
     const skipping = skippingOf(this.state, job);
-    const whole = { ...view, waitingFor: jobWaitsFor(this.state, job), ...(skipping && { skipping }) };
+    const whole = { ...(withNodes ? view : withoutPast(view)), waitingFor: jobWaitsFor(this.state, job), ...(skipping && { skipping }) };
     return withCopies(this.state, job, whole, withNodes ? this.history : undefined);
   }
 
   private showEnded(ended: Ended, withNodes = false): JobView {
     const view = showEnded(this.state, ended, ended.ordinal === 0 ? undefined : this.history.record(ended.ordinal));
-    return withCopies(this.state, 0, view, withNodes ? this.history : undefined);
+    return withCopies(this.state, 0, withNodes ? view : withoutPast(view), withNodes ? this.history : undefined);
   }
 
   private addIfFits(ended: Ended, filter: JobFilter, items: JobView[]): void {
@@ -235,4 +235,9 @@ function endedFits(view: JobView, filter: JobFilter): boolean {
   if (queue !== undefined && (view.spec.class.queue ?? DEFAULT_QUEUE) !== queue) return false;
   const startMs = view.lastScheduledAtMs ?? 0;
   return startMs >= startFromMs && startMs < startToMs;
+}
+
+/** Lists don't show revisions, which can be much larger than the rest of a job. */
+function withoutPast(view: JobView): JobView {
+  return view.past === undefined ? view : { ...view, past: undefined, storedSpec: undefined };
 }
