@@ -12,7 +12,7 @@ import { DidItRun } from "../parts/diditrun.tsx";
 import { Chain } from "../parts/graph.tsx";
 import { About } from "../parts/definition.tsx";
 import { JobRibbon } from "../parts/jobribbon.tsx";
-import { Managed } from "../parts/managed.tsx";
+import { Story, StoryNotes } from "../parts/story.tsx";
 import { NextTimes } from "../parts/nexttimes.tsx";
 import { LatestRuns, isOver } from "../parts/latestruns.tsx";
 import { place, to } from "../router.ts";
@@ -61,7 +61,7 @@ export function Job() {
         {history.body === undefined && history.error === undefined ? id : sentence(job, history.body ?? [])}
       </Head>
       {job.description === "" ? null : <p class="about">{job.description}</p>}
-      <Managed name={job.managed_by} />
+      <StoryNotes key={`notes ${id}`} job={job} runs={history.body} />
       {job.copy_of === undefined ? null : <CopyOf parent={job.copy_of} />}
       {hasTimes(job) && job.copies === undefined ? <JobRibbon id={id} /> : null}
       {chain === null ? null : <Chain key={id} graph={chain} id={id} />}
@@ -82,6 +82,7 @@ export function Job() {
         </div>
         <DidItRun key={id} id={id} />
       </div>
+      <Story key={`story ${id}`} job={job} runs={history.body} again={again} />
       <Commands id={id} actions={actionsOf(job)} others={others} />
     </>
   );
