@@ -7,7 +7,10 @@ import { utf8Bytes, utf8Text } from "../../src/base/bytes.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import type { Command } from "../../src/jobs/command.ts";
+import { ownCommit } from "../../src/jobs/managed.ts";
+import type { SetRow } from "../../src/jobs/managed.ts";
 import { pastOf } from "../../src/jobs/past.ts";
+import { findSet } from "../../src/jobs/tables/managedrows.ts";
 import { undone, undoOf } from "../../src/jobs/undo.ts";
 import type { JobView } from "../../src/jobs/views.ts";
 import { showJob } from "../../src/jobs/views/show.ts";
@@ -99,4 +102,21 @@ test("state version 2 stores what it always did, and revisions begin with the up
   save(on, { description: "two" }, daily);
   assert.deepEqual(storyOf(view(on), all).at(-1), { revision: 3, at: null, action: "changed", by: null, changes: [], truncated: true });
   assert.deepEqual(numbers(on), [4, 3]);
+});
+
+test("without the rights, a reader learns only that the payload changed, and no name", () => {
+  const on = machine();
+  save(on, { payload: { password: "one", user: "two" } });
+  const [newest] = storyOf(view(on), { seesPayload: false, seesNames: false });
+  assert.deepEqual([newest?.by, newest?.changes], [null, [{ field: "payload", hidden: true }]]);
+});
+
+test("an apply that names no commit isn't credited to the one before it", () => {
+  const on = machine();
+  const commits = [{ id: "aaaaaaa", atMs: NOON }, undefined, { id: "bbbbbbb", atMs: NOON }].map((commit) => {
+    const text = JSON.stringify({ set: "shop", plannedOn: findSet(on.state, "shop")?.version ?? 0, commit });
+    run(on, "ci", { kind: "manageBegin", key: undefined, text });
+    return ownCommit(findSet(on.state, "shop") as SetRow);
+  });
+  assert.deepEqual(commits, ["aaaaaaa", undefined, "bbbbbbb"]);
 });

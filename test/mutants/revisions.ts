@@ -4,7 +4,7 @@ import { mutant, SEEDS } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
 const kept = "test/jobs/revisions.test.ts";
-const used = "test/process/revisions.test.ts";
+const route = "test/api/rollback.test.ts";
 
 export const revisions: readonly Mutant[] = [
   mutant("H23e", "a change that leaves the schedule alone isn't kept", SEEDS, {
@@ -32,17 +32,17 @@ export const revisions: readonly Mutant[] = [
     find: "if (state.version < 3) return pastWith(",
     put: "if (state.version < 2) return pastWith(",
   }),
-  mutant("H23e", "an apply without a commit is credited to the commit before it", used, {
+  mutant("H23e", "an apply without a commit is credited to the commit before it", kept, {
     file: "src/jobs/managed.ts",
     find: "isCommitInherited === true ? undefined : commit?.id",
     put: "commit?.id",
   }),
-  mutant("H23f", "a rollback ignores If-Match", used, {
+  mutant("H23f", "a rollback ignores If-Match", route, {
     file: "src/api/revisions/routes.ts",
     find: "      if (condition !== undefined) checkCondition(condition, job);\n",
     put: "",
   }),
-  mutant("H23f", "a viewer sees how a payload changed", used, {
+  mutant("H23f", "a viewer sees how a payload changed", kept, {
     file: "src/api/revisions/story.ts",
     find: "const others = seesPayload ? all :",
     put: "const others = all.length > 0 ? all :",

@@ -59,7 +59,7 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
       query: diffQuery, answers: { 200: diffAnswer },
       handle: async ({ param, query, origin, caller }) => {
         const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
-        const { from, to = job.revision } = query;
+        const { to = job.revision, from = Math.max(1, to - 1) } = query;
         const seesPayload = caller.rights.may("jobs:payload", job.spec.namespace);
         const changes = changesBetween(specOfRevision(job, from, "from"), specOfRevision(job, to, "to"), seesPayload);
         return { body: { job_id: job.jobId, from, to, ...changes }, headers };

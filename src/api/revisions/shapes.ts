@@ -12,7 +12,11 @@ const number = Type.Integer(bounds);
 const anything = Type.Optional(Type.Unknown());
 
 export const diffQuery = Type.Object(
-  { consistency, from: number, to: Type.Optional(Type.Integer({ ...bounds, description: "The present revision by default" })) },
+  {
+    consistency,
+    from: Type.Optional(Type.Integer({ ...bounds, description: "The revision before `to` by default" })),
+    to: Type.Optional(Type.Integer({ ...bounds, description: "The present revision by default" })),
+  },
   closed,
 );
 export const rollbackBody = Type.Object({ to: Type.Integer({ ...bounds, description: "The revision to go back to" }) }, closed);
