@@ -17,7 +17,7 @@ async function runOnce({ jobs, executions }: Client, status: string): Promise<vo
 async function breakJob(client: Client, api: string): Promise<void> {
   const definition = { job_type: "shell", schedule: { cron: "0 6 1 1 *" }, payload: { argv: ["true"] }, retry: { max_attempts: 1 } };
   const commit = { id: "3f2a9c1d", committed_at: "2026-01-01T00:00:00Z" };
-  const id = await until("applies are taken", 20_000, () => client.apply.begin("shop", { planned_on: 0, commit }).catch(() => false));
+  const id = await until("it can apply", 20_000, () => client.apply.begin("shop", { planned_on: 0, commit }).catch(() => undefined));
   assert.deepEqual(await client.apply.steps("shop", id, [{ kind: "job", name: "report", definition, fingerprint: "" }]), []);
   const { token } = await client.tokens.add({ name: "anna", grants: ["admin@*"] });
   const anna = createClient({ servers: [api], token: token ?? "" });
