@@ -25,7 +25,7 @@ export async function writeForecast(forecast: ForecastView, toMs: number, system
     return {
       at: formatInstant(atMs),
       count: Math.round(count),
-      jobs: jobs.map(({ jobId, count: together }) => ({ job_id: jobId, count: together })),
+      jobs: jobs.map(({ jobId, count: together, followers }) => ({ job_id: jobId, count: together, followers })),
       ...(spread && { spread }),
     };
   });

@@ -8,6 +8,7 @@ import Type from "typebox";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
 import type { ActivityView, ClusterView } from "../jobs/views.ts";
+import type { HeldBackView } from "../jobs/views/heldbackview.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 import * as answers from "./answers.ts";
@@ -91,6 +92,11 @@ function presentActivity({ sinceMs, steps }: ActivityView, fromMs: number, toMs:
   };
 }
 
+function presentHeldBack({ reasons, lateMs, stranded: { count, jobs } }: HeldBackView): object {
+  const named = jobs.map(({ jobId, text }) => ({ job_id: jobId, text: text.slice(0, REASON_CHARS) }));
+  return { waiting_by_reason: reasons ?? null, unheld_late_p99_ms: lateMs ?? null, ...(count > 0 && { no_node: { count, jobs: named } }) };
+}
+
 /** (I1) */
 class Streams {
   private readonly backend: Backend;
@@ -154,7 +160,7 @@ class LiveFigures {
 
   private look(): void {
     this.timer = this.system.after(limits.liveStepMs, () => this.look());
-    read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces }, "stale").then(
+    read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces, withHeldBack: true }, "stale").then(
       ({ answer }) => this.tell(`event: live\ndata: ${JSON.stringify(this.frame(answer.cluster))}\n\n`),
       // The connection stands, and shows that nothing is known: a page says so by the age of what it has.
       (error: unknown) => this.tell(`: ${messageOf(error).replaceAll("\n", " ")}\n\n`),
@@ -181,6 +187,7 @@ class LiveFigures {
       due_waiting: figures.dueWaiting,
       started_per_second: passedS > 0 ? Math.max(0, Math.round((10 * (figures.started - (last?.started ?? 0))) / passedS) / 10) : null,
       late_p99_ms: figures.lateMs ?? null,
+      ...(figures.heldBack && presentHeldBack(figures.heldBack)),
       jobs: figures.jobs,
       failing: figures.failing,
       ...(figures.deadLetters !== undefined && { dead_letters: figures.deadLetters }),

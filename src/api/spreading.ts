@@ -24,7 +24,7 @@ export function spreadingOf({ count, jobs }: BusyMinute, counts: Float64Array, a
   const others = around.length < 2 ? 0 : (around.reduce((sum, each) => sum + each, 0) - count) / (around.length - 1);
   if (count < MANY || count < HOT * others) return undefined;
   const movable = jobs.filter(({ gapMs = 0 }) => gapMs >= 2 * MINUTE_MS);
-  const moved = movable.reduce((sum, each) => sum + each.count, 0);
+  const moved = movable.reduce((sum, each) => sum + each.count + (each.followers ?? 0), 0);
   // No run may come to stand behind the next one.
   const mostMs = Math.min(...movable.map(({ gapMs = 0 }) => gapMs));
   const fitting = MINUTES.filter((minutes) => minutes * MINUTE_MS <= mostMs / 2 || minutes === MINUTES[0]);

@@ -2,7 +2,7 @@
 // runs and fails is known by a look through the tables a moment ago (answers/spacecounts.ts), and what waits by the leader's word.
 
 import { eventCode } from "../jobs/tables/eventlog.ts";
-import type { Answer, FiguresView, NodeView, Page, Query, QueueView } from "../jobs/views.ts";
+import type { Answer, FiguresView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
 import { queuesIn, waitsOfSome } from "../jobs/views/queues.ts";
 import type { LeaderWaits } from "./answers/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
@@ -14,7 +14,17 @@ type Core = Counted & { readonly queries: Queries };
 type Leader = Pick<LeaderWaits, "now" | "forTeams">;
 type Asked<Kind> = Extract<Query, { readonly kind: Kind }>;
 
+const NO_WAITS: Waits = { queues: {}, spaces: {}, reasons: { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0 } };
+
 export async function figuresFor(query: Asked<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
+  const figures = await countedFor(query, core, leader);
+  if (query.withHeldBack !== true) return figures;
+  const { namespaces: names } = within(core.replica.state, query);
+  const all = figures.dueWaiting + figures.queued + figures.retrying === 0 ? NO_WAITS : await leader.forTeams();
+  return { ...figures, heldBack: await core.queries.heldBack.of(names === undefined ? all : waitsOfSome(all, names), names) };
+}
+
+async function countedFor(query: Asked<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
   const { replica: { state }, queries: { spaceCounts, followUps } } = core;
   const { namespaces: names } = within(state, query);
   if (names === undefined) return figuresOf(core);

@@ -14,14 +14,18 @@ export function needing(now: Live | undefined): number {
   return now?.dead_letters ?? now?.failing ?? 0;
 }
 
+/** With its dead letter, where the cluster keeps them. */
+export type FailingJob = ListedJob & { readonly letter?: DeadLetter | undefined };
+
 /** Newest first; as others got them up to `maxAgeS` seconds ago. Of more than JOBS_MAX only some. */
-export async function findUndecided(signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
+export async function findUndecided(signal: AbortSignal, maxAgeS: number): Promise<readonly FailingJob[]> {
   const sent = { signal, ...sharing(maxAgeS) };
   const { body: letters } = await ask<DeadLetter[]>(`/dead-letters?limit=${JOBS_MAX}`, sent);
   if (letters.length === 0) return [];
   const order = letters.toSorted((a, b) => Date.parse(b.ended_at) - Date.parse(a.ended_at)).map(({ job_id: id }) => id);
   const jobs = await pagesOf(`/jobs?job_ids=${encodeURIComponent(order.join(","))}&recent=${RUNS}`, order.length, sent);
-  return jobs.toSorted((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
+  const found = jobs.map((job) => ({ ...job, letter: letters.find(({ job_id: id }) => id === job.job_id) }));
+  return found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
 }
 
 /** The same of a cluster in which a node of an older version is. */
@@ -59,10 +63,10 @@ export function troubleOf({ recent = [] }: Pick<ListedJob, "recent">): { readonl
 }
 
 /** In one line: how often in a row, and why. */
-export function whatHappened({ recent = [], error, retries }: Pick<ListedJob, "recent" | "error" | "retries">): string {
-  const row = badRow(recent).length;
+export function whatHappened({ recent = [], error, retries, letter }: Pick<FailingJob, "recent" | "error" | "retries" | "letter">): string {
+  const row = letter?.failures ?? badRow(recent).length;
   const isUnknown = recent.find(isBad)?.status === "unknown";
   const why = error ?? (isUnknown ? "its node went away while it ran: it may have been done" : "no reason was told");
-  if (row > 1) return `${row} times in a row${row >= RUNS ? " or more" : ""}: ${why}`;
+  if (row > 1) return `${row} times in a row${letter === undefined && row >= RUNS ? " or more" : ""}: ${why}`;
   return retries > 0 ? `${retries + 1} attempts: ${why}` : why;
 }

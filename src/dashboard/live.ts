@@ -6,6 +6,7 @@
 import { signal } from "@preact/signals";
 import { asOfMs, signedOut } from "./api.ts";
 import type { Cluster, Halt, Live } from "./types.ts";
+import { isMajority } from "./verdict.ts";
 
 /** A frame comes each second. */
 const SILENT_MS = 3_500;
@@ -19,11 +20,14 @@ const ELECTION_MS = 6_000;
 const ASKING_MS = 2_000;
 const ASKED_IN_A_ROW = 30;
 
+/** In place of the leader's id during an election. No node has this id. */
+export const ELECTING = " ";
+
 export const live = signal<Live | undefined>(undefined);
 /** (L1) */
 export const isWithheld = signal(false);
-type Standing = { readonly leaderId: string | null; readonly paused: Halt | null };
-/** Who leads, null when no majority can be reached; and who paused the cluster. Undefined until it is known. */
+type Standing = { readonly leaderId: string | null; readonly paused: Halt | null; readonly hasMajority: boolean };
+/** Who leads, null when nobody has for longer than an election takes; and who paused the cluster. Undefined until it is known. */
 export const standing = signal<Standing | undefined>(undefined);
 /** Since when nothing was heard; undefined while all is well. */
 export const lostSinceMs = signal<number | undefined>(undefined);
@@ -33,6 +37,7 @@ export const nowMs = signal(Date.now());
 
 let heardMs = Date.now();
 let ledMs = 0;
+let firstHeardMs = 0;
 let isWanted = false;
 let listening: AbortController | undefined;
 let attempt: { readonly stop: AbortController; readonly sinceMs: number } | undefined;
@@ -77,27 +82,35 @@ async function withoutFigures(stop: AbortSignal): Promise<void> {
     const response = await fetch("/api/v1/cluster?consistency=stale", { signal: stop, credentials: "same-origin" });
     if (response.status === 401) signedOut.value = true;
     if (response.status === 401 || response.status >= 500) return;
-    const { leader_id: leaderId, paused } = response.ok ? ((await response.json()) as Cluster) : { leader_id: "", paused: null };
-    stand(leaderId, paused);
+    const unseen = { leader_id: "", paused: null, members: [] };
+    const { leader_id: leaderId, paused, members } = response.ok ? ((await response.json()) as Cluster) : unseen;
+    stand(leaderId, paused, isMajority({ healthy: members.filter(({ healthy }) => healthy).length, all: members.length }));
     await new Promise((resolve) => setTimeout(resolve, ASKING_MS));
   }
 }
 
 /** The node was heard. */
-function stand(leaderId: string | null, paused: Halt | null): void {
+function stand(leaderId: string | null, paused: Halt | null, hasMajority: boolean): void {
   heardMs = Date.now();
+  if (firstHeardMs === 0 || lostSinceMs.value !== undefined) firstHeardMs = heardMs;
   if (lostSinceMs.value !== undefined) returns.value++;
   lostSinceMs.value = undefined;
   if (leaderId !== null) {
     ledMs = heardMs;
     asOfMs.value = undefined;
   }
-  const leader = heardMs - ledMs < ELECTION_MS ? (leaderId ?? standing.value?.leaderId ?? null) : leaderId;
-  standing.value = { leaderId: leader, paused };
+  // A page that opens during an election has never seen a leader.
+  const isElection = heardMs - (hasMajority ? Math.max(ledMs, firstHeardMs) : ledMs) < ELECTION_MS;
+  standing.value = { leaderId: leaderId ?? (isElection ? ELECTING : null), paused, hasMajority };
+}
+
+/** When the node was last heard. */
+export function heardAtMs(): number {
+  return lostSinceMs.value ?? heardMs;
 }
 
 function hear(frame: Live): void {
-  stand(frame.leader_id, frame.paused ?? null);
+  stand(frame.leader_id, frame.paused ?? null, isMajority(frame.members));
   live.value = { ...frame, leader_id: standing.value?.leaderId ?? null };
 }
 
@@ -124,6 +137,8 @@ function look(): void {
   nowMs.value = Date.now();
   if (listening === undefined) return;
   if (nowMs.value - heardMs > SILENT_MS) lostSinceMs.value ??= heardMs;
+  // A stream may outlast its session.
+  if (signedOut.value) attempt?.stop.abort();
   if (attempt !== undefined && nowMs.value - Math.max(heardMs, attempt.sinceMs) > DEAD_MS) attempt.stop.abort();
 }
 

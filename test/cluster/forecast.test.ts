@@ -94,3 +94,24 @@ test("schedules may go while a forecast is made", () => {
   const { perMinute, isWhole } = maker.result();
   assert.deepEqual([perMinute.reduce((sum, count) => sum + count, 0), isWhole], [9, true]);
 });
+
+test("a chain counts with its first job, without what runs only after a failure or behind a paused job", () => {
+  const machine = new Machine();
+  machine.entry([{ kind: "raiseVersion", to: 2 }]);
+  const after = (jobId: string, ids: string[], on: "success" | "failure" = "success", paused = false): void => {
+    const upstreams = ids.map((id) => ({ jobId: id, on }));
+    machine.create(jobId, spec({ kind: "after", upstreams }, { overlap: "queue" }, { paused }), 0);
+  };
+  machine.create("extract", spec(cron("0 15 * * *")), NOON + 3 * HOUR);
+  machine.create("often", spec(cron("30 * * * *")), NOON + HOUR / 2);
+  const loads = Array.from({ length: 30 }, (_, i) => `load-${i}`);
+  for (const id of loads) after(id, ["extract"]);
+  after("summary", loads);
+  after("both", ["often", "summary"]);
+  after("clean-up", ["extract"], "failure");
+  after("paused", ["extract"], "success", true);
+  after("behind-paused", ["paused"]);
+  const { perMinute, largest } = forecastOf(machine);
+  assert.deepEqual([perMinute[30], perMinute[180]], [1, 33]);
+  assert.deepEqual([largest[0]?.job, largest[0]?.followers], [machine.job("extract"), 32]);
+});

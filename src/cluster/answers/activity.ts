@@ -2,7 +2,7 @@
 // (A1) Nothing is counted anew: the events are counted anyway, and once a minute what has come since the last one is kept. So it costs the
 //      same whatever runs, and the history is never read for it.
 // (A2) What an entry did counts for the minute of the cluster's clock. A restart begins anew: `sinceMs` says from when on it is known.
-// What happened in some namespaces alone is known by spaceactivity.ts.
+// What happened in some namespaces alone is known by spaceactivity.ts, and what happened before the start by pastactivity.ts.
 
 import { eventCode } from "../../jobs/tables/eventlog.ts";
 import type { Space } from "../../jobs/tables/groups.ts";
@@ -51,8 +51,18 @@ export class ActivityRing {
     this.timer?.cancel();
   }
 
-  private note(): void {
-    const minute = Math.floor(this.clockMs() / MINUTE_MS);
+  /** When the ring began to count. */
+  get beganMs(): number {
+    return this.sinceMinute * MINUTE_MS;
+  }
+
+  /** Call it before the first entry of a minute is applied: what was counted until then belongs to an earlier one (A2). */
+  turn(atMs: number): void {
+    this.note(atMs);
+  }
+
+  private note(atMs = this.clockMs()): void {
+    const minute = Math.floor(atMs / MINUTE_MS);
     if (this.minute === 0) this.sinceMinute = minute;
     else if (minute > this.minute) this.bySpace.end(this.minute, minute - MINUTES + 1);
     // A clock that was set back goes on in the minute that it had reached.
@@ -122,7 +132,7 @@ export class ActivityRing {
 }
 
 /** In the order of activityKinds; written out, since there may be thousands. */
-function countsOf(atMs: number, sums: Float64Array): ActivityCounts & { atMs: number } {
+export function countsOf(atMs: number, sums: Float64Array | readonly number[]): ActivityCounts & { atMs: number } {
   const [started = 0, completed = 0, failed = 0, cancelled = 0, missed = 0, skipped = 0, unknown = 0] = sums;
   return { atMs, started, completed, failed, cancelled, missed, skipped, unknown };
 }

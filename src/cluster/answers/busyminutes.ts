@@ -40,22 +40,35 @@ export class BusyMinutes {
     return busiest;
   }
 
+  /** A lone job that is due in every minute doesn't make this one busy, so it is named only if no other job is. */
   private async jobsAt(slices: Slices, atMs: number): Promise<BusyMinute["jobs"]> {
-    const { largest } = this.forecast;
+    const { largest, examples, steadyExample, fromMs } = this.forecast;
     const due: BusyMinute["jobs"][number][] = [];
-    let looked = 0;
+    const refs = new Set<number>();
+    let [looked, steady] = [0, steadyExample];
     const step = (): boolean => {
       const until = Math.min(looked + STEP_GROUPS, largest.length);
       for (; looked < until && due.length < JOBS_TOLD; looked++) {
-        const { ref, job, count } = largest[looked] as ComputedForecast["largest"][number];
+        const { ref, job, count, followers } = largest[looked] as ComputedForecast["largest"][number];
         const gapMs = this.gapOf(ref, atMs);
-        const jobId = gapMs === undefined ? undefined : this.nameOf(job);
-        if (jobId !== undefined) due.push({ jobId, count, ...(gapMs !== 0 && { gapMs }) });
+        if (gapMs === undefined) continue;
+        refs.add(ref);
+        const isSteady = count === 1 && gapMs > 0 && gapMs <= MINUTE_MS;
+        if (isSteady) steady = job;
+        const jobId = isSteady ? undefined : this.nameOf(job);
+        if (jobId === undefined) continue;
+        // Where only followers are wanted, as in a queue of their own, their schedule isn't theirs to spread.
+        if (followers === count) due.push({ jobId, count });
+        else due.push({ jobId, count: count - followers, ...(followers > 0 && { followers }), ...(gapMs !== 0 && { gapMs }) });
       }
       return due.length >= JOBS_TOLD || looked >= largest.length;
     };
     while (!(await slices.begin().run(step)));
-    return due;
+    const example = examples[(atMs - fromMs) / MINUTE_MS] ?? 0;
+    const isNew = example !== 0 && due.length < JOBS_TOLD && !refs.has(this.state.jobs.schedule[example] as number);
+    const other = isNew ? example : due.length === 0 ? steady : 0;
+    const jobId = other === 0 ? undefined : this.nameOf(other);
+    return jobId === undefined ? due : [...due, { jobId, count: 1 }];
   }
 
   /** Until it is due again; 0 where it is not known, and where its jobs are spread already. Undefined when it is not due then. */

@@ -2,6 +2,7 @@
 // (F1) One pass over the table counts jobs by schedule: all jobs of a cron expression are due together, those of an interval by where in it
 //      they are. Then each schedule is played once, however many jobs have it.
 // - It is made in steps that hold no turn for long, and kept for a while: who looks again looks at the same one.
+// - A job that runs after others is counted with the first job of its chain (chainheads.ts), in the minute in which that one is due.
 // - Paused jobs are not in it, nor runs that will be skipped because an earlier one is not over: nobody can know those.
 
 import { withDays } from "../../planner/calendared.ts";
@@ -14,6 +15,7 @@ import type { Space } from "../../jobs/tables/groups.ts";
 import { isWanted, needOf } from "../../jobs/views/demand.ts";
 import type { Wanted } from "../../jobs/views/demand.ts";
 import { limits } from "../../limits.ts";
+import { ChainHeads } from "./chainheads.ts";
 
 const MINUTE_MS = 60_000;
 /** Of the first looks after a start each step takes ten times as long as later: they are short enough for those. */
@@ -23,11 +25,14 @@ const STEP_TIMES = 8;
 const STEP_CRONS = 2;
 const STEP_MINUTES = 256;
 const STEP_GROUPS = 128;
+/** Edges that one step follows for one job, and how many rows such a job counts for. */
+const STEP_EDGES = 16;
+const FOLLOWER_ROWS = 8;
 /** Of the groups of jobs that are due together, so many of the largest are remembered. */
 const LARGEST = 256;
 
-/** Jobs that are due together, by their cron expression: one of them, as an example, and how many there are. */
-export type ScheduleGroup = { readonly ref: number; readonly job: number; readonly count: number };
+/** Jobs that are due together, by their cron expression: one of them, as an example, and how many there are, with their followers. */
+export type ScheduleGroup = { readonly ref: number; readonly job: number; readonly count: number; readonly followers: number };
 
 /** Due times by minute from `fromMs` on. */
 export type ComputedForecast = {
@@ -37,6 +42,10 @@ export type ComputedForecast = {
   readonly isWhole: boolean;
   /** The largest groups, largest first, for telling what makes a minute busy. */
   readonly largest: readonly ScheduleGroup[];
+  /** By minute: a job that is due then, or 0. Groups leave out one-shots, intervals and rare expressions. */
+  readonly examples: Uint32Array;
+  /** A job with an interval below a minute, or 0. */
+  readonly steadyExample: number;
 };
 
 export class ForecastMaker {
@@ -54,9 +63,14 @@ export class ForecastMaker {
   /** By cron expression: how many jobs have it, one of them, and when they are due next. A Map would hold a turn whenever it grows. */
   private readonly counts: Uint32Array;
   private readonly examples: Uint32Array;
+  private readonly followers: Uint32Array;
   private readonly firstMs: Float64Array;
+  private readonly byMinute: Uint32Array;
+  private steadyExample = 0;
+  /** Undefined in a forecast of slots: followers don't need theirs at the same time. */
+  private readonly heads: ChainHeads | undefined;
   /** By schedule: jobs by the minute in which they are due next. */
-  private readonly intervals = new Map<number, Map<number, number>>();
+  private readonly intervals = new Map<number, Map<number, { count: number; readonly job: number }>>();
   private job = 0;
   /** Cron expressions by how many jobs have them, in steps of about an eighth. */
   private readonly sizes: number[][] = [];
@@ -78,6 +92,8 @@ export class ForecastMaker {
     this.spread = new Float64Array(minutes + 1);
     const { end } = state.schedules;
     [this.counts, this.examples, this.firstMs] = [new Uint32Array(end), new Uint32Array(end), new Float64Array(end)];
+    [this.followers, this.byMinute] = [new Uint32Array(end), new Uint32Array(minutes)];
+    this.heads = wanted === undefined ? new ChainHeads(state) : undefined;
   }
 
   /** Goes on for some tens of microseconds; true when it is done. */
@@ -91,50 +107,70 @@ export class ForecastMaker {
 
   result(): ComputedForecast {
     const isWhole = this.sizes.length === 0 && this.playing === undefined;
-    return { fromMs: this.fromMs, perMinute: this.perMinute, isWhole, largest: this.largest };
+    const { fromMs, perMinute, largest, byMinute, steadyExample } = this;
+    return { fromMs, perMinute, isWhole, largest, examples: byMinute, steadyExample };
   }
 
   /** (F1) */
   private count(): void {
-    const { spaces, queue, classes } = this;
-    const { jobs, schedules } = this.state;
-    const { flags, dueAtMs, schedule } = jobs;
-    const end = Math.min(this.job + STEP_ROWS, jobs.rows.rowCount());
+    const { spaces, queue, classes, heads } = this;
+    const { jobs } = this.state;
+    const { flags, dueAtMs } = jobs;
+    let end = Math.min(this.job + STEP_ROWS, jobs.rows.rowCount());
     const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
-    for (let job = this.job; job < end; job++) {
+    let { job } = this;
+    for (; job < end; job++) {
       const dueMs = dueAtMs[job] as number;
-      const has = (flags[job] as number) & (jobFlags.used | jobFlags.paused | jobFlags.deleted);
-      if (has !== jobFlags.used || dueMs === 0 || dueMs >= untilMs) continue;
+      const has = (flags[job] as number) & (jobFlags.used | jobFlags.paused | jobFlags.deleted | jobFlags.follows);
+      const follows = has === (jobFlags.used | jobFlags.follows);
+      if (!follows && (has !== jobFlags.used || dueMs === 0 || dueMs >= untilMs)) continue;
       if (spaces !== undefined && !spaces.has(this.state.spaceOf(job))) continue;
       if (classes !== undefined && classes[jobs.class[job] as number] !== 1) continue;
       if (queue !== undefined && this.state.classOf(job).queue.name !== queue) continue;
-      const minute = Math.max(0, Math.floor((dueMs - this.fromMs) / MINUTE_MS));
-      const ref = schedule[job] as number;
-      if (ref === 0) this.add(minute, 1);
-      else if (schedules.value(ref).kind === "every") this.phase(ref, minute);
-      else this.grouped(ref, job, dueMs);
+      const head = follows && heads !== undefined ? heads.of(job, STEP_EDGES) : 0;
+      if (head === undefined) break;
+      if (follows) end -= FOLLOWER_ROWS;
+      if (dueMs !== 0 && dueMs < untilMs) this.due(job, job);
+      const isSeen = head !== 0 && jobs.pool.has(head) && spaces?.has(this.state.spaceOf(head)) !== false;
+      if (isSeen && dueAtMs[head] !== 0 && (dueAtMs[head] as number) < untilMs) this.due(job, head);
     }
-    this.job = end;
-    if (end >= jobs.rows.rowCount()) this.stage = "intervals";
+    this.job = job;
+    if (job >= jobs.rows.rowCount()) this.stage = "intervals";
+  }
+
+  /** Counts a job at the due times of `head`, which is the job itself unless it runs after others. */
+  private due(job: number, head: number): void {
+    const { jobs, schedules } = this.state;
+    const dueMs = jobs.dueAtMs[head] as number;
+    const minute = Math.max(0, Math.floor((dueMs - this.fromMs) / MINUTE_MS));
+    const ref = jobs.schedule[head] as number;
+    if (ref !== 0 && schedules.value(ref).kind === "every") return this.phase(ref, minute, job);
+    if (ref === 0) this.add(minute, 1);
+    else this.grouped(ref, job, dueMs, job !== head);
+    // In the first two minutes, the next due time of an expression may be that of a job that runs all the time.
+    if (job === head && (ref === 0 || minute > 1)) this.byMinute[minute] ||= job;
   }
 
   private add(minute: number, count: number): void {
     this.perMinute[minute] = (this.perMinute[minute] as number) + count;
   }
 
-  private phase(ref: number, minute: number): void {
+  private phase(ref: number, minute: number, job: number): void {
     let phases = this.intervals.get(ref);
     if (phases === undefined) this.intervals.set(ref, (phases = new Map()));
-    phases.set(minute, (phases.get(minute) ?? 0) + 1);
+    const phase = phases.get(minute);
+    if (phase === undefined) phases.set(minute, { count: 1, job });
+    else phase.count++;
   }
 
   /** One that is newer than the forecast is left out. */
-  private grouped(ref: number, job: number, dueMs: number): void {
+  private grouped(ref: number, job: number, dueMs: number, isFollower: boolean): void {
     const { counts, firstMs } = this;
     const count = counts[ref];
     if (count === undefined) return;
     counts[ref] = count + 1;
-    if (count === 0) this.examples[ref] = job;
+    if (count === this.followers[ref]) this.examples[ref] = job;
+    if (isFollower) this.followers[ref] = (this.followers[ref] as number) + 1;
     if (count === 0 || dueMs < (firstMs[ref] as number)) firstMs[ref] = dueMs;
   }
 
@@ -150,12 +186,19 @@ export class ForecastMaker {
     if (shared?.kind !== "every") return void this.intervals.delete(ref);
     const { everyMs } = shared;
     let added = 0;
-    for (const [minute, count] of phases) {
+    for (const [minute, { count, job }] of phases) {
       if (added >= STEP_MINUTES) return;
       phases.delete(minute);
       added++;
-      if (everyMs < MINUTE_MS) this.steady[minute] = (this.steady[minute] as number) + (count * MINUTE_MS) / everyMs;
-      else for (let at = minute; at < this.perMinute.length; at = minute + this.later(at - minute, everyMs), added++) this.add(at, count);
+      if (everyMs <= MINUTE_MS) this.steadyExample = job;
+      if (everyMs < MINUTE_MS) {
+        this.steady[minute] = (this.steady[minute] as number) + (count * MINUTE_MS) / everyMs;
+        continue;
+      }
+      for (let at = minute; at < this.perMinute.length; at = minute + this.later(at - minute, everyMs), added++) {
+        this.add(at, count);
+        if (everyMs > MINUTE_MS) this.byMinute[at] ||= job;
+      }
     }
     this.intervals.delete(ref);
   }
@@ -196,7 +239,9 @@ export class ForecastMaker {
     for (let size = this.sizes.length - 1; size >= 0 && refs.length < LARGEST; size--) {
       refs.push(...(this.sizes[size] ?? []).slice(0, LARGEST - refs.length));
     }
-    const groups = refs.map((ref) => ({ ref, job: this.examples[ref] as number, count: this.counts[ref] as number }));
+    const groups = refs.map((ref) => {
+      return { ref, job: this.examples[ref] as number, count: this.counts[ref] as number, followers: this.followers[ref] as number };
+    });
     return groups.sort((a, b) => b.count - a.count);
   }
 

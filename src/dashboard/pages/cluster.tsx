@@ -10,6 +10,8 @@ import { Head, Section, Waiting } from "../parts/frame.tsx";
 import { Halted } from "../parts/halt.tsx";
 import { Slots } from "../parts/slots.tsx";
 import { State } from "../parts/state.tsx";
+import { Workers, capacity } from "../parts/workers.tsx";
+import { to } from "../router.ts";
 import type { Cluster as Members, WorkerNode } from "../types.ts";
 import { count, duration } from "../words.ts";
 
@@ -38,8 +40,10 @@ export function Cluster() {
       <Head title="Cluster" below={body === undefined ? null : <Pauses cluster={body} again={asked.again} />}>
         {body === undefined ? "Looking…" : headline(body)}
       </Head>
+      {nodes.body === undefined ? null : <p class="night">{capacity(nodes.body)}</p>}
       <Waiting asked={asked} what="The cluster" />
       {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} again={both} />}
+      {nodes.body === undefined ? null : <Workers nodes={nodes.body} again={nodes.again} />}
       {nodes.body?.map((node) => (node.draining === null ? null : <Draining key={node.node_id} node={node} />))}
       <EndingCertificates cluster={body} />
       {body?.members.some(({ state }) => state === "unreachable") === true ? <Lost /> : null}
@@ -111,7 +115,16 @@ function headline({ members, leader_id: leader }: Members) {
   const voters = members.filter(({ role }) => role !== "learner");
   const healthy = voters.filter((member) => member.healthy).length;
   const spare = healthy - (Math.floor(voters.length / 2) + 1);
-  if (leader === null || spare < 0)
+  if (leader === null && spare >= 0)
+    return (
+      <>
+        A new leader is being chosen.{" "}
+        <span>
+          {healthy} of {count(voters.length, "voter")} can be reached, which is a majority.
+        </span>
+      </>
+    );
+  if (spare < 0)
     return (
       <>
         No majority.{" "}
@@ -147,7 +160,7 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
     <Section title="Members" note={`Term ${cluster.term}, entry ${cluster.commit_index.toLocaleString("en")}, id ${cluster.cluster_id}`}>
       <table class="stack">
         <Columns
-          names={["State", "Member", "Role", "Slots", "Behind", "Clock", "Version", "API"]}
+          names={["State", "Member", "Role", "Slots", "Tags", "Behind", "Clock", "Version", "API"]}
           numbers={["Behind", "Clock"]}
           hasActions
         />
@@ -164,7 +177,9 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
                   )}
                 </td>
                 <td class="fit">
-                  <b>{id}</b>
+                  <a class="job" href={to(["nodes", id])}>
+                    {id}
+                  </a>
                 </td>
                 <td class="fit">{role === "leader" ? "leads" : role === "voter" ? "votes" : "learns"}</td>
                 <td class="slot">
@@ -177,6 +192,7 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
                     </>
                   )}
                 </td>
+                <td class="soft">{node?.tags.join(", ")}</td>
                 <td class="fit num later">{lag === null ? "" : lag === 0 ? "nothing" : count(lag, "entry", "entries")}</td>
                 <td class={Math.abs(skew ?? 0) > SKEW_MS ? "fit num failed" : "fit num soft later"}>
                   {skew === null ? "" : skew === 0 ? "right" : `${duration(Math.abs(skew))} ${skew > 0 ? "ahead" : "behind"}`}

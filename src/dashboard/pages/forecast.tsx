@@ -3,7 +3,7 @@
 import { useAnswer } from "../asking.ts";
 import { atMoment, clock, date } from "../instants.ts";
 import { nowMs } from "../live.ts";
-import { Among } from "../parts/among.tsx";
+import { Among, notable } from "../parts/among.tsx";
 import { Columns } from "../parts/columns.tsx";
 import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
 import { Spreading } from "../parts/spreading.tsx";
@@ -144,12 +144,13 @@ function Minutes({ coming, fromMs, hours, most }: MinutesProps) {
 }
 
 function Busiest({ coming }: { readonly coming: Coming }) {
+  const note = coming.whole ? "A chain counts in the minute of its first job" : "An estimate, from a part of the jobs";
   return (
-    <Section title="Busiest minutes" note={coming.whole ? undefined : "An estimate, from a part of the jobs"}>
+    <Section title="Busiest minutes" note={note}>
       <table class="stack">
         <Columns descending="Starts" names={["Due", "From now", "Starts", "Among them"]} />
         <tbody>
-          {coming.busiest.map(({ at, count: due, jobs }) => (
+          {notable(coming.busiest, coming).map(({ at, count: due, jobs }) => (
             <tr key={at}>
               <td class="fit">
                 <Time at={at} />

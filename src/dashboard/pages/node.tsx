@@ -12,6 +12,7 @@ import { Halted } from "../parts/halt.tsx";
 import { NodeState } from "../parts/nodestate.tsx";
 import { Runs, runId } from "../parts/runs.tsx";
 import { place, to } from "../router.ts";
+import { versionWords } from "../parts/workers.tsx";
 import type { Execution, WorkerNode } from "../types.ts";
 import { count, typeable } from "../words.ts";
 
@@ -23,8 +24,8 @@ export function Node() {
   const asked = useAnswer<WorkerNode[]>("/nodes", EVERY_MS);
   const node = asked.body?.find(({ node_id: name }) => name === id);
   const trail = (
-    <a class="bare" href={to(["nodes"])}>
-      Nodes
+    <a class="bare" href={to(["cluster"])}>
+      Cluster
     </a>
   );
   if (node === undefined)
@@ -96,7 +97,7 @@ function Facts({ node }: { readonly node: WorkerNode }) {
           ["Processors", `${reserved.cpu} of ${offered.cpu} reserved`],
           ["Memory", `${reserved.memory_mb.toLocaleString("en")} of ${offered.memory_mb.toLocaleString("en")} MB reserved`],
         ] as const)),
-    ["Version", version ?? "not known"],
+    ["Version", versionWords(version)],
   ];
   return (
     <Section title="What it is">

@@ -6,42 +6,40 @@ import { useAnswer } from "../asking.ts";
 import { JOBS_MAX, findFailing, findUndecided, needing, troubleOf, whatHappened } from "../failing.ts";
 import { useSameRows, useStill } from "../held.ts";
 import { lastRun } from "../lastrun.ts";
-import { isWithheld, live, nowMs, standing } from "../live.ts";
+import type { FailingJob } from "../failing.ts";
+import { ELECTING, isWithheld, live, nowMs, standing } from "../live.ts";
 import { Act } from "../parts/acting.tsx";
 import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
-import { Among } from "../parts/among.tsx";
+import { Among, notable } from "../parts/among.tsx";
 import { EndingCertificates } from "../parts/certificates.tsx";
 import { Errors } from "../parts/errors.tsx";
 import { Empty, Head, Section } from "../parts/frame.tsx";
 import { LastLine } from "../parts/lastline.tsx";
-import { spanName } from "../parts/plane.tsx";
+import { Behind } from "../parts/behind.tsx";
+import { LastNight } from "../parts/lastnight.tsx";
 import type { Said } from "../parts/plane.tsx";
 import { NeverDue } from "../parts/neverdue.tsx";
-import { Ribbon } from "../parts/ribbon.tsx";
+import { Ribbon, useRibbon } from "../parts/ribbon.tsx";
 import { NodeState } from "../parts/nodestate.tsx";
 import { Slots } from "../parts/slots.tsx";
 import { State } from "../parts/state.tsx";
 import { Strip } from "../parts/strip.tsx";
 import { Time } from "../parts/time.tsx";
 import { Undelivered } from "../parts/undelivered.tsx";
-import { scaleOf, stepsOf } from "../scale.ts";
+import { NoNode, needingAll, verdict } from "../parts/verdict.tsx";
 import { to } from "../router.ts";
-import type { Activity, Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../types.ts";
+import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../types.ts";
+import { heldBack, latenessMs } from "../verdict.ts";
 import { count, duration } from "../words.ts";
 
-const LATE_MS = 1_000;
 /** Shorter runs would come and go, and move what stands below. */
 const LONG_MS = 30_000;
 const FAILING_EVERY_MS = 10_000;
 const CLUSTER_EVERY_MS = 60_000;
 
 export function Overview() {
-  const chosen = spanName("1h");
-  const scale = scaleOf(chosen, nowMs.value);
-  const span = `from=${new Date(scale.fromMs).toISOString()}`;
-  const activity = useAnswer<Activity>(`/activity?${span}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
-  const forecast = useAnswer<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
+  const ribbon = useRibbon("1h");
   const running = useAnswer<Execution[]>("/executions?status=running&limit=100");
   const { found, again } = useFailing();
   const errors = useAnswer<DeadErrors>(needing(live.value) > JOBS_MAX ? "/dead-letters/errors" : undefined, FAILING_EVERY_MS);
@@ -54,38 +52,29 @@ export function Overview() {
   const failing = useSameRows(found, isStill, ({ job_id: id }) => id);
   const kinds = useSameRows(errors.body?.errors, isStill, ({ error }) => error);
   const told = useSameRows(alerts.body, isStill, ({ job_id: id }) => id) ?? [];
-  const since = activity.body?.counted_since;
-  const note =
-    since !== undefined && Date.parse(since) > scale.fromMs ? (
-      <span class="wide">
-        counted since <Time at={since} />
-      </span>
-    ) : null;
   return (
     <div ref={box} onPointerMove={moved} onPointerDown={moved}>
       <Headline failing={failing} />
-      {live.value?.jobs === 0 ? <FirstSteps /> : null}
+      {live.value?.jobs === 0 ? <FirstSteps /> : <LastNight />}
       {isWithheld.value ? (
         <Empty>What starts, runs and comes is shown to who may look at the cluster.</Empty>
       ) : (
-        <Ribbon
-          scale={scale}
-          chosen={chosen}
-          steps={stepsOf(scale, activity.body, forecast.body)}
-          forecast={forecast.body}
-          running={lanes}
-          said={(failing ?? []).flatMap(saidOf)}
-          note={note}
-        />
+        <>
+          <Ribbon {...ribbon} running={lanes} said={(failing ?? []).flatMap(saidOf)} opens />
+          <Behind scale={ribbon.scale} steps={ribbon.steps} />
+        </>
       )}
       {failing === undefined || long === undefined ? null : (
         <>
           <Undelivered alerts={told} />
           <EndingCertificates cluster={cluster.body} />
           <NeverDue calendars={calendars.body} />
+          <div id="needs">
+            <NoNode found={live.value?.no_node} />
+          </div>
           {kinds === undefined || needing(live.value) <= JOBS_MAX ? <NeedsYou failing={failing} again={again} /> : <Storm errors={kinds} />}
           <div class="two">
-            {isWithheld.value ? <Running running={running.body ?? []} /> : <Coming forecast={forecast.body} />}
+            {isWithheld.value ? <Running running={running.body ?? []} /> : <Coming forecast={ribbon.forecast} />}
             <Nodes />
           </div>
         </>
@@ -95,10 +84,11 @@ export function Overview() {
 }
 
 /** Under the ribbon stands the name of a job where it began to go wrong. */
-function saidOf(job: ListedJob): readonly Said[] {
+export function saidOf(job: FailingJob): readonly Said[] {
   const { newest, first } = troubleOf(job);
-  if (newest === undefined || first === undefined) return [];
-  return [{ atMs: Date.parse(first.scheduled_at), state: newest.status, text: job.job_id, address: to(["jobs", job.job_id]) }];
+  const [since, state] = [job.letter?.failing_since ?? first?.scheduled_at, job.letter?.status ?? newest?.status];
+  if (since === undefined || state === undefined) return [];
+  return [{ atMs: Date.parse(since), state, text: job.job_id, address: to(["jobs", job.job_id]) }];
 }
 
 function FirstSteps() {
@@ -127,11 +117,11 @@ function FirstSteps() {
 function Headline({ failing: found }: { readonly failing: readonly ListedJob[] | undefined }) {
   const now = live.value;
   if (isWithheld.value) return <Head title="Overview">{found === undefined ? "Looking…" : ownSentence(found.length)}</Head>;
-  const failing = needing(now);
+  const failing = now === undefined ? 0 : needingAll(now, found);
   const title = failing === 0 ? "Overview" : `${count(failing, "job")} ${failing === 1 ? "needs" : "need"} you`;
   return (
     <Head title={title} below={now === undefined ? <p class="facts">&nbsp;</p> : <Facts now={now} />}>
-      {now === undefined ? "Looking…" : sentence(now)}
+      {now === undefined ? "Looking…" : verdict(now, found, "#needs")}
     </Head>
   );
 }
@@ -149,64 +139,10 @@ function ownSentence(failing: number) {
   );
 }
 
-function sentence(now: Live) {
-  const { members, jobs, due_waiting: waiting, late_p99_ms: lateMs, leader_id: leader } = now;
-  const failing = needing(now);
-  const away = members.all - members.healthy;
-  const others = jobs - now.failing;
-  const isLate = waiting > 0 || (lateMs ?? 0) > LATE_MS;
-  if (leader === null)
-    return (
-      <>
-        No majority of the cluster can be reached. <span>Nothing is started until it can.</span>
-      </>
-    );
-  if (failing > 0) {
-    const rest =
-      others <= 0 ? "" : `The other ${others.toLocaleString("en")} ${others === 1 ? "runs" : "run"}${isLate ? ", but late" : " on time"}.`;
-    return (
-      <>
-        <a class="failed" href="#needs">
-          {count(failing, "job")} {failing === 1 ? "needs" : "need"} you
-        </a>
-        . <span>{rest}</span>
-      </>
-    );
-  }
-  if (jobs === 0)
-    return (
-      <>
-        Nothing is scheduled yet.{" "}
-        <span>
-          <a href={to(["new"])}>Make the first job</a>.
-        </span>
-      </>
-    );
-  if (away > 0)
-    return (
-      <>
-        <a class="failed" href={to(["cluster"])}>
-          {count(away, "member")} {away === 1 ? "is" : "are"} away
-        </a>
-        . <span>The others do the work{isLate ? ", but late" : ", on time"}.</span>
-      </>
-    );
-  return isLate ? (
-    <>
-      Jobs start late. <span>None of them needs you otherwise.</span>
-    </>
-  ) : (
-    <>
-      All is well.{" "}
-      <span>
-        {count(jobs, "job")} {jobs === 1 ? "runs" : "run"} on time.
-      </span>
-    </>
-  );
-}
-
 function Facts({ now }: { readonly now: Live }) {
-  const { members } = now;
+  const { members, leader_id: leader } = now;
+  const lateMs = latenessMs(now);
+  const held = heldBack(now);
   return (
     <ul class="facts">
       <li>
@@ -219,12 +155,19 @@ function Facts({ now }: { readonly now: Live }) {
           <b>{now.due_waiting}</b> due and waiting
         </a>
       </li>
+      {held === 0 ? null : (
+        <li>
+          <a href={to(["queues"])}>
+            <b>{held.toLocaleString("en")}</b> held back
+          </a>
+        </li>
+      )}
       <li>
-        {now.late_p99_ms === null ? (
-          <>Nothing started in the last minute</>
+        {lateMs === null ? (
+          <>{now.late_p99_ms === null ? "Nothing started" : "No late start"} in the last minute</>
         ) : (
           <>
-            <b>{duration(now.late_p99_ms)}</b> late at most<span class="wide">, in 99 of 100 starts</span>
+            <b>{duration(lateMs)}</b> late at most<span class="wide">, in 99 of 100 starts</span>
           </>
         )}
       </li>
@@ -233,15 +176,18 @@ function Facts({ now }: { readonly now: Live }) {
           <b>
             {members.healthy} of {members.all}
           </b>{" "}
-          members<span class="wide">{now.leader_id === null ? ", none leads" : `, ${now.leader_id} leads`}</span>
+          members<span class="wide">{leader === null || leader === ELECTING ? ", none leads" : `, ${leader} leads`}</span>
         </a>
+      </li>
+      <li class="wide">
+        <a href={to(["wall"])}>Show on a wall</a>
       </li>
     </ul>
   );
 }
 
-function useFailing() {
-  const [found, find] = useState<readonly ListedJob[] | undefined>(undefined);
+export function useFailing() {
+  const [found, find] = useState<readonly FailingJob[] | undefined>(undefined);
   const [pulse, again] = useState(0);
   const failing = needing(live.value);
   const hasLetters = live.value === undefined ? undefined : live.value.dead_letters !== undefined;
@@ -273,7 +219,7 @@ const toFailures = (
 /** Many at once mostly have few reasons. */
 function Storm({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
   return (
-    <Section title="Needs you" id="needs" note="By error" more={toFailures}>
+    <Section title="Needs you" note="By error" more={toFailures}>
       <Errors errors={errors.slice(0, JOBS_MAX)} />
     </Section>
   );
@@ -281,7 +227,7 @@ function Storm({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) 
 
 function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; readonly again: () => void }) {
   if (failing.length === 0) {
-    if (live.value?.jobs === 0) return null;
+    if (live.value?.jobs === 0 || live.value?.no_node !== undefined) return null;
     return (
       <Section title="Needs you">
         <Empty>Nothing. A job whose newest run failed, or ended nobody knows how, would stand here.</Empty>
@@ -289,7 +235,7 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
     );
   }
   return (
-    <Section title="Needs you" id="needs" note="Newest run failed, or nobody can say how it ended" more={toFailures}>
+    <Section title="Needs you" note="Newest run failed, or nobody can say how it ended" more={toFailures}>
       <table class="stack">
         <Columns names={["Ended", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions />
         <tbody>
@@ -302,10 +248,11 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
   );
 }
 
-function FailingRow({ job, again }: { readonly job: ListedJob; readonly again: () => void }) {
-  const { job_id: id, recent = [], next_run: next } = job;
+function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: () => void }) {
+  const { job_id: id, recent = [], next_run: next, letter } = job;
   const { newest, first } = troubleOf(job);
   const what = whatHappened(job);
+  const isBefore = letter === undefined && first === recent.at(-1) && recent.length === 24;
   const run = to(["executions", newest?.execution_id ?? ""]);
   const redrive = live.value?.dead_letters === undefined ? jobActions.trigger : letterActions(new Map()).redrive;
   return (
@@ -328,8 +275,8 @@ function FailingRow({ job, again }: { readonly job: ListedJob; readonly again: (
         <Strip runs={recent} />
       </td>
       <td class="fit when">
-        {first === newest ? "" : first === recent.at(-1) && recent.length === 24 ? "before " : "since "}
-        <Time at={first?.scheduled_at ?? job.end_time} />
+        {(letter === undefined ? first === newest : letter.failures === 1) ? "" : isBefore ? "before " : "since "}
+        <Time at={letter?.failing_since ?? first?.scheduled_at ?? job.end_time} />
       </td>
       <td class="fit soft later">{job.status === "paused" ? "when resumed" : <Time at={next} relative none="none" />}</td>
       <td class="fit num">
@@ -381,14 +328,14 @@ const PEAKS = 3;
 /** The next minutes in which something is due, and the busiest ones of the time that is shown. */
 function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
   const minuteMs = Math.floor(nowMs.value / 60_000) * 60_000;
-  const steps = (forecast?.steps ?? []).filter(({ at }) => Date.parse(at) > nowMs.value);
+  const steps = notable((forecast?.steps ?? []).filter(({ at }) => Date.parse(at) > nowMs.value), forecast);
   const untilMs = Date.parse(steps[SOON - 1]?.at ?? steps.at(-1)?.at ?? new Date(minuteMs).toISOString()) + 60_000;
   // A minute has its jobs told when it is among the busiest of what was asked for.
   const soon = useAnswer<Forecast>(steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`, 0, true);
   const named = new Map([...(forecast?.busiest ?? []), ...(soon.body?.busiest ?? [])].map((each) => [each.at, each.jobs]));
   const near = steps.slice(0, SOON);
   const isNear = (at: string): boolean => near.some((step) => step.at === at);
-  const peaks = (forecast?.busiest ?? []).filter(({ at }) => Date.parse(at) > nowMs.value && !isNear(at)).slice(0, PEAKS);
+  const peaks = (forecast?.busiest ?? []).filter(({ at }) => steps.some((step) => step.at === at) && !isNear(at)).slice(0, PEAKS);
   const rows = [...near, ...peaks].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   return (
     <Section
@@ -434,7 +381,7 @@ function Nodes() {
     <Section
       title="Nodes"
       more={
-        <a class="soft" href={to(["nodes"])}>
+        <a class="soft" href={to(["cluster"])}>
           All
         </a>
       }

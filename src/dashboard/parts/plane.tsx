@@ -88,14 +88,31 @@ export function Plane({ label, scale, names, chosen, legend, children }: PlanePr
   );
 }
 
-/** `told`: the same for who cannot see it. */
-export function Bars({ steps, scale, told }: { readonly steps: readonly Step[]; readonly scale: Scale; readonly told: string }) {
+type BarsProps = {
+  readonly steps: readonly Step[];
+  readonly scale: Scale;
+  /** The same for who cannot see it. */
+  readonly told: string;
+  /** The time before is hatched, since an empty space would mean that nothing went wrong. */
+  readonly knownMs?: number;
+  readonly children?: ComponentChildren;
+};
+
+export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
   const now = placeOn(scale, nowMs.value);
   const most = Math.max(1, ...steps.map((step) => step.up + step.coming));
   const wide = WIDE / steps.length;
   const height = (n: number): number => (n === 0 ? 0 : Math.max(2, (66 * n) / most));
   return (
     <svg class="time" viewBox={`0 0 ${WIDE} 116`} height="116" preserveAspectRatio="none" role="img" aria-label={told}>
+      {knownMs <= scale.fromMs ? null : (
+        <>
+          <pattern id="hatch" width="8" height="8" patternUnits="userSpaceOnUse">
+            <path d="M0 8L8 0" />
+          </pattern>
+          <rect class="blank" y="20" width={percent(placeOn(scale, knownMs))} height="96" />
+        </>
+      )}
       {steps.map(({ up, bad, odd, coming }, i) => {
         const x = i * wide + wide * 0.1;
         const width = wide * 0.8;
@@ -115,6 +132,7 @@ export function Bars({ steps, scale, told }: { readonly steps: readonly Step[]; 
       })}
       <path class="rack ahead" d={teeth(now * WIDE, WIDE, wide)} />
       <path class="rack" d={teeth(0, now * WIDE, wide)} />
+      {children}
     </svg>
   );
 }
@@ -131,6 +149,7 @@ export type Said = { readonly atMs: number; readonly state: string; readonly tex
 
 /** A letter takes about so much of the plane. */
 const LETTER = 0.0066;
+const WALL_LETTER = 0.0088;
 const LINES = 3;
 
 /** Names what hangs below the line; the first ones win where room is short. */
@@ -138,7 +157,7 @@ export function Names({ said, scale }: { readonly said: readonly Said[]; readonl
   const now = placeOn(scale, nowMs.value);
   const seen = said.filter(({ atMs }) => atMs >= scale.fromMs && atMs < scale.toMs);
   const placed = seen.map((each) => {
-    const wide = LETTER * each.text.length + 0.01;
+    const wide = (place.value.parts[0] === "wall" ? WALL_LETTER : LETTER) * each.text.length + 0.01;
     const step = Math.floor((each.atMs - scale.fromMs) / scale.stepMs);
     // Texts end before now, so that nothing is written across its line.
     return { ...each, wide, from: Math.max(0, Math.min((step + 0.1) / scale.steps, now - wide)) };

@@ -1,30 +1,47 @@
 // Owns: the ribbon of the overview: what started on the left of now, what is coming on its right, and what runs across it.
 
-import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ask } from "../api.ts";
+import { useAnswer } from "../asking.ts";
 import { nowMs } from "../live.ts";
-import { to } from "../router.ts";
-import { usual } from "../scale.ts";
+import { go, to } from "../router.ts";
+import { scaleOf, stepsOf, usual } from "../scale.ts";
 import type { Scale, SpanName, Step } from "../scale.ts";
-import type { Execution, Forecast } from "../types.ts";
+import type { Activity, Execution, Forecast } from "../types.ts";
 import { count, duration } from "../words.ts";
-import { Bars, Names, Plane, percent, placeOn } from "./plane.tsx";
+import { barAddress, barsOf, openBarMs } from "./behind.tsx";
+import { Bars, Names, Plane, percent, placeOn, spanName } from "./plane.tsx";
 import type { Said } from "./plane.tsx";
+import { Time } from "./time.tsx";
 
 const SPANS: readonly SpanName[] = ["1h", "8h", "24h", "7d"];
 
-type RibbonProps = {
+type RibbonData = {
   readonly scale: Scale;
   readonly chosen: SpanName;
   readonly steps: readonly Step[];
   readonly forecast: Forecast | undefined;
-  readonly running: readonly Execution[];
-  readonly said: readonly Said[];
-  readonly note: ComponentChildren;
+  /** Nothing is known of the time before. Undefined until the node has answered. */
+  readonly since: string | undefined;
 };
 
-export function Ribbon({ scale, chosen, steps, forecast, running, said, note }: RibbonProps) {
+export function useRibbon(otherwise: SpanName): RibbonData {
+  const chosen = spanName(otherwise);
+  const scale = scaleOf(chosen, nowMs.value);
+  const from = new Date(scale.fromMs).toISOString();
+  const { body: activity, error } = useAnswer<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
+  const { body: forecast } = useAnswer<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
+  // An answer for a shorter span stays until the next one comes.
+  const since = activity && (activity.from > activity.counted_since ? activity.from : activity.counted_since);
+  return { scale, chosen, steps: stepsOf(scale, activity, forecast), forecast, since: error === undefined ? since : undefined };
+}
+
+/** `opens`: a bar opens the runs behind it. */
+type RibbonProps = RibbonData & { readonly running: readonly Execution[]; readonly said: readonly Said[]; readonly opens?: boolean };
+
+export function Ribbon({ scale, chosen, steps, forecast, running, said, since, opens = false }: RibbonProps) {
+  const knownMs = since === undefined ? nowMs.value : Date.parse(since);
+  const bars = opens ? barsOf(steps, scale) : [];
   const legend = (
     <>
       <span>
@@ -45,13 +62,30 @@ export function Ribbon({ scale, chosen, steps, forecast, running, said, note }: 
         <i class="k-bad" />
         below the line: went wrong
       </span>
-      {note}
+      {since === undefined || knownMs <= scale.fromMs ? null : (
+        <span>
+          <i class="k-blank" />
+          not counted before <Time at={since} />
+        </span>
+      )}
+      {bars.length === 0 ? null : <a href={barAddress(bars.at(-1))}>Open a bar</a>}
     </>
   );
   return (
     <Plane label="Past, now and what is coming" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
       <Peak scale={scale} forecast={forecast} />
-      <Bars steps={steps} scale={scale} told={toldOf(steps)} />
+      <Bars steps={steps} scale={scale} told={toldOf(steps)} knownMs={knownMs}>
+        {bars.map((atMs) => (
+          <rect
+            key={atMs}
+            class={atMs === openBarMs(scale) ? "hit open" : "hit"}
+            x={percent(placeOn(scale, atMs))}
+            width={percent(1 / scale.steps)}
+            height="100%"
+            onClick={() => go(barAddress(atMs))}
+          />
+        ))}
+      </Bars>
       <Names said={said} scale={scale} />
       {running.length === 0 ? null : <Lanes running={running} scale={scale} />}
     </Plane>

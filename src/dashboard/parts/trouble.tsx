@@ -34,7 +34,8 @@ function told(cluster: Cluster | undefined) {
     );
   if (standing.value?.leaderId === null) {
     const since = asOfMs.value === undefined ? "" : ` since ${clock(asOfMs.value, zone.value, true)}`;
-    return `No majority of the cluster can be reached${since}. What you see is of then, and nothing can be changed.`;
+    const why = standing.value.hasMajority ? "The cluster has had no leader" : "No majority of the cluster can be reached";
+    return `${why}${since}. What you see is of then, and nothing can be changed.`;
   }
   if (doubt !== undefined) return `${doubt.what}: no answer yet.`;
   return refusal.value;

@@ -60,6 +60,9 @@ export class EventLog {
   private index = 0;
   private place = 0;
   private now = 0;
+  private nextMinuteMs = 0;
+  /** Called before the first entry of each minute. */
+  onMinute: (nowMs: number) => void = () => undefined;
 
   constructor(size: number) {
     this.size = size;
@@ -80,6 +83,10 @@ export class EventLog {
 
   /** Following events belong to this entry. */
   begin(index: number, nowMs: number): void {
+    if (nowMs >= this.nextMinuteMs) {
+      this.nextMinuteMs = nowMs - (nowMs % 60_000) + 60_000;
+      this.onMinute(nowMs);
+    }
     this.index = index;
     this.place = 0;
     this.now = nowMs;
@@ -154,7 +161,7 @@ export class EventLog {
   }
 
   /** How late first attempts started, among the newest `most` events, back to `sinceMs`; with `spaces`, of these namespaces alone. */
-  lateness(sinceMs: number, most: number, spaces?: ReadonlySet<number>): Float64Array {
+  lateness(sinceMs: number, most: number, spaces?: ReadonlySet<number>, counts?: (job: number, dueMs: number) => boolean): Float64Array {
     const found = new Float64Array(Math.min(most, this.size));
     let count = 0;
     for (let number = this.total - 1; number >= this.first && this.total - number <= found.length; number--) {
@@ -162,6 +169,7 @@ export class EventLog {
       if ((this.atMs[at] as number) < sinceMs) break;
       if (this.types[at] !== eventCode["execution.started"] || this.attempts[at] !== 1 || this.past[at] === 1) continue;
       if (spaces !== undefined && !spaces.has(this.spaces[at] as number)) continue;
+      if (counts?.(this.jobs[at] as number, this.scheduled[at] as number) === false) continue;
       found[count++] = Math.max(0, (this.atMs[at] as number) - (this.scheduled[at] as number));
     }
     return found.subarray(0, count);

@@ -1,43 +1,41 @@
-// Owns: the nodes: is there enough to run jobs on? Members and workers, with what they run, and taking one out of service.
+// Owns: the part of the cluster page that is about work: whether there is enough to run jobs on, and the workers.
 
 import { nodeActions } from "../actions.ts";
-import { useAnswer } from "../asking.ts";
 import { useHeld } from "../held.ts";
-import { Act } from "../parts/acting.tsx";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { Head, Waiting } from "../parts/frame.tsx";
-import { NodeState } from "../parts/nodestate.tsx";
-import { Fresh } from "../parts/runs.tsx";
-import { Slots } from "../parts/slots.tsx";
 import { to } from "../router.ts";
 import type { WorkerNode } from "../types.ts";
 import { count } from "../words.ts";
+import { Act } from "./acting.tsx";
+import { Columns } from "./columns.tsx";
+import { Command } from "./command.tsx";
+import { Section } from "./frame.tsx";
+import { NodeState } from "./nodestate.tsx";
+import { Fresh } from "./runs.tsx";
+import { Slots } from "./slots.tsx";
 
-const EVERY_MS = 2_000;
 const idOf = ({ node_id: id }: WorkerNode): string => id;
 
-export function Nodes() {
-  const asked = useAnswer<WorkerNode[]>("/nodes", EVERY_MS);
-  const { rows = [], fresh, gone, show } = useHeld(asked.body, "", idOf);
+export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[]; readonly again: () => void }) {
+  const { rows = [], fresh, gone, show } = useHeld(nodes.filter(({ kind }) => kind === "worker"), "", idOf);
   return (
-    <>
-      <Head title="Nodes">{asked.status === 403 ? "Nodes." : asked.body === undefined ? "Looking…" : headline(asked.body)}</Head>
-      <Waiting asked={asked} what="Nodes" />
+    <Section title="Workers" note="They run jobs and keep no data">
       <Fresh fresh={fresh} gone={gone.size} show={show} />
-      {rows.length === 0 ? null : <Table nodes={rows} gone={gone} again={asked.again} />}
+      {rows.length === 0 ? null : <Table nodes={rows} gone={gone} again={again} />}
       <details class="commands">
-        <summary>As commands</summary>
-        <Command text="pawl node ls" />
-        <p class="soft">Any machine can take work besides the members. It needs a token, and keeps no data:</p>
+        <summary>Add a worker</summary>
         <Command text="pawl token add pool --grant worker:run@*" />
         <Command text={`pawl worker --join ${location.origin} --token-file worker.token`} />
       </details>
-    </>
+    </Section>
   );
 }
 
-function headline(nodes: readonly WorkerNode[]) {
+/** A worker that calls over HTTP is somebody's own program, and has no version of Pawl. */
+export function versionWords(version: string | null): string {
+  return version === "http" ? "HTTP worker" : (version ?? "not known");
+}
+
+export function capacity(nodes: readonly WorkerNode[]) {
   const able = nodes.filter(({ state, draining }) => state === "up" && draining === null);
   const workers = able.filter(({ kind }) => kind === "worker").length;
   const members = count(able.length - workers, "member");
@@ -64,23 +62,21 @@ type TableProps = { readonly nodes: readonly WorkerNode[]; readonly gone: Readon
 
 function Table({ nodes, gone, again }: TableProps) {
   return (
-    <section>
-      <table class="stack">
-        <Columns names={["State", "Node", "Kind", "Slots", "Tags", "Runs"]} hasActions />
-        <tbody>
-          {nodes.map((node) => (
-            <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
-          ))}
-        </tbody>
-      </table>
-    </section>
+    <table class="stack">
+      <Columns names={["State", "Worker", "Slots", "Tags", "Runs", "Version"]} hasActions />
+      <tbody>
+        {nodes.map((node) => (
+          <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
+        ))}
+      </tbody>
+    </table>
   );
 }
 
 type RowProps = { readonly node: WorkerNode; readonly isGone: boolean; readonly again: () => void };
 
 function Row({ node, isGone, again }: RowProps) {
-  const { node_id: id, kind, slots, running, tags, types, draining } = node;
+  const { node_id: id, slots, running, tags, types, version, draining } = node;
   const runs = types?.join(", ") ?? "";
   return (
     <tr class={isGone ? "gone" : ""}>
@@ -92,7 +88,6 @@ function Row({ node, isGone, again }: RowProps) {
           {id}
         </a>
       </td>
-      <td class="fit soft">{kind}</td>
       <td class="fit slot">
         <Slots busy={running} of={slots} />{" "}
         <span class="soft">
@@ -105,6 +100,7 @@ function Row({ node, isGone, again }: RowProps) {
       <td class="cut soft later" title={runs}>
         {runs}
       </td>
+      <td class="fit soft later">{versionWords(version)}</td>
       <td class="fit num">
         <Act action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
       </td>

@@ -1,0 +1,194 @@
+// Owns: the activity from before this process started, read back from the history when somebody first asks.
+// - Records in the state that the node started from are counted here. Entries applied since then are counted by the ring (activity.ts).
+// - Reading goes backwards and is bounded in time and memory. `sinceMs` of an answer says how far it got.
+
+import { PawlError } from "../../base/errors.ts";
+import { endings } from "../../jobs/history.ts";
+import type { HistoryRow } from "../../jobs/history.ts";
+import type { State } from "../../jobs/state.ts";
+import type { ActivityView, Query } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import { activityKinds, countsOf } from "./activity.ts";
+import type { ActivityRing } from "./activity.ts";
+import type { Owners } from "./owners.ts";
+import { namespaceOf } from "./sight.ts";
+import type { Slices } from "./slices.ts";
+import type { HistoryReader } from "./stores.ts";
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
+const KEPT_MS = 8 * DAY_MS;
+/** A row is a minute, the number of a namespace, and the counts. */
+const WIDTH = 2 + activityKinds.length;
+const STARTED = activityKinds.indexOf("started");
+const kindOfEnding = endings.map((ending) => activityKinds.indexOf(ending));
+/** No namespace has this number, so only callers who see everything get these counts. */
+const NO_SPACE = 0;
+const STEP_RECORDS = 64;
+const STEP_LOOKUPS = 4;
+const STEP_ROWS = 1_024;
+const CACHED_MAX = 2_048;
+/** What a search of the stored rows counts for, since its time is spent in another thread. */
+const SEARCH_MS = 0.1;
+
+type Parts = {
+  readonly state: State;
+  readonly history: HistoryReader;
+  readonly owners: Owners;
+  readonly slices: Slices;
+  readonly ring: Pick<ActivityRing, "beganMs">;
+};
+type Asked = Extract<Query, { kind: "activity" }>;
+
+export class PastActivity {
+  private readonly parts: Parts;
+  /** Everything that ended from then on is counted. */
+  private sinceMs = 0;
+  /** Where the ring took over. */
+  private readonly untilMs: number;
+  /** The ordinal to read on below; undefined when there is nothing left to read. */
+  private below: number | undefined;
+  private reading: Promise<void> | undefined;
+  private spentMs = 0;
+  private isStopped = false;
+  private records: HistoryRow[] = [];
+  private rows = new Uint32Array(0);
+  private length = 0;
+  /** Two rows may be of the same minute and namespace, so this can be cleared at any time. */
+  private readonly places = new Map<number, number>();
+  private readonly holders = new Map<number, { readonly space: number; readonly previous: number }>();
+
+  /** To be made before the node applies an entry. */
+  constructor(parts: Parts) {
+    const { clockMs, lastOrdinal } = parts.state;
+    this.parts = parts;
+    this.untilMs = clockMs;
+    if (lastOrdinal > 0) [this.sinceMs, this.below] = [clockMs, lastOrdinal + 1];
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** The ring's answer, with the past added to it. */
+  async addTo(view: ActivityView, { fromMs, toMs, stepMs, namespaces }: Asked): Promise<ActivityView> {
+    const { state, slices, ring } = this.parts;
+    // The ring has forgotten its own first minutes, and an answer has no gaps.
+    if (view.sinceMs > ring.beganMs) return view;
+    if (fromMs < this.sinceMs) await this.readOn();
+    const sinceMs = Math.max(Math.min(Math.ceil(this.sinceMs / MINUTE_MS) * MINUTE_MS, this.untilMs), state.clockMs - KEPT_MS);
+    if (this.length === 0 || fromMs > this.untilMs) return { ...view, sinceMs };
+    const seen = namespaces && new Set(namespaces.flatMap((name) => state.groups.spaces.get(name)?.number ?? []));
+    const sums = new Map(view.steps.map((step) => [step.atMs, activityKinds.map((kind) => step[kind])]));
+    const { rows, length } = this;
+    let at = 0;
+    await slices.whole(() => {
+      for (const end = Math.min(at + STEP_ROWS * WIDTH, length); at < end; at += WIDTH) {
+        const atMs = (rows[at] as number) * MINUTE_MS;
+        if (atMs < fromMs || atMs >= toMs || atMs + MINUTE_MS <= sinceMs || seen?.has(rows[at + 1] as number) === false) continue;
+        const stepAtMs = atMs - ((atMs - fromMs) % stepMs);
+        const sum = sums.get(stepAtMs) ?? activityKinds.map(() => 0);
+        for (let i = 0; i < sum.length; i++) sum[i] = (sum[i] as number) + (rows[at + 2 + i] as number);
+        sums.set(stepAtMs, sum);
+      }
+      return at >= length;
+    });
+    return { sinceMs, steps: [...sums].sort(([a], [b]) => a - b).map(([atMs, sum]) => countsOf(atMs, sum)) };
+  }
+
+  /** The first caller waits for one share of the loop, and the rest is read in the background. */
+  private async readOn(): Promise<void> {
+    if (this.reading !== undefined || this.below === undefined) return;
+    const first = this.readShare();
+    const rest = async (): Promise<void> => {
+      for (let goesOn = await first; goesOn && !this.isStopped; ) goesOn = await this.readShare();
+    };
+    // History that is missing or unreadable stays uncounted, and the next question tries again.
+    this.reading = rest().catch(() => undefined).finally(() => (this.reading = undefined));
+    await first.catch((error: unknown) => {
+      if (!(error instanceof PawlError)) throw error;
+    });
+  }
+
+  /** False when there is nothing left to read. */
+  private async readShare(): Promise<boolean> {
+    const { slices, owners } = this.parts;
+    const read = slices.begin();
+    while (read.leftMs > 0 && (await read.run(() => this.isStopped || this.step()))) {
+      const record = this.records.at(-1);
+      if (record === undefined || this.isStopped) break;
+      this.count(record, this.spaceNamed(await owners.at(record)));
+      read.leftMs -= SEARCH_MS;
+    }
+    this.spentMs += limits.readSpendMs - read.leftMs;
+    if (this.spentMs >= limits.pastActivitySpendMs) this.end(this.sinceMs);
+    return this.below !== undefined;
+  }
+
+  /** True at the end, and at a record whose job only a search can tell. */
+  private step(): boolean {
+    const { state, history } = this.parts;
+    if (this.below === undefined) return true;
+    if (this.records.length === 0) {
+      if (this.below === 0) return this.end(state.historyFromDay * DAY_MS);
+      const { rows, next = 0 } = history.scan({ beforeOrdinal: this.below, limit: STEP_RECORDS });
+      [this.records, this.below] = [rows.toReversed(), next];
+      return false;
+    }
+    for (let lookups = 0, record = this.records.at(-1); record && lookups < STEP_LOOKUPS; record = this.records.at(-1)) {
+      const held = this.holders.get(record.job);
+      let space = held?.previous === record.ordinal ? held.space : this.onlySpace();
+      if (space === undefined) {
+        lookups++;
+        const jobId = this.parts.owners.known(record);
+        if (jobId === undefined) return true;
+        space = this.spaceNamed(jobId);
+      }
+      this.count(record, space);
+    }
+    return false;
+  }
+
+  private onlySpace(): number | undefined {
+    const { groups: { spaces }, hasFirstJobs } = this.parts.state;
+    return spaces.size === 1 && !hasFirstJobs ? spaces.values().next().value?.number : undefined;
+  }
+
+  private spaceNamed(jobId: string): number {
+    const { state } = this.parts;
+    return state.groups.spaces.get(namespaceOf(state, jobId) ?? "")?.number ?? NO_SPACE;
+  }
+
+  /** `record` is the last of `records`. */
+  private count(record: HistoryRow, space: number): void {
+    this.records.pop();
+    this.sinceMs = Math.min(this.sinceMs, record.endAtMs + 1);
+    if (record.endAtMs < this.untilMs - KEPT_MS || this.length / WIDTH + 2 > limits.pastActivityRowsMax) return void this.end(this.sinceMs);
+    if (this.holders.size >= CACHED_MAX) this.holders.clear();
+    this.holders.set(record.job, { space, previous: record.previous });
+    this.add(record.endAtMs, space, kindOfEnding[record.ending] as number, 1);
+    if (record.startAtMs !== 0) this.add(record.startAtMs, space, STARTED, Math.max(1, record.attempts));
+  }
+
+  private add(atMs: number, space: number, kind: number, count: number): void {
+    if (this.rows.length === 0) this.rows = new Uint32Array(limits.pastActivityRowsMax * WIDTH);
+    const { rows, places } = this;
+    const minute = Math.floor(atMs / MINUTE_MS);
+    const key = minute * 2 ** 24 + space;
+    let at = places.get(key);
+    if (at === undefined) {
+      if (places.size >= CACHED_MAX) places.clear();
+      places.set(key, (at = this.length));
+      rows.set([minute, space], at);
+      this.length += WIDTH;
+    }
+    rows[at + 2 + kind] = (rows[at + 2 + kind] as number) + count;
+  }
+
+  private end(sinceMs: number): true {
+    [this.sinceMs, this.below, this.records] = [sinceMs, undefined, []];
+    this.places.clear();
+    this.holders.clear();
+    return true;
+  }
+}

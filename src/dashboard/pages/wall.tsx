@@ -1,0 +1,58 @@
+// Owns: the wall: the overview's sentence, last night and the ribbon, large enough to read across a room. Nobody operates a wall, so when
+// its figures are old, the headline says that in their place.
+
+import { signedOut } from "../api.ts";
+import { moment } from "../instants.ts";
+import { heardAtMs, isWithheld, live, lostSinceMs, nowMs } from "../live.ts";
+import { Head } from "../parts/frame.tsx";
+import { LastNight } from "../parts/lastnight.tsx";
+import { Ribbon, useRibbon } from "../parts/ribbon.tsx";
+import { Time } from "../parts/time.tsx";
+import { verdict } from "../parts/verdict.tsx";
+import { to } from "../router.ts";
+import { me } from "../session.ts";
+import { zone, zoneWord } from "../settings.ts";
+import { saidOf, useFailing } from "./overview.tsx";
+
+/** Why the wall can't be believed; undefined while it is live. */
+function staleness() {
+  if (!signedOut.value && lostSinceMs.value === undefined) return undefined;
+  return (
+    <>
+      <b class="failed">Not live since {moment(heardAtMs(), nowMs.value, zone.value)}.</b>{" "}
+      <span>{signedOut.value ? "The session has ended. Sign in again." : `${me.value?.node_id} doesn't answer. Trying again…`}</span>
+    </>
+  );
+}
+
+export function Wall() {
+  const ribbon = useRibbon("24h");
+  const { found } = useFailing();
+  const stale = staleness();
+  const now = live.value;
+  const waiting = isWithheld.value ? "The wall needs the permission cluster:read." : "Looking…";
+  const ends = me.value?.expires_at;
+  return (
+    <div class={stale === undefined ? "wall" : "wall stale"}>
+      <Head title="Wall" trail={me.value?.cluster.name}>
+        {stale ?? (now === undefined ? waiting : verdict(now, found, to([])))}
+      </Head>
+      {stale === undefined ? <LastNight /> : null}
+      {stale === undefined && !isWithheld.value ? <Ribbon {...ribbon} running={[]} said={(found ?? []).flatMap(saidOf)} /> : null}
+      <p class="acts soft">
+        <a href={to([])}>Leave the wall</a>
+        {document.fullscreenEnabled && document.fullscreenElement === null ? (
+          <button type="button" class="link" onClick={() => void document.documentElement.requestFullscreen().catch(() => undefined)}>
+            Full screen
+          </button>
+        ) : null}
+        <span>{zoneWord.value}</span>
+        {ends && !signedOut.value ? (
+          <span>
+            This session ends <Time at={ends} worded />
+          </span>
+        ) : null}
+      </p>
+    </div>
+  );
+}
