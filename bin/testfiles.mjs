@@ -22,7 +22,7 @@ const deep = [
   "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
   "monitoring/promtool.", "python/cases.", "python/cluster.", "python/package.",
   "docs/languages.", "python/outbox.", "process/company.",
-  "dashboard/finding.", "dashboard/runs.", "dashboard/storypage.",
+  "dashboard/finding.", "dashboard/runs.", "dashboard/storypage.", "dashboard/night.",
   // It waits until a processor is idle.
   "api/passwords.",
   ...[

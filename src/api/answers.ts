@@ -365,11 +365,12 @@ const spread = Type.Object(
   { jitter: text, count, commands: Type.Array(text) },
   { description: "Where far more are due than around it: a jitter that spreads them, about how many would be left, and what to type" },
 );
+const followers = Type.Optional(Type.Integer({ minimum: 1, description: "Jobs that run after these, and are counted in the same minute" }));
 export const forecast = Type.Object({
   from: instant, to: instant, as_of: instant, whole: Type.Boolean(), slots: count,
   steps: Type.Array(Type.Object({ at: instant, count })),
   busiest: Type.Array(
-    Type.Object({ at: instant, count, jobs: Type.Array(Type.Object({ job_id: text, count })), spread: Type.Optional(spread) }),
+    Type.Object({ at: instant, count, jobs: Type.Array(Type.Object({ job_id: text, count, followers })), spread: Type.Optional(spread) }),
   ),
 });
 

@@ -25,7 +25,7 @@ const types: Readonly<Record<string, string>> = {
 const pages = [
   "/", "/jobs", "/jobs/{job_id}", "/jobs/{job_id}/edit", "/new", "/executions", "/executions/{execution_id}", "/failures", "/queues",
   "/forecast", "/alerts", "/nodes", "/nodes/{node_id}", "/cluster", "/people", "/secrets", "/audit", "/settings", "/login",
-  COMPANY_RETURN_PATH,
+  COMPANY_RETURN_PATH, "/wall",
 ];
 
 const folder = "dist/dashboard";

@@ -429,7 +429,7 @@ export type Forecast = {
     readonly at: string;
     readonly count: number;
     /** Examples, each with how many jobs are due together with it. */
-    readonly jobs: readonly { readonly job_id: string; readonly count: number }[];
+    readonly jobs: readonly { readonly job_id: string; readonly count: number; readonly followers?: number }[];
     /** Where far more are due than around it: a jitter that spreads them, about how many would be left, and what to type. */
     readonly spread?: { readonly jitter: string; readonly count: number; readonly commands: readonly string[] };
   }[];
@@ -446,6 +446,11 @@ export type Live = {
   readonly started_per_second: number | null;
   /** Of the last minute: how late all but one in a hundred started. */
   readonly late_p99_ms: number | null;
+  /** The same without jobs that a limit or a pause may have held back. Older servers send neither this nor the next two. */
+  readonly unheld_late_p99_ms?: number | null;
+  readonly waiting_by_reason?: Partial<Record<WaitingFor["reason"], number>> | null;
+  /** Present while jobs are due that no node can run; up to ten are named. */
+  readonly no_node?: { readonly count: number; readonly jobs: readonly { readonly job_id: string; readonly text: string }[] };
   readonly jobs: number;
   /** Recurring jobs whose newest run failed, or ended nobody knows how. */
   readonly failing: number;

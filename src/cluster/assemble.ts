@@ -133,6 +133,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const close = async (): Promise<void> => {
     space.stop();
     queries.activity.stop();
+    queries.pastActivity.stop();
     ahead.cancel();
     firstSpaces.stop();
     await endedReader.stop();

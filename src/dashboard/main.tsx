@@ -22,12 +22,12 @@ import { Inbox, Mail } from "./pages/inbox.tsx";
 import { Job } from "./pages/job.tsx";
 import { Jobs } from "./pages/jobs.tsx";
 import { Node } from "./pages/node.tsx";
-import { Nodes } from "./pages/nodes.tsx";
 import { Overview } from "./pages/overview.tsx";
 import { People } from "./pages/people.tsx";
 import { Queues } from "./pages/queues.tsx";
 import { Secrets } from "./pages/secrets.tsx";
 import { Settings } from "./pages/settings.tsx";
+import { Wall } from "./pages/wall.tsx";
 import { Account } from "./parts/account.tsx";
 import { Notices, Questions, ToldOnce } from "./parts/acting.tsx";
 import { Head } from "./parts/frame.tsx";
@@ -67,9 +67,10 @@ const pages: readonly Page[] = [
   { path: ["alerts"], show: Alerts, title: "Alerts" },
   { path: ["inbox"], show: Inbox, title: "Inbox" },
   { path: ["inbox", "*"], show: Mail },
-  { path: ["nodes"], show: Nodes, title: "Nodes" },
+  { path: ["nodes"], show: Cluster },
   { path: ["nodes", "*"], show: Node },
   { path: ["cluster"], show: Cluster, title: "Cluster" },
+  { path: ["wall"], show: Wall },
   { path: ["people"], show: People, title: "People", isOfAccount: true },
   { path: ["secrets"], show: Secrets, title: "Secrets", isOfAccount: true, permission: "secrets:write" },
   { path: ["audit"], show: Audit, title: "Audit", isOfAccount: true, permission: "audit:read" },

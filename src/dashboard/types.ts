@@ -49,6 +49,10 @@ export type Live = {
   readonly retrying: number;
   readonly due_waiting: number;
   readonly late_p99_ms: number | null;
+  /** These three are absent at a node of an older version; the last one also while every due job has a node. */
+  readonly unheld_late_p99_ms?: number | null;
+  readonly waiting_by_reason?: Readonly<Record<string, number>> | null;
+  readonly no_node?: { readonly count: number; readonly jobs: readonly { readonly job_id: string; readonly text: string }[] };
   readonly jobs: number;
   readonly failing: number;
   /** Failures that nobody has decided about; absent at a node of an older version, and while one is in the cluster. */

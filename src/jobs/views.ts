@@ -17,6 +17,7 @@ import type { NamespaceView, QueueSettings, StoredHalt } from "./tables/groups.t
 import type { Book, StoredAuditRecord } from "./auditrecord.ts";
 import type { PrincipalFields } from "./tables/principals.ts";
 import type { DemandView, Wanted, WorkerNeed } from "./views/demand.ts";
+import type { HeldBackView } from "./views/heldbackview.ts";
 import type { NodeView } from "./views/nodes.ts";
 import type { SkipChange, Skipping, TriggerChange } from "./onerun.ts";
 import type { CopiesView } from "./views/copyviews.ts";
@@ -180,7 +181,7 @@ type Question =
   /** All in the order of their names, or the one that is named. */
   | ({ readonly kind: "queues"; readonly name?: string | undefined; readonly limit: number; readonly cursor?: string | undefined } & Within)
   | { readonly kind: "calendars"; readonly name?: string | undefined }
-  | ({ readonly kind: "cluster" } & Within)
+  | ({ readonly kind: "cluster"; readonly withHeldBack?: true } & Within)
   | ({ readonly kind: "activity"; readonly fromMs: number; readonly toMs: number; readonly stepMs: number } & Within)
   | ({ readonly kind: "forecast"; readonly fromMs: number; readonly toMs: number; readonly queue?: string | undefined } & Within)
   | ({ readonly kind: "demand"; readonly aheadMs: number } & Wanted)
@@ -450,7 +451,7 @@ export type ActivityView = { readonly sinceMs: number; readonly steps: readonly 
 export type BusyMinute = {
   readonly atMs: number;
   readonly count: number;
-  readonly jobs: readonly { readonly jobId: string; readonly count: number; readonly gapMs?: number | undefined }[];
+  readonly jobs: readonly { readonly jobId: string; readonly count: number; readonly followers?: number; readonly gapMs?: number }[];
 };
 
 /** Due times by minute from `fromMs` on. `isWhole`: false where there are too many schedules to play them all. */
@@ -479,6 +480,7 @@ export type FiguresView = {
   readonly started: number;
   /** How late all but one in a hundred of the newest executions started, of the last minute; undefined when none did. */
   readonly lateMs: number | undefined;
+  readonly heldBack?: HeldBackView;
 };
 
 export type Page<T> = { readonly items: readonly T[]; readonly cursor?: string | undefined };

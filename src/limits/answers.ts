@@ -4,6 +4,11 @@
 export const answerLimits = {
   /** What happened in a namespace in a minute, 32 bytes each: eight days of 23 busy namespaces, a few hours of a thousand. */
   spaceMinutesMax: 262_144,
+  /** Reading the activity from before a restart back from the history: processor time in all, and minutes of a namespace, 36 bytes each. */
+  pastActivitySpendMs: 3_000,
+  pastActivityRowsMax: 131_072,
+  /** The jobs that no node can run are kept so many times as long as it took to find them. */
+  strandedRest: 200,
   /** Sets of namespaces whose forecast is kept, 80 KiB each. */
   forecastsKeptMax: 256,
   /** So many times as much as others need for a page has who would get an empty one. */

@@ -38,6 +38,8 @@ import { jobGraph } from "./jobgraph.ts";
 import { Forecasts } from "./forecasts.ts";
 import { JobList } from "./joblist.ts";
 import { managedAnswer } from "./managedanswers.ts";
+import { PastActivity } from "./pastactivity.ts";
+import { HeldBack } from "./heldback.ts";
 import { Owners } from "./owners.ts";
 import { RecentRuns } from "./recentruns.ts";
 import { operationViews } from "./operationviews.ts";
@@ -59,6 +61,8 @@ export class Queries {
   readonly forecasts: Forecasts;
   readonly demands: Demands;
   readonly activity: ActivityRing;
+  readonly pastActivity: PastActivity;
+  readonly heldBack: HeldBack;
   private readonly jobs: JobList;
   private readonly executions: ExecutionList;
   private readonly recent: RecentRuns;
@@ -73,6 +77,9 @@ export class Queries {
     this.slices = new Slices(system);
     this.owners = new Owners(state, cold);
     this.activity = new ActivityRing(state.events.counts, system, () => state.clockMs, state.groups.spaces);
+    this.pastActivity = new PastActivity({ state, history, owners: this.owners, slices: this.slices, ring: this.activity });
+    state.events.onMinute = (nowMs) => this.activity.turn(nowMs);
+    this.heldBack = new HeldBack(state, this.slices, system);
     this.forecasts = new Forecasts(state, this.slices, system, (job) => this.owners.now(job));
     this.demands = new Demands(state, this.forecasts, system);
     this.spaceCounts = new SpaceCounts(state, this.slices, system);
@@ -129,7 +136,7 @@ export class Queries {
       case "audit":
         return { kind: "audit", page: await auditPage(this.cold, (book) => this.state.audit.last(book), query) };
       case "activity":
-        return { kind: "activity", activity: await this.activityBy(query) };
+        return { kind: "activity", activity: await this.pastActivity.addTo(await this.activityBy(query), query) };
       case "forecast":
         return { kind: "forecast", forecast: await this.forecasts.between(query.fromMs, query.toMs, query.namespaces, query.queue) };
       case "events":
