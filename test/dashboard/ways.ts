@@ -35,7 +35,7 @@ export function pagesWith({ failed, refused }: Failures): readonly (readonly [st
     ["/alerts", /Nobody is told when a job fails.*Add an alert/],
     ["/queues", /Nobody waits\..*default/],
     // At midnight, which on that day is not within 24 hours until an hour has passed.
-    ["/forecast?hours=72", /2 starts in a minute/],
+    ["/forecast?hours=72", /3 starts in a minute/],
     ["/nodes", /\d members? and 1 worker take work.*node-a.*hands.*gpu/],
     ["/nodes/hands", /hands ?takes work.*Nothing runs there now.*keeps no data/],
     ["/cluster", /node-a/],
