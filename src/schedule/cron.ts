@@ -18,6 +18,7 @@ import { DAY_SECONDS } from "./civil.ts";
 import { NEVER } from "./matcher.ts";
 import type { DueTimes } from "./next.ts";
 import type { GapPolicy, OverlapPolicy } from "../definition/spec.ts";
+import { zoneOf } from "./zone.ts";
 import type { Zone } from "./zone.ts";
 
 /** 1900-01-01 and 9900-01-01: before the one nothing is due, from the other on nothing is searched. */
@@ -53,6 +54,20 @@ export class CronSchedule implements DueTimes {
     this.askedMs = afterMs;
     this.answerMs = second * 1000;
     return this.answerMs;
+  }
+
+  /** Its local times, read as if they were UTC: no change of the clocks skips or repeats any of them. */
+  inLocalTime(): DueTimes {
+    return new CronSchedule(this.matcher, false, zoneOf("UTC"), "skip", "first");
+  }
+
+  /** The same zone and the same rules for other local times, given as `inLocalTime` gives them. */
+  withLocalTimes(times: DueTimes): DueTimes {
+    const firstFrom = (second: number): number => {
+      const atMs = times.nextAfter(second * 1000 - 1);
+      return atMs === undefined ? NEVER : atMs / 1000;
+    };
+    return new CronSchedule({ firstFrom }, false, this.zone, this.runsAtGapEnd ? "run_at_gap_end" : "skip", this.overlap);
   }
 
   /** The first due UTC second at or after `second`, or NEVER. Goes through the periods of the zone; in each, local time is linear. */

@@ -5,14 +5,16 @@
 //
 // Invariants
 //  D1 A due time on a working day stays as it is. One on a day off is left out ("skip"), or comes at the same local time of the nearest
-//     working day after it ("next") or before it ("previous"); a local time that a change of the clocks skips there is the end of the gap,
-//     one that comes twice the first. Two that meet are one.
+//     working day after it ("next") or before it ("previous"). Two that meet are one. A cron schedule's local times are moved first, and
+//     its DST rules (cron.ts) then apply to the day on which they land. For an interval, a local time that is skipped there is the end
+//     of the gap, and one that comes twice is the first.
 //  D2 Days are those of the zone, from midnight to midnight.
 //  D3 Each question is answered in bounded time, whatever the calendar takes away: nothing is searched later than scheduleHorizonYears, and
 //     a day off is never looked at second by second.
 
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
+import { CronSchedule } from "./cron.ts";
 import type { DueTimes } from "./next.ts";
 import type { CalendarDays, HolidayPolicy } from "../definition/spec.ts";
 import { instantOfLocal, zoneOf } from "./zone.ts";
@@ -50,8 +52,18 @@ export function namedCalendarDays(
 /** A day off on which something would be due, and the working day to which that is moved; both counted from 1970-01-01. */
 export type DayOff = { readonly day: number; readonly to: number | undefined };
 
-export function aroundHolidays(schedule: DueTimes, timezone: string, days: CalendarDays, onHoliday: HolidayPolicy): WorkingDays {
-  return new WorkingDays(schedule, zoneOf(timezone), days, onHoliday);
+export type AroundHolidays = DueTimes & Pick<WorkingDays, "daysOff">;
+
+export function aroundHolidays(schedule: DueTimes, timezone: string, days: CalendarDays, onHoliday: HolidayPolicy): AroundHolidays {
+  const zone = zoneOf(timezone);
+  if (!(schedule instanceof CronSchedule) || timezone === "UTC") return new WorkingDays(schedule, zone, days, onHoliday);
+  const local = new WorkingDays(schedule.inLocalTime(), zoneOf("UTC"), days, onHoliday);
+  const due = schedule.withLocalTimes(local);
+  const localOf = (atMs: number): number => atMs + zone.periodAt(Math.floor(atMs / 1000)).offset * 1000;
+  return {
+    nextAfter: (afterMs) => due.nextAfter(afterMs),
+    daysOff: (afterMs, lastMs, most) => local.daysOff(localOf(afterMs), localOf(lastMs), most),
+  };
 }
 
 export class WorkingDays implements DueTimes {

@@ -6,8 +6,9 @@ import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { aroundHolidays, calendarDays, holidayPolicies, weekdayNames } from "../../src/schedule/holidays.ts";
 import type { CalendarDays, HolidayPolicy, WeekdayName } from "../../src/schedule/holidays.ts";
-import { compileSchedule } from "../../src/schedule/schedule.ts";
+import { compileSchedule, fieldsOf } from "../../src/schedule/schedule.ts";
 import type { DueTimes, ScheduleSpec } from "../../src/schedule/schedule.ts";
+import type { CronSpec } from "../../src/definition/spec.ts";
 import { changesOf, clockOf } from "./oracle.ts";
 import { expression, pick, seeded } from "./random.ts";
 import type { Random } from "./random.ts";
@@ -40,6 +41,19 @@ function moved(dueMs: number, plain: Plain, onHoliday: HolidayPolicy, clock: (se
   let atMs = 2 * wanted - clock(wanted / 1000) * 1000 - 130 * MINUTE;
   while (clock(atMs / 1000) * 1000 < wanted) atMs += MINUTE;
   return atMs;
+}
+
+/** The instants of a local time by the DST rules of a cron schedule. */
+function instantsOf(localMs: number, spec: CronSpec, clock: (second: number) => number): readonly number[] {
+  const nearMs = 2 * localMs - clock(localMs / 1000) * 1000;
+  const around = Array.from({ length: 9 }, (_, step) => nearMs + (step - 4) * 30 * MINUTE);
+  const passes = around.filter((atMs) => clock(atMs / 1000) * 1000 === localMs);
+  if (fieldsOf(spec).elapsed) return passes;
+  if (passes.length > 0) return spec.overlap === "both" ? passes : spec.overlap === "first" ? passes.slice(0, 1) : passes.slice(-1);
+  if (spec.gap === "skip") return [];
+  let atMs = Math.floor(nearMs / MINUTE) * MINUTE - 130 * MINUTE;
+  while (clock(atMs / 1000) * 1000 < localMs) atMs += MINUTE;
+  return [atMs];
 }
 
 function listed(schedule: DueTimes, fromMs: number, untilMs: number): number[] {
@@ -81,9 +95,14 @@ function compare(random: Random, timezone: string, clock: (second: number) => nu
     return 0;
   }
   const [fromMs, untilMs] = [centreMs - 10 * DAY, centreMs + 10 * DAY];
-  const all = listed(schedule, fromMs - 20 * DAY, untilMs + 20 * DAY);
+  const written = spec.kind === "cron" ? compileSchedule({ ...spec, timezone: "UTC" }) : schedule;
+  const all = listed(written, fromMs - 20 * DAY, untilMs + 20 * DAY);
   if (all.length > DUE_TIMES_MAX) return 0;
-  const kept = new Set(all.map((dueMs) => moved(dueMs, plain, onHoliday, clock) ?? 0));
+  const kept = new Set(all.flatMap((dueMs) => {
+    if (spec.kind !== "cron") return moved(dueMs, plain, onHoliday, clock) ?? [];
+    const localMs = moved(dueMs, plain, onHoliday, (second) => second);
+    return localMs === undefined ? [] : instantsOf(localMs, spec, clock);
+  }));
   const expected = [...kept].filter((dueMs) => dueMs >= fromMs && dueMs < untilMs).sort((a, b) => a - b);
   const around = aroundHolidays(schedule, timezone, calendarDays(plain.dates, plain.weekend), onHoliday);
   const shown = (list: readonly number[]): string[] => list.map((dueMs) => new Date(dueMs).toISOString());
@@ -122,6 +141,28 @@ test("a holiday is left out, or its run comes on the nearest working day", () =>
   assert.deepEqual(days("next", "0 9 25 * *"), ["12-28T09:00"]);
   assert.deepEqual(days("previous", "0 9 25 * *"), ["12-24T09:00"]);
   assert.deepEqual(days("next", "0 9 * * THU-MON"), ["12-21T09:00", "12-24T09:00", "12-28T09:00"]);
+});
+
+test("a moved run keeps the time that was written, and follows the DST rules of the day on which it lands", () => {
+  const [weekend, fridays] = [["SAT", "SUN"], ["FRI", "SAT"]];
+  const berlin = { kind: "cron", timezone: "Europe/Berlin", gap: "run_at_gap_end", overlap: "first" } as const;
+  const weekly = { ...berlin, kind: "days", everyDays: 7, anchorMs: Date.parse("2027-03-21T02:30:00Z") } as const;
+  const rows: readonly (readonly [ScheduleSpec, readonly string[], HolidayPolicy, string, readonly string[]])[] = [
+    [{ ...berlin, expression: "30 2 * * SUN" }, weekend, "next", "2027-03-26", ["03-29T00:30"]],
+    [{ ...berlin, expression: "30 2 * * SUN" }, weekend, "previous", "2027-03-26", ["03-26T01:30"]],
+    [{ ...berlin, expression: "30 2 * * SUN", gap: "skip" }, weekend, "next", "2027-03-26", ["03-29T00:30"]],
+    [{ ...berlin, expression: "0,30 2 * * SUN" }, weekend, "next", "2027-03-26", ["03-29T00:00", "03-29T00:30"]],
+    [{ ...berlin, expression: "30 2 * * *" }, weekend, "next", "2027-03-26", ["03-26T01:30", "03-29T00:30"]],
+    [weekly, weekend, "next", "2027-03-26", ["03-29T00:30"]],
+    [{ ...berlin, expression: "30 2 * * SAT" }, fridays, "next", "2027-03-26", ["03-28T01:00"]],
+    [{ ...berlin, expression: "30 2 * * SAT", gap: "skip" }, fridays, "next", "2027-03-26", []],
+    [{ ...berlin, expression: "30 2 * * SAT,SUN", overlap: "second" }, fridays, "next", "2027-10-29", ["10-31T01:30"]],
+  ];
+  for (const [spec, off, onHoliday, from, expected] of rows) {
+    const schedule = aroundHolidays(compileSchedule(spec), berlin.timezone, calendarDays([], off), onHoliday);
+    const due = listed(schedule, Date.parse(from), Date.parse(from) + 3.5 * DAY);
+    assert.deepEqual(due.map((atMs) => new Date(atMs).toISOString().slice(5, 16)), expected, `${JSON.stringify(spec)} ${onHoliday}`);
+  }
 });
 
 /** Counts what it is asked. */
