@@ -10,6 +10,11 @@ const SECOND_MS = 1_000;
 
 export type Session = { readonly expiresAtMs: number; readonly cookie: string };
 
+/** Behind a proxy that ends TLS, only the page's origin shows that the browser uses https. The cookie keeps its name. */
+export function securedFor(origin: string | undefined, cookie: string): string {
+  return origin?.startsWith("https://") === true && !cookie.endsWith("; Secure") ? `${cookie}; Secure` : cookie;
+}
+
 export class Sessions {
   readonly logins: Logins;
   private readonly signers: Signers;

@@ -20,6 +20,7 @@ import { PREFIX, route } from "./registry.ts";
 import type { Call, Result, Route } from "./registry.ts";
 import { read } from "./reading.ts";
 import { newCode, noQuery } from "./schemas.ts";
+import { securedFor } from "./session.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -67,7 +68,7 @@ function comingAndGoing(parts: SignInParts): readonly Route[] {
           return { body: { name: who.name, expires_at: formatInstant(expiresAtMs), token: text } };
         }
         const { cookie, expiresAtMs } = "kind" in who ? sessions.begin(who) : who;
-        return { body: { name: who.name, expires_at: formatInstant(expiresAtMs) }, headers: { "set-cookie": cookie } };
+        return { body: { name: who.name, expires_at: formatInstant(expiresAtMs) }, headers: setCookie(call, cookie) };
       },
     }),
     route({
@@ -78,11 +79,11 @@ function comingAndGoing(parts: SignInParts): readonly Route[] {
     route({
       ...open, path: `${PREFIX}/auth/password`, permission: "signed-in", body: forms.newPassword, answers: { 200: answers.signedIn },
       summary: "Sets another password for oneself. All logins end, and the answer has a new one",
-      handle: async ({ body: { password, new_password: next }, caller, origin }) => {
+      handle: async ({ body: { password, new_password: next }, caller, origin, header }) => {
         const user = await logIn.changePassword(caller.name, password, next, origin);
         if (caller.isBrowser) {
           const { cookie, expiresAtMs } = sessions.begin(user);
-          return { body: { name: user.name, expires_at: formatInstant(expiresAtMs) }, headers: { "set-cookie": cookie } };
+          return { body: { name: user.name, expires_at: formatInstant(expiresAtMs) }, headers: setCookie({ header }, cookie) };
         }
         const { text, expiresAtMs } = sessions.logins.begin("terminal", user);
         return { body: { name: user.name, expires_at: formatInstant(expiresAtMs), token: text } };
@@ -96,6 +97,10 @@ export function checkSite({ header }: Pick<Call<unknown, unknown>, "header">): v
   refuseCrossSite({ site: header("sec-fetch-site"), origin: header("origin"), host });
 }
 
+function setCookie({ header }: Pick<Call<unknown, unknown>, "header">, cookie: string): Record<string, string> {
+  return { "set-cookie": securedFor(header("origin"), cookie) };
+}
+
 function credentialOf({ header }: Pick<Call<unknown, unknown>, "header">): Credential {
   return { authorization: header("authorization"), cookie: header("cookie") };
 }
@@ -106,7 +111,7 @@ async function logOut(parts: SignInParts, call: Call<unknown, unknown>): Promise
   const caller = callers.find(credentialOf(call));
   if (caller === undefined) callers.needCaughtUp();
   else await endLogin(parts, caller, call);
-  return { body: { status: "signed_out" }, headers: { "set-cookie": callers.sessions.ended() } };
+  return { body: { status: "signed_out" }, headers: setCookie(call, callers.sessions.ended()) };
 }
 
 /** It ends for whoever has a copy, too. */

@@ -90,6 +90,17 @@ test("what another site sends with the cookie is refused, reads too", async () =
   assert.equal((await login(api, { token: TOKEN }, { host, "sec-fetch-site": "cross-site" })).statusCode, 403);
 });
 
+test("behind a proxy that ends TLS, a page with an https origin gets a Secure cookie", async () => {
+  const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
+  const api = await createApi({ ...options, token: TOKEN });
+  const host = "localhost:8443";
+  const secure = await login(api, { token: TOKEN }, { host, origin: `https://${host}` });
+  assert.match(String(secure.headers["set-cookie"]), /^pawl-.*; Secure$/);
+  assert.equal((await get(api, { cookie: cookieOf(secure) })).statusCode, 200);
+  const plain = await login(api, { token: TOKEN }, { host, origin: `http://${host}` });
+  assert.match(String(plain.headers["set-cookie"]), /; SameSite=Strict$/);
+});
+
 test("with TLS the cookie goes over TLS alone", async () => {
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const tls = await (await import("../../src/net/certificates.ts")).makeCertificates("c", [{ id: "a", hosts: [] }], { days: 1, nowMs: 0 });

@@ -14,6 +14,7 @@ import { Rates } from "../access/rates.ts";
 import { fresh } from "../access/rowchange.ts";
 import type { PrincipalRows } from "../access/rowchange.ts";
 import type { Call, Result } from "../registry.ts";
+import { securedFor } from "../session.ts";
 import { userFor } from "./accounts.ts";
 import type * as forms from "./forms.ts";
 import { PendingCookies, openPending, sealPending } from "./pending.ts";
@@ -97,7 +98,7 @@ export class Flows {
       return { body: { name: user.name, expires_at: formatInstant(expiresAtMs), token: text } };
     }
     const { cookie, expiresAtMs } = sessions.begin(user, bounded);
-    const headers = { "set-cookie": [cookie, this.cookies.drop(pending.state)] };
+    const headers = { "set-cookie": [securedFor(call.header("origin"), cookie), this.cookies.drop(pending.state)] };
     return { body: { name: user.name, expires_at: formatInstant(expiresAtMs), back: pending.back }, headers };
   }
 
