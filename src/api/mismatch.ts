@@ -18,6 +18,7 @@ type Form = {
   readonly required?: readonly string[];
   readonly additionalProperties?: unknown;
   readonly maxProperties?: number;
+  readonly propertyNames?: { readonly maxLength?: number };
   readonly items?: Form;
   readonly minItems?: number;
   readonly maxItems?: number;
@@ -79,7 +80,9 @@ function* objectMismatch(form: Form, value: Fields, place: Place): Found {
   const names = Object.keys(value);
   for (const name of required) if (!Object.hasOwn(value, name)) yield told(joined(place.path, name), "is required");
   if (names.length > maxProperties) yield told(place.path, `has ${names.length} entries, at most ${maxProperties} are allowed`);
+  const { maxLength: nameMax = Number.POSITIVE_INFINITY } = form.propertyNames ?? {};
   for (const name of names) {
+    if (name.length > nameMax) yield told(place.path, `the name ${shown(name)} has more than ${nameMax} characters`);
     const path = joined(place.path, name);
     const ofPattern = patterns.find(([pattern]) => new RegExp(pattern, "u").test(name))?.[1];
     const own = Object.hasOwn(properties, name) ? properties[name] : ofPattern;

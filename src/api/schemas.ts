@@ -63,7 +63,7 @@ const JITTER = "The job is always due the same time later, up to this; which, is
 const RUNS = "So many executions the schedule makes, then the job ends; what was missed or skipped, or started by hand, is not counted";
 const calendarUse = Type.Object(
   {
-    name: Type.String({ pattern: QUEUE_NAME }),
+    name: Type.String({ pattern: QUEUE_NAME, description: "1 to 63 of letters, digits, . _ -" }),
     on_holiday: optional(Type.Enum([...holidayPolicies], { description: "Else on the nearest working day; `skip` when absent" })),
   },
   { ...closed, description: "On its days off nothing is due" },
@@ -189,7 +189,7 @@ export const preview = input({
       ...scheduleFields,
       after: optional(instant),
       count: optional(Type.Integer({ minimum: 1, maximum: limits.previewCountMax })),
-      job_id: optional(Type.String({ pattern: ANY_JOB, description: "Whose numbers stand for an H, and whose jitter counts" })),
+      job_id: optional(Type.String({ pattern: ANY_JOB, description: "a job id, which decides each H and the jitter" })),
     }),
     { minItems: 1, maxItems: limits.previewSchedulesMax },
   ),
