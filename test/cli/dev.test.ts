@@ -41,13 +41,14 @@ test("the settings that it writes are accepted, and nodes share members and toke
   assert.deepEqual([configs[0]?.shell.enabled, statSync(plan.tokenFile).mode & 0o777, plan.isTemporary], [true, 0o600, false]);
 });
 
-test("a folder that was kept keeps its ports, and its number of nodes", async (t) => {
+test("a folder that was kept keeps its ports, its token and its number of nodes", async (t) => {
   const dir = folder(t);
   const before = await planDev({ nodes: 2, port: 19_000 + 2 * (process.pid % 300), dataDir: dir, shell: false });
   await before.release();
   const after = await planDev({ nodes: 2, dataDir: dir, shell: false });
   await after.release();
   assert.deepEqual(after.nodes, before.nodes);
+  assert.equal(after.token, before.token);
   await assert.rejects(planDev({ nodes: 3, dataDir: dir, shell: false }), /holds a cluster of 2; give --nodes 2 or another folder/);
 });
 
