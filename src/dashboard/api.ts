@@ -18,6 +18,8 @@ export class Problem extends Error {
   readonly status: number;
   readonly code: string;
   readonly field: string | undefined;
+  /** Each wrong field, if there are several. */
+  readonly errors: ProblemBody["errors"];
   readonly isUnknown: boolean;
 
   constructor(status: number, body: Partial<ProblemBody>) {
@@ -25,6 +27,7 @@ export class Problem extends Error {
     this.status = status;
     this.code = body.code ?? "io";
     this.field = body.field;
+    this.errors = body.errors;
     // Without a word about the outcome, only a refusal is believed to be one.
     this.isUnknown = body.outcome === undefined ? status >= 500 : body.outcome === "unknown";
   }

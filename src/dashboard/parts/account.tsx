@@ -3,6 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { place, to } from "../router.ts";
 import { me, signOut } from "../session.ts";
+import { confirmLeaving } from "../leaving.ts";
 
 type AccountProps = { readonly pages: readonly { readonly path: readonly string[]; readonly title?: string }[] };
 
@@ -40,7 +41,7 @@ export function Account({ pages }: AccountProps) {
             {title}
           </a>
         ))}
-        <button type="button" class="plain" onClick={() => void signOut()}>
+        <button type="button" class="plain" onClick={() => confirmLeaving(() => void signOut())}>
           Sign out
         </button>
       </nav>

@@ -5,7 +5,7 @@ import { isObject, isoOf, labelsIn, labelsOf, textIn } from "../editing.ts";
 import type { Fields } from "../editing.ts";
 import { isoWords } from "../words.ts";
 import { Codes } from "./codes.tsx";
-import { Numeral, Text, useTyped } from "./field.tsx";
+import { Field, Numeral, Text, useTyped } from "./field.tsx";
 import type { Change } from "./field.tsx";
 import { Section } from "./frame.tsx";
 
@@ -58,6 +58,7 @@ export function Care({ fields, change }: CareProps) {
         />
         <Choice
           label="Due while it still runs"
+          field="overlap"
           value={textIn(fields, "overlap") || (fields["depends_on"] === undefined ? "skip" : "queue")}
           words={OVERLAPS}
           set={(overlap) => change({ overlap })}
@@ -107,6 +108,7 @@ export function Sharing({ fields, change }: CareProps) {
         <Tags fields={fields} change={change} />
         <Choice
           label="Runs on"
+          field="every_node"
           value={isAtBoot || fields["every_node"] === true ? "every" : ""}
           words={{ ...(!isAtBoot && { "": "one matching node" }), every: "every matching node" }}
           set={(every) => change({ every_node: every === "" ? undefined : true })}
@@ -160,23 +162,22 @@ export function Span({ value, set, ...others }: SpanProps) {
 type ChoiceProps = {
   readonly label: string;
   readonly value: string;
+  readonly field?: string;
   readonly words: Readonly<Record<string, string>>;
   readonly set: (value: string) => void;
 };
 
-export function Choice({ label, value, words, set }: ChoiceProps) {
-  return (
-    <label class="field">
-      <span>{label}</span>
-      <select value={value} onChange={(event) => set(event.currentTarget.value)}>
-        {Object.entries(words).map(([each, word]) => (
-          <option key={each} value={each}>
-            {word}
-          </option>
-        ))}
-      </select>
-    </label>
+export function Choice({ value, words, set, ...others }: ChoiceProps) {
+  const control = (attributes: object) => (
+    <select {...attributes} value={value} onInput={(event) => set(event.currentTarget.value)}>
+      {Object.entries(words).map(([each, word]) => (
+        <option key={each} value={each}>
+          {word}
+        </option>
+      ))}
+    </select>
   );
+  return <Field {...others} control={control} />;
 }
 
 function Labels({ fields, change }: CareProps) {

@@ -33,6 +33,7 @@ export function Container({ fields, change }: ContainerProps) {
       {variables === undefined ? null : (
         <Lines
           label="Variables"
+          field="payload.env"
           hint="MODE=fast"
           told={variables}
           read={variablesOf}

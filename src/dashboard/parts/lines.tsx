@@ -1,10 +1,13 @@
 // Owns: a field of several lines in the form of a definition, which counts as soon as it can be read.
 
 import { useState } from "preact/hooks";
+import { Area } from "./field.tsx";
 
 type LinesProps<T> = {
   readonly label: string;
+  readonly field: string;
   readonly hint: string;
+  readonly note?: string;
   /** What is there when the form opens. */
   readonly told: string;
   /** Undefined for what can't be read. */
@@ -14,7 +17,7 @@ type LinesProps<T> = {
   readonly odd: string;
 };
 
-export function Lines<T>({ label, hint, told, read, set, odd }: LinesProps<T>) {
+export function Lines<T>({ told, read, set, odd, ...others }: LinesProps<T>) {
   const [text, type] = useState(told);
   const isOdd = read(text) === undefined;
   const put = (typed: string): void => {
@@ -22,19 +25,5 @@ export function Lines<T>({ label, hint, told, read, set, odd }: LinesProps<T>) {
     const value = read(typed);
     if (value !== undefined) set(value);
   };
-  return (
-    <label class="field">
-      <span>{label}</span>
-      <textarea
-        rows={Math.min(8, Math.max(2, text.split("\n").length))}
-        value={text}
-        placeholder={hint}
-        spellcheck={false}
-        data-odd={isOdd ? label : undefined}
-        aria-invalid={isOdd}
-        onInput={(event) => put(event.currentTarget.value)}
-      />
-      {isOdd ? <small class="failed">{odd}</small> : null}
-    </label>
-  );
+  return <Area {...others} value={text} set={put} odd={isOdd ? odd : undefined} />;
 }

@@ -3,13 +3,14 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { ask, isSilence, textOf } from "../api.ts";
-import { clock, date, moment, nextClockChange } from "../instants.ts";
+import { ask, isSilence } from "../api.ts";
+import { clock, date, isZone, moment, nextClockChange } from "../instants.ts";
 import { nowMs, returns } from "../live.ts";
-import { zone as chosen } from "../settings.ts";
+import type { FieldRefusal } from "../refusals.ts";
+import { zoneName as chosen } from "../settings.ts";
 import type { Job } from "../types.ts";
 import { duration, fromNow } from "../words.ts";
-import { unplanned } from "./field.tsx";
+import { refusalsIn, showUnplanned } from "./field.tsx";
 import { Time } from "./time.tsx";
 
 type Schedule = NonNullable<Job["schedule"]>;
@@ -27,9 +28,8 @@ type Times = {
   readonly notes: readonly string[];
   /** The schedule in words. */
   readonly text?: string;
-  readonly error?: string;
-  /** Which field of the schedule that is about. */
-  readonly field?: string;
+  /** Why there are none. */
+  readonly refusals?: readonly FieldRefusal[];
 };
 
 const SHOWN = 5;
@@ -56,7 +56,9 @@ export function NextTimes(props: NextTimesProps) {
 
 function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   const key = JSON.stringify([schedule, job]);
-  const zone = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
+  const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
+  // The last times stay on the screen while you type a zone, and formatting them in half a name would throw.
+  const zone = isZone(named) ? named : "UTC";
   const [times, tell] = useState<Times>();
   // Asked again when the first of them has come.
   const isPast = times?.next[0] !== undefined && Date.parse(times.next[0]) < nowMs.value;
@@ -66,7 +68,7 @@ function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
       timesOf(job === undefined ? schedule : { ...schedule, job_id: job }, zone, stop.signal).then(
         (found) => tell({ key, ...found }),
         // What is there stays; of a node that is silent the bar at the top tells.
-        (error: unknown) => stop.signal.aborted || isSilence(error) || tell({ key, next: [], around: [], notes: [], error: textOf(error) }),
+        (error: unknown) => stop.signal.aborted || isSilence(error) || tell({ key, ...refusedTimes(error) }),
       );
     }, PAUSE_MS);
     return () => {
@@ -74,18 +76,17 @@ function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
       clearTimeout(timer);
     };
   }, [key, isPast, returns.value]);
-  const { error, field } = times ?? {};
+  const [isAtField, place] = useState(false);
   useEffect(() => {
-    if (hasWords) unplanned.value = error === undefined || field === undefined ? undefined : { field: `schedule.${field}`, text: error };
-    return () => {
-      unplanned.value = undefined;
-    };
-  }, [error, field]);
+    if (!hasWords) return undefined;
+    place(showUnplanned(times?.refusals ?? []));
+    return () => void showUnplanned([]);
+  }, [times]);
   if (times === undefined) return <p class="note soft">Looking…</p>;
-  if (times.error !== undefined)
+  if (times.refusals !== undefined)
     return (
       <p class="note failed" role="alert">
-        {times.error}
+        {isAtField ? "None until you correct the schedule above." : times.refusals.map(({ detail }) => detail).join("; ")}
       </p>
     );
   if (times.next.length === 0) return <p class="note failed">It is never due again.</p>;
@@ -124,9 +125,16 @@ async function timesOf(schedule: Schedule & { readonly job_id?: string }, zone: 
   const { body } = await ask<{ results: Result[] }>("/schedules/preview", { method: "POST", body: { schedules: asked }, signal });
   const [first, second] = body.results;
   const { next = [], notes = [], text, error } = first ?? {};
-  const told = { ...(text === undefined ? {} : { text }), ...(error === undefined ? {} : { error: error.detail }) };
-  const about = error?.field === undefined ? {} : { field: error.field };
-  return { next, around: second?.next ?? [], notes, ...told, ...about };
+  const field = [undefined, "schedule"].includes(error?.field) ? "schedule" : `schedule.${error?.field}`;
+  const refused = error === undefined ? {} : { refusals: [{ field, detail: error.detail }] };
+  return { next, around: second?.next ?? [], notes, ...(text === undefined ? {} : { text }), ...refused };
+}
+
+/** The preview names a field by its place in the request, like schedules.0.cron. */
+function refusedTimes(error: unknown): Omit<Times, "key"> {
+  const own = (text: string): string => text.replace(/^schedules\.\d+/, "schedule");
+  const refusals = refusalsIn(error).map(({ field, detail }) => ({ field: own(field), detail: own(detail) }));
+  return { next: [], around: [], notes: [], refusals };
 }
 
 function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { readonly zone: string }) {
@@ -146,7 +154,7 @@ function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { 
 /** What the change does to the schedule: mostly its time stays there, and is another one in UTC. */
 function becomes(after: string, before: string | undefined, zone: string): string {
   const [there, utc] = [zone, "UTC"].map((each) => clock(Date.parse(after), each));
-  if (before !== undefined && clock(Date.parse(before), zone) === there)
+  if (before !== undefined && clock(Date.parse(before), zone) === there && clock(Date.parse(before), "UTC") !== utc)
     return `It stays at ${there} there, which is ${utc} UTC from then on, not ${clock(Date.parse(before), "UTC")}.`;
   return `First due after that: ${moment(Date.parse(after), nowMs.value, zone)} there, ${utc} UTC.`;
 }

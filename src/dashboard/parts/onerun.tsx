@@ -77,6 +77,7 @@ export function InputsField({ fields, change }: { readonly fields: Fields; reado
   return (
     <Lines
       label="Inputs"
+      field="inputs"
       hint="values that you can set for one run, like region=eu"
       told={inputLines(fields["inputs"] as Job["inputs"]).join("\n")}
       read={inputsOf}

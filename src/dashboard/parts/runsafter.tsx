@@ -41,6 +41,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
   const [typed, type] = useState("");
   const found = useFound(typed.trim());
   const named = new Set(upstreams.map(({ job_id: id }) => id));
+  const label = upstreams.length === 0 ? "Runs after" : "And after";
   const put = (next: Upstreams): void => change({ depends_on: next });
   const add = (id: string): void => {
     if (id === "" || named.has(id)) return;
@@ -80,7 +81,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
       </ul>
       {/* What was typed counts when somebody goes on, too. */}
       <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={({ key }) => key === "Enter" && add(typed.trim())}>
-        <Text label={upstreams.length === 0 ? "Runs after" : "And after"} hint="a job's id" list="upstreams" value={typed} set={type} />
+        <Text label={label} field="depends_on" hint="a job's id" list="upstreams" value={typed} set={type} />
         <button type="button" aria-disabled={typed.trim() === ""} onClick={() => add(typed.trim())}>
           Add
         </button>

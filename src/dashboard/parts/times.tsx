@@ -6,7 +6,7 @@ import { isoOf, isZone } from "../editing.ts";
 import type { Job, ListedCalendar } from "../types.ts";
 import { isoWords } from "../words.ts";
 import { Choice, Span } from "./care.tsx";
-import { Numeral, Text, useTyped } from "./field.tsx";
+import { Instant, Numeral, Text, useTyped } from "./field.tsx";
 import type { Change } from "./field.tsx";
 import { CountedFrom } from "./onerun.tsx";
 
@@ -162,17 +162,15 @@ function Bounds({ schedule, set }: Part<Schedule>) {
     const { [name]: _, ...others } = schedule;
     set(value === undefined || value === "" ? others : { ...others, [name]: value });
   };
-  const instant = (text: string): string => (text === "" ? "" : new Date(`${text}Z`).toISOString());
   return (
     <>
       {(["start_at", "end_at"] as const).map((name) => (
-        <Text
+        <Instant
           key={name}
-          label={name === "start_at" ? "Not before, in UTC" : "Not after, in UTC"}
+          label={name === "start_at" ? "Not before" : "Not after"}
           field={`schedule.${name}`}
-          type="datetime-local"
-          value={(schedule[name] ?? "").slice(0, 19)}
-          set={(text) => put(name, instant(text))}
+          value={schedule[name] ?? ""}
+          set={(instant) => put(name, instant)}
         />
       ))}
       <Numeral
