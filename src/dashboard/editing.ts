@@ -39,6 +39,30 @@ export function changesOf(was: Fields, now: Fields): Fields {
   return changes;
 }
 
+const KINDS = ["cron", "every", "any_of", "when", "at_boot"];
+
+/** Their version with my changes on top, value by value. Mine wins where both changed the same value. */
+export function rebased(was: Fields, mine: Fields, theirs: Fields): Fields {
+  const kindOf = ({ schedule }: Fields): unknown => isObject(schedule) && KINDS.find((name) => name in schedule);
+  const differs = (of: (fields: Fields) => unknown): boolean => of(mine) !== of(theirs);
+  // Parts of two kinds of schedule, or of the payloads of two types, don't fit together.
+  const groups = [
+    ...(differs(kindOf) ? [["schedule", "schedule_time"]] : []),
+    ...(differs((fields) => fields["job_type"]) ? [["job_type", "payload"]] : []),
+  ];
+  const whole = groups.filter((names) => names.some((name) => !isSame(was[name], mine[name]))).flat();
+  const all = { ...(merged(was, mine, theirs) as Fields), ...Object.fromEntries(whole.map((name) => [name, mine[name]])) };
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+}
+
+function merged(was: unknown, mine: unknown, theirs: unknown): unknown {
+  if (isSame(was, mine)) return theirs;
+  if (!isObject(mine) || !isObject(theirs)) return mine;
+  const before = isObject(was) ? was : {};
+  const parts = Object.keys({ ...theirs, ...mine }).map((name) => [name, merged(before[name], mine[name], theirs[name])] as const);
+  return Object.fromEntries(parts.filter(([, value]) => value !== undefined));
+}
+
 export type Difference = { readonly field: string; readonly was: string | undefined; readonly now: string | undefined };
 
 /** What was changed, field by field, for people. */
@@ -52,15 +76,32 @@ export function differences(was: unknown, now: unknown, field = ""): readonly Di
   return [{ field, was: text(was), now: text(now) }];
 }
 
-/** "10m", "1h 30m", "90 s" or an ISO 8601 duration, as the API takes it; undefined when it is none. */
+const UNITS = ["w(?:eeks?)?", "d(?:ays?)?", "h(?:rs?|ours?)?", "m(?:ins?|inutes?)?", "s(?:ecs?|econds?)?", "ms"];
+/** Only seconds can have a fraction. */
+const amountOf = (unit: string): string => (unit.startsWith("s") ? "\\d+(?:\\.\\d{1,3})?" : "\\d+");
+const SPAN = new RegExp(`^${UNITS.map((unit) => `(?:(${amountOf(unit)})\\s*${unit}\\s*)?`).join("")}$`, "i");
+
+/** "10m", "1h 30m", "1.5 s", "500 ms" or an ISO 8601 duration, as the API takes it; undefined when it is none. */
 export function isoOf(text: string): string | undefined {
   const plain = text.trim();
-  if (/^P(?=.)/i.test(plain)) return plain.toUpperCase();
-  const found = /^(?:(\d+)\s*w\w*)?\s*(?:(\d+)\s*d\w*)?\s*(?:(\d+)\s*h\w*)?\s*(?:(\d+)\s*m\w*)?\s*(?:(\d+)\s*s\w*)?$/i.exec(plain);
+  if (/^PT?\d[\d.TWDHMS]*[WDHMS]$/i.test(plain)) return plain.toUpperCase();
+  const found = SPAN.exec(plain);
   if (found === null || plain === "") return undefined;
-  const [weeks, days, hours, minutes, seconds] = found.slice(1);
+  const [weeks, days, hours, minutes, whole, ms] = found.slice(1);
+  const seconds = ms === undefined ? whole : String((Math.round(Number(whole ?? 0) * 1000) + Number(ms)) / 1000);
   const time = [hours && `${hours}H`, minutes && `${minutes}M`, seconds && `${seconds}S`].filter(Boolean).join("");
   return `P${weeks === undefined ? "" : `${weeks}W`}${days === undefined ? "" : `${days}D`}${time === "" ? "" : `T${time}`}`;
+}
+
+/** Whether it can be a job's id. */
+export function isJobId(text: string): boolean {
+  return /^(?!\.{1,2}$)[\w.:-]{1,128}$/.test(text);
+}
+
+/** The method that an http job uses. An alert sends a body even if it has none of its own. */
+export function methodOf({ payload, alert }: { readonly payload?: unknown; readonly alert?: unknown }): string {
+  const hasBody = alert !== undefined || (isObject(payload) && (payload["body"] ?? undefined) !== undefined);
+  return textIn(payload, "method").toUpperCase() || (hasBody ? "POST" : "GET");
 }
 
 /** What is being typed is none yet. */

@@ -3,21 +3,33 @@
 import { signal } from "@preact/signals";
 import { placeOf, to } from "./address.ts";
 import type { Place, Query } from "./address.ts";
+import { confirmLeaving, watchDrafts } from "./leaving.ts";
 
 export { to };
 
 export const place = signal<Place>(placeOf(""));
 
+/** The address of the page on the screen. After Back, it differs from the browser's until you agree to leave a form. */
+let shown = "";
+
+const here = (): string => `${location.pathname}${location.search}`;
+
 function read(): void {
+  shown = here();
   const before = place.value.parts.join("/");
-  place.value = placeOf(`${location.pathname}${location.search}`);
+  place.value = placeOf(shown);
   // What was pressed is gone with its page: the keyboard goes on from the top of the new one, and a screen reader tells what it is.
   if (place.value.parts.join("/") !== before) document.getElementById("main")?.focus({ preventScroll: true });
 }
 
 /** Links to other pages change the address without loading anything. */
 export function followAddress(): void {
-  addEventListener("popstate", read);
+  watchDrafts();
+  // Back can't be prevented, so staying puts the form's address back.
+  addEventListener("popstate", () => {
+    if (here() === shown) read();
+    else confirmLeaving(read, { stay: () => history.pushState(null, "", shown) });
+  });
   addEventListener("click", (event) => {
     const { target, button, ctrlKey, metaKey, shiftKey, altKey, defaultPrevented } = event;
     if (defaultPrevented || button !== 0 || ctrlKey || metaKey || shiftKey || altKey) return;
@@ -31,7 +43,14 @@ export function followAddress(): void {
   read();
 }
 
+/** Asks first if a form on this page has unsaved input. */
 export function go(address: string): void {
+  if (address === shown) goSaved(address);
+  else confirmLeaving(() => goSaved(address));
+}
+
+/** For a form that has just been saved. */
+export function goSaved(address: string): void {
   history.pushState(null, "", address);
   read();
   scrollTo(0, 0);

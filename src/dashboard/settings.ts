@@ -24,8 +24,12 @@ export function keep(name: string, value: string): void {
   }
 }
 
-const zoneKept = kept("pawl.zone");
-export const zoneChoice = signal<ZoneChoice>(zoneKept === "local" || zoneKept === "job" ? zoneKept : "UTC");
+/** Earlier versions stored their default, UTC, under "pawl.zone", so only "job" counts as a choice there. */
+const zoneKept = kept("pawl.times") ?? (kept("pawl.zone") === "job" ? "job" : "local");
+export const zoneChoice = signal<ZoneChoice>(zoneKept === "UTC" || zoneKept === "job" ? zoneKept : "local");
+const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+/** The name of the browser's zone. */
+export const localZone = typeof browserZone === "string" && isZone(browserZone) ? browserZone : "UTC";
 /** Of the job that is open. */
 export const jobZone = signal<string | undefined>(undefined);
 /** In which times are shown now: "local", "UTC" or a name like Europe/Berlin. */
@@ -34,13 +38,15 @@ export const zone = computed(() => {
   if (zoneChoice.value !== "job") return zoneChoice.value;
   return own !== undefined && isZone(own) ? own : "UTC";
 });
+/** The same, with a name in place of "local". */
+export const zoneName = computed(() => (zone.value === "local" ? localZone : zone.value));
 export const zoneWord = computed(() => (zone.value === "local" ? "Local time" : zone.value.replace(/^.*\//, "").replaceAll("_", " ")));
 
 const themeKept = kept("pawl.theme");
 export const theme = signal<Theme>(themeKept === "light" || themeKept === "dark" ? themeKept : "system");
 
 export function applySettings(): void {
-  effect(() => keep("pawl.zone", zoneChoice.value));
+  effect(() => keep("pawl.times", zoneChoice.value));
   effect(() => {
     keep("pawl.theme", theme.value);
     if (theme.value === "system") delete document.documentElement.dataset["theme"];
@@ -49,6 +55,6 @@ export function applySettings(): void {
 }
 
 export function otherZone(): void {
-  const choices: readonly ZoneChoice[] = (jobZone.value ?? "UTC") === "UTC" ? ["UTC", "local"] : ["UTC", "local", "job"];
+  const choices: readonly ZoneChoice[] = (jobZone.value ?? "UTC") === "UTC" ? ["local", "UTC"] : ["local", "UTC", "job"];
   zoneChoice.value = choices[(choices.indexOf(zoneChoice.value) + 1) % choices.length] ?? "UTC";
 }

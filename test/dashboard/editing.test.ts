@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  changesOf, differences, headersIn, headersOf, isoOf, lineOf, variablesIn, variablesOf, withField, withNeed, wordsOf,
+  changesOf, differences, headersIn, headersOf, isoOf, lineOf, rebased, variablesIn, variablesOf, withField, withNeed, wordsOf,
 } from "../../src/dashboard/editing.ts";
+import { placeRefusals } from "../../src/dashboard/refusals.ts";
 import { typeable } from "../../src/dashboard/words.ts";
 
 test("a change names only what differs, and takes back what is gone", () => {
@@ -32,7 +33,38 @@ test("differences are told field by field", () => {
 test("intervals are taken as people write them", () => {
   const rows = [["10m", "PT10M"], ["1h 30m", "PT1H30M"], ["90 s", "PT90S"], ["2 days", "P2D"], ["pt5s", "PT5S"]] as const;
   for (const [text, iso] of rows) assert.equal(isoOf(text), iso);
-  for (const text of ["", "soon", "10", "5m 1h"]) assert.equal(isoOf(text), undefined, text);
+  assert.deepEqual(["500 ms", "1.5 s", "1 h 30 min", "1s 1ms"].map(isoOf), ["PT0.5S", "PT1.5S", "PT1H30M", "PT1.001S"]);
+  for (const text of ["", "soon", "10", "5m 1h", "1 month", "1.5h", "please"]) assert.equal(isoOf(text), undefined, text);
+});
+
+test("my changes go on top of theirs value by value, but kinds of schedule and types of job don't mix", () => {
+  const was = { job_type: "http", payload: { url: "a" }, schedule: { cron: "0 7 * * *", timezone: "UTC" }, labels: { a: "1", b: "2" } };
+  const cron = { schedule: { cron: "0 8 * * *", timezone: "UTC" } };
+  const every = { schedule: { every: "PT5M" } };
+  const shell = { job_type: "shell", payload: { argv: ["true"] } };
+  const rows = [
+    [cron, { schedule: { cron: "0 7 * * *", timezone: "Asia/Tokyo" } }, { schedule: { cron: "0 8 * * *", timezone: "Asia/Tokyo" } }],
+    [{ payload: { url: "a", body: "x" } }, { payload: { url: "b" } }, { payload: { url: "b", body: "x" } }],
+    [{ labels: { a: "1" } }, { labels: { a: "1", b: "2", c: "3" } }, { labels: { a: "1", c: "3" } }],
+    [cron, every, cron], [{ owner: "me" }, every, { owner: "me", ...every }],
+    [{ payload: { url: "b" } }, shell, { payload: { url: "b" } }], [cron, shell, { ...cron, ...shell }],
+  ] as const;
+  for (const [mine, theirs, both] of rows) assert.deepEqual(rebased(was, { ...was, ...mine }, { ...was, ...theirs }), { ...was, ...both });
+});
+
+test("a refusal goes to its field, in the form's words", () => {
+  const labels = new Map([["payload.headers", "Headers"], ["placement.tags", "Tags"], ["schedule.cron", "Cron"], ["timeout", "Limit"]]);
+  const rows = [
+    ["payload.headers.Host", "is set by Pawl", "payload.headers", "Host: is set by Pawl"],
+    ["placement.tags.0", "has 99 characters", "placement.tags", "It has 99 characters"],
+    ["schedule", "this schedule never fires", "schedule.cron", "This schedule never fires"],
+    ["schedule.cron", "is empty", "schedule.cron", "This can't be empty"],
+    ["timeout", 'see payload.headers, not "payload.headers"', "timeout", 'See “Headers”, not "payload.headers"'],
+  ] as const;
+  for (const [field, why, at, text] of rows) {
+    assert.deepEqual(placeRefusals([{ field, detail: `${field}: ${why}` }], labels), { placed: new Map([[at, text]]), others: [] });
+  }
+  assert.deepEqual(placeRefusals([{ field: "misfire", detail: "misfire: no" }], labels).others, ["misfire: no"]);
 });
 
 test("a command line is shown as one where it is one", () => {

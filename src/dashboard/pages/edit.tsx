@@ -2,26 +2,27 @@
 // next times are told while somebody types, and what will change before it is saved.
 // - A change is made from the revision that was read (If-Match). When somebody else was quicker, both versions are shown.
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { runsPrograms } from "../../jobs/access.ts";
 import { Problem, ask, change, textOf } from "../api.ts";
 import { obstacle, notice } from "../doing.ts";
 import { definitionCommand } from "../command.ts";
-import { changesOf, definitionOf, differences, textIn } from "../editing.ts";
+import { changesOf, definitionOf, differences, lineOf, rebased, textIn } from "../editing.ts";
 import type { Fields } from "../editing.ts";
 import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
-import { refuse, unreadable } from "../parts/field.tsx";
+import { refusalsIn, refuse, unreadable } from "../parts/field.tsx";
 import { Form } from "../parts/form.tsx";
 import { ErrorText, Head, Section } from "../parts/frame.tsx";
 import { Managed } from "../parts/managed.tsx";
-import { go, place, to } from "../router.ts";
+import { goSaved, place, to } from "../router.ts";
+import { localZone } from "../settings.ts";
 import type { Job } from "../types.ts";
 import { count } from "../words.ts";
 
 type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 
-const EMPTY: Fields = { job_type: "http", schedule: { cron: "0 * * * *", timezone: "UTC" }, payload: { method: "GET", url: "" } };
+const EMPTY: Fields = { job_type: "http", schedule: { cron: "0 * * * *", timezone: localZone }, payload: { method: "GET", url: "" } };
 const writing = { permission: "jobs:write" } as const;
 /** Who may write a command may do what the user may as whom it runs. */
 const commanding = { permission: "shell:write" } as const;
@@ -38,28 +39,40 @@ function withTime(fields: Fields): Fields {
   return hasTime ? fields : { ...fields, schedule_time: new Date().toISOString() };
 }
 
+/** What the form finds wrong before it asks the node. Also clears the refusals of the last attempt. */
+function mistakeIn({ job_type: type, payload }: Fields = {}): string | undefined {
+  const field = type === "http" ? "payload.url" : "payload.argv";
+  const text = type === "http" ? textIn(payload, "url") : type === "shell" ? lineOf(payload) : undefined;
+  return unreadable() ?? refuse(text?.trim() === "" ? [{ field, detail: "is empty" }] : []);
+}
+
 /** A new job, empty or like another one. */
 export function New() {
   const like = place.value.query.get("like");
-  const [fields, set] = useState<Fields | undefined>(like === null ? EMPTY : undefined);
+  return <NewLike key={like} like={like} />;
+}
+
+function NewLike({ like }: { readonly like: string | null }) {
+  const [first, start] = useState<Fields | undefined>(like === null ? EMPTY : undefined);
+  const [fields = first, set] = useState<Fields>();
   const [error, fail] = useState<string>();
   useEffect(() => {
     if (like !== null)
       read(like).then(
-        ({ was }) => set(was),
+        ({ was }) => start(was),
         (failure: unknown) => fail(textOf(failure)),
       );
   }, [like]);
   const save = async (): Promise<void> => {
-    const odd = unreadable();
+    const odd = mistakeIn(fields);
     fail(odd);
     if (odd !== undefined) return;
     try {
       const { job_id: id } = await change<{ job_id: string }>("Making the job", "POST", "/jobs", withTime(fields ?? {}));
       notice.value = { text: `${id} is made.` };
-      go(to(["jobs", id]));
+      goSaved(to(["jobs", id]));
     } catch (failure) {
-      fail(refuse(failure));
+      fail(refuse(refusalsIn(failure)));
     }
   };
   return (
@@ -74,9 +87,9 @@ export function New() {
       >
         New job{like === null ? "" : ` like ${like}`}
       </Head>
-      {fields === undefined ? null : <Form fields={fields} set={set} isNew />}
-      <ErrorText error={error} />
+      {fields === undefined ? null : <Form fields={fields} set={set} isNew isChanged={differences(first, fields).length > 0} />}
       <Save
+        error={error}
         label="Make it"
         save={save}
         back={to(["jobs"])}
@@ -109,13 +122,18 @@ function EditHead({ id }: { readonly id: string }) {
   );
 }
 
-type ConflictProps = { readonly was: Fields; readonly theirs: Fields; readonly settle: (isMine: boolean) => void };
+type ConflictProps = { readonly was: Fields; readonly mine: Fields; readonly theirs: Fields; readonly settle: (isMine: boolean) => void };
 
-function Conflict({ was, theirs, settle }: ConflictProps) {
+function Conflict({ was, mine, theirs, settle }: ConflictProps) {
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => box.current?.focus(), []);
+  const changed = new Set(differences(was, theirs).map(({ field }) => field));
+  const replaced = differences(theirs, rebased(was, mine, theirs)).flatMap(({ field }) => (changed.has(field) ? [field] : []));
   return (
-    <div class="why" role="alert">
+    <div ref={box} class="why" role="alert" tabIndex={-1}>
       <p>
         <b>Somebody else changed it meanwhile.</b> Nothing of yours is saved yet.
+        {replaced.length === 0 ? "" : ` If you go on, your changes replace theirs in ${replaced.join(", ")}.`}
       </p>
       <Changes title="What they changed" was={was} now={theirs} />
       <div class="acts">
@@ -148,7 +166,7 @@ export function Edit() {
   const changes = base === undefined || fields === undefined ? {} : changesOf(base.was, fields);
   const isChanged = Object.keys(changes).length > 0;
   const save = async (): Promise<void> => {
-    const odd = unreadable();
+    const odd = mistakeIn(fields);
     fail(odd);
     if (odd !== undefined || base === undefined || !isChanged) return;
     try {
@@ -160,29 +178,28 @@ export function Edit() {
         base.etag === undefined ? {} : { "if-match": base.etag },
       );
       notice.value = { text: `${id} is changed.` };
-      go(to(["jobs", id]));
+      goSaved(to(["jobs", id]));
     } catch (failure) {
-      if (failure instanceof Problem && failure.status === 412) meet(await read(id));
-      else fail(refuse(failure));
+      if (failure instanceof Problem && failure.status === 412) await read(id).then(meet, (next: unknown) => fail(textOf(next)));
+      else fail(refuse(refusalsIn(failure)));
     }
   };
   /** Mine again, on top of theirs or not at all. */
   const settle = (isMine: boolean): void => {
-    if (theirs === undefined || fields === undefined) return;
-    const own = Object.fromEntries(Object.keys(changes).map((name) => [name, fields[name]]));
+    if (base === undefined || theirs === undefined || fields === undefined) return;
     start(theirs);
-    set(isMine ? { ...theirs.was, ...own } : theirs.was);
+    set(isMine ? rebased(base.was, fields, theirs.was) : theirs.was);
     meet(undefined);
   };
   return (
     <>
       <EditHead id={id} />
       <Managed name={base?.manager} />
-      {fields === undefined ? null : <Form fields={fields} set={set} />}
+      {fields === undefined ? null : <Form key={base?.etag} fields={fields} set={set} isChanged={isChanged} />}
       {base === undefined || fields === undefined ? null : <Changes title="What will change" was={base.was} now={fields} />}
-      <ErrorText error={error} />
-      {theirs === undefined || base === undefined ? null : <Conflict was={base.was} theirs={theirs.was} settle={settle} />}
+      {theirs && base && fields ? <Conflict was={base.was} mine={fields} theirs={theirs.was} settle={settle} /> : null}
       <Save
+        error={error}
         label={isChanged ? "Save" : "Nothing changed"}
         save={save}
         back={to(["jobs", id])}
@@ -196,6 +213,7 @@ export function Edit() {
 }
 
 function Save({
+  error,
   label,
   save,
   back,
@@ -203,6 +221,7 @@ function Save({
   space,
   isCommand,
 }: {
+  readonly error: string | undefined;
   readonly label: string;
   readonly save: () => Promise<void>;
   readonly back: string;
@@ -219,7 +238,8 @@ function Save({
     void save().finally(() => busy(false));
   };
   return (
-    <div class="acts save">
+    <div class="acts save saving">
+      <ErrorText error={error} />
       <button type="button" class="first" aria-disabled={isOff || isBusy || why !== undefined} title={why} onClick={press}>
         {isBusy ? "Saving…" : label}
       </button>

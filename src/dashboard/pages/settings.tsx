@@ -9,12 +9,11 @@ import { KeyList } from "../parts/keylist.tsx";
 import { Time } from "../parts/time.tsx";
 import { NewPassword } from "../parts/newpassword.tsx";
 import { me, signOut } from "../session.ts";
-import { theme, zoneChoice } from "../settings.ts";
+import { localZone, theme, zoneChoice } from "../settings.ts";
 import type { Theme, ZoneChoice } from "../settings.ts";
 
 export function Settings() {
   const session = me.value;
-  const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const connection: readonly FactRow[] = [
     ["Signed in as", session?.name],
     ["Until", <Time at={session?.expires_at} none="the token is changed" />],
@@ -32,7 +31,7 @@ export function Settings() {
           <Choice<ZoneChoice>
             label="Times"
             of={zoneChoice}
-            words={{ UTC: "UTC", local: `This computer's zone, ${here}`, job: "The zone of the job that is open, else UTC" }}
+            words={{ local: `This browser's zone, ${localZone}`, UTC: "UTC", job: "The zone of the job that is open, else UTC" }}
           />
           <Choice<Theme> label="Theme" of={theme} words={{ system: "As the system has it", light: "Light", dark: "Dark" }} />
           <KeyList />

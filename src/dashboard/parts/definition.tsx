@@ -1,11 +1,13 @@
 // Owns: a job's definition in words, and as JSON.
 
 import type { ComponentChildren } from "preact";
-import { isObject, lineOf, textIn } from "../editing.ts";
+import { allFields, leavesOf } from "../../definition/table.ts";
+import { isObject, lineOf, methodOf, textIn } from "../editing.ts";
+import type { Fields } from "../editing.ts";
 import { limitWords } from "../queueing.ts";
 import { to } from "../router.ts";
 import type { Job as Definition } from "../types.ts";
-import { count, cronWords, isoWords, scheduleWords, typeable } from "../words.ts";
+import { count, cronWords, isoMs, isoWords, scheduleWords, typeable } from "../words.ts";
 import { Copy } from "./command.tsx";
 import { endRows } from "./codes.tsx";
 import { FactList } from "./factlist.tsx";
@@ -41,8 +43,12 @@ function hasMore(schedule: Definition["schedule"]): boolean {
 }
 
 export function About({ job }: { readonly job: Definition }) {
-  const { schedule, retry, misfire, labels } = job;
+  const { schedule } = job;
   const json = JSON.stringify(job, null, 2);
+  const settings = settingsOf(job);
+  const rowsWhere = (isDefault: boolean): readonly FactRow[] => {
+    return settings.flatMap(([name, value, is]): FactRow[] => (is === isDefault ? [[name, value]] : []));
+  };
   const rows: readonly FactRow[] = [
     [
       job.alert !== undefined ? "Tells when a job" : job.depends_on === undefined ? "Schedule" : "Runs after",
@@ -68,29 +74,16 @@ export function About({ job }: { readonly job: Definition }) {
     ],
     ["Runs", runs(job)],
     ...(job.inputs === undefined ? [] : [["Inputs", inputLines(job.inputs).join(", ")] as const]),
-    ["Retries", retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, the second after ${isoWords(retry.initial_delay)}`],
     ...endRows(job),
-    ["Time limit", `${isoWords(job.timeout)} for each attempt`],
-    ["Still running when due", overlaps[job.overlap] ?? job.overlap],
-    ["Run at once", limitWords(job.max_concurrent, job.concurrency_key, job.overlap)],
-    ["Queue", <a href={to(["queues"])}>{job.queue}</a>],
-    [
-      "Due while the cluster was away",
-      misfire.policy === "skip"
-        ? "is missed"
-        : `${misfire.policy === "fire_once" ? "the newest is made up" : "each is made up"}, within ${isoWords(misfire.within)}`,
-    ],
-    ["If nobody knows how it ended", job.delivery === "at_most_once" ? "it is not started again" : "it is started again"],
-    ["Where", whereWords(job)],
-    ["Priority", job.priority],
-    ["Namespace", job.namespace],
-    ["Owner", job.owner === undefined ? "none" : <a href={to(["jobs"], { owner: job.owner })}>{job.owner}</a>],
-    ["Labels", Object.keys(labels).length === 0 ? "none" : labelLinks(labels)],
-    ["Revision", job.revision],
+    ...rowsWhere(false),
   ];
   return (
     <Section title="Definition">
       <FactList rows={rows} />
+      <details class="commands">
+        <summary>Defaults and revision</summary>
+        <FactList rows={[...rowsWhere(true), ["Revision", job.revision]]} />
+      </details>
       <details class="commands">
         <summary>As JSON</summary>
         <Copy text={json} />
@@ -100,6 +93,40 @@ export function About({ job }: { readonly job: Definition }) {
       </details>
     </Section>
   );
+}
+
+type Setting = readonly [name: string, value: ComponentChildren, isDefault: boolean];
+
+function settingsOf(job: Definition): readonly Setting[] {
+  const { retry, misfire, labels, owner, overlap } = job;
+  const isDefault = (...names: readonly string[]): boolean => names.every((name) => hasDefault(job, name));
+  const usualOverlap = (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null ? "allow" : "skip";
+  const retries = retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, the second after ${isoWords(retry.initial_delay)}`;
+  const caughtUp = `${misfire.policy === "fire_once" ? "the newest is made up" : "each is made up"}, within ${isoWords(misfire.within)}`;
+  const restarts = job.delivery === "at_most_once" ? "it is not started again" : "it is started again";
+  const hasLabels = Object.keys(labels).length > 0;
+  return [
+    ["Retries", retries, isDefault("retry")],
+    ["Time limit", `${isoWords(job.timeout)} for each attempt`, isDefault("timeout")],
+    ["Still running when due", overlaps[overlap] ?? overlap, overlap === usualOverlap],
+    ["Run at once", limitWords(job.max_concurrent, job.concurrency_key, overlap), isDefault("max_concurrent", "concurrency_key")],
+    ["Queue", <a href={to(["queues"])}>{job.queue}</a>, job.queue === job.namespace],
+    ["Due while the cluster was away", misfire.policy === "skip" ? "is missed" : caughtUp, isDefault("misfire")],
+    ["If nobody knows how it ended", restarts, isDefault("delivery")],
+    ["Where", whereWords(job), job.placement.tags.length === 0 && job.resources === undefined && job.every_node !== true],
+    ["Priority", job.priority, isDefault("priority")],
+    ["Namespace", job.namespace, isDefault("namespace")],
+    ["Owner", owner === undefined ? "none" : <a href={to(["jobs"], { owner })}>{owner}</a>, owner === undefined],
+    ["Labels", hasLabels ? labelLinks(labels) : "none", !hasLabels],
+  ];
+}
+
+/** Whether a field, or each part of it, has the value that a job gets when it doesn't set one. */
+function hasDefault(job: Fields, name: string): boolean {
+  return leavesOf(allFields.filter((field) => field.name === name)).every(({ path, omitted }) => {
+    const value = path.split(".").reduce<unknown>((within, part) => (isObject(within) ? within[part] : undefined), job);
+    return value === undefined || value === omitted || (typeof value === "string" && isoMs(value) === omitted);
+  });
 }
 
 function labelLinks(labels: Definition["labels"]): ComponentChildren {
@@ -124,12 +151,12 @@ function whereWords({ placement: { tags, mode }, resources: { cpu, memory_mb: me
 }
 
 /** What it does when it runs: the command, or the request. */
-function runs({ job_type: type, payload }: Definition): ComponentChildren {
+function runs({ job_type: type, payload, alert }: Definition): ComponentChildren {
   const line = type === "container" ? "" : (lineOf(payload) ?? textIn(payload, "command"));
   const listed = (name: string): string[] => (isObject(payload) && Array.isArray(payload[name]) ? payload[name].map(String) : []);
   const words = type === "container" ? [textIn(payload, "image"), ...listed("entrypoint"), ...listed("command")] : listed("argv");
   const url = textIn(payload, "url");
-  const told = line || typeable(words) || (url === "" ? "" : `${textIn(payload, "method") || "GET"} ${url}`);
+  const told = line || typeable(words) || (url === "" ? "" : `${methodOf({ payload, alert })} ${url}`);
   return told === "" ? (
     type
   ) : (

@@ -1,19 +1,23 @@
 // Owns: the fields of a definition: what runs, when, and all of it as JSON.
 
-import { useEffect, useState } from "preact/hooks";
-import { headersIn, headersOf, isObject, lineOf, textIn, withField } from "../editing.ts";
+import type { ComponentChildren } from "preact";
+import { useEffect, useErrorBoundary, useState } from "preact/hooks";
+import { isJobId, isObject, lineOf, textIn, wordsOf } from "../editing.ts";
 import type { Fields } from "../editing.ts";
 import { place } from "../router.ts";
 import { rights } from "../session.ts";
+import { localZone } from "../settings.ts";
 import type { Job } from "../types.ts";
-import { Care, Sharing } from "./care.tsx";
+import { typeable } from "../words.ts";
+import { Care, Choice, Sharing } from "./care.tsx";
 import { misfitsOf } from "./codes.tsx";
 import { Container } from "./container.tsx";
-import { Text } from "./field.tsx";
+import { Area, Instant, Text, forgetRefusals } from "./field.tsx";
 import type { Change } from "./field.tsx";
-import { Section } from "./frame.tsx";
+import { ErrorText, Section } from "./frame.tsx";
 import { Lines } from "./lines.tsx";
 import { NextTimes } from "./nexttimes.tsx";
+import { Request } from "./request.tsx";
 import { Times } from "./times.tsx";
 import { After, RunsAfter } from "./runsafter.tsx";
 import type { Upstreams } from "./runsafter.tsx";
@@ -21,59 +25,56 @@ import { InputsField } from "./onerun.tsx";
 
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
 
-export function Form({ fields, set, isNew = false }: FormProps) {
+/** `isChanged`: leaving the page would lose something. */
+export function Form({ fields, set, isNew = false, isChanged }: FormProps & { readonly isChanged: boolean }) {
   const change: Change = (changes) =>
     set(Object.fromEntries(Object.entries({ ...fields, ...changes }).filter(([, value]) => value !== undefined)));
+  // Fields keep their own text, so they start afresh after an edit of the JSON.
+  const [jsonEdits, countEdits] = useState(0);
+  const setJson = (next: Fields): void => {
+    countEdits(jsonEdits + 1);
+    set(next);
+  };
+  useEffect(() => forgetRefusals, []);
+  const text = (field: string) => {
+    return { field, value: textIn(fields, field), set: (typed: string) => change({ [field]: typed || undefined }) };
+  };
+  const id = textIn(fields, "job_id");
+  const oddId = id === "" || isJobId(id) ? undefined : "Use up to 128 letters, digits and . _ : - without spaces";
   return (
-    <form class="editor" onSubmit={(event) => event.preventDefault()}>
-      <div class="two">
+    <form class="editor" data-draft={isChanged ? "" : undefined} onSubmit={(event) => event.preventDefault()}>
+      <Halves key={jsonEdits}>
         <Section title="What">
           {isNew ? (
-            <Text
-              label="Id"
-              field="job_id"
-              hint="made by Pawl when empty"
-              value={textIn(fields, "job_id")}
-              set={(text) => change({ job_id: text === "" ? undefined : text })}
-            />
-          ) : null}
-          {isNew ? (
-            <Text
-              label="Namespace"
-              field="namespace"
-              hint={ownSpace()}
-              value={textIn(fields, "namespace")}
-              set={(text) => change({ namespace: text === "" ? undefined : text })}
-            />
+            <div class="pair">
+              <Text label="Id" hint="made by Pawl when empty" odd={oddId} {...text("job_id")} />
+              <Text label="Namespace" hint={ownSpace()} {...text("namespace")} />
+            </div>
           ) : null}
           <What fields={fields} change={change} />
           <InputsField fields={fields} change={change} />
-          <Text
-            label="Description"
-            field="description"
-            value={textIn(fields, "description")}
-            set={(text) => change({ description: text })}
-          />
-          <Text
-            label="Owner"
-            field="owner"
-            hint="whom to ask"
-            value={textIn(fields, "owner")}
-            set={(text) => change({ owner: text || undefined })}
-          />
+          <Text label="Description" {...text("description")} set={(description) => change({ description })} />
+          <Text label="Owner" hint="whom to ask" {...text("owner")} />
         </Section>
         <Section title="When">
           <When fields={fields} change={change} isNew={isNew} />
         </Section>
-      </div>
-      <Care fields={fields} change={change} />
-      <Sharing fields={fields} change={change} />
+        <Care fields={fields} change={change} />
+        <Sharing fields={fields} change={change} />
+      </Halves>
       <details class="commands">
         <summary>All fields as JSON</summary>
-        <Json fields={fields} set={set} />
+        <Json fields={fields} set={setJson} />
       </details>
     </form>
   );
+}
+
+/** The JSON can have any shape. If the fields can't show it, the rest of the form must survive. */
+function Halves({ children }: { readonly children: ComponentChildren }) {
+  const [error] = useErrorBoundary();
+  if (error === undefined || error === null) return <div class="halves">{children}</div>;
+  return <ErrorText error="The fields can't show this definition. Correct it under “All fields as JSON”." />;
 }
 
 /** Where a job goes that names no namespace: that is the only one in which somebody may write, or `default`. */
@@ -91,81 +92,50 @@ const TYPES = ["http", "shell", "container", "noop"];
 
 function What({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
   const type = textIn(fields, "job_type");
-  const { payload } = fields;
-  const types = [...TYPES, ...(TYPES.includes(type) ? [] : [type])];
-  const line = lineOf(payload);
+  const types = Object.fromEntries([...TYPES, type].map((each) => [each, each]));
+  const turn = (to: string): void => {
+    const hasOutput = to === "shell" || to === "container";
+    change({ job_type: to, payload: PAYLOADS[to], ...misfitsOf(to), ...(!hasOutput && { output_encoding: undefined }) });
+  };
   return (
     <>
-      <label class="field">
-        <span>Type</span>
-        <select
-          value={type}
-          onChange={({ currentTarget: { value } }) => change({ job_type: value, payload: PAYLOADS[value], ...misfitsOf(value) })}
-        >
-          {types.map((each) => (
-            <option key={each} value={each}>
-              {each}
-            </option>
-          ))}
-        </select>
-      </label>
-      {type !== "http" ? null : (
-        <>
-          <Text
-            label="URL"
-            field="payload.url"
-            type="url"
-            hint="https://"
-            value={textIn(payload, "url")}
-            set={(text) => change({ payload: withField(payload, "url", text) })}
-          />
-          <Text
-            label="Method"
-            field="payload.method"
-            value={textIn(payload, "method")}
-            set={(text) => change({ payload: withField(payload, "method", text.toUpperCase()) })}
-          />
-          <Headers payload={payload} change={change} />
-        </>
-      )}
+      <Choice label="Type" field="job_type" value={type} words={types} set={turn} />
+      {type === "http" ? <Request fields={fields} change={change} /> : null}
       {type === "container" ? <Container fields={fields} change={change} /> : null}
-      {type !== "shell" || line === undefined ? null : (
-        <label class="field">
-          <span>Command</span>
-          <textarea
-            rows={Math.min(12, Math.max(2, line.split("\n").length + 1))}
-            value={line}
-            placeholder="bin/close --day yesterday"
-            spellcheck={false}
-            onInput={(event) => change({ payload: { ...(payload as object), argv: ["sh", "-c", event.currentTarget.value] } })}
-          />
-        </label>
-      )}
+      {type === "shell" ? <Shell fields={fields} change={change} /> : null}
       {type === "shell" || type === "container" ? <Encoding fields={fields} change={change} /> : null}
     </>
+  );
+}
+
+/** A command is a line for a shell, or a list of words that no shell sees. */
+function Shell({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+  const payload = isObject(fields["payload"]) ? fields["payload"] : {};
+  const { argv, command } = payload;
+  const put = (part: Fields): void => change({ payload: { ...payload, ...part } });
+  const shared = { label: "Command", hint: "bin/close --day yesterday" };
+  // It doesn't change its kind while you type.
+  const [isWords] = useState(Array.isArray(argv) && lineOf(payload) === undefined);
+  if (typeof command === "string")
+    return <Area {...shared} field="payload.command" value={command} set={(text) => put({ command: text })} />;
+  if (!isWords)
+    return <Area {...shared} field="payload.argv" value={lineOf(payload) ?? ""} set={(text) => put({ argv: ["sh", "-c", text] })} />;
+  return (
+    <Lines
+      {...shared}
+      field="payload.argv"
+      told={typeable(Array.isArray(argv) ? argv.map(String) : [])}
+      read={wordsOf}
+      set={(words) => put({ argv: words })}
+      note="It runs without a shell. For pipes and variables: sh -c '...'"
+      odd="A quotation mark is missing"
+    />
   );
 }
 
 function Encoding({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
   const set = (text: string): void => change({ output_encoding: text || undefined });
   return <Text label="Output encoding" field="output_encoding" hint="UTF-8" value={textIn(fields, "output_encoding")} set={set} />;
-}
-
-function Headers({ payload, change }: { readonly payload: unknown; readonly change: Change }) {
-  const put = (headers: Fields): void => {
-    const { headers: _, ...others } = isObject(payload) ? payload : {};
-    change({ payload: Object.keys(headers).length === 0 ? others : { ...others, headers } });
-  };
-  return (
-    <Lines
-      label="Headers"
-      hint="x-team: billing"
-      told={headersIn(payload)}
-      read={headersOf}
-      set={put}
-      odd="Write each on a line of its own, like x-team: billing"
-    />
-  );
 }
 
 type Schedule = NonNullable<Job["schedule"]>;
@@ -194,11 +164,13 @@ type WhenProps = { readonly fields: Fields; readonly change: Change; readonly is
 function When({ fields, change, isNew }: WhenProps) {
   const schedule = fields["schedule"] as Schedule | undefined;
   const upstreams = fields["depends_on"] as Upstreams | undefined;
+  const id = textIn(fields, "job_id");
   const way = wayOf(schedule, upstreams);
   const turn = (to: Way): void => {
     const none = { schedule: undefined, schedule_time: undefined, depends_on: undefined };
-    if (to === "words") change({ ...none, schedule: { when: "weekdays at 9:00", timezone: schedule?.timezone ?? "UTC" } });
-    if (to === "cron") change({ ...none, schedule: { cron: "0 * * * *", timezone: "UTC" } });
+    const timezone = schedule?.timezone ?? localZone;
+    if (to === "words") change({ ...none, schedule: { when: "weekdays at 9:00", timezone } });
+    if (to === "cron") change({ ...none, schedule: { cron: "0 * * * *", timezone } });
     if (to === "every") change({ ...none, schedule: { every: "PT10M" } });
     if (to === "once") change({ ...none, schedule_time: new Date(Date.now() + 3_600_000).toISOString() });
     if (to === "boot") change({ ...none, schedule: { at_boot: true } });
@@ -229,19 +201,18 @@ function When({ fields, change, isNew }: WhenProps) {
       {schedule === undefined || way === "boot" ? null : <Times schedule={schedule} change={change} />}
       {upstreams === undefined ? null : <RunsAfter upstreams={upstreams} change={change} />}
       {way !== "once" ? null : (
-        <Text
-          label="At, in UTC"
+        <Instant
+          label="At"
           field="schedule_time"
-          type="datetime-local"
-          value={textIn(fields, "schedule_time").slice(0, 19)}
-          set={(text) => change({ schedule_time: text === "" ? undefined : new Date(`${text}Z`).toISOString() })}
+          value={textIn(fields, "schedule_time")}
+          set={(instant) => change({ schedule_time: instant })}
           note="Without a time it runs as soon as it is made"
         />
       )}
       {schedule === undefined || way === "boot" ? null : (
         <>
           <h3 class="after">Next times</h3>
-          <NextTimes schedule={schedule} job={textIn(fields, "job_id") || place.value.parts[1]} hasWords />
+          <NextTimes schedule={schedule} job={isJobId(id) ? id : place.value.parts[1]} hasWords />
         </>
       )}
     </>

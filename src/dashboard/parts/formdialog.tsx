@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { Command } from "./command.tsx";
+import { confirmLeaving } from "../leaving.ts";
 
 type FormDialogProps = {
   readonly title: string;
@@ -23,8 +24,16 @@ export function FormDialog({ title, children, error, command, label, isReady, su
     event.preventDefault();
     if (isReady) void submit();
   };
+  const cancel = (event: Event): void => {
+    event.preventDefault();
+    confirmLeaving(() => dialog.current?.close(), { within: dialog.current });
+  };
+  // Browsers ignore a prevented cancel on the second Escape in a row, so the key is handled too.
+  const escape = (event: KeyboardEvent): void => {
+    if (event.key === "Escape" && !event.isComposing) cancel(event);
+  };
   return (
-    <dialog ref={dialog} onClose={close} aria-labelledby="question">
+    <dialog ref={dialog} onClose={close} onCancel={cancel} onKeyDown={escape} aria-labelledby="question">
       <form onSubmit={send}>
         <h2 id="question">{title}</h2>
         {children}

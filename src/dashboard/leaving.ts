@@ -1,0 +1,60 @@
+// Asks before unsaved input is lost. A form, or a field in one, declares such input with the attribute `data-draft`.
+// A form that was submitted and shows no error has nothing to lose until you type in it again.
+
+import { h, render } from "preact";
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+
+const submitted = new WeakSet<Element>();
+let host: HTMLElement | undefined;
+
+function hasDraft(within: Element | null): boolean {
+  return [...(within?.querySelectorAll("[data-draft]") ?? [])].some((each) => {
+    const form = each.closest("form");
+    return form !== null && (!submitted.has(form) || form.querySelector("[role=alert]") !== null);
+  });
+}
+
+/** Reloading and closing the tab get the browser's own question. */
+export function watchDrafts(): void {
+  addEventListener("submit", ({ target }) => target instanceof Element && submitted.add(target), true);
+  addEventListener("input", ({ target }) => target instanceof Element && submitted.delete(target.closest("form") ?? target), true);
+  addEventListener("beforeunload", (event) => {
+    if (hasDraft(document.body)) event.preventDefault();
+  });
+}
+
+type LeavingOptions = { readonly within?: Element | null; readonly stay?: () => void };
+
+/** Calls `leave` at once if nothing would be lost, and otherwise only after you agree. */
+export function confirmLeaving(leave: () => void, { within = document.getElementById("main"), stay }: LeavingOptions = {}): void {
+  const box = (host ??= document.body.appendChild(document.createElement("div")));
+  render(null, box);
+  if (!hasDraft(within)) return leave();
+  const answer = (isLeaving: boolean): void => {
+    // Closing it first gives the focus back to where it was.
+    box.querySelector("dialog")?.close();
+    render(null, box);
+    if (isLeaving) leave();
+    else stay?.();
+  };
+  render(h(Discard, { answer }), box);
+}
+
+/** Without JSX, because modules that Node loads import the router. */
+function Discard({ answer }: { readonly answer: (isLeaving: boolean) => void }): ComponentChildren {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  return h(
+    "dialog",
+    { ref: dialog, role: "alertdialog", "aria-labelledby": "discard", onCancel: () => answer(false) },
+    h("h2", { id: "discard" }, "Discard your changes?"),
+    h("p", null, "What you entered here isn't saved yet."),
+    h(
+      "div",
+      { class: "acts" },
+      h("button", { type: "button", class: "first", onClick: () => answer(false) }, "Keep editing"),
+      h("button", { type: "button", onClick: () => answer(true) }, "Discard"),
+    ),
+  );
+}

@@ -1,0 +1,270 @@
+// The dashboard's forms in a real browser whose zone is Berlin: unsaved input, wrong input, and what an edit leaves alone.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Locator } from "playwright-core";
+import type { Client, NewJob } from "../../src/client/index.ts";
+import { layOut, TOKEN, until } from "../support/processes.ts";
+import { BrowserPage, WITHIN_MS } from "./browsing.ts";
+import { findChromium, launch } from "./chromium.ts";
+import { findingsOn } from "./looks.ts";
+import { signIn } from "./ways.ts";
+
+const TARGET = "http://127.0.0.1:1/report";
+const YEARLY = { cron: "0 0 1 1 *" };
+const QUESTION = /Discard your changes\?/;
+
+const fieldOf = ({ tab }: BrowserPage, label: string): Locator => tab.getByLabel(label, { exact: true });
+const pathOf = ({ tab }: BrowserPage): string => new URL(tab.url()).pathname;
+
+async function save(page: BrowserPage, id: string): Promise<void> {
+  await page.press("Save");
+  await page.sees(new RegExp(`${id} is changed`));
+}
+
+async function unsaved(page: BrowserPage): Promise<void> {
+  const { tab } = page;
+  await page.open("/jobs");
+  await page.press("New job");
+  await page.write("Description", "half");
+  const ways = [
+    () => page.press("Queues"),
+    () => tab.evaluate("history.back()"),
+    () => tab.locator("h1").click().then(() => tab.keyboard.type("gq")),
+    () => page.press("admin").then(() => page.press("Sign out")),
+  ];
+  for (const [at, leave] of ways.entries()) {
+    await leave();
+    await page.sees(QUESTION);
+    if (at === 0) assert.deepEqual(await findingsOn(page), []);
+    await (at % 2 === 0 ? page.press("Keep editing") : tab.keyboard.press("Escape"));
+    await until("the form has its address", WITHIN_MS, async () => pathOf(page) === "/new" && (await page.count("dialog[open]")) === 0);
+  }
+  for (const leave of [() => tab.evaluate("setTimeout(() => location.reload())"), () => tab.close({ runBeforeUnload: true })]) {
+    const [dialog] = await Promise.all([tab.waitForEvent("dialog"), leave()]);
+    assert.equal(dialog.type(), "beforeunload");
+    await dialog.dismiss();
+  }
+  await page.write("Type", "noop");
+  await tab.context().clearCookies();
+  await page.press("Make it");
+  await page.write("Admin token", TOKEN);
+  await page.press("Sign in");
+  await until("it is signed in again", WITHIN_MS, async () => (await page.count("dialog[open]")) === 0);
+  assert.equal(await fieldOf(page, "Description").inputValue(), "half");
+  await tab.evaluate("history.back()");
+  await page.press("Discard");
+  await page.press("New job");
+  await page.press("Queues");
+  assert.equal(pathOf(page), "/queues", "an untouched form asks nothing");
+}
+
+async function otherForms(page: BrowserPage): Promise<void> {
+  const { keyboard } = page.tab;
+  await page.open("/cluster");
+  await page.press("Pause everything");
+  await page.write("Why?", "half");
+  for (let round = 0; round < 2; round++) {
+    await keyboard.press("Escape");
+    await page.sees(QUESTION);
+    await keyboard.press("Escape");
+    await page.sees(/^(?!.*Discard your)/);
+  }
+  assert.equal(await fieldOf(page, "Why?").inputValue(), "half");
+  await keyboard.press("Escape");
+  await page.press("Discard");
+  await until("no dialog is open", WITHIN_MS, async () => (await page.count("dialog")) === 0);
+
+  await page.open("/people");
+  await page.write("Name", "anna");
+  await page.press("Queues");
+  await page.press("Keep editing");
+  await page.open("/secrets");
+  await page.write("Name", "key");
+  await page.write("Namespace", "default");
+  await page.write("Value", "long enough to keep");
+  await page.tab.locator("form button.first").click();
+  await page.tab.locator("tbody tr").first().waitFor();
+  await page.press("Queues");
+  assert.equal(pathOf(page), "/queues", "a form that was saved asks nothing");
+}
+
+type Wrong = readonly [label: string, text: string, error: RegExp];
+const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
+  http: [
+    ["Id", "my job", /without spaces/], ["Id", "taken", /already exists/], ["Namespace", "A B", /a-z/], ["URL", "", /can't be empty/],
+    ["URL", "report", /absolute http/], ["Headers", "Host: a", /^Host: is set by Pawl/], ["Inputs", "a".repeat(99), /name/],
+    ["Description", "a".repeat(1_025), /at most 1024/], ["Owner", "a".repeat(129), /at most 128/], ["Cron expression", "", /empty/],
+    ["Cron expression", "0 0 30 2 *", /never/], ["Time zone", "Berlin", /Europe\/Berlin\?/], ["Number of runs", "0", /1 /],
+    ["Not after, in Europe/Berlin", "2020-01-01T00:00", /no due time left/], ["Spread over", "900d", /1 s and 1 d, not 900 d/],
+    ["Calendar of days off", "nope", /no calendar/], ["Calendar of days off", "a b", /"a b"/], ["Attempts", "0", /1 to 1000/],
+    ["Second attempt after", "99d", /30 days/], ["Time limit of an attempt", "1 month", /like 10m/],
+    ["Failed when silent for", "5 ms", /between/], ["HTTP statuses", "404=fine", /"fine"/], ["Keep output for", "0s", /between/],
+    ["Labels", "a!=b", /^a!: /], ["Run at once, at most", "0", /1 to/], ["Shares that limit with jobs of the key", "a".repeat(129), /128/],
+    ["Queue", "a b", /letters/], ["Only on nodes with the tags", "a".repeat(300), /300 characters/],
+  ],
+  shell: [["Command", "", /can't be empty/], ["Output encoding", "klingon", /encoding/], ["Exit codes", "999=ok", /"999"/]],
+};
+
+async function errorAt(page: BrowserPage, label: string): Promise<string> {
+  const field = fieldOf(page, label).and(page.tab.locator('[aria-invalid="true"]'));
+  const text = await field.locator("+ small").innerText();
+  assert.doesNotMatch(await page.text(), /schedules?\.|payload\.|retry\.|placement\.|\b[a-z]+_[a-z]+:/, label);
+  return text;
+}
+
+async function wrongInput(page: BrowserPage): Promise<void> {
+  await page.open("/new");
+  await page.write("Id", "my job");
+  await page.write("Cron expression", "61 * * * *");
+  assert.match(await errorAt(page, "Cron expression"), /61/);
+  assert.match(await errorAt(page, "Id"), /without spaces/);
+  await page.write("Id", "");
+  await page.write("Cron expression", YEARLY.cron);
+  await page.press("Window");
+  for (const [type, rows] of Object.entries(WRONG)) {
+    await page.write("Type", type);
+    await (type === "http" ? page.write("URL", TARGET) : page.write("Command", "true"));
+    for (const [label, text, error] of rows) {
+      const field = fieldOf(page, label);
+      const before = await field.inputValue();
+      await field.fill(text);
+      await page.press("Make it");
+      await field.and(page.tab.locator(":focus")).waitFor();
+      assert.match(await errorAt(page, label), error, label);
+      await field.fill(before);
+    }
+  }
+  await page.write("How often", "after");
+  await page.write("Runs after", "nobody");
+  await page.press("Add");
+  await page.press("Make it");
+  assert.match(await errorAt(page, "And after"), /nobody/);
+  await page.write("Runs on", "every");
+  await page.press("Make it");
+  assert.match(await errorAt(page, "Runs on"), /can't run on every node/);
+  assert.deepEqual(await findingsOn(page), []);
+  await page.press("All fields as JSON");
+  await page.write("Definition as JSON", '{"depends_on": 5}');
+  await page.sees(/The fields can't show this definition/);
+  await page.write("Definition as JSON", '{"job_type": "noop", "labels": {"team": "a"}}');
+  assert.equal(await fieldOf(page, "Labels").inputValue(), "team=a");
+}
+
+async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
+  await page.open("/new");
+  await page.write("Id", "report");
+  await page.write("URL", TARGET);
+  await page.write("Method", "POST");
+  await page.write("Body", '{"month": 11}');
+  await page.write("Cron expression", YEARLY.cron);
+  await page.sees(/Sent as JSON/);
+  await page.press("Make it");
+  await page.sees(/report is made/);
+  const { payload, schedule } = await client.jobs.get("report");
+  assert.deepEqual([payload, schedule?.timezone], [{ method: "POST", url: TARGET, body: '{"month": 11}' }, "Europe/Berlin"]);
+  const rows = page.tab.locator("section:has(> header h2:text-is('Definition')) dt:visible");
+  await rows.first().waitFor();
+  assert.deepEqual(await rows.allInnerTexts(), ["Schedule", "Runs"]);
+
+  await page.press("Edit");
+  await page.write("How often", "once");
+  await page.write("At, in Europe/Berlin", "2099-07-01T09:00");
+  await page.write("Attempts", "5");
+  await save(page, "report");
+  assert.equal((await client.jobs.get("report")).schedule_time, "2099-07-01T07:00:00.000Z");
+  await page.sees(/Retries ?5 attempts/);
+}
+
+async function newerFields(page: BrowserPage, client: Client): Promise<void> {
+  const settings: readonly (readonly [Readonly<Record<string, string>>, object])[] = [
+    [{ "Runs on": "every", "Exit codes": "1=warn 3=give-up" }, { every_node: true, exit_codes: "1=warn 3=give-up" }],
+    [{ "How often": "boot" }, { schedule: { at_boot: true } }],
+    [
+      { "How often": "every", Every: "3d", "Count the interval": "end", Inputs: "month\nregion=eu", "Second attempt after": "1.5 s" },
+      { schedule: { every: "P3D", after_end: true }, inputs: { month: "", region: "eu" } },
+    ],
+  ];
+  for (const [at, [typed, wanted]] of settings.entries()) {
+    const id = `newer-${at}`;
+    const job = { job_id: id, job_type: "shell", payload: { argv: ["echo", "a b"] }, schedule: YEARLY, labels: { note: "a, b" } };
+    await client.jobs.submit({ ...job, paused: true });
+    await page.open(`/jobs/${id}/edit`);
+    for (const [label, text] of Object.entries(typed)) await page.write(label, text);
+    await save(page, id);
+    const before = await client.jobs.get(id);
+    assert.partialDeepStrictEqual(before, wanted);
+    await page.open(`/jobs/${id}/edit`);
+    await page.write("Owner", "anna");
+    await page.sees(/What will change ?1 field/);
+    await save(page, id);
+    const after = await client.jobs.get(id);
+    const names = ["payload", "schedule", "labels", "retry", "every_node", "exit_codes", "inputs"] as const;
+    assert.deepEqual([after.owner, ...names.map((name) => after[name])], ["anna", ...names.map((name) => before[name])]);
+  }
+}
+
+async function conflict(page: BrowserPage, client: Client): Promise<void> {
+  await client.jobs.submit({ job_id: "shared", job_type: "http", payload: { url: TARGET }, schedule: YEARLY });
+  await page.open("/jobs/shared/edit");
+  await page.write("URL", `${TARGET}/mine`);
+  await page.write("Owner", "me");
+  await client.jobs.update("shared", { payload: { url: TARGET, headers: { "x-team": "theirs" } }, owner: "them" });
+  await page.press("Save");
+  await page.sees(/Somebody else changed it meanwhile.*your changes replace theirs in owner\./);
+  await page.press("Go on from theirs");
+  assert.equal(await fieldOf(page, "Headers").inputValue(), "x-team: theirs");
+  await save(page, "shared");
+  const { payload, owner } = await client.jobs.get("shared");
+  assert.deepEqual([payload, owner], [{ url: `${TARGET}/mine`, headers: { "x-team": "theirs" } }, "me"]);
+}
+
+async function zones(page: BrowserPage, client: Client): Promise<void> {
+  await client.calendars.set("weekends", { dates: [], weekend: ["SAT", "SUN"] });
+  const calendar = { name: "weekends", on_holiday: "next" } as const;
+  // Clocks go forward on the last Sunday of March.
+  const job: NewJob = { job_id: "moved", job_type: "noop", schedule: { cron: "30 2 * 3 SUNL", timezone: "Europe/Berlin", calendar } };
+  await client.jobs.submit(job);
+  await page.tab.setViewportSize({ width: 390, height: 844 });
+  await page.open("/jobs/moved");
+  const last = page.tab.locator(".nexttimes li time").last();
+  assert.match(await last.innerText(), /^Mon .* 02:30$/);
+  await page.press("Local time");
+  await page.sees(/Mon \d+ \w+ \d+ 00:30/);
+  await page.open("/jobs/moved/edit");
+  await page.sees(/Mon \d+ \w+ \d+ 00:30 ?Mon \d+ \w+ \d+ 02:30 in Berlin/);
+  assert.deepEqual(await findingsOn(page), []);
+}
+
+async function inBrowser(t: TestContext, path: string): Promise<void> {
+  const { nodes: [node], client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  assert.ok(node !== undefined);
+  node.start();
+  const browser = await launch(path);
+  t.after(() => browser.close());
+  await node.ready();
+  await client.jobs.submit({ job_id: "taken", job_type: "noop", schedule: YEARLY });
+  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, timezoneId: "Europe/Berlin" });
+  const parts: Readonly<Record<string, (page: BrowserPage, client: Client) => Promise<void>>> = {
+    "signs in": signIn,
+    "asks before a half-filled form is lost": unsaved,
+    "asks in dialogs and other forms too": otherForms,
+    "shows each error at its field": wrongInput,
+    "makes a POST from nothing, in the browser's zone": fromNothing,
+    "sets every node, boot, inputs, after end and exit codes, and keeps them": newerFields,
+    "keeps what somebody else changed meanwhile": conflict,
+    "shows a run moved from a DST Sunday at its own time, and switches zones on a phone": zones,
+  };
+  for (const [name, run] of Object.entries(parts)) {
+    const page = new BrowserPage(await context.newPage(), node.api);
+    const errors: string[] = [];
+    page.tab.on("pageerror", ({ message }) => errors.push(message));
+    await t.test(name, () => run(page, client).then(() => assert.deepEqual(errors, [])));
+    await page.tab.close();
+  }
+}
+
+const chromium = await findChromium();
+if ("path" in chromium) test("forms, in a browser", (t) => inBrowser(t, chromium.path));
+else test("forms, in a browser", { skip: `not tried: ${chromium.missing}` });
