@@ -11,7 +11,7 @@ const rooms = [
   "config", "definition", "dashboard", "base", "raft", "net", "worker", "planner", "jobs", "schedule", "cli", "storage", "cluster", "api",
 ];
 /** One looks at the threads of its process, and one starts a cluster. */
-const alone = ["api/passwords.", "dashboard/pages.", "dashboard/finding.", "dashboard/runs."];
+const alone = ["api/passwords.", "dashboard/pages.", "dashboard/finding.", "dashboard/runs.", "dashboard/forms."];
 /** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */
 const slow = [
   "tidy/", "constants.", "python/", "dashboard/", "process/", "api/", "bench/smoke.", "bench/peers.", "docs/commands.", "released/", "sim/",
@@ -22,7 +22,7 @@ const deep = [
   "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
   "monitoring/promtool.", "python/cases.", "python/cluster.", "python/package.",
   "docs/languages.", "python/outbox.", "process/company.",
-  "dashboard/finding.", "dashboard/runs.", "dashboard/storypage.", "dashboard/night.",
+  "dashboard/finding.", "dashboard/runs.", "dashboard/storypage.", "dashboard/night.", "dashboard/forms.",
   // It waits until a processor is idle.
   "api/passwords.",
   ...[
