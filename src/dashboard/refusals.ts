@@ -42,7 +42,8 @@ function reworded(field: string, detail: string, name: string, labels: FieldLabe
   // A header, a label or an input is named; a place in a list is not.
   if (/^\D/.test(part) && !name.startsWith("schedule")) return `${part}: ${text}`;
   if (text === "is required" || text === "is empty") return "This can't be empty";
-  if (field === "retry.max_delay" && text.startsWith("is less")) return "It is longer than retry.max_delay, which you can raise under “All fields as JSON”";
+  if (field === "retry.max_delay" && text.startsWith("is less"))
+    return "It is longer than retry.max_delay, which you can raise under “All fields as JSON”";
   const sentence = text.replace(/^(?:is|has|must|needs|holds) /, "It $&");
   return sentence.replace(/^[a-z]+(?= )/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
 }

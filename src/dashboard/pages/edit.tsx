@@ -279,10 +279,17 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
 }
 
 function Same({ words, body }: { readonly words: readonly string[]; readonly body: Fields }) {
+  // The JSON can have any shape, and an error here would take the form with it.
+  let text: string;
+  try {
+    text = definitionCommand(words, body);
+  } catch {
+    return null;
+  }
   return (
     <details class="commands">
       <summary>As a command</summary>
-      <Command text={definitionCommand(words, body)} />
+      <Command text={text} />
     </details>
   );
 }
