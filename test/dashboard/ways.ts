@@ -56,7 +56,7 @@ export async function edit(page: Page, client: Client): Promise<void> {
   await page.sees(/Command: what is typed there can't be read, so nothing is saved yet/);
   await page.write("Command", "resize 'a b'");
   await page.press("Make it");
-  await page.sees(/container jobs are off/);
+  await page.sees(/Container jobs are off/);
   await page.write("Type", "noop");
   await page.write("Cron expression", "0 7 * * 1-5");
   await page.write("Time zone", "Europe/Berlin");
@@ -126,7 +126,7 @@ export async function decide(page: Page, failed: string): Promise<void> {
   await page.write("Type", "noop");
   await page.write("How often", "words");
   await page.write("Schedule in words", "every mondy at noon");
-  await page.sees(/unknown word "mondy"/);
+  await page.sees(/Unknown word "mondy"/);
   await page.write("Schedule in words", "yearly on 1 March at noon");
   await page.sees(/At 12:00, the 1st, in March, UTC/);
   await page.press("Make it");
