@@ -10,7 +10,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const rooms = [
   "config", "definition", "dashboard", "base", "raft", "net", "worker", "planner", "jobs", "schedule", "cli", "storage", "cluster", "api",
 ];
-/** One looks at the threads of its process, and one starts a cluster. */
+/** The first looks at the threads of its process, and the others start a cluster. */
 const alone = ["api/passwords.", "dashboard/pages.", "dashboard/finding.", "dashboard/runs.", "dashboard/forms."];
 /** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */
 const slow = [

@@ -30,15 +30,16 @@ class JobsRoutes:
             "skipped", "unknown"]] = None, last_status: Optional[Literal["completed", "failed", "cancelled", "unknown", "missed",
             "skipped"]] = None, job_type: Optional[str] = None, queue: Optional[str] = None, namespace: Optional[str] = None,
             job_ids: Optional[str] = None, prefix: Optional[str] = None, label: Optional[str] = None, owner: Optional[str] = None,
-            start_time: Optional[Union[str, datetime]] = None, recent: Optional[int] = None, payload: Optional[bool] = None,
-            cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
+            search: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None, recent: Optional[int] = None,
+            payload: Optional[bool] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
         Jobs by page. A page may be shorter than its limit, even empty: there is more for as long as the header Link names a next page
         """
         call = Call("GET", "/api/v1/jobs", query={"consistency": consistency, "limit": limit, "status": status, "last_status": last_status,
                 "job_type": job_type, "queue": queue, "namespace": namespace, "job_ids": job_ids, "prefix": prefix, "label": label,
-                "owner": owner, "start_time": start_time, "recent": recent, "payload": payload}, headers={"Cache-Control": cache_control})
+                "owner": owner, "search": search, "start_time": start_time, "recent": recent, "payload": payload},
+                headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def update(self, job_id: str, body: types.JobChange, *, if_match: Optional[str] = None,
@@ -165,6 +166,31 @@ class JobsRoutes:
         Why the job did or did not run at a time, or will; without `at` why it does not run now: a code, the cause, the next step
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/why", query={"consistency": consistency, "at": at, "timezone": timezone})
+        return self._caller.json(call)
+
+    def revisions(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.JobsRevisionsResponse:
+        """GET /api/v1/jobs/{job_id}/revisions
+
+        Who changed the job, when and how, newest first: its present revision and up to 20 earlier ones
+        """
+        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/revisions", query={"consistency": consistency})
+        return self._caller.json(call)
+
+    def diff(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, from_: Optional[int] = None,
+            to: Optional[int] = None) -> types.JobsDiffResponse:
+        """GET /api/v1/jobs/{job_id}/diff
+
+        The fields that differ between two revisions of the job
+        """
+        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/diff", query={"consistency": consistency, "from": from_, "to": to})
+        return self._caller.json(call)
+
+    def rollback(self, job_id: str, *, to: int, idempotency_key: Optional[str] = None) -> types.JobsUpdateResponse:
+        """POST /api/v1/jobs/{job_id}/rollback
+
+        Makes a new revision with the fields of an earlier one, and leaves a pause as it is. Takes If-Match, as PUT does
+        """
+        call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/rollback", body=fields_body({"to": to}, {}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def backfill(self, job_id: str, *, from_: Union[str, datetime], to: Optional[Union[str, datetime]] = None,

@@ -1208,6 +1208,89 @@ class JobsWhyResponse(_JobsWhyResponseRequired, _JobsWhyResponseOptional):
     pass
 
 
+class JobsRevisionsResponseRevisionsItemApply(TypedDict):
+    name: str
+    commit: Optional[str]
+
+
+class _JobsRevisionsResponseRevisionsItemChangesItemRequired(TypedDict):
+    field: str
+
+
+_JobsRevisionsResponseRevisionsItemChangesItemOptional = TypedDict("_JobsRevisionsResponseRevisionsItemChangesItemOptional", {
+    "from": Any,
+    "to": Any,
+    "hidden": bool,
+}, total=False)
+
+
+class JobsRevisionsResponseRevisionsItemChangesItem(_JobsRevisionsResponseRevisionsItemChangesItemRequired,
+        _JobsRevisionsResponseRevisionsItemChangesItemOptional):
+    pass
+
+
+class _JobsRevisionsResponseRevisionsItemRequired(TypedDict):
+    revision: Optional[int]
+    at: Optional[str]
+    action: Literal["created", "changed", "paused", "resumed", "deleted"]
+    by: Optional[str]
+    changes: list[JobsRevisionsResponseRevisionsItemChangesItem]
+
+
+class _JobsRevisionsResponseRevisionsItemOptional(TypedDict, total=False):
+    apply: JobsRevisionsResponseRevisionsItemApply
+    more: int
+    same_as: int
+    truncated: bool
+
+
+class JobsRevisionsResponseRevisionsItem(_JobsRevisionsResponseRevisionsItemRequired, _JobsRevisionsResponseRevisionsItemOptional):
+    pass
+
+
+class _JobsRevisionsResponseManagedRequired(TypedDict):
+    name: str
+    changes: list[JobsRevisionsResponseRevisionsItemChangesItem]
+
+
+class _JobsRevisionsResponseManagedOptional(TypedDict, total=False):
+    more: int
+
+
+class JobsRevisionsResponseManaged(_JobsRevisionsResponseManagedRequired, _JobsRevisionsResponseManagedOptional):
+    pass
+
+
+class _JobsRevisionsResponseRequired(TypedDict):
+    job_id: str
+    revision: int
+    revisions: list[JobsRevisionsResponseRevisionsItem]
+
+
+class _JobsRevisionsResponseOptional(TypedDict, total=False):
+    managed: JobsRevisionsResponseManaged
+
+
+class JobsRevisionsResponse(_JobsRevisionsResponseRequired, _JobsRevisionsResponseOptional):
+    pass
+
+
+_JobsDiffResponseRequired = TypedDict("_JobsDiffResponseRequired", {
+    "job_id": str,
+    "from": int,
+    "to": int,
+    "changes": list[JobsRevisionsResponseRevisionsItemChangesItem],
+})
+
+
+class _JobsDiffResponseOptional(TypedDict, total=False):
+    more: int
+
+
+class JobsDiffResponse(_JobsDiffResponseRequired, _JobsDiffResponseOptional):
+    pass
+
+
 class JobsBackfillResponseRefusalsItem(TypedDict):
     job_id: str
     code: str
@@ -1642,6 +1725,10 @@ class OperationsStartSelect(TypedDict, total=False):
     namespace: str
     labels: dict[str, str]
     prefix: str
+    search: str
+    last_status: Literal["completed", "failed", "cancelled", "unknown", "missed", "skipped"]
+    owner: str
+    start_time: str
     status: Literal["scheduled", "waiting", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped",
             "unknown"]
     queue: str
@@ -1799,9 +1886,17 @@ class ForecastResponseStepsItem(TypedDict):
     count: int
 
 
-class ForecastResponseBusiestItemJobsItem(TypedDict):
+class _ForecastResponseBusiestItemJobsItemRequired(TypedDict):
     job_id: str
     count: int
+
+
+class _ForecastResponseBusiestItemJobsItemOptional(TypedDict, total=False):
+    followers: int
+
+
+class ForecastResponseBusiestItemJobsItem(_ForecastResponseBusiestItemJobsItemRequired, _ForecastResponseBusiestItemJobsItemOptional):
+    pass
 
 
 class ForecastResponseBusiestItemSpread(TypedDict):
