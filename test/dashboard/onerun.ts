@@ -40,6 +40,7 @@ export async function differ(page: Page, client: Client): Promise<void> {
   await page.write("How often", "boot");
   await page.write("How often", "cron");
   await page.press("Make it");
+  await page.press("Defaults and revision");
   await page.sees(/Where ?any node/);
   await client.jobs.cancel("not-at-boot");
 }
