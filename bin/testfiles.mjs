@@ -11,7 +11,10 @@ const rooms = [
   "config", "definition", "dashboard", "base", "raft", "net", "worker", "planner", "jobs", "schedule", "cli", "storage", "cluster", "api",
 ];
 /** The first looks at the threads of its process, and the others start a cluster. */
-const alone = ["api/passwords.", "dashboard/pages.", "dashboard/finding.", "dashboard/runs.", "dashboard/forms."];
+const alone = [
+  "api/passwords.", "dashboard/pages.", "dashboard/finding.", "dashboard/runs.", "dashboard/forms.", "dashboard/night.",
+  "dashboard/storypage.",
+];
 /** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */
 const slow = [
   "tidy/", "constants.", "python/", "dashboard/", "process/", "api/", "bench/smoke.", "bench/peers.", "docs/commands.", "released/", "sim/",

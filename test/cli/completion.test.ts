@@ -27,7 +27,7 @@ test("what can come next on a line that is not finished", async (t) => {
     [["logs", "re"], ["report"]],
     [["jobs", "describe", "re"], ["report"]],
     [["execution", "ls", "--job", "a"], ["a:b"]],
-    [["job", "ls", "--s"], ["--status", "--stale", "--server"]],
+    [["job", "ls", "--s"], ["--search", "--status", "--stale", "--server"]],
     [["start", "--ca"], [""]],
     [["schedule", "next", "--dst-gap", ""], ["run_at_gap_end", "skip"]],
     [["completion", ""], ["bash", "zsh", "fish"]],

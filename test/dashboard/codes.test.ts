@@ -21,7 +21,7 @@ test("codes are typed into the form, and a run with a warning is shown and found
   await page.write("Keep output for", "90d");
   await page.write("Exit codes", "24=wran");
   await page.press("Make it");
-  await page.sees(/unknown word "wran"/);
+  await page.sees(/Unknown word "wran"/);
   await page.write("Exit codes", "24=warn");
   await page.press("Make it");
   await page.sees(/Exit codes ?24=warn ?Output is kept for ?90 d/);

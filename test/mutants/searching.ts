@@ -8,8 +8,8 @@ const model = "test/cluster/textsearch.test.ts";
 export const searching: readonly Mutant[] = [
   mutant("H22e", "an operation ignores its search", model, {
     file: "src/cluster/upkeep/operations.ts",
-    find: ", ...searchBy(search, rights) };",
-    put: " };",
+    find: " ...searchBy(search, rights),",
+    put: "",
   }),
   mutant("H22e", "an operation with a search begins while an older member could lead", model, {
     file: "src/jobs/versions.ts",
