@@ -14,7 +14,7 @@ export async function signIn(page: Page): Promise<void> {
   await page.sees(/this token is not known here/);
   await page.write("Admin token", TOKEN);
   await page.press("Sign in");
-  await page.sees(/Needs you/);
+  await page.sees(/[Nn]eeds you/);
 }
 
 type Failures = { readonly failed: string; readonly refused: string };
