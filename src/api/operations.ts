@@ -108,6 +108,10 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
   if (action === "redrive" && start !== undefined) {
     throw new PawlError("unprocessable", "select.start_time: a redrive can't select by the next run", { field: "select.start_time" });
   }
+  if (action === "redrive" && lastStatus !== undefined) {
+    const field = "select.last_status";
+    throw new PawlError("unprocessable", `${field}: a redrive selects dead letters, so it can't select by the last run`, { field });
+  }
   const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
   const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSaid(value)));
   if (Object.keys(select).length === 0 && all !== true) {

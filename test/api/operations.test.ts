@@ -36,6 +36,7 @@ test("what would hit all jobs by mistake is refused, and so is what has no meani
   const table: readonly (readonly [object, number, string])[] = [
     [{ action: "pause", select: {} }, 422, "select"],
     [{ action: "cancel", select: { labels: {} } }, 422, "select"],
+    [{ action: "redrive", select: { last_status: "failed" } }, 422, "select.last_status"],
     [{ action: "cancel", select: { search: "" } }, 400, "select.search"],
     [{ action: "cancel", select: { search: "a\nb" } }, 400, "select.search"],
     [{ action: "pause" }, 400, "select"],
