@@ -67,6 +67,7 @@ export function Job() {
       {chain === null ? null : <Chain key={id} graph={chain} id={id} />}
       <SkippedRuns job={job} again={again} />
       {job.copies === undefined ? <LatestRuns key={id} job={job} history={history} again={again} /> : <CopyList copies={job.copies} />}
+      <Story key={`story ${id}`} job={job} runs={history.body} again={again} />
       <div class="job-facts">
         {job.schedule === null || !hasTimes(job) ? null : (
           <Section title="Next times">
@@ -82,7 +83,6 @@ export function Job() {
         </div>
         <DidItRun key={id} id={id} />
       </div>
-      <Story key={`story ${id}`} job={job} runs={history.body} again={again} />
       <Commands id={id} actions={actionsOf(job)} others={others} />
     </>
   );
