@@ -32,7 +32,8 @@ def connector(url: str) -> Callable[[], Any]:
         path = next((each for each in (rest, rest.removeprefix("///")) if os.path.isfile(each)), None)
         if path is None:
             raise ValueError(f"there is no SQLite database at {rest!r}")
-        return lambda: sqlite3.connect(f"file:{quote(os.path.realpath(path))}?mode=rw", uri=True, timeout=QUERY_SECONDS)
+        address = f"file:{quote(os.path.realpath(path))}?mode=rw"
+        return lambda: sqlite3.connect(address, uri=True, timeout=QUERY_SECONDS)
     raise ValueError("name the database as postgresql://..., mysql://... or sqlite:PATH, in the argument or in DATABASE_URL")
 
 
