@@ -119,7 +119,8 @@ async function oneTable({ page, home }: Scene): Promise<void> {
 
 async function wallAndElection({ page, nodes, client, home }: Scene): Promise<RealNode> {
   const leaderId = async (): Promise<string | null> => (await client.cluster.status()).leader_id;
-  if ((await leaderId()) === home.id) await client.cluster.transfer("node-b");
+  const first = await until("a leader", WITHIN_MS, async () => (await leaderId()) ?? undefined);
+  if (first === home.id) await client.cluster.transfer("node-b");
   const leader = await until("another node leads", WITHIN_MS, async () => {
     const id = await leaderId();
     return nodes.find((node) => node.id === id && node !== home);

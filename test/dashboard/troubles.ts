@@ -56,7 +56,9 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   await page.sees(/once is changed/);
   assert.equal((await client.jobs.get("once")).revision, 2);
 
-  await page.sees(/Live.*started by hand/);
+  // Runs and revisions arrive separately, and each makes the page longer.
+  await page.sees(/Live.*started by hand.*2 runs completed.*created it/);
+  await page.sees(/changed it · revision 2/);
   const before = await places(page);
   proxy.cut(true);
   await page.sees(/No connection since \d\d:\d\d:\d\d\. What you see is of then\. The same page at node-b, node-c/);

@@ -10,6 +10,7 @@ import type { TestContext } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../../bench/ports.ts";
+import { PawlError } from "../../src/base/errors.ts";
 import { createClient } from "../../src/client/index.ts";
 import type { Client } from "../../src/client/index.ts";
 import { underLoad } from "./load.ts";
@@ -22,7 +23,10 @@ const LOG_TAIL_LINES = 12;
 
 export const TOKEN = "token-of-the-process-tests-0123456789";
 
-/** What `look` gives as soon as that is neither undefined nor false; fails with `what` after `withinMs`, or later on a busy machine. */
+/**
+ * What `look` gives as soon as that is neither undefined nor false; fails with `what` after `withinMs`, or later on a busy machine.
+ * A read that an election interrupts counts as "not yet".
+ */
 export async function until<T>(
   what: string, withinMs: number, look: () => T | undefined | false | Promise<T | undefined | false>,
 ): Promise<T> {
@@ -30,9 +34,15 @@ export async function until<T>(
   for (;;) {
     // Decided before the look, so that a test that was held up gets one more.
     const waitedMs = Math.round(performance.now() - beganMs);
-    const seen = await look();
-    if (seen !== undefined && seen !== false) return seen;
-    if (waitedMs > underLoad(withinMs)) throw new Error(`not within ${waitedMs} ms: ${what}`);
+    let cause: unknown;
+    try {
+      const seen = await look();
+      if (seen !== undefined && seen !== false) return seen;
+    } catch (error) {
+      if (!(error instanceof PawlError && error.code === "no_quorum")) throw error;
+      cause = error;
+    }
+    if (waitedMs > underLoad(withinMs)) throw new Error(`not within ${waitedMs} ms: ${what}`, { cause });
     await pause(LOOK_EVERY_MS);
   }
 }
