@@ -168,6 +168,8 @@ export class State {
 
   /** Of jobs that ended, in memory of this process (endedrows.ts). */
   readonly endedIds = new EndedIds(limits.endedIdsMax);
+  /** Hears of each archived job, once somebody has searched them. Memory of this process, not state. */
+  endedWatcher: { wrote(jobId: string): void } | undefined = undefined;
 
   appliedIndex = 0;
   /** How many jobs the cluster may have; it only grows (capacity.ts). */

@@ -42,6 +42,11 @@ export const answerLimits = {
   searchesKeptMax: 64,
   searchPartsKeptMax: 4_096,
   searchMaxChars: 256,
+  /** Ranges of 256 archived jobs that have text filters. Every search reads the jobs beyond them. */
+  searchRangesMax: 20_000,
+  /** Bytes of definitions after which a step of a search ends, and bytes of archived jobs that a list reads at once. */
+  searchStepBytes: 16_384,
+  listPageMaxBytes: 262_144,
   /** Of each of the two filters that a search for a text learns about a part of the table. A power of two, up to 8 KiB. */
   searchFilterMaxBytes: 2_048,
   /** A connection that was opened while the node loaded, and says nothing, is let go after it. */

@@ -34,7 +34,7 @@ export const finished: readonly Mutant[] = [
   }),
   mutant("H16.15", "a finished job that is archived between two pages is listed twice", jobsFinished, {
     file: "src/cluster/answers/joblist.ts",
-    find: ' && this.namedIn(span, ended.ordinal) === ""',
+    find: 'if (this.namedIn(span, ended.ordinal) === "") ',
     put: "",
   }),
 ];

@@ -192,6 +192,10 @@ test("pages of cold rows are those of a plain table, however many rows are store
       const wanted = keys.filter((key) => compareUtf8(key, gt) > 0 && compareUtf8(key, lt) < 0).slice(0, limit);
       const rows = await cold.page({ gt, lt, limit });
       assert.deepEqual(rows, wanted.map((key) => [key, table.get(key)]), `${limit} behind ${gt}`);
+      const few = await cold.page({ gt, lt, limit, maxBytes: 20 });
+      assert.deepEqual(few, rows.slice(0, few.length));
+      assert.ok(few.length === rows.length || few.reduce((bytes, [, row]) => bytes + row.length, 0) >= 20, "short only at a bound");
+      assert.ok(few.length < 500, "far fewer than fit the limit");
     }
   }
 });

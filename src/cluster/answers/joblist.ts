@@ -22,8 +22,11 @@ import { awaitedRunOf, upstreamsOf } from "../../jobs/views/upstreams.ts";
 import { blockersOf, jobWaitsFor } from "../../jobs/views/waiting.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView, Page } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
 import { cursorOf } from "./cursor.ts";
+import { EndedSearch } from "./endedsearch.ts";
 import { mayHaveTraits } from "./namedparts.ts";
+import { isLastPage } from "./stores.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import type { Read } from "./slices.ts";
 import { asksForTraits, hasTraits, TableSearch } from "./tablesearch.ts";
@@ -31,7 +34,7 @@ import { skippingOf } from "../../planner/upcoming.ts";
 import { parentBlockers, withCopies } from "../../jobs/views/copies.ts";
 
 /** Rows of ended jobs that one answer looks through for those that fit. */
-const LOOKED_ROWS = 512;
+const LOOKED = { limit: 512, maxBytes: limits.listPageMaxBytes };
 const DAY_MS = 86_400_000;
 const RECORDS_PER_STEP = 32;
 
@@ -178,22 +181,25 @@ export class JobList {
   private async ended(
     read: Read, filter: JobFilter, limit: number, after: string, span: Span, items: JobView[],
   ): Promise<string | undefined> {
-    const { status, prefix: named = "" } = filter;
+    const { status, search, prefix: named = "" } = filter;
     const listed = status !== undefined && isListedByStatus(status);
+    const take = (ended: Ended): boolean => {
+      if (this.namedIn(span, ended.ordinal) === "") this.addIfFits(ended, filter, items);
+      return items.length >= limit;
+    };
+    if (search !== undefined && !listed && named === "") return new EndedSearch(this.state, this.cold, filter, take).page(read, after);
     const prefix = listed ? coldKeys.endedBy(status, "") : coldKeys.ended("");
-    const asked = isSelective(filter, listed) ? LOOKED_ROWS : limit - items.length;
+    const bounds = isSelective(filter, listed) ? LOOKED : { limit: limit - items.length };
     const from = after >= named ? { gt: prefix + after } : { gte: prefix + named };
-    const rows = await this.cold.page({ ...from, lt: `${prefix}${named}\u{10ffff}`, limit: asked });
+    const rows = await this.cold.page({ ...from, lt: `${prefix}${named}\u{10ffff}`, ...bounds });
     let looked = 0;
     if (rows.length > 0)
       await read.run(() => {
         const [key, value] = rows[looked++] as [string, Uint8Array];
         const stored = !listed ? value : this.state.cold.get(coldKeys.ended(key.slice(prefix.length)));
-        const ended = stored && decodeEnded(stored);
-        if (ended && this.namedIn(span, ended.ordinal) === "") this.addIfFits(ended, filter, items);
-        return items.length >= limit || looked === rows.length;
+        return (stored !== undefined && take(decodeEnded(stored))) || looked === rows.length;
       });
-    if (looked === rows.length && rows.length < asked) return undefined;
+    if (looked === rows.length && isLastPage(rows, bounds)) return undefined;
     return (rows[looked - 1] as [string, Uint8Array])[0].slice(prefix.length);
   }
 }

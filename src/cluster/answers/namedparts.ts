@@ -92,7 +92,7 @@ export class NamedParts extends LearnedParts<Filter> {
 }
 
 /** Payloads have a filter of their own, so that they don't even change how long a search takes for a caller who may see none. */
-type TextFilters = { readonly open: Filter; readonly payload: Filter };
+export type TextFilters = { readonly open: Filter; readonly payload: Filter };
 
 export class TextParts extends LearnedParts<TextFilters> {
   mayHave(part: number, hashes: NameHashes, withPayloads: boolean): boolean {

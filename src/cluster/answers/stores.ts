@@ -19,6 +19,13 @@ export interface HistoryReader {
   }): { readonly rows: readonly HistoryRow[]; readonly next: number | undefined };
 }
 
+type PageBounds = { readonly limit: number; readonly maxBytes?: number };
+
 export interface ColdPages {
-  page(range: { gt?: string; gte?: string; lt?: string; limit: number }): Promise<[string, Uint8Array][]>;
+  page(range: { gt?: string; gte?: string; lt?: string } & PageBounds): Promise<[string, Uint8Array][]>;
+}
+
+/** A page that reached neither bound has all the rows that were left. */
+export function isLastPage(rows: readonly (readonly [string, Uint8Array])[], { limit, maxBytes = Infinity }: PageBounds): boolean {
+  return rows.length < limit && rows.reduce((bytes, [, row]) => bytes + row.length, 0) < maxBytes;
 }

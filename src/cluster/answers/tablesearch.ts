@@ -15,16 +15,16 @@ import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../jobs/views.ts";
 import { containsText, foldCase, storedTexts } from "../../jobs/views/searchtext.ts";
 import type { SearchedTexts } from "../../jobs/views/searchtext.ts";
+import { limits } from "../../limits.ts";
 import { FoundNames } from "./foundnames.ts";
 import type { FoundJobs, Seen } from "./foundnames.ts";
 import { hashesOf, mayHaveTraits, NamedParts, TextParts } from "./namedparts.ts";
 import type { Learning, NameHashes } from "./namedparts.ts";
 import { textHashes } from "./textfilter.ts";
 
-/** Rows of the table, and parts of it, that one step passes over; and the bytes of definitions after which it ends. */
+/** Rows of the table, and parts of it, that one step passes over. */
 const STEP_ROWS = 32_768;
 const STEP_PARTS = 128;
-const STEP_BYTES = 16_384;
 /** So few rows of a part are cheap to read again each time. */
 const FEW_ROWS = 4;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
@@ -118,9 +118,10 @@ export class TableSearch {
       this.at = wanted.found.skip(this.scan.skip(this.at, end), end);
       if (this.at >= end) return 0;
       const until = partEnd(this.at, end);
-      const again = this.foundBefore(wanted, until);
+      const mayHave = this.mayHave(wanted);
+      const again = mayHave ? this.foundBefore(wanted, until) : 0;
       if (again !== 0) return again;
-      if (this.at < until && this.mayHave(wanted, until)) {
+      if (mayHave && this.at < until && this.scan.next(this.at, until) < until) {
         // A part can be learned only as a whole.
         const part = partOf(this.at);
         const isWhole = this.at === firstOf(part) && !this.learned.isKnown(part);
@@ -140,15 +141,13 @@ export class TableSearch {
     return job;
   }
 
-  /** Whether the rest of a part has rows that fit otherwise, and may be named so. */
-  private mayHave({ hashes, text, found }: Wanted, until: number): boolean {
+  /** Whether the filters of this part allow a match. */
+  private mayHave({ hashes, text, found }: Wanted): boolean {
     const part = partOf(this.at);
     const { names, texts } = this.memory;
-    if (!names.mayHave(part, hashes) || (text !== undefined && !texts.mayHave(part, text.hashes, text.withPayloads))) {
-      found.none(part);
-      return false;
-    }
-    return this.scan.next(this.at, until) < until;
+    const mayHave = names.mayHave(part, hashes) && (text === undefined || texts.mayHave(part, text.hashes, text.withPayloads));
+    if (!mayHave) found.none(part);
+    return mayHave;
   }
 
   /** Reads the definitions of rows that fit otherwise. */
@@ -160,7 +159,7 @@ export class TableSearch {
     // What is found can be kept only if no row is left out for a reason that passes, like its status.
     const scan = text === undefined || this.fitsFew(part, until) ? this.scan : text.lasting;
     const isKept = scan === text?.lasting || (text === undefined ? scan.isOfAll : scan.isLasting);
-    for (let looked = 0, bytes = 0; looked < BLOCK_JOBS && bytes < STEP_BYTES; looked++) {
+    for (let looked = 0, bytes = 0; looked < BLOCK_JOBS && bytes < limits.searchStepBytes; looked++) {
       const from = this.at;
       const job = scan.next(nextCandidate(candidates, from), until);
       this.at = Math.min(job + 1, until);
@@ -169,7 +168,7 @@ export class TableSearch {
       if (isKept) found.looked(from, this.at, isNamed);
       if (isNamed && this.scan.next(job, job + 1) === job) return job;
       if (this.at === until) return 0;
-      bytes += definition?.specJson.length ?? 0;
+      bytes += bytesOf(definition);
     }
     return 0;
   }
@@ -190,7 +189,7 @@ export class TableSearch {
   private learn(learning: Learning, wanted: Wanted, until: number): number {
     const last = Math.min(this.at + BLOCK_JOBS, until);
     const walk = this.walkIn(partOf(this.at));
-    for (let bytes = 0; this.at < last && bytes < STEP_BYTES; ) {
+    for (let bytes = 0; this.at < last && bytes < limits.searchStepBytes; ) {
       const job = this.at++;
       const isThere = ((this.state.jobs.flags[job] as number) & HIDDEN) === jobFlags.used;
       const definition = isThere ? walk.of(job) : undefined;
@@ -203,7 +202,7 @@ export class TableSearch {
       const isNamed = definition !== undefined && isNamedSo(definition, texts, wanted);
       wanted.found.looked(job, this.at, isNamed);
       if (isNamed && this.scan.next(job, job + 1) === job) return job;
-      bytes += definition?.specJson.length ?? 0;
+      bytes += bytesOf(definition);
     }
     return 0;
   }
@@ -212,6 +211,10 @@ export class TableSearch {
 /** The first row from `from` on that a broader search has not ruled out. */
 function nextCandidate(seen: Seen | undefined, from: number): number {
   return seen === undefined ? from : (seen.jobs.find((job) => job >= from) ?? Math.max(from, seen.upTo));
+}
+
+function bytesOf(definition: Definition | undefined): number {
+  return (definition?.specJson.length ?? 0) + (definition?.past?.length ?? 0);
 }
 
 function firstOf(part: number): number {

@@ -95,6 +95,7 @@ export function addEnded(state: State, facts: EndedFacts, definition: Definition
   state.cold.add(coldKeys.ended(jobId), encodeEndedNow(facts, definition));
   if (isListedByStatus(facts.status)) state.cold.add(coldKeys.endedBy(facts.status, jobId), NOTHING);
   state.endedIds.add(hashText(jobId));
+  state.endedWatcher?.wrote(jobId);
   state.endedJobs++;
 }
 
@@ -102,6 +103,7 @@ export function addEnded(state: State, facts: EndedFacts, definition: Definition
 export function changeEnded(state: State, jobId: string, before: Ended, ended: Ended): void {
   archiveIfFinished(state, jobId);
   state.cold.put(coldKeys.ended(jobId), encodeEnded(ended));
+  state.endedWatcher?.wrote(jobId);
   if (before.status === ended.status) return;
   if (isListedByStatus(before.status)) state.cold.del(coldKeys.endedBy(before.status, jobId));
   if (isListedByStatus(ended.status)) state.cold.put(coldKeys.endedBy(ended.status, jobId), NOTHING);

@@ -130,14 +130,16 @@ export class ColdRows {
     this.active.changed.set(key, change);
   }
 
-  /** Up to `limit` rows in order of their UTF-8 bytes. Each is as it is at some moment between call and answer. */
+  /** Up to `limit` rows, or about `maxBytes`, in order of their UTF-8 bytes. Each is as it is at some moment between call and answer. */
   async page(range: ColdRange): Promise<[string, Uint8Array][]> {
     const out: [string, Uint8Array][] = [];
     let from: ColdRange = range;
-    while (out.length < range.limit) {
+    const { maxBytes = Number.POSITIVE_INFINITY } = range;
+    while (out.length < range.limit && out.reduce((bytes, [, row]) => bytes + row.length, 0) < maxBytes) {
       const asked = range.limit - out.length;
-      const rows = await this.kv.page({ ...stored(from), limit: asked });
-      const last = rows.length < asked ? undefined : (rows.at(-1) as [string, Uint8Array])[0].slice(PREFIX.length);
+      const rows = await this.kv.page({ ...stored(from), limit: asked, maxBytes: range.maxBytes });
+      const isEnd = rows.length < asked && rows.reduce((bytes, [key, value]) => bytes + key.length + value.length, 0) < maxBytes;
+      const last = isEnd ? undefined : (rows.at(-1) as [string, Uint8Array])[0].slice(PREFIX.length);
       // From here to the end of the turn the sets cannot change, so rows and sets fit together (X2).
       out.push(...this.merged(rows, from, last, asked));
       if (last === undefined) break;

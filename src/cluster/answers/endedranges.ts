@@ -1,0 +1,127 @@
+// What searches for a text have learned about archived jobs, by ranges of their ids: text filters, and the jobs that recent searches found.
+// A range remembers the last ids that were archived in it, so what was learned stays useful while jobs keep ending.
+// Invariant: `candidates` never omits a job that matches. It may name jobs that don't match, or that are gone.
+
+import { limits } from "../../limits.ts";
+import { mayContain } from "./textfilter.ts";
+import type { TextFilters } from "./namedparts.ts";
+
+/** Sorts after every id. */
+export const LAST_ID = "\u{10ffff}";
+const ARRIVALS_KEPT = 32;
+const FINDINGS_KEPT = 4;
+const FOUND_IDS_MAX = 32;
+/** Retention empties ranges. With fewer jobs than this in the average range, learning starts again. */
+const RANGE_JOBS_MIN = 32;
+const RANGES_ALWAYS_KEPT = 64;
+
+/** `scope` names the payloads that the caller may see. */
+export type EndedQuery = {
+  readonly folded: string;
+  readonly hashes: readonly number[];
+  readonly withPayloads: boolean;
+  readonly scope: string;
+};
+/** `writes` is the range's count from before the rows were read. */
+type Finding = { readonly folded: string; readonly scope: string; readonly ids: readonly string[]; readonly writes: number };
+
+/** The ids above `after`, up to and including `upTo`. */
+export class EndedRange {
+  after: string;
+  readonly upTo: string;
+  writes = 0;
+  private arrivals: string[] = [];
+  private learned: { readonly filters: TextFilters; readonly writes: number } | undefined;
+  private findings: readonly Finding[] = [];
+
+  constructor(after: string, upTo: string) {
+    this.after = after;
+    this.upTo = upTo;
+  }
+
+  get isKnown(): boolean {
+    return this.learned !== undefined && this.isRecent(this.learned.writes);
+  }
+
+  wrote(jobId: string): void {
+    this.arrivals[this.writes++ % ARRIVALS_KEPT] = jobId;
+  }
+
+  /** The only ids that can match, in order; undefined if the whole range must be read. */
+  candidates({ folded, hashes, withPayloads, scope }: EndedQuery): readonly string[] | undefined {
+    // A job that contains "report" also contains "rep".
+    const finding = this.findings.find((each) => each.scope === scope && folded.includes(each.folded) && this.isRecent(each.writes));
+    if (finding !== undefined) return this.withArrivals(finding.ids, finding.writes);
+    if (this.learned === undefined || !this.isKnown) return undefined;
+    const { filters: { open, payload }, writes } = this.learned;
+    return mayContain(open, hashes) || (withPayloads && mayContain(payload, hashes)) ? undefined : this.withArrivals([], writes);
+  }
+
+  learn(filters: TextFilters, writes: number): void {
+    this.learned = { filters, writes };
+  }
+
+  /** `ids` are all the matches that the range had after so many writes. */
+  found({ folded, scope }: EndedQuery, ids: readonly string[], writes: number): void {
+    const others = this.findings.filter((each) => each.folded !== folded || each.scope !== scope);
+    if (ids.length <= FOUND_IDS_MAX) this.findings = [{ folded, scope, ids, writes }, ...others].slice(0, FINDINGS_KEPT);
+  }
+
+  /** Gives up its ids up to `upTo`, as a range that knows what this one knows. */
+  cut(upTo: string): EndedRange {
+    const { writes, learned, findings } = this;
+    const front = Object.assign(new EndedRange(this.after, upTo), { writes, arrivals: [...this.arrivals], learned, findings });
+    this.after = upTo;
+    return front;
+  }
+
+  private isRecent(writes: number): boolean {
+    return this.writes - writes <= ARRIVALS_KEPT;
+  }
+
+  private withArrivals(ids: readonly string[], since: number): readonly string[] {
+    if (since === this.writes && ids.length === 0) return ids;
+    const all = new Set(ids);
+    for (let at = since; at < this.writes; at++) all.add(this.arrivals[at % ARRIVALS_KEPT] as string);
+    return [...all].filter((id) => id > this.after && id <= this.upTo).sort();
+  }
+}
+
+/** Ranges that cover all ids, in order. */
+export class EndedRanges {
+  private ranges: EndedRange[] = [new EndedRange("", LAST_ID)];
+
+  wrote(jobId: string): void {
+    (this.ranges[this.firstThat((upTo) => upTo >= jobId)] as EndedRange).wrote(jobId);
+  }
+
+  /** The range of the ids that follow `after`, which must be less than LAST_ID. */
+  following(after: string): EndedRange {
+    return this.ranges[this.firstThat((upTo) => upTo > after)] as EndedRange;
+  }
+
+  /** Makes these ids of `range` a range of their own. Undefined if another search has cut it meanwhile, or if there are too many. */
+  cutOut(range: EndedRange, after: string, upTo: string): EndedRange | undefined {
+    let at = this.firstThat((each) => each > after);
+    if (this.ranges[at] !== range) return undefined;
+    if (range.after === after && range.upTo === upTo) return range;
+    if (this.ranges.length + 2 > limits.searchRangesMax) return undefined;
+    if (range.after < after) this.ranges.splice(at++, 0, range.cut(after));
+    if (upTo < range.upTo) this.ranges.splice(at, 0, range.cut(upTo));
+    return this.ranges[at];
+  }
+
+  forgetIfSparse(endedJobs: number): void {
+    if (this.ranges.length > RANGES_ALWAYS_KEPT + endedJobs / RANGE_JOBS_MIN) this.ranges = [new EndedRange("", LAST_ID)];
+  }
+
+  private firstThat(isReached: (upTo: string) => boolean): number {
+    let [low, high] = [0, this.ranges.length - 1];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (isReached((this.ranges[middle] as EndedRange).upTo)) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+}

@@ -1,0 +1,135 @@
+// One page of a search for a text among archived jobs, in the order of their ids.
+// It reads only the jobs that earlier searches haven't ruled out (endedranges.ts), and learns from those that it reads.
+
+import { decodeDefinition, decodeEnded } from "../../jobs/definition.ts";
+import type { Ended } from "../../jobs/definition.ts";
+import type { State } from "../../jobs/state.ts";
+import { coldKeys } from "../../jobs/tables/cold.ts";
+import type { JobFilter } from "../../jobs/views.ts";
+import { containsText, foldCase, storedTexts } from "../../jobs/views/searchtext.ts";
+import { limits } from "../../limits.ts";
+import { EndedRanges, LAST_ID } from "./endedranges.ts";
+import type { EndedQuery, EndedRange } from "./endedranges.ts";
+import type { Read } from "./slices.ts";
+import { isLastPage } from "./stores.ts";
+import type { ColdPages } from "./stores.ts";
+import { TextFilterWriter, textHashes } from "./textfilter.ts";
+
+const RANGE_ROWS = 256;
+const STEP_RANGES = 64;
+const PREFIX = coldKeys.ended("");
+
+/** Takes a job that contains the text. True when the page is full. */
+type Taker = (ended: Ended) => boolean;
+
+/** The first search makes them, so that a node on which nobody searches does nothing for them. */
+function rangesOf(state: State): EndedRanges {
+  if (state.endedWatcher instanceof EndedRanges) return state.endedWatcher;
+  return (state.endedWatcher = new EndedRanges());
+}
+
+export class EndedSearch {
+  private readonly state: State;
+  private readonly cold: ColdPages;
+  private readonly filter: JobFilter;
+  private readonly take: Taker;
+  private readonly query: EndedQuery;
+  private readonly ranges: EndedRanges;
+  private after = "";
+  private isFull = false;
+
+  constructor(state: State, cold: ColdPages, filter: JobFilter, take: Taker) {
+    const { search = "", payloadsIn = [] } = filter;
+    const folded = foldCase(search);
+    const withPayloads = payloadsIn === "all" || payloadsIn.length > 0;
+    this.state = state;
+    this.cold = cold;
+    this.filter = filter;
+    this.take = take;
+    this.query = { folded, hashes: textHashes(folded), withPayloads, scope: JSON.stringify(payloadsIn) };
+    this.ranges = rangesOf(state);
+    this.ranges.forgetIfSparse(state.endedJobs);
+  }
+
+  /** Returns the id that the next page starts after, or undefined at the end. */
+  async page(read: Read, after: string): Promise<string | undefined> {
+    this.after = after;
+    do {
+      const unread = await this.skipKnown(read);
+      if (unread !== undefined) await this.readWhole(read, unread);
+    } while (!this.isOver && read.leftMs > 0);
+    return this.after >= LAST_ID ? undefined : this.after;
+  }
+
+  private get isOver(): boolean {
+    return this.isFull || this.after >= LAST_ID;
+  }
+
+  /** Goes on to the next range that must be read whole, and returns it. */
+  private async skipKnown(read: Read): Promise<EndedRange | undefined> {
+    let unread: EndedRange | undefined;
+    await read.run(() => {
+      for (let passed = 0; passed < STEP_RANGES && !this.isOver; passed++) {
+        const range = this.ranges.following(this.after);
+        const ids = range.candidates(this.query);
+        if (ids === undefined) unread = range;
+        else if (ids.length === 0) this.after = range.upTo;
+        else this.readCandidates(range, ids);
+        if (ids?.length !== 0) break;
+      }
+      return unread !== undefined || this.isOver;
+    });
+    return unread;
+  }
+
+  private readCandidates(range: EndedRange, ids: readonly string[]): void {
+    const isFromStart = this.after === range.after;
+    const found: string[] = [];
+    let bytes = 0;
+    for (const jobId of ids.filter((id) => id > this.after)) {
+      if (this.isFull || bytes >= limits.searchStepBytes) return;
+      const row = this.state.cold.get(PREFIX + jobId);
+      if (row !== undefined && this.offer(row)) found.push(jobId);
+      bytes += row?.length ?? 0;
+      this.after = jobId;
+    }
+    if (isFromStart) range.found(this.query, found, range.writes);
+    this.after = range.upTo;
+  }
+
+  private async readWhole(read: Read, range: EndedRange): Promise<void> {
+    const { after } = this;
+    const { writes, isKnown, upTo } = range;
+    // No id contains a space, so nothing lies between `upTo` and this bound. Twice the rows, so that a range that grew a little stays one.
+    const asked = { gt: PREFIX + after, lt: `${PREFIX}${upTo} `, limit: upTo === LAST_ID ? RANGE_ROWS : 2 * RANGE_ROWS };
+    const bounded = { ...asked, maxBytes: limits.listPageMaxBytes };
+    const rows = await this.cold.page(bounded);
+    const writers = isKnown ? undefined : { open: new TextFilterWriter(), payload: new TextFilterWriter() };
+    const found: string[] = [];
+    let looked = 0;
+    if (rows.length > 0)
+      await read.run(() => {
+        const [key, row] = rows[looked++] as [string, Uint8Array];
+        this.after = key.slice(PREFIX.length);
+        if (this.offer(row, writers)) found.push(this.after);
+        return this.isFull || looked === rows.length;
+      });
+    if (looked === rows.length && isLastPage(rows, bounded)) this.after = upTo;
+    // Cutting a known range wherever a page ends would only make more of them.
+    if (isKnown && (after !== range.after || this.after !== upTo)) return;
+    const own = this.ranges.cutOut(range, after, this.after);
+    if (writers !== undefined) own?.learn({ open: writers.open.finish(), payload: writers.payload.finish() }, writes);
+    own?.found(this.query, found, writes);
+  }
+
+  /** Whether the job contains the text. */
+  private offer(row: Uint8Array, writers?: { readonly open: TextFilterWriter; readonly payload: TextFilterWriter }): boolean {
+    const ended = decodeEnded(row);
+    const texts = storedTexts(decodeDefinition(ended.definition));
+    writers?.open.add(texts.open);
+    writers?.payload.add(texts.payload);
+    const isMatch = containsText(texts, this.query.folded, this.filter);
+    if (isMatch) this.isFull = this.take(ended);
+    return isMatch;
+  }
+}
