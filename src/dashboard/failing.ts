@@ -62,6 +62,17 @@ export function troubleOf({ recent = [] }: Pick<ListedJob, "recent">): { readonl
   return { ...(newest && { newest }), ...(first && { first }) };
 }
 
+/** When it began to go wrong. */
+export function troubleSince(job: FailingJob): string | null {
+  return job.letter?.failing_since ?? troubleOf(job).first?.scheduled_at ?? job.end_time;
+}
+
+/** The newest trouble first. A job that fails once more keeps its place. */
+export function byTrouble(jobs: readonly FailingJob[]): readonly FailingJob[] {
+  const sinceMs = (job: FailingJob): number => Date.parse(troubleSince(job) ?? "") || 0;
+  return jobs.toSorted((a, b) => sinceMs(b) - sinceMs(a));
+}
+
 /** In one line: how often in a row, and why. */
 export function whatHappened({ recent = [], error, retries, letter }: Pick<FailingJob, "recent" | "error" | "retries" | "letter">): string {
   const row = letter?.failures ?? badRow(recent).length;

@@ -1,13 +1,14 @@
 // Finds what the palette offers for a text: jobs by the node's search, a run by its id, nodes, queues and pages.
 // Later results are only appended, so that nothing moves under a finger.
 
-import { actionsOf, executionActions, nodeActions, queueActions, settingQueue } from "./actions.ts";
+import { actionsOf, cancelRun, nodeActions, queueActions, settingQueue } from "./actions.ts";
 import type { Action } from "./actions.ts";
 import { ask, Problem } from "./api.ts";
 import { walk } from "./finding.ts";
 import type { Found } from "./finding.ts";
 import { isOpen, lastRun } from "./lastrun.ts";
 import type { LastRun } from "./lastrun.ts";
+import { nowMs } from "./live.ts";
 import { runWith, skipRun } from "./onerun.ts";
 import { to } from "./router.ts";
 import type { Execution, ListedJob, Queue, WorkerNode } from "./types.ts";
@@ -38,7 +39,7 @@ function jobHit(job: ListedJob): Hit {
 }
 
 function runHit(name: string, run: Execution): Hit {
-  const actions = isOpen(run) ? [executionActions.cancel] : [];
+  const actions = isOpen(run) ? [cancelRun(run, nowMs.peek())] : [];
   const { job_id: detail, status: state } = run;
   return { kind: "Run", name, address: to(["executions", name]), detail, state: { state }, actions };
 }

@@ -138,8 +138,10 @@ async function wrongInput(page: BrowserPage): Promise<void> {
   }
   await page.write("How often", "after");
   await page.write("Runs after", "nobody");
-  await page.press("Add");
-  await page.press("Make it");
+  await page.tab.keyboard.press("Enter");
+  await fieldOf(page, "And after").waitFor();
+  assert.doesNotMatch(await page.text(), /Saving…|Check “(Runs|And) after/, "the first Enter only adds the job");
+  await page.tab.keyboard.press("Enter");
   assert.match(await errorAt(page, "And after"), /nobody/);
   await page.write("Runs on", "every");
   await page.press("Make it");
@@ -170,9 +172,13 @@ async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
 
   await page.press("Edit");
   await page.write("How often", "once");
+  await page.write("At, in Europe/Berlin", "");
+  await page.tab.keyboard.type("07\n");
+  await page.sees(/At, in Europe\/Berlin: what is typed there can't be read/);
   await page.write("At, in Europe/Berlin", "2099-07-01T09:00");
   await page.write("Attempts", "5");
-  await save(page, "report");
+  await page.tab.keyboard.press("Enter");
+  await page.sees(/report is changed/);
   assert.equal((await client.jobs.get("report")).schedule_time, "2099-07-01T07:00:00.000Z");
   await page.sees(/Retries ?5 attempts/);
 }

@@ -47,6 +47,11 @@ async function runAndCancel(page: BrowserPage, client: Client): Promise<void> {
   await page.press("Leave it");
   await page.open("/executions?job=export");
   await page.sees(/Running.*Slower than usual/);
+  await page.tab.keyboard.press("Control+k");
+  await page.tab.keyboard.type(id);
+  await page.press("Cancel run");
+  await page.sees(/export has been running for \d/);
+  await page.press("Leave it");
   await page.open(`/executions/${id}`);
   await page.sees(/export is running.*Slower than usual/);
   await page.press("Cancel run");
@@ -60,7 +65,7 @@ async function runAndCancel(page: BrowserPage, client: Client): Promise<void> {
 async function nameFailure(page: BrowserPage, client: Client): Promise<void> {
   await client.jobs.submit(shell("backup", FULL));
   const id = await runToEnd(client, "backup");
-  for (const address of ["/", "/failures", "/executions", "/jobs/backup"]) {
+  for (const address of ["/", "/failures", "/executions", "/jobs?q=backup", "/jobs/backup"]) {
     await page.open(address);
     await page.sees(new RegExp(SAID));
   }
@@ -150,6 +155,45 @@ async function showOthers(page: BrowserPage, client: Client): Promise<void> {
   await page.sees(/It completed with a warning.*with region=us.*exit code 24: 2 files vanished/);
 }
 
+/** The values of the column that claims to be sorted, after checking that they are. */
+async function sortedBy(page: BrowserPage, name: string, direction: "ascending" | "descending"): Promise<readonly string[]> {
+  const head = page.tab.locator(`table:has(tbody tr) th[aria-sort=${direction}]`, { hasText: name });
+  const values = await head.evaluate((th) =>
+    [...th.closest("table").tBodies[0].rows].map(({ cells }): string => {
+      return cells[th.cellIndex].querySelector("time")?.dateTime ?? cells[th.cellIndex].innerText;
+    }),
+  );
+  assert.deepEqual(values, direction === "ascending" ? values.toSorted() : values.toSorted().toReversed(), name);
+  return values;
+}
+
+async function showOrder(page: BrowserPage, client: Client): Promise<void> {
+  // The job that failed first also fails last, and the run that was due first ends last.
+  await runToEnd(client, "backup");
+  await runToEnd(client, "yearly");
+  await client.jobs.backfill("yearly", { from: "2019-01-01T00:00:00Z", to: "2019-06-01T00:00:00Z" });
+  for (const address of ["/executions?job=yearly", "/jobs/yearly"]) {
+    await until("all three have ended", WITHIN_MS, async () => {
+      await page.open(address);
+      const ends = await sortedBy(page, "Ended", "descending");
+      return ends.length === 3 && !ends.includes("not yet");
+    });
+  }
+  await page.open("/");
+  assert.ok((await sortedBy(page, "When", "descending")).length >= 2);
+  await sortedBy(page, "Node", "ascending");
+  await page.open("/cluster");
+  await sortedBy(page, "Member", "ascending");
+}
+
+async function groupByError(page: BrowserPage, client: Client): Promise<void> {
+  const ids = Array.from({ length: 9 }, (_, i) => `a-${i}`);
+  await Promise.all(ids.map((id) => client.jobs.submit(shell(id, `echo no key for ${id} >&2; exit 1`)).then(() => runToEnd(client, id))));
+  await page.open("/");
+  await page.sees(/By error.*exit code 1 a-0: no key for a-0 a-1: no key for a-1 a-2: no key for a-2 (?!a-3)/);
+  await look(page);
+}
+
 async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   const { nodes, client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
   nodes[0]?.start();
@@ -169,6 +213,8 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   await t.test("a chain has its slowest job and an estimate", () => timeChain(page, client));
   await t.test("shows runs on every node, inputs and warnings", () => showOthers(page, client));
   await t.test("a skip names the missing node", () => explainSkips(page, client));
+  await t.test("tables say truthfully how they are sorted", () => showOrder(page, client));
+  await t.test("a group of exit codes shows the last lines of three jobs", () => groupByError(page, client));
   assert.deepEqual(errors, []);
 }
 

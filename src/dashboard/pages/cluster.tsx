@@ -12,6 +12,7 @@ import { Slots } from "../parts/slots.tsx";
 import { State } from "../parts/state.tsx";
 import { Workers, capacity } from "../parts/workers.tsx";
 import { to } from "../router.ts";
+import { byName } from "../rowsorting.ts";
 import type { Cluster as Members, WorkerNode } from "../types.ts";
 import { count, duration } from "../words.ts";
 
@@ -160,12 +161,13 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
     <Section title="Members" note={`Term ${cluster.term}, entry ${cluster.commit_index.toLocaleString("en")}, id ${cluster.cluster_id}`}>
       <table class="stack">
         <Columns
+          ascending="Member"
           names={["State", "Member", "Role", "Slots", "Tags", "Behind", "Clock", "Version", "API"]}
           numbers={["Behind", "Clock"]}
           hasActions
         />
         <tbody>
-          {members.map(({ id, role, state, healthy, lag, clock_skew_ms: skew, version, api }) => {
+          {byName(members, ({ id }) => id).map(({ id, role, state, healthy, lag, clock_skew_ms: skew, version, api }) => {
             const node = nodes.find(({ node_id: name }) => name === id);
             return (
               <tr key={id}>

@@ -12,7 +12,7 @@ import type { Fields } from "../editing.ts";
 import { Columns } from "../parts/columns.tsx";
 import { Command } from "../parts/command.tsx";
 import { refusalsIn, refuse, unreadable } from "../parts/field.tsx";
-import { Form } from "../parts/form.tsx";
+import { FORM_ID, Form } from "../parts/form.tsx";
 import { ErrorText, Head, Section } from "../parts/frame.tsx";
 import { Managed } from "../parts/managed.tsx";
 import { goSaved, place, to } from "../router.ts";
@@ -232,7 +232,9 @@ function Save({
 }) {
   const [isBusy, busy] = useState(false);
   const why = obstacle(writing, space) ?? (isCommand ? obstacle(commanding, space) : undefined);
-  const press = (): void => {
+  const press = (event: Event): void => {
+    // After a submit event the draft would count as saved, even if the node refuses it.
+    event.preventDefault();
     if (isOff || isBusy || why !== undefined) return;
     busy(true);
     void save().finally(() => busy(false));
@@ -240,7 +242,7 @@ function Save({
   return (
     <div class="acts save saving">
       <ErrorText error={error} />
-      <button type="button" class="first" aria-disabled={isOff || isBusy || why !== undefined} title={why} onClick={press}>
+      <button form={FORM_ID} class="first" aria-disabled={isOff || isBusy || why !== undefined} title={why} onClick={press}>
         {isBusy ? "Saving…" : label}
       </button>
       <a class="button" href={back}>

@@ -9,6 +9,7 @@ import { Filter } from "../parts/filter.tsx";
 import { Empty, Head, Waiting } from "../parts/frame.tsx";
 import { Runs, runId } from "../parts/runs.tsx";
 import { place, refine, to } from "../router.ts";
+import { latestFirst } from "../rowsorting.ts";
 import { useTimedJobs } from "../timing.ts";
 import type { Execution } from "../types.ts";
 import { SLOWER_BY_MS } from "../usual.ts";
@@ -44,12 +45,13 @@ export function Executions() {
   const openedMs = useMemo(() => Date.now(), [query.get("due")]);
   const path = `/executions?${search(query, openedMs).toString()}`;
   const asked = useAnswer<Execution[]>(path);
-  const held = useHeld(asked.body, path, runId);
+  const held = useHeld(useMemo(() => latestFirst(asked.body), [asked.body]), path, runId);
   const { rows } = held;
   const long = rows?.filter((run) => (tookMs(run, nowMs.value) ?? 0) > SLOWER_BY_MS) ?? [];
   const jobs = useTimedJobs([...new Set(long.map(({ job_id: id }) => id))].sort());
   const status = query.get("status") ?? "";
   const job = query.get("job") ?? "";
+  const by = status === "queued" || status === "running" ? "Due" : "Ended";
   return (
     <>
       <Head title="Executions">{rows === undefined ? "Looking…" : headline(rows, asked.next !== undefined, status, job)}</Head>
@@ -79,7 +81,7 @@ export function Executions() {
         </Empty>
       ) : null}
       {rows === undefined || rows.length === 0 ? null : (
-        <Runs held={query.has("cursor") ? { ...held, fresh: 0 } : held} timesOf={(id) => jobs.get(id)?.recent} />
+        <Runs held={query.has("cursor") ? { ...held, fresh: 0 } : held} by={by} timesOf={(id) => jobs.get(id)?.recent} />
       )}
       {asked.next === undefined ? null : (
         <p class="more">

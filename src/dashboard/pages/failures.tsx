@@ -153,7 +153,7 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
               onChange={() => pick(new Map(isAll ? [] : letters.map((each) => [each.job_id, each])))}
             />
           </th>
-          <th>Ended</th>
+          <th>State</th>
           <th aria-sort="ascending">Job</th>
           <th>What happened</th>
           <th class="num">In a row</th>

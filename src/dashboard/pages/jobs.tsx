@@ -16,6 +16,7 @@ import { Bulk } from "../parts/bulk.tsx";
 import type { Picking } from "../parts/bulk.tsx";
 import { Filter } from "../parts/filter.tsx";
 import { Empty, Head } from "../parts/frame.tsx";
+import { LastLine } from "../parts/lastline.tsx";
 import { Operations, useOperations } from "../parts/operations.tsx";
 import { Fresh } from "../parts/runs.tsx";
 import { State } from "../parts/state.tsx";
@@ -338,6 +339,7 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
       {hasSpaces ? <td class="fit soft space">{job.namespace}</td> : null}
       <td class={wait === undefined && job.warning === undefined ? "cut soft what" : "cut soft what waits"} title={told}>
         {told}
+        {job.end_time === null ? null : <LastLine id={job.execution_id} error={told === error ? error : undefined} />}
       </td>
       <td class="fit cron">{scheduleWords(job)}</td>
       <td class="fit strips">{recent.length === 0 ? null : <Strip runs={recent} />}</td>

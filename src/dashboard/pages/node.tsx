@@ -1,6 +1,7 @@
 // Owns: one node: what runs there now, and what may run there?
 
 import type { ComponentChildren } from "preact";
+import { useMemo } from "preact/hooks";
 import { nodeActions } from "../actions.ts";
 import { useAnswer } from "../asking.ts";
 import { useHeld } from "../held.ts";
@@ -12,6 +13,7 @@ import { Halted } from "../parts/halt.tsx";
 import { NodeState } from "../parts/nodestate.tsx";
 import { Runs, runId } from "../parts/runs.tsx";
 import { place, to } from "../router.ts";
+import { latestFirst } from "../rowsorting.ts";
 import { versionWords } from "../parts/workers.tsx";
 import type { Execution, WorkerNode } from "../types.ts";
 import { count, typeable } from "../words.ts";
@@ -71,13 +73,13 @@ function standing({ state, draining }: WorkerNode): ComponentChildren {
 
 function Now({ id, running }: { readonly id: string; readonly running: number }) {
   const asked = useAnswer<Execution[]>(`/executions?${new URLSearchParams({ node_id: id, limit: String(MOST) }).toString()}`, EVERY_MS);
-  const held = useHeld(asked.body, id, runId);
+  const held = useHeld(useMemo(() => latestFirst(asked.body), [asked.body]), id, runId);
   const shown = held.rows?.length ?? 0;
   return (
     <Section title={running === 0 ? "Runs there" : `${count(running, "execution")} there`}>
       {asked.body === undefined ? <Waiting asked={asked} what="Executions" /> : null}
       {asked.body !== undefined && shown === 0 ? <Empty>Nothing runs there now.</Empty> : null}
-      {shown === 0 ? null : <Runs held={held} />}
+      {shown === 0 ? null : <Runs held={held} by="Due" />}
       {asked.next === undefined ? null : <p class="more soft">These are {MOST} of them.</p>}
     </Section>
   );

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { jobActions, letterActions } from "../actions.ts";
 import { useAnswer } from "../asking.ts";
-import { JOBS_MAX, findFailing, findUndecided, needing, troubleOf, whatHappened } from "../failing.ts";
+import { JOBS_MAX, byTrouble, findFailing, findUndecided, needing, troubleOf, troubleSince, whatHappened } from "../failing.ts";
 import { useSameRows, useStill } from "../held.ts";
 import { lastRun } from "../lastrun.ts";
 import type { FailingJob } from "../failing.ts";
@@ -29,6 +29,7 @@ import { Time } from "../parts/time.tsx";
 import { Undelivered } from "../parts/undelivered.tsx";
 import { NoNode, needingAll, verdict } from "../parts/verdict.tsx";
 import { to } from "../router.ts";
+import { byName } from "../rowsorting.ts";
 import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../types.ts";
 import { heldBack, latenessMs } from "../verdict.ts";
 import { count, duration } from "../words.ts";
@@ -49,7 +50,7 @@ export function Overview() {
   const { isStill, box, moved } = useStill();
   const long = running.body?.filter((run) => nowMs.value - Date.parse(run.start_time ?? run.scheduled_at) > LONG_MS);
   const lanes = useSameRows(long, isStill, ({ execution_id: id }) => id ?? "") ?? [];
-  const failing = useSameRows(found, isStill, ({ job_id: id }) => id);
+  const failing = useSameRows(found && byTrouble(found), isStill, ({ job_id: id }) => id);
   const kinds = useSameRows(errors.body?.errors, isStill, ({ error }) => error);
   const told = useSameRows(alerts.body, isStill, ({ job_id: id }) => id) ?? [];
   return (
@@ -237,7 +238,7 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
   return (
     <Section title="Needs you" note="Newest run failed, or nobody can say how it ended" more={toFailures}>
       <table class="stack">
-        <Columns names={["Ended", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions />
+        <Columns descending="When" names={["State", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions />
         <tbody>
           {failing.map((job) => (
             <FailingRow key={job.job_id} job={job} again={again} />
@@ -276,7 +277,7 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
       </td>
       <td class="fit when">
         {(letter === undefined ? first === newest : letter.failures === 1) ? "" : isBefore ? "before " : "since "}
-        <Time at={letter?.failing_since ?? first?.scheduled_at ?? job.end_time} />
+        <Time at={troubleSince(job)} />
       </td>
       <td class="fit soft later">{job.status === "paused" ? "when resumed" : <Time at={next} relative none="none" />}</td>
       <td class="fit num">
@@ -387,9 +388,9 @@ function Nodes() {
       }
     >
       <table>
-        <Columns names={["State", "Node", "Slots", "Busy"]} numbers={["Busy"]} />
+        <Columns ascending="Node" names={["State", "Node", "Slots", "Busy"]} numbers={["Busy"]} />
         <tbody>
-          {nodes?.map((node) => {
+          {byName(nodes ?? [], ({ node_id: id }) => id).map((node) => {
             const { node_id: id, slots, running } = node;
             return (
               <tr key={id}>

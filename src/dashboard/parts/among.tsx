@@ -4,7 +4,7 @@ import { to } from "../router.ts";
 import type { Forecast } from "../types.ts";
 import { count } from "../words.ts";
 
-type AmongProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number };
+type AmongProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number; readonly noun?: string };
 
 /** The minutes in which more is due than in every minute; if there are none, the first one stands for all. */
 export function notable<Minute extends { readonly count: number }>(minutes: readonly Minute[], forecast: Forecast | undefined): Minute[] {
@@ -16,7 +16,7 @@ export function notable<Minute extends { readonly count: number }>(minutes: read
   return above.length > 0 ? above : minutes.slice(0, 1);
 }
 
-export function Among({ jobs, of }: AmongProps) {
+export function Among({ jobs, of, noun = "start" }: AmongProps) {
   const more = of - jobs.reduce((sum, { followers = 0 }) => sum + 1 + followers, 0);
   return (
     <>
@@ -31,7 +31,7 @@ export function Among({ jobs, of }: AmongProps) {
           )}
         </span>
       ))}
-      {jobs.length > 0 && more > 0 ? <span class="soft"> and {count(more, "more start")}</span> : null}
+      {jobs.length > 0 && more > 0 ? <span class="soft"> and {count(more, `more ${noun}`)}</span> : null}
     </>
   );
 }

@@ -23,7 +23,7 @@ export function Attempts({ run }: { readonly run: Execution }) {
       <thead>
         <tr>
           <th>State</th>
-          <th class="num">Try</th>
+          <th class="num" aria-sort="ascending">Try</th>
           <th class="at">Started</th>
           <th>Timeline</th>
           <th>Took</th>

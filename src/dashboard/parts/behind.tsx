@@ -74,7 +74,7 @@ export function Behind({ scale, steps }: { readonly scale: Scale; readonly steps
       <p class="soft">{note}</p>
       <Waiting asked={{ body, error, status: undefined }} what="Runs" />
       {body?.length === 0 ? <Empty>No run of that time was found.</Empty> : null}
-      {body?.length ? <Runs held={{ rows: body, fresh: 0, gone: new Set(), show: () => undefined }} /> : null}
+      {body?.length ? <Runs held={{ rows: body, fresh: 0, gone: new Set(), show: () => undefined }} by="State" /> : null}
       {isWhole === false ? (
         <p class="more">
           There are more. <a href={to(["executions"], { from: iso(fromMs), to: iso(toMs) })}>All runs that were due then</a>

@@ -1,13 +1,36 @@
 // Owns: failures by error: how often each, since when, and at which jobs.
 
+import type { ComponentChildren } from "preact";
+import { useAnswer } from "../asking.ts";
 import { partOf } from "../deciding.ts";
 import { to } from "../router.ts";
-import type { DeadErrors } from "../types.ts";
+import type { DeadErrors, DeadLetter } from "../types.ts";
 import { Among } from "./among.tsx";
 import { Columns } from "./columns.tsx";
+import { LastLine, wantsLine } from "./lastline.tsx";
 import { Time } from "./time.tsx";
 
+const NAMED_MAX = 3;
+/** Only so many groups show last lines, which bounds the requests. */
+const GROUPS_MAX = 4;
+const LETTER_EVERY_MS = 30_000;
+
+/** Jobs with the same exit code may have failed for different reasons, so in a group each line names its job. */
+function Example({ id, isAlone }: { readonly id: string; readonly isAlone: boolean }): ComponentChildren {
+  // Of all ids that begin with this one, it is the first itself.
+  const letter = useAnswer<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`, LETTER_EVERY_MS).body?.[0];
+  if (letter?.job_id !== id) return null;
+  const lead = (
+    <>
+      <br />
+      <span class="soft">{id}</span>
+    </>
+  );
+  return <LastLine id={letter.execution_id} error={letter.error} attempt={letter.attempts} lead={isAlone ? null : lead} />;
+}
+
 export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
+  const withLines = errors.map(({ error }) => error).filter(wantsLine).slice(0, GROUPS_MAX);
   return (
     <table class="stack errors">
       <Columns descending="Jobs" names={["Jobs", "Error", "Newest", "Among them"]} numbers={["Jobs"]} />
@@ -21,12 +44,13 @@ export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["error
               <a class="bare" href={to(["failures"], { error: partOf(error) })}>
                 {error === "" ? "No reason was told" : error}
               </a>
+              {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
             </td>
             <td class="fit when">
               <Time at={newest} relative />
             </td>
             <td class="cut soft some">
-              <Among jobs={jobs.slice(0, 3).map((id) => ({ job_id: id, count: 1 }))} of={count} />
+              <Among jobs={jobs.slice(0, NAMED_MAX).map((id) => ({ job_id: id, count: 1 }))} of={count} noun="job" />
             </td>
           </tr>
         ))}

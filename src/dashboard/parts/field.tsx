@@ -147,11 +147,17 @@ export function Text({ value, set, hint, list, type = "text", odd, isHidden = fa
     autocomplete: "off",
     onInput: (event: { readonly currentTarget: { readonly value: string } }) => set(event.currentTarget.value),
   } as const;
+  const check = ({ currentTarget: it }: { readonly currentTarget: HTMLInputElement }): void => half(it.validity?.badInput);
+  // Enter submits the form without leaving the field.
+  const checks = {
+    onBlur: check,
+    onKeyDown: (event: KeyboardEvent & Parameters<typeof check>[0]): void => void (event.key === "Enter" && check(event)),
+  };
   const control = (attributes: object): ComponentChildren =>
     isHidden ? (
       <textarea {...attributes} {...shared} class="hidden" rows={3} />
     ) : (
-      <input {...attributes} {...shared} type={type} list={list} onBlur={({ currentTarget: it }) => half(it.validity?.badInput)} />
+      <input {...attributes} {...shared} {...checks} type={type} list={list} />
     );
   return <Field {...others} text={value} odd={odd ?? (isHalf ? "Fill in all of it, the day and the time" : undefined)} control={control} />;
 }

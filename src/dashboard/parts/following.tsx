@@ -45,7 +45,7 @@ function Before({ upstream }: { readonly upstream: NonNullable<Execution["upstre
   return (
     <Section title="It followed">
       <table class="stack">
-        <Columns names={["Ended", "Job", "Execution", "Result"]} />
+        <Columns names={["State", "Job", "Execution", "Result"]} />
         <tbody>
           {upstream.map(({ job_id: job, execution_id: id, status, result }) => {
             const told = result === undefined ? "" : JSON.stringify(result);

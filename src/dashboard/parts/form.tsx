@@ -25,6 +25,9 @@ import { InputsField } from "./onerun.tsx";
 
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
 
+/** The button that saves stands outside the form and refers to it by this id, so Enter in a field presses it. */
+export const FORM_ID = "definition";
+
 /** `isChanged`: leaving the page would lose something. */
 export function Form({ fields, set, isNew = false, isChanged }: FormProps & { readonly isChanged: boolean }) {
   const change: Change = (changes) =>
@@ -42,7 +45,7 @@ export function Form({ fields, set, isNew = false, isChanged }: FormProps & { re
   const id = textIn(fields, "job_id");
   const oddId = id === "" || isJobId(id) ? undefined : "Use up to 128 letters, digits and . _ : - without spaces";
   return (
-    <form class="editor" data-draft={isChanged ? "" : undefined} onSubmit={(event) => event.preventDefault()}>
+    <form id={FORM_ID} class="editor" data-draft={isChanged ? "" : undefined} onSubmit={(event) => event.preventDefault()}>
       <Halves key={jsonEdits}>
         <Section title="What">
           {isNew ? (

@@ -19,15 +19,22 @@ type LastLineProps = {
   readonly error: string | null | undefined;
   /** Its last attempt, where that is known. */
   readonly attempt?: number;
+  /** Stands before the colon, if there is a line. */
+  readonly lead?: ComponentChildren;
 };
 
-export function LastLine({ id, error, attempt }: LastLineProps): ComponentChildren {
-  // Other errors speak for themselves, and the last line of an HTTP response says little.
-  if (!id || !/^exit code \d+$/.test(error ?? "") || !rights.value.mayAnywhere("logs:read")) return null;
-  return <Line key={id} id={id} attempt={attempt} />;
+/** Other errors speak for themselves, and the last line of an HTTP response says little. */
+export function wantsLine(error: string | null | undefined): boolean {
+  return /^exit code \d+$/.test(error ?? "") && rights.value.mayAnywhere("logs:read");
 }
 
-function Line({ id, attempt }: { readonly id: string; readonly attempt: number | undefined }): ComponentChildren {
+export function LastLine({ id, error, attempt, lead }: LastLineProps): ComponentChildren {
+  return id && wantsLine(error) ? <Line key={id} id={id} attempt={attempt} lead={lead} /> : null;
+}
+
+type LineProps = { readonly id: string; readonly attempt: number | undefined; readonly lead: ComponentChildren };
+
+function Line({ id, attempt, lead }: LineProps): ComponentChildren {
   // The next user of this tab may not be allowed to read it.
   const key = `${me.value?.name} ${id} ${attempt}`;
   const [line, show] = useState(kept.get(key));
@@ -55,6 +62,7 @@ function Line({ id, attempt }: { readonly id: string; readonly attempt: number |
   }, [key, id, attempt, line]);
   return (
     <span ref={span} title={line}>
+      {line ? lead : null}
       {line ? `: ${line}` : ""}
     </span>
   );

@@ -2,7 +2,7 @@
 // The run in detail stays while you read it, and a button announces newer ones. A run that you start replaces it at once.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { cancelRun } from "../actions.ts";
 import { useAnswer } from "../asking.ts";
 import type { Asked } from "../asking.ts";
@@ -11,6 +11,7 @@ import { useHeld } from "../held.ts";
 import { isBad, isOpen, tookMs } from "../lastrun.ts";
 import { nowMs } from "../live.ts";
 import { to } from "../router.ts";
+import { latestFirst } from "../rowsorting.ts";
 import { useTimesOf } from "../timing.ts";
 import type { Execution, Job } from "../types.ts";
 import type { TimedRun } from "../usual.ts";
@@ -47,7 +48,7 @@ type Pinned = { readonly id: string | undefined; readonly isOwn?: boolean };
 export function LatestRuns({ job, history, again }: LatestProps): ComponentChildren {
   const { body: runs } = history;
   const id = job.job_id;
-  const held = useHeld(runs, id, runId);
+  const held = useHeld(useMemo(() => latestFirst(runs), [runs]), id, runId);
   const times = useTimesOf(id);
   const [pinned, pin] = useState<Pinned>();
   const [isWhole, showAll] = useState(false);
@@ -86,7 +87,7 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
         {rows.length === 0 ? (
           <Empty>It has not run yet.</Empty>
         ) : (
-          <Runs held={held} ofJob most={isWhole ? Infinity : FIRST_ROWS} timesOf={() => times} />
+          <Runs held={held} by="Ended" ofJob most={isWhole ? Infinity : FIRST_ROWS} timesOf={() => times} />
         )}
         {rows.length <= FIRST_ROWS ? null : (
           <p class="more">

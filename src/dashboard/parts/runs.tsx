@@ -33,34 +33,38 @@ export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; reado
 
 type RunsProps = {
   readonly held: Held<Execution>;
+  /** The column by which the caller has sorted the rows. */
+  readonly by: "Ended" | "Due" | "State";
   readonly ofJob?: boolean;
   /** How many rows to show. */
   readonly most?: number;
   readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
 };
 
-export function Runs({ held: { rows = [], fresh, gone, show }, ofJob = false, most = Infinity, timesOf }: RunsProps) {
+export function Runs({ held: { rows = [], fresh, gone, show }, by, ofJob = false, most = Infinity, timesOf }: RunsProps) {
   // Older ones fall off the end of a list; only of live ones it matters that they are no longer so.
   const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
+  const shared = { rows, ofJob, hasEnd: by === "Ended" };
   return (
     <>
       <Fresh fresh={fresh} gone={stale.length} show={show} />
       <table class="stack runs">
         <thead>
           <tr>
-            <th>State</th>
+            <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
             {ofJob ? null : <th>Job</th>}
-            <th aria-sort={ofJob ? "descending" : undefined}>Due</th>
-            <th class="num">Late</th>
+            <th aria-sort={by === "Due" ? "descending" : undefined}>Due</th>
+            {shared.hasEnd ? <th aria-sort="descending">Ended</th> : null}
+            <th class="num minor">Late</th>
             <th class="num">Took</th>
-            <th class="num">Tries</th>
-            <th>Node</th>
+            <th class="num minor">Tries</th>
+            <th class="minor">Node</th>
             <th>Why</th>
           </tr>
         </thead>
         <tbody>
           {rows.slice(0, most).map((run) => (
-            <Row key={runId(run)} run={run} rows={rows} times={timesOf?.(run.job_id)} ofJob={ofJob} isGone={stale.includes(run)} />
+            <Row key={runId(run)} {...shared} run={run} times={timesOf?.(run.job_id)} isGone={stale.includes(run)} />
           ))}
         </tbody>
       </table>
@@ -83,13 +87,15 @@ type RowProps = {
   readonly rows: readonly Execution[];
   readonly times: readonly TimedRun[] | undefined;
   readonly ofJob: boolean;
+  readonly hasEnd: boolean;
   readonly isGone: boolean;
 };
 
-function Row({ run, rows, times, ofJob, isGone }: RowProps) {
+function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
   const { execution_id: id, job_id: job, range_count: many = 1 } = run;
   const why = whyIn(run, rows);
   const took = tookMs(run, nowMs.value);
+  const lateMs = run.attempt > 1 || isForPast(run) ? null : run.lateness_ms;
   const due = <Time at={run.scheduled_at} seconds />;
   return (
     <tr class={isGone ? "gone" : ""}>
@@ -113,10 +119,11 @@ function Row({ run, rows, times, ofJob, isGone }: RowProps) {
         )}
         {many > 1 ? `, ${many.toLocaleString("en")} times` : ""}
       </td>
-      <td class="fit num soft later">{run.lateness_ms === null || run.attempt > 1 || isForPast(run) ? "" : duration(run.lateness_ms)}</td>
+      {hasEnd ? <td class="fit soft later">{isOpen(run) ? "not yet" : <Time at={run.end_time ?? run.scheduled_at} seconds />}</td> : null}
+      <td class="fit num soft later minor">{lateMs === null ? "" : duration(lateMs)}</td>
       <td class="fit num when">{took === undefined ? "" : duration(took)}</td>
-      <td class="fit num later">{run.attempt || ""}</td>
-      <td class="fit later">{run.node_id}</td>
+      <td class="fit num later minor">{run.attempt || ""}</td>
+      <td class="fit later minor">{run.node_id}</td>
       <td class="cut soft" title={why}>
         {isGone ? null : <Slower run={run} times={times} />}
         {why}

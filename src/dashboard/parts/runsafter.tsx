@@ -48,6 +48,12 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
     put([...upstreams, { job_id: id, on: "success" }]);
     type("");
   };
+  // Enter adds what is typed, and submits the form only from an empty field.
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.key !== "Enter" || event.isComposing || typed.trim() === "") return;
+    event.preventDefault();
+    add(typed.trim());
+  };
   return (
     <>
       <ul class="upstreams">
@@ -80,7 +86,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
         ))}
       </ul>
       {/* What was typed counts when somebody goes on, too. */}
-      <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={({ key }) => key === "Enter" && add(typed.trim())}>
+      <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={onKeyDown}>
         <Text label={label} field="depends_on" hint="a job's id" list="upstreams" value={typed} set={type} />
         <button type="button" aria-disabled={typed.trim() === ""} onClick={() => add(typed.trim())}>
           Add

@@ -3,6 +3,7 @@
 import { nodeActions } from "../actions.ts";
 import { useHeld } from "../held.ts";
 import { to } from "../router.ts";
+import { byName } from "../rowsorting.ts";
 import type { WorkerNode } from "../types.ts";
 import { count } from "../words.ts";
 import { Act } from "./acting.tsx";
@@ -16,7 +17,7 @@ import { Slots } from "./slots.tsx";
 const idOf = ({ node_id: id }: WorkerNode): string => id;
 
 export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[]; readonly again: () => void }) {
-  const { rows = [], fresh, gone, show } = useHeld(nodes.filter(({ kind }) => kind === "worker"), "", idOf);
+  const { rows = [], fresh, gone, show } = useHeld(byName(nodes.filter(({ kind }) => kind === "worker"), idOf), "", idOf);
   return (
     <Section title="Workers" note="They run jobs and keep no data">
       <Fresh fresh={fresh} gone={gone.size} show={show} />
@@ -63,7 +64,7 @@ type TableProps = { readonly nodes: readonly WorkerNode[]; readonly gone: Readon
 function Table({ nodes, gone, again }: TableProps) {
   return (
     <table class="stack">
-      <Columns names={["State", "Worker", "Slots", "Tags", "Runs", "Version"]} hasActions />
+      <Columns ascending="Worker" names={["State", "Worker", "Slots", "Tags", "Runs", "Version"]} hasActions />
       <tbody>
         {nodes.map((node) => (
           <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
