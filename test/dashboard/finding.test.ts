@@ -7,7 +7,7 @@ import type { Client } from "../../src/client/index.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { findChromium, launch } from "./chromium.ts";
-import { findingsOn } from "./looks.ts";
+import { findingsOn, topsOf } from "./looks.ts";
 import { signIn } from "./ways.ts";
 
 const JOBS = 100_000;
@@ -141,6 +141,8 @@ async function list({ page, client }: Scene): Promise<void> {
   await client.jobs.skip("report");
   await page.write("Namespace", "finance");
   await page.sees(/1 job found.*report ?skips a run ?finance/);
+  await page.tab.getByLabel(/^Owner/).waitFor();
+  assert.equal(new Set(await topsOf(page, ".filter")).size, 1, "the filters are in one row");
   await page.open("/jobs?q=odd-");
   await page.sees(/jobs found.*odd-nodes ?every node/);
   for (const [direction, first] of [["ascending", "odd-nodes"], ["descending", "odd-soon"]] as const) {
@@ -179,7 +181,11 @@ async function palette({ page, client, changes }: Scene): Promise<void> {
 
   await page.tab.setViewportSize({ width: 390, height: 844 });
   await page.press("Find");
-  await keyboard.type("broken");
+  await keyboard.type("sync-other-9999");
+  await page.tab.getByRole("option", { name: "sync-other-99999" }).waitFor();
+  const cut = `[...document.querySelectorAll("#hits :is(b, .s)")].filter((each) => each.scrollWidth > each.clientWidth).length`;
+  assert.equal(await page.tab.evaluate(cut), 0, "no name or state is cut off");
+  await page.tab.getByRole("combobox").fill("broken");
   await page.tab.getByRole("option", { name: "broken-3" }).getByTitle("Show its actions").click();
   await page.press("Delete");
   await page.sees(/Delete broken-3\?.*Type broken-3/);

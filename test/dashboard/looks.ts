@@ -5,11 +5,15 @@ import { sized } from "../support/depth.ts";
 import type { BrowserPage } from "./browsing.ts";
 
 const DESK = { width: 1280, height: 900 };
-/** A phone; and a window of 1,280 px at 200 %. */
-const NARROW = [{ width: 390, height: 844 }, { width: 640, height: 450 }];
+/** Two phones, a window of 1,280 px at 200 %, and wider windows, among them the narrowest with tables in columns. */
+const WIDTHS_PX = [320, 390, 640, 721, 861, 1024, 1360];
+/** Two rows. */
+const BAR_MAX_PX = 100;
 
 const MOVING = `[...document.querySelectorAll("*")].map((each) => getComputedStyle(each))
   .filter(({ transitionDuration: time, animationName: name }) => /[1-9]/.test(time) || name !== "none").length`;
+
+const SIZES = `[document.documentElement.scrollWidth - innerWidth, document.querySelector(".bar")?.offsetHeight ?? 0]`;
 
 const TOO_WIDE = `[...document.querySelectorAll("main :is(table, h1, p, li)")]
   .filter((each) => each.getBoundingClientRect().right > innerWidth).map((each) => each.textContent.slice(0, 200)).join(" | ")`;
@@ -30,10 +34,11 @@ export async function findingsOn(page: BrowserPage): Promise<readonly string[]> 
     found.push(...(await axeOn(page, ["color-contrast"])).map((text) => `${colorScheme}: ${text}`));
   }
   await tab.emulateMedia({ colorScheme: "light" });
-  for (const size of NARROW) {
-    await tab.setViewportSize(size);
-    const over = Number(await tab.evaluate("document.documentElement.scrollWidth - innerWidth"));
-    if (over > 0) found.push(`${over} px wider than a window of ${size.width} px: ${String(await tab.evaluate(TOO_WIDE))}`);
+  for (const width of WIDTHS_PX) {
+    await tab.setViewportSize({ ...DESK, width });
+    const [over, bar] = await tab.evaluate<[number, number]>(SIZES);
+    if (over > 0) found.push(`${over} px wider than a window of ${width} px: ${String(await tab.evaluate(TOO_WIDE))}`);
+    if (bar > BAR_MAX_PX) found.push(`the top bar is ${bar} px high in a window of ${width} px`);
   }
   await tab.setViewportSize(DESK);
   await tab.emulateMedia({ reducedMotion: "reduce" });
@@ -41,6 +46,11 @@ export async function findingsOn(page: BrowserPage): Promise<readonly string[]> 
   if (moving > 0) found.push(`${moving} elements move for who wants less motion`);
   await tab.emulateMedia({ reducedMotion: "no-preference" });
   return found;
+}
+
+/** How far from the top each element that the selector matches begins. */
+export function topsOf({ tab }: BrowserPage, selector: string): Promise<number[]> {
+  return tab.evaluate(`[...document.querySelectorAll(${JSON.stringify(selector)})].map((each) => each.getBoundingClientRect().top)`);
 }
 
 /** The same for the overview when what comes next is tomorrow, which makes its rows longest. */

@@ -7,7 +7,7 @@ import type { Client } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage } from "./browsing.ts";
 import { findChromium, launch } from "./chromium.ts";
-import { findingsOn } from "./looks.ts";
+import { findingsOn, topsOf } from "./looks.ts";
 
 async function runOnce({ jobs, executions }: Client, status: string): Promise<void> {
   const { execution_id: id } = await jobs.trigger("report");
@@ -52,6 +52,16 @@ test("a job's story in a browser", async (t) => {
     await until("both changes are listed", 20_000, async () => (await page.count(".compare .changes li")) === 2);
     assert.equal(await page.count("#page img"), 0);
     assert.deepEqual(await findingsOn(page), []);
+  });
+  await t.test("stands beside the times and the definition, and the chart keeps now in sight when the window narrows", async () => {
+    const [story, ...others] = await topsOf(page, ".job-facts > section, .job-facts > div > section:first-child");
+    assert.deepEqual(others, [story, story]);
+    await page.tab.reload();
+    await page.tab.locator(".now").waitFor();
+    await page.tab.setViewportSize({ width: 390, height: 844 });
+    const isInSight = `document.querySelector(".now b").getBoundingClientRect().right < innerWidth`;
+    await until("now is in sight", 20_000, () => page.tab.evaluate<boolean>(isInSight));
+    await page.tab.setViewportSize({ width: 1280, height: 900 });
   });
   await t.test("rolls back, but not over somebody else's change", async () => {
     await page.press("Roll back to revision 1");

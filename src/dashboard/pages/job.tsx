@@ -67,21 +67,23 @@ export function Job() {
       {chain === null ? null : <Chain key={id} graph={chain} id={id} />}
       <SkippedRuns job={job} again={again} />
       {job.copies === undefined ? <LatestRuns key={id} job={job} history={history} again={again} /> : <CopyList copies={job.copies} />}
-      <Story key={`story ${id}`} job={job} runs={history.body} again={again} />
       <div class="job-facts">
-        {job.schedule === null || !hasTimes(job) ? null : (
-          <Section title="Next times">
-            {job.schedule.after_end === true ? (
-              <NextAfterEnd job={job} />
-            ) : (
-              <NextTimes schedule={job.schedule} job={id} mark={(at) => <SkipMark job={job} at={at} again={again} />} />
-            )}
-          </Section>
-        )}
+        <Story key={`story ${id}`} job={job} runs={history.body} again={again} />
+        <div class="job-times">
+          {job.schedule === null || !hasTimes(job) ? null : (
+            <Section title="Next times">
+              {job.schedule.after_end === true ? (
+                <NextAfterEnd job={job} />
+              ) : (
+                <NextTimes schedule={job.schedule} job={id} mark={(at) => <SkipMark job={job} at={at} again={again} />} />
+              )}
+            </Section>
+          )}
+          <DidItRun key={id} id={id} />
+        </div>
         <div>
           <About job={job} />
         </div>
-        <DidItRun key={id} id={id} />
       </div>
       <Commands id={id} actions={actionsOf(job)} others={others} />
     </>

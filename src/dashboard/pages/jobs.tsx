@@ -203,7 +203,7 @@ function Filters({ filters, jobs, spaces, isStale }: FiltersProps) {
       <Filter label="Label" name="label" value={filters.label} words={[...labels].sort().slice(0, LABELS_MAX)} />
       {filters.queue === "" ? null : <Filter label="Queue" name="queue" value={filters.queue} words={[]} />}
       {owners.length === 0 && !filters.owner ? null : <Filter label="Owner" name="owner" value={filters.owner} words={owners} />}
-      <Filter label="Next run" name="due" value={filters.due} words={DUE} any="any time" />
+      <Filter label="Next run" name="due" value={filters.due} words={DUE} />
       <a class="button first" href={to(["new"])}>
         New job <kbd>n</kbd>
       </a>
@@ -276,7 +276,7 @@ function Table({ jobs, sorting, hasSpaces, gone, picked, pick }: TableProps) {
           ) : null}
           <th class="what">What it does</th>
           <th>Schedule</th>
-          <th>Last 24 runs</th>
+          <th class="strips">Last 24 runs</th>
           <Order column="started" sorting={sorting}>
             Started
           </Order>
@@ -341,7 +341,7 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
         {told}
         {job.end_time === null ? null : <LastLine id={job.execution_id} error={told === error ? error : undefined} />}
       </td>
-      <td class="fit cron">{scheduleWords(job)}</td>
+      <td class="fit cron" title={scheduleWords(job)}>{scheduleWords(job)}</td>
       <td class="fit strips">{recent.length === 0 ? null : <Strip runs={recent} />}</td>
       <td class="fit when">
         <Time at={start} />

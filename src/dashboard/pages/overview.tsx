@@ -397,8 +397,8 @@ function Nodes() {
                 <td class="fit">
                   <NodeState node={node} />
                 </td>
-                <td class="fit">
-                  <a class="bare" href={to(["nodes", id])}>
+                <td class="name">
+                  <a class="bare" href={to(["nodes", id])} title={id}>
                     <b>{id}</b>
                   </a>{" "}
                   <span class="soft">{standing.value?.leaderId === id ? "leads" : ""}</span>

@@ -1,6 +1,7 @@
 // Owns: a plane of time: its hours, now on it, and the bars along its line. What stands on it is the business of those who use it.
 // Positions are set by script on elements, or are SVG attributes: the content policy forbids style attributes in markup.
 
+import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { clock, date, offsetMinutes } from "../instants.ts";
@@ -16,8 +17,13 @@ const DAY_MS = 86_400_000;
 /** The flag at now takes so much of the plane, and the text of an hour so much. */
 const FLAG = 0.08;
 const HOUR = 0.045;
+/** On a plane narrower than this, they take a larger share. */
+const ROOMY_PX = 1200;
 /** How far from the left now stands on a narrow screen. */
 const SEEN = 0.36;
+
+/** The width of the plane that is shown, which may be more than that of the screen. */
+const planePx = signal(WIDE);
 
 export function spanName(otherwise: SpanName): SpanName {
   const chosen = place.value.query.get("span");
@@ -57,12 +63,26 @@ export function Plane({ label, scale, names, chosen, legend, children }: PlanePr
   const now = placeOn(scale, nowMs.value);
   const offsetMs = offsetMinutes(nowMs.value, zone.value) * 60_000;
   const view = useRef<HTMLDivElement>(null);
+  const latest = useRef(now);
+  latest.current = now;
   // Where the plane is wider than the screen, now is seen first.
   useLayoutEffect(() => {
     const { current } = view;
-    if (current !== null) current.scrollLeft = now * current.scrollWidth - SEEN * current.clientWidth;
+    if (current === null) return undefined;
+    let shownPx: number | undefined;
+    const showNow = (): void => {
+      // A phone changes its height while you scroll, and that must not move the plane.
+      if (current.clientWidth === shownPx) return;
+      shownPx = current.clientWidth;
+      planePx.value = current.scrollWidth || WIDE;
+      current.scrollLeft = latest.current * current.scrollWidth - SEEN * shownPx;
+    };
+    showNow();
+    addEventListener("resize", showNow);
+    return () => removeEventListener("resize", showNow);
   }, [chosen]);
-  const hasRoom = (at: number): boolean => at + HOUR < now || (at > now + FLAG && at < 1 - HOUR);
+  const crowding = Math.max(1, ROOMY_PX / planePx.value);
+  const hasRoom = (at: number): boolean => at + HOUR * crowding < now || (at > now + FLAG * crowding && at < 1 - HOUR * crowding);
   return (
     <figure class="ribbon">
       <header>
@@ -147,8 +167,8 @@ function teeth(from: number, until: number, wide: number): string {
 
 export type Said = { readonly atMs: number; readonly state: string; readonly text: string; readonly address: string };
 
-/** A letter takes about so much of the plane. */
-const LETTER = 0.0066;
+const LETTER_PX = 8.5;
+/** On the wall, letters grow with the plane: each takes about this much of it. */
 const WALL_LETTER = 0.0088;
 const LINES = 3;
 
@@ -156,8 +176,9 @@ const LINES = 3;
 export function Names({ said, scale }: { readonly said: readonly Said[]; readonly scale: Scale }) {
   const now = placeOn(scale, nowMs.value);
   const seen = said.filter(({ atMs }) => atMs >= scale.fromMs && atMs < scale.toMs);
+  const letter = Math.max(LETTER_PX / planePx.value, place.value.parts[0] === "wall" ? WALL_LETTER : 0);
   const placed = seen.map((each) => {
-    const wide = (place.value.parts[0] === "wall" ? WALL_LETTER : LETTER) * each.text.length + 0.01;
+    const wide = letter * each.text.length + 0.01;
     const step = Math.floor((each.atMs - scale.fromMs) / scale.stepMs);
     // Texts end before now, so that nothing is written across its line.
     return { ...each, wide, from: Math.max(0, Math.min((step + 0.1) / scale.steps, now - wide)) };

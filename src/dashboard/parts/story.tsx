@@ -100,7 +100,7 @@ export function Story({ job, runs = [], again }: StoryProps & { readonly again: 
     again();
   };
   return (
-    <Section id="story" title="Story" note={`Its changes${runs.length === 0 ? "" : " and its latest runs"}, newest first`} more={<span />}>
+    <Section id="story" title="Story" note={`Changes${runs.length === 0 ? "" : " and latest runs"}, newest first`} more={<span />}>
       <Waiting asked={asked} what="Its revisions" />
       <ol class="story">
         {(asked.body === undefined ? [] : shown).map((line) =>
