@@ -25,6 +25,7 @@ import type { JobChangeBody } from "./schemas.ts";
 import { checkSecrets } from "./secrets.ts";
 import { isWhole } from "./wholechange.ts";
 import { refuseCopy } from "./everynode.ts";
+import { withoutPayloadDetails } from "./hiddenpayload.ts";
 
 /** What the caller made the change from, by If-Match or the field `revision`: one of these versions. */
 type Condition = readonly { readonly uid: number | undefined; readonly revision: number }[];
@@ -49,7 +50,9 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
     const made = madeFrom(backend, body, jobId, job, condition, system.wallMs());
     if (made instanceof PawlError) {
       if (!isRead) throw made;
-      return firstAnswer(backend, origin, isThere ? made : notThere(jobId, job));
+      if (!isThere) return firstAnswer(backend, origin, notThere(jobId, job));
+      const shown = withoutPayloadDetails(made, caller.rights, job.spec.namespace, "the job's present one doesn't fit this change");
+      return firstAnswer(backend, origin, body.payload === undefined ? shown : made);
     }
     const patch = job === undefined ? made : scoped(made, job.spec.namespace, caller);
     const change = { kind: "update", jobId, patch, ...(job && { from: { uid: job.uid, revision: job.revision } }) } as const;

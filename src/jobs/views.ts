@@ -175,6 +175,8 @@ type Question =
       readonly principal?: string | undefined;
       /** Instead of a page: the records of this very instant, as far as a short search finds them. */
       readonly atMs?: number | undefined;
+      /** Instead of a page: all records from the start of this instant's minute up to it, or none if some are gone or beyond `limit`. */
+      readonly minuteOfMs?: number | undefined;
       readonly fromMs?: number | undefined;
       readonly toMs?: number | undefined;
     } & Within

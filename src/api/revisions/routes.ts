@@ -4,6 +4,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { JobRevision, JobRevisions } from "../../client/revisions.ts";
+import { splitCopyId } from "../../definition/copies.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { JobPatch } from "../../definition/spec.ts";
 import { ownCommit } from "../../jobs/managed.ts";
@@ -19,6 +20,7 @@ import { jobFields, specIn } from "../applying/wanted.ts";
 import type { Backend } from "../backend.ts";
 import { changed, isNotFound, notThere } from "../changed.ts";
 import { refuseCopy } from "../everynode.ts";
+import { withoutPayloadDetails } from "../hiddenpayload.ts";
 import { read } from "../reading.ts";
 import type { Reader } from "../reading.ts";
 import { PREFIX, route } from "../registry.ts";
@@ -27,6 +29,7 @@ import { noQuery, readQuery } from "../schemas.ts";
 import { checkSecrets } from "../secrets.ts";
 import { checkFuture } from "../times.ts";
 import { checkCondition, conditionOf, etagOf, firstAnswer } from "../updatejob.ts";
+import { onlyCreator } from "./creators.ts";
 import { diffAnswer, diffQuery, revisionsAnswer, rollbackBody } from "./shapes.ts";
 import { changesBetween, specOfRevision, storyOf } from "./story.ts";
 
@@ -83,7 +86,8 @@ async function readJob(backend: Backend, reader: Reader, jobId: string, consiste
 }
 
 /** A new job stores no author, so this asks the audit log. The job was just read, so stale answers are new enough. */
-async function creatorOf(backend: Backend, { jobId, uid, createdAtMs, managedBy }: JobView): Promise<Pick<JobRevision, "by" | "apply">> {
+async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevision, "by" | "apply">> {
+  const { jobId, uid, createdAtMs, managedBy } = job;
   const asked = { kind: "audit", book: "work", atMs: createdAtMs, limit: RECORDS_SEARCHED } as const;
   const { items } = (await read(backend, "itself", asked, "stale")).answer.page;
   const record = items.find(({ action, target }) => action === "job.create" && target === jobId);
@@ -91,11 +95,19 @@ async function creatorOf(backend: Backend, { jobId, uid, createdAtMs, managedBy 
     const [name, commit = null] = ["apply", "commit"].map((key) => record.change?.[key]?.[1] as string | undefined);
     return { by: record.principal, ...(name !== undefined && { apply: { name, commit } }) };
   }
-  if (managedBy === undefined) return { by: null };
+  if (managedBy === undefined) return { by: await batchCreatorOf(backend, job) };
   // The audit log only counts the jobs of a large apply. The name's own row knows its newest one.
   const { row } = (await read(backend, "itself", { kind: "managed_set", set: managedBy, limit: 1 }, "stale")).answer;
-  if (row === undefined || uid < row.apply) return { by: null };
+  if (row === undefined || uid < row.apply) return { by: await batchCreatorOf(backend, job) };
   return { by: row.by, apply: { name: managedBy, commit: ownCommit(row) ?? null } };
+}
+
+async function batchCreatorOf(backend: Backend, { jobId, createdAtMs, spec }: JobView): Promise<string | null> {
+  // Pawl itself creates copies, for example when a node joins.
+  if (splitCopyId(jobId) !== undefined) return null;
+  const asked = { kind: "audit", book: "work", minuteOfMs: createdAtMs, limit: limits.pageMax } as const;
+  const { items } = (await read(backend, "itself", asked, "stale")).answer.page;
+  return onlyCreator(items, createdAtMs, spec.namespace) ?? null;
 }
 
 async function driftOf(backend: Backend, { jobId, managedBy: name }: JobView, seesPayload: boolean): Promise<JobRevisions["managed"]> {
@@ -147,8 +159,12 @@ async function patchBack(backend: Backend, caller: Requester, job: JobView, to: 
   if (isRetimed && isTimed(schedule)) checkFuture(schedule, job.jobId, nowMs);
   const patch = patchOf(job.spec, wanted, isRetimed);
   if ("payload" in patch || patch.class?.jobType !== undefined) {
-    backend.validatePayload(jobType, payload, schedule.kind === "alert");
-    await checkSecrets(backend, caller.rights, wanted, payload);
+    try {
+      backend.validatePayload(jobType, payload, schedule.kind === "alert");
+      await checkSecrets(backend, caller.rights, wanted, payload);
+    } catch (error) {
+      throw withoutPayloadDetails(error, caller.rights, wanted.namespace, `that of revision ${to} is no longer valid`);
+    }
   }
   return scoped(patch, wanted.namespace, caller);
 }

@@ -9,10 +9,13 @@ import type { ColdPages } from "./stores.ts";
 
 type Asked = Extract<Query, { kind: "audit" }>;
 
+const MINUTE_MS = 60_000;
+
 /** A page may be short, even empty, before the end: its cursor goes on. */
 export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number, asked: Asked): Promise<Page<StoredAuditRecord>> {
   const { book, limit, cursor, principal, atMs: exactlyMs, fromMs = 0, toMs = Infinity, namespaces } = asked;
   if (exactlyMs !== undefined) return { items: await recordsAt(cold, book, lastOf(book), exactlyMs, limit) };
+  if (asked.minuteOfMs !== undefined) return { items: await minuteUpTo(cold, book, lastOf(book), asked.minuteOfMs, limit) };
   const below = cursor === undefined ? lastOf(book) + 1 : Number(cursor) || 0;
   const from = Math.max(1, below - limits.pageMax);
   const range = { gte: coldKeys.audit(book, from), lt: coldKeys.audit(book, below), limit: limits.pageMax };
@@ -29,18 +32,32 @@ export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number,
   return isOver ? { items } : { items, cursor: String(last) };
 }
 
-/** Bisects by number. Records are nearly in the order of time; where they aren't, this finds fewer, but never a wrong one. */
 async function recordsAt(cold: ColdPages, book: Book, last: number, atMs: number, limit: number): Promise<StoredAuditRecord[]> {
-  const from = async (first: number, most: number): Promise<StoredAuditRecord[]> => {
-    const rows = await cold.page({ gte: coldKeys.audit(book, first), lt: coldKeys.audit(book, first + most), limit: most });
-    return rows.map(([, value]) => JSON.parse(utf8Text(value)) as StoredAuditRecord);
-  };
-  let [low, high] = [Math.max(1, last - limits.auditRecordsMax), last];
+  const records = await recordsFrom(cold, book, await firstSince(cold, book, last, atMs), limit);
+  return records.filter(({ at }) => Date.parse(at) === atMs).reverse();
+}
+
+async function minuteUpTo(cold: ColdPages, book: Book, last: number, atMs: number, limit: number): Promise<StoredAuditRecord[]> {
+  const first = await firstSince(cold, book, last, atMs - (atMs % MINUTE_MS));
+  const records = await recordsFrom(cold, book, first, limit);
+  const hasStart = first === 1 || first > last - limits.auditRecordsMax + 1;
+  const hasEnd = records.length < limit || records.some(({ at }) => Date.parse(at) > atMs);
+  return hasStart && hasEnd ? records.filter(({ at }) => Date.parse(at) <= atMs).reverse() : [];
+}
+
+/** Bisects by number. Records are nearly in the order of time; where they aren't, this may miss some. */
+async function firstSince(cold: ColdPages, book: Book, last: number, sinceMs: number): Promise<number> {
+  let [low, high] = [Math.max(1, last - limits.auditRecordsMax), last + 1];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
-    const [record] = await from(middle, 1);
-    if (record === undefined || Date.parse(record.at) < atMs) low = middle + 1;
+    const [record] = await recordsFrom(cold, book, middle, 1);
+    if (record === undefined || Date.parse(record.at) < sinceMs) low = middle + 1;
     else high = middle;
   }
-  return (await from(low, limit)).filter(({ at }) => Date.parse(at) === atMs).reverse();
+  return low;
+}
+
+async function recordsFrom(cold: ColdPages, book: Book, first: number, limit: number): Promise<StoredAuditRecord[]> {
+  const rows = await cold.page({ gte: coldKeys.audit(book, first), lt: coldKeys.audit(book, first + limit), limit });
+  return rows.map(([, value]) => JSON.parse(utf8Text(value)) as StoredAuditRecord);
 }
