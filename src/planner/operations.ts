@@ -42,11 +42,14 @@ function begin(fields: OperationFields, times: readonly number[], key: KeyUse | 
   return { kind: "begin", key, text: JSON.stringify(fields), times: new Uint8Array(Float64Array.from(times).buffer) };
 }
 
-/** "namespace=prod team=a status=paused", for people; "all jobs". */
+/**
+ * "namespace=prod team=a status=paused", for the audit log; "all jobs". A search may be part of a payload, so it's left out here: a record
+ * can't be masked for some readers later, because its hash covers it.
+ */
 export function selectionText(select: Selection): string {
   const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = select;
   const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
-  const named = { namespace, ...labels, prefix, search: search && JSON.stringify(search), status, queue, job_type: jobType };
+  const named = { namespace, ...labels, prefix, search: search && "***", status, queue, job_type: jobType };
   const pairs = [...Object.entries(named), ...Object.entries({ last_status: lastStatus, owner, start_time: start })];
   const parts = pairs.filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`);
   return parts.length === 0 ? "all jobs" : parts.join(" ");
