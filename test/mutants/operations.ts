@@ -4,6 +4,7 @@ import { mutant, SEEDS } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
 const steps = "test/planner/operations.test.ts";
+const copies = "test/planner/operationcopies.test.ts";
 
 export const operating: readonly Mutant[] = [
   mutant("H22a", "a step that comes again changes its jobs again", steps, {
@@ -40,6 +41,16 @@ export const operating: readonly Mutant[] = [
     file: "src/cluster/upkeep/operations.ts",
     find: "const isResuming = command.kind",
     put: "const isResuming = command.number < 0 && command.kind",
+  }),
+  mutant("H22f", "a copy runs twice when its parent is selected too", copies, {
+    file: "src/cluster/upkeep/operations.ts",
+    find: "    return isChanged;\n",
+    put: "    return false;\n",
+  }),
+  mutant("H22f", "an operation deletes a copy without its parent", copies, {
+    file: "src/jobs/apply/applyoperations.ts",
+    find: "return refusal ?? cancel(",
+    put: "return cancel(",
   }),
   mutant("H16.4", "a backfill begins for a job that is gone", steps, {
     file: "src/planner/operations.ts",

@@ -22,7 +22,7 @@ import { limits } from "../../src/limits.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
-import { queriesOf } from "../cluster/answering.ts";
+import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 
 type Asked = Extract<Change, { kind: "operate" }>;
@@ -402,4 +402,17 @@ test("what is left of an operation doesn't reveal how many jobs other namespaces
     return answer.kind === "operations" && answer.operations[0]?.left;
   };
   assert.deepEqual([await leftFor(), await leftFor(["ours"])], [9, 2]);
+});
+
+test("a slice ends on time when the matching jobs are far apart", () => {
+  const cluster = new Cluster();
+  many(cluster, 1_000, (at) => ({ paused: at % 100 === 0 }));
+  const { state } = cluster.machine;
+  const number = cluster.begin({ action: "resume", select: { status: "paused" } });
+  // Each slice is over at its first look at the clock.
+  const late = { monotonicMs: () => cluster.nowMs + limits.operationSliceMs };
+  cluster.runner = new OperationRunner({ state, cold: coldOf(cluster.machine) }, new ScheduleBook(state), late, assert.ifError);
+  for (const nowMs of [0, limits.operationWaitMs]) cluster.runner.tick((cluster.nowMs = nowMs), NOON);
+  cluster.apply(cluster.take());
+  assert.equal(cluster.of(number).done, 2);
 });

@@ -24,6 +24,7 @@ import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import type { OperationFields, OperationRow } from "../../jobs/tables/operations.ts";
 import type { JobFilter } from "../../jobs/views.ts";
+import { JobScan } from "../../jobs/views/jobscan.ts";
 import { isSelected } from "../../jobs/views/manychanges.ts";
 import { searchBy } from "../../jobs/views/searchtext.ts";
 import { jobStatus } from "../../jobs/views/show.ts";
@@ -54,6 +55,7 @@ const perStep: Readonly<Record<OperationFields["action"], number>> = {
   pause: limits.pausedPerStepMax, resume: limits.resumedPerStepMax, cancel: limits.cancelledPerStepMax,
   trigger: limits.triggeredPerStepMax, redrive: limits.cancelledPerStepMax, backfill: limits.triggeredPerStepMax,
 };
+/** Rows of the table after which the clock is read again, however few of them matched. */
 const CHECK_EVERY = 64;
 const READING_MS = 5;
 
@@ -234,7 +236,7 @@ export class OperationRunner {
     const search = new TableSearch(state, finder.filter, gathered.next);
     const resumed = new ResumedDue(state, clockMs);
     let isOver = false;
-    for (let steps = 1; !isOver && runs.count < most && runs.bytes < limits.stepMaxBytes; steps++) {
+    for (let checkAt = gathered.next + CHECK_EVERY; !isOver && runs.count < most && runs.bytes < limits.stepMaxBytes; ) {
       const job = search.step();
       isOver = search.isOver || job >= operation.end;
       if (job !== 0 && job < operation.end && finder.fits(job)) {
@@ -245,7 +247,9 @@ export class OperationRunner {
       }
       // One that found nothing has passed over many, and one that searches for a text may have read many definitions.
       const wasLong = job === 0 || finder.filter.search !== undefined;
-      if ((steps % CHECK_EVERY === 0 || wasLong) && this.system.monotonicMs() >= untilMs) break;
+      if (job < checkAt && !wasLong) continue;
+      if (this.system.monotonicMs() >= untilMs) break;
+      checkAt = job + CHECK_EVERY;
     }
     gathered.next = search.close() + 1;
     return isOver;
@@ -309,6 +313,7 @@ class Finder {
   private readonly walk: DefinitionWalk;
   private readonly moreLabels: readonly { readonly key: string; readonly value: string }[];
   private readonly allowed = new Map<string, boolean>();
+  private readonly parents = new Map<number, boolean>();
 
   constructor(state: State, operation: OperationRow, rights: Rights) {
     const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = operation.select;
@@ -330,8 +335,7 @@ class Finder {
   fits(job: number): boolean {
     const { jobs } = this.state;
     const { action, index } = this.operation;
-    // Copies follow their parent, which is selected in their place.
-    if (this.state.everyNode.copies.size > 0 && this.state.everyNode.copies.has(job)) return false;
+    if (this.state.everyNode.copies.size > 0 && this.goesWithParent(job)) return false;
     if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
     const { namespaces } = this.filter;
@@ -341,6 +345,22 @@ class Finder {
     if (!isReused && this.moreLabels.length === 0) return true;
     const definition = this.walk.of(job);
     return definition.uid <= index && this.hasLabels(definition);
+  }
+
+  /** A parent that is selected changes and counts its copies, whether they come before or after it in the table. */
+  private goesWithParent(job: number): boolean {
+    const parent = this.state.everyNode.copies.get(job)?.parent;
+    if (parent === undefined) return false;
+    const isChanged = this.parents.get(parent) ?? this.changesParent(parent);
+    this.parents.set(parent, isChanged);
+    return isChanged;
+  }
+
+  private changesParent(parent: number): boolean {
+    const { state, filter, operation, rights } = this;
+    if (new JobScan(state, filter).next(parent, parent + 1) !== parent || !this.fits(parent) || !this.mayChange(parent)) return false;
+    const definition = definitionOf(state, parent);
+    return isSelected(operation.select, definition.jobId, specOf(definition), rights);
   }
 
   private hasLabels(definition: Definition): boolean {

@@ -22,6 +22,7 @@ import type { State } from "../state.ts";
 import { cancel, current, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
 import { redrive } from "./applyfailures.ts";
 import { makeExecution, origin } from "./executions.ts";
+import { copiesReached, copyRefusal } from "./operationcopies.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -128,15 +129,27 @@ class Step {
   change(items: Uint8Array): void {
     for (const run of runsIn(items)) {
       if (run.isForbidden) this.forbidRun(run);
-      else if (this.operation.isDry === true) this.done += run.count;
+      else if (this.operation.isDry === true) this.countRun(run);
       else if (!this.changeRun(run)) return;
+    }
+  }
+
+  private countRun({ first, count }: JobRun): void {
+    const { state, operation: { action } } = this;
+    if (state.everyNode.isEmpty) return void (this.done += count);
+    for (let job = first; job < first + count; job++) {
+      const refusal = copyRefusal(state, job, action);
+      if (refusal === undefined) this.done += 1 + copiesReached(state, job, action);
+      else this.note(refusal, job);
     }
   }
 
   private changeRun({ first, count, generation, revision, value }: JobRun): boolean {
     const ref = { job: first, generation, revision };
     for (; ref.job < first + count; ref.job++) {
+      const copies = copiesReached(this.state, ref.job, this.operation.action);
       const reply = this.changeJob(ref, value);
+      if (reply === undefined || reply.kind === "done") this.done += copies;
       if (reply !== undefined && this.note(reply, ref.job)) continue;
       if (reply === undefined) this.done++;
       else {
@@ -153,7 +166,8 @@ class Step {
     if (action === "trigger") return trigger(state, { ...ref }, index);
     if (action === "cancel") {
       const bits = (running === "cancel" ? 1 : 0) | (dependants === "cancel" ? 2 : 0);
-      return cancel(state, { ...ref }, bits, "", index);
+      const refusal = state.jobs.is(ref.job, ref.generation, ref.revision) ? copyRefusal(state, ref.job, action) : undefined;
+      return refusal ?? cancel(state, { ...ref }, bits, "", index);
     }
     const problem = current(state, ref);
     if (problem !== undefined) return problem;

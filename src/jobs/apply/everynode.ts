@@ -157,11 +157,16 @@ function undatedFromNow({ everyNode, clockMs }: State, parent: number): number {
   return everyNode.parents.get(parent)?.isAtBoot === true ? 0 : clockMs;
 }
 
-/** All or none, but for copies that were paused by themselves. The reply names the run of the first copy. */
+/** Leaves out those that were paused by themselves. */
+export function copiesToTrigger({ everyNode, jobs }: State, parent: number): number[] {
+  return everyNode.copiesOf(parent).filter((copy) => jobs.has(parent, jobFlags.paused) || !jobs.has(copy, jobFlags.paused));
+}
+
+/** All or none. The reply names the run of the first copy. */
 export function triggerCopies(state: State, parent: number, trigger: (copy: JobRef) => Reply): Reply {
-  const { everyNode, jobs, live, capacity } = state;
+  const { live, capacity } = state;
   const { jobId } = definitionOf(state, parent);
-  const copies = everyNode.copiesOf(parent).filter((copy) => jobs.has(parent, jobFlags.paused) || !jobs.has(copy, jobFlags.paused));
+  const copies = copiesToTrigger(state, parent);
   if (live.pool.count + copies.length > capacity.liveMax) {
     return refused("capacity", `all ${capacity.liveMax} live executions are in use; retry when some have ended`);
   }

@@ -1,0 +1,29 @@
+// How an operation on many jobs treats the copies of a job that runs on every node. Lists show each copy as a job, so each counts as one.
+// If the parent is selected too, the leader names only the parent, which passes the change on. Otherwise it names the copy.
+
+import { splitCopyId } from "../../definition/copies.ts";
+import { refused } from "../reply.ts";
+import type { Reply } from "../reply.ts";
+import type { State } from "../state.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { jobFlags } from "../tables/jobtable.ts";
+import type { OperationFields } from "../tables/operations.ts";
+import { copiesToTrigger } from "./everynode.ts";
+
+type Action = OperationFields["action"];
+
+/** How many copies would change with this job. */
+export function copiesReached(state: State, job: number, action: Action): number {
+  const { everyNode, jobs } = state;
+  if (!everyNode.isParent(job)) return 0;
+  if (action === "cancel") return everyNode.countOf(job);
+  if (action === "trigger") return copiesToTrigger(state, job).length;
+  return everyNode.copiesOf(job).filter((copy) => jobs.has(copy, jobFlags.paused) === (action === "resume")).length;
+}
+
+/** A copy can't be deleted alone, because its parent would create it again. */
+export function copyRefusal(state: State, job: number, action: Action): Reply | undefined {
+  if (action !== "cancel" || !state.everyNode.copies.has(job)) return undefined;
+  const parentId = splitCopyId(definitionOf(state, job).jobId)?.parentId;
+  return refused("unprocessable", `it is a copy of ${parentId}; delete ${parentId} instead, or pause this copy`);
+}

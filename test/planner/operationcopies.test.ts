@@ -1,0 +1,88 @@
+// Operations on many jobs and the copies of a job that runs on every node: each copy that the list shows is counted, and changed once.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
+import type { OperationRow, Selection } from "../../src/jobs/tables/operations.ts";
+import type { JobFilter } from "../../src/jobs/views.ts";
+import { ScheduleBook } from "../../src/planner/schedulebook.ts";
+import { coldOf, queriesOf } from "../cluster/answering.ts";
+import { boot, everywhere, Play } from "../jobs/copyplay.ts";
+import { HOUR, hourly, spec } from "../jobs/machine.ts";
+
+type Action = "pause" | "resume" | "trigger" | "cancel";
+
+/** Each step has one job and a new leader. */
+function operate({ machine }: Play, commands: ReturnType<Play["commands"]>): OperationRow {
+  const { state } = machine;
+  const reply = machine.entry(commands).at(-1);
+  const row = (): OperationRow => state.operations.rows.get(Number(reply?.kind === "done" && reply.jobId)) as OperationRow;
+  for (let steps = 0; steps < 20 && row().endedAtMs === 0; steps++) {
+    const runner = new OperationRunner({ state, cold: coldOf(machine) }, new ScheduleBook(state), { monotonicMs: () => 0 }, assert.ifError);
+    runner.tick(0, machine.clockMs);
+    machine.entry(runner.take(machine.clockMs, 0));
+  }
+  assert.notEqual(row().endedAtMs, 0);
+  return row();
+}
+
+/** How many were changed and refused, which a dry run must have foretold. */
+function counted(play: Play, action: Action, select: Selection): number[] {
+  const [dry, real] = [true, false].map((isDry) => {
+    const { done, refused } = operate(play, play.commands({ kind: "operate", action, select, rate: 1, isDry }));
+    return [done, refused];
+  });
+  assert.deepEqual(dry, real);
+  play.keep();
+  return real as number[];
+}
+
+async function listed({ machine }: Play, filter: JobFilter): Promise<string[]> {
+  const answer = await queriesOf(machine).answer({ kind: "jobs", filter, limit: 100, cursor: undefined });
+  assert.ok(answer.kind === "jobs");
+  return answer.page.items.map(({ jobId }) => jobId).toSorted();
+}
+
+/** The copy j@a comes before its parent in the table, and j@b after it. */
+function playing(): Play {
+  const play = new Play();
+  play.add("gone", spec(hourly));
+  play.add("j", spec(hourly));
+  play.ask({ kind: "cancel", jobId: "gone", running: "leave" });
+  play.ask({ kind: "update", jobId: "j", patch: { class: { everyNode: true } } });
+  assert.deepEqual(["j@a", "j", "j@b"].map((jobId) => play.machine.job(jobId)), [1, 2, 3]);
+  return play;
+}
+
+test("copies that match with their parent are counted, and changed once", async () => {
+  const play = playing();
+  const all = await listed(play, { prefix: "j" });
+  assert.deepEqual(counted(play, "trigger", { prefix: "j" }), [all.length, 0]);
+  assert.equal(play.machine.state.live.pool.count, 2);
+  play.pass(0);
+  assert.deepEqual(counted(play, "pause", { status: "scheduled" }), [3, 0]);
+  assert.deepEqual(await listed(play, { status: "paused" }), all);
+  assert.deepEqual(counted(play, "resume", {}), [3, 0]);
+  play.ask({ kind: "pause", jobId: "j@b" });
+  assert.deepEqual(counted(play, "trigger", {}), [2, 0], "a copy that was paused separately doesn't run with its parent");
+  play.pass(0);
+  assert.deepEqual(counted(play, "cancel", { search: "J" }), [3, 0]);
+  assert.equal(play.machine.state.jobs.pool.count, 0);
+});
+
+test("a copy that matches without its parent is changed alone, but never deleted", async () => {
+  const play = playing();
+  play.pass(HOUR, "b");
+  assert.deepEqual(await listed(play, { lastStatus: "completed" }), ["j@a"]);
+  assert.deepEqual(counted(play, "trigger", { lastStatus: "completed" }), [1, 0]);
+  assert.equal(play.machine.liveOf("j@a").length, 1);
+  play.add("warm", everywhere(boot));
+  assert.deepEqual(counted(play, "pause", { search: "@a" }), [2, 0]);
+  assert.deepEqual(await listed(play, { status: "paused" }), ["j@a", "warm@a"]);
+  assert.deepEqual(counted(play, "cancel", { status: "paused" }), [0, 2]);
+  assert.match([...play.machine.state.operations.rows.values()].at(-1)?.refusals[0]?.message ?? "", /delete j instead/);
+  play.pass(HOUR);
+  assert.deepEqual(counted(play, "resume", { status: "paused" }), [2, 0]);
+  play.pass(HOUR);
+  assert.deepEqual([play.records("j@a"), play.records("warm@a")], [["13 completed", "13 completed", "15 completed"], []]);
+});
