@@ -7,7 +7,9 @@ import { mayContain, TextFilterWriter, textHashes } from "../../src/cluster/answ
 import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { Rights } from "../../src/jobs/access.ts";
+import { endExecution } from "../../src/jobs/apply/executions.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
+import { endings } from "../../src/jobs/history.ts";
 import type { OperationRow } from "../../src/jobs/tables/operations.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
@@ -17,7 +19,7 @@ import { planChange } from "../../src/planner/changes.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { realSystem } from "../../src/system.ts";
-import { hourly, Machine, spec } from "../jobs/machine.ts";
+import { daily, HOUR, hourly, Machine, NOON, spec } from "../jobs/machine.ts";
 import fc from "../support/fc.ts";
 import { coldOf, queriesOf } from "./answering.ts";
 
@@ -44,7 +46,21 @@ const TEXTS = [
   "new", "no",
 ];
 
-type Modelled = { readonly namespace: string; kind: number; isPaused: boolean; isEnded: boolean };
+/** The other selectors that lists and operations share. Most jobs are due in an hour, the others in a day. */
+const SELECTORS: readonly JobFilter[] = [
+  { owner: "Reps" }, { owner: "reps" }, { lastStatus: "failed" }, { lastStatus: "completed" }, { startFromMs: NOON + 2 * HOUR },
+  { startFromMs: NOON + HOUR, startToMs: NOON + 24 * HOUR, lastStatus: "failed" }, { owner: "Reps", lastStatus: "completed" },
+];
+
+type Last = "failed" | "completed";
+type Modelled = { readonly namespace: string; readonly dueMs: number; kind: number; isPaused: boolean; isEnded: boolean; last?: Last };
+
+function fitsSelectors({ kind, dueMs, isPaused, isEnded, last }: Modelled, filter: JobFilter): boolean {
+  const { owner, lastStatus, startFromMs, startToMs = Number.POSITIVE_INFINITY } = filter;
+  if (owner !== undefined && owner !== kinds[kind]?.[0].owner) return false;
+  if (lastStatus !== undefined && (isEnded || lastStatus !== last)) return false;
+  return startFromMs === undefined || (!isEnded && !isPaused && dueMs >= startFromMs && dueMs < startToMs);
+}
 
 class Jobs {
   readonly machine = new Machine({ jobsMax: 4 * JOBS, liveMax: 100 });
@@ -64,8 +80,16 @@ class Jobs {
   }
 
   note(jobId: string, namespace: string, kind: number): JobSpec {
-    this.model.set(jobId, { namespace, kind, isPaused: false, isEnded: false });
-    return spec(hourly, { namespace }, { namespace, ...kinds[kind]?.[0] });
+    const isDaily = this.model.size % 11 === 0;
+    this.model.set(jobId, { namespace, dueMs: NOON + (isDaily ? 24 : 1) * HOUR, kind, isPaused: false, isEnded: false });
+    return spec(isDaily ? daily : hourly, { namespace }, { namespace, ...kinds[kind]?.[0] });
+  }
+
+  run(jobId: string, last: Last): void {
+    const { machine } = this;
+    this.change({ kind: "trigger", jobId });
+    endExecution(machine.state, machine.only(jobId), endings.indexOf(last), machine.clockMs, "");
+    (this.model.get(jobId) as Modelled).last = last;
   }
 
   change(change: Plannable): string {
@@ -87,23 +111,27 @@ class Jobs {
     return ids.sort();
   }
 
-  scanned({ search = "", status, prefix = "" }: JobFilter, reader: number): string[] {
+  scanned(filter: JobFilter, reader: number): string[] {
+    const { search = "", status, prefix = "" } = filter;
     const rights = rightsOf(reader);
-    const fitting = [...this.model].filter(([jobId, { namespace, kind, isPaused, isEnded }]) => {
+    const fitting = [...this.model].filter(([jobId, job]) => {
+      const { namespace, kind, isPaused, isEnded } = job;
       const [, open, hidden] = kinds[kind] ?? plainKind;
       const texts = [jobId, ...open, ...(rights.may("jobs:payload", namespace) ? hidden : [])];
       const hasStatus = status === undefined || (!isEnded && isPaused === (status === "paused"));
       const isSeen = rights.may("jobs:read", namespace) && jobId.startsWith(prefix);
-      return isSeen && hasStatus && texts.some((text) => text.includes(search.toLowerCase()));
+      return isSeen && hasStatus && fitsSelectors(job, filter) && texts.some((text) => text.includes(search.toLowerCase()));
     });
     return fitting.map(([jobId]) => jobId).sort();
   }
 
   /** Every step is made by a new leader. */
-  operate(action: "pause" | "resume", search: string, reader: number, isDry = false): OperationRow {
+  operate(action: "pause" | "resume", filter: JobFilter, reader: number, isDry = false): OperationRow {
+    const { search, owner, lastStatus, startFromMs: fromMs, startToMs: toMs } = filter;
+    const select = { search, owner, lastStatus, due: fromMs === undefined ? undefined : { fromMs, toMs } };
     const { machine, machine: { state } } = this;
     const by = { number: reader, principal: `caller-${reader}` } as Plannable["by"];
-    const number = Number(this.change({ kind: "operate", action, select: { search }, rate: 1_000, isDry, by }));
+    const number = Number(this.change({ kind: "operate", action, select, rate: 1_000, isDry, by }));
     const row = (): OperationRow => state.operations.rows.get(number) as OperationRow;
     for (let steps = 0; steps < 100 && row().endedAtMs === 0; steps++) {
       const runner = new OperationRunner({ state, cold: coldOf(machine) }, new ScheduleBook(state), this.system, assert.ifError);
@@ -116,25 +144,28 @@ class Jobs {
 }
 
 const step = fc.record({
-  what: fc.constantFrom("make", "edit", "cancel", "pause", "resume"),
+  what: fc.constantFrom("make", "edit", "cancel", "pause", "resume", "failed", "completed"),
   which: fc.nat({ max: JOBS - 1 }),
   kind: fc.nat({ max: kinds.length }),
   search: fc.constantFrom(...TEXTS),
   reader: fc.nat({ max: GRANTS.length - 1 }),
   status: fc.constantFrom(undefined, undefined, "paused", "scheduled"),
   prefix: fc.constantFrom(undefined, undefined, "job-3"),
+  selector: fc.constantFrom({}, {}, {}, ...SELECTORS),
 });
 type Step = typeof step extends fc.Arbitrary<infer Made> ? Made : never;
 
-function take(jobs: Jobs, { what, which, kind, search, reader }: Step, at: number): void {
+function take(jobs: Jobs, { what, which, kind, search, selector, reader }: Step, at: number): void {
   const jobId = `job-${which}`;
   const job = jobs.model.get(jobId) as Modelled;
   if (what === "make") return void jobs.change({ kind: "create", jobId: `new-${at}`, spec: jobs.note(`new-${at}`, job.namespace, kind) });
   if (what === "pause" || what === "resume") {
-    const expected = jobs.scanned({ search, status: what === "pause" ? "scheduled" : "paused" }, reader);
-    assert.deepEqual([true, false].map((isDry) => jobs.operate(what, search, reader, isDry).done), [expected.length, expected.length]);
+    const filter = which % 2 === 0 && SELECTORS.includes(selector) ? selector : { search, ...selector };
+    const expected = jobs.scanned({ ...filter, status: what === "pause" ? "scheduled" : "paused" }, reader);
+    assert.deepEqual([true, false].map((isDry) => jobs.operate(what, filter, reader, isDry).done), [expected.length, expected.length]);
     for (const id of expected) (jobs.model.get(id) as Modelled).isPaused = what === "pause";
   } else if (job.isEnded) return;
+  else if (what === "failed" || what === "completed") jobs.run(jobId, what);
   else if (what === "cancel") {
     jobs.change({ kind: "cancel", jobId, running: "leave" });
     job.isEnded = true;
@@ -148,16 +179,22 @@ test("lists and operations find what a naive scan finds, whoever searched for wh
   const gaps = fc.integer({ min: 20, max: 300 });
   const property = fc.asyncProperty(gaps, fc.array(step, { minLength: 4, maxLength: 8 }), async (gap, steps) => {
     const jobs = new Jobs((at) => (at % gap === 0 ? (at / gap + gap) % kinds.length : kinds.length));
+    for (let at = 0; at < JOBS; at += gap) jobs.run(`job-${at}`, (at / gap) % 2 === 0 ? "failed" : "completed");
     for (const [at, each] of steps.entries()) {
-      const { search, status, prefix, reader } = each;
+      const { search, status, prefix, selector, reader } = each;
       // What is kept of a first page ends in the midst of a part.
       await jobs.queries.answer({ kind: "jobs", filter: { search: search.slice(0, 2), prefix }, limit: 2, cursor: undefined, reader });
       take(jobs, each, at);
-      for (const filter of [{ search, status, prefix }, { search, prefix }, { search: "rep" }, { search: "repo" }]) {
+      const selecting = SELECTORS.includes(selector) ? [selector, { search, ...selector }, { search: "rep", ...selector }] : [];
+      for (const filter of [{ search, status, prefix }, ...selecting, { search, prefix }, { search: "rep" }, { search: "repo" }]) {
         assert.deepEqual(await jobs.listed(filter, reader), jobs.scanned(filter, reader), JSON.stringify({ filter, reader }));
       }
     }
     assert.deepEqual(await jobs.listed({ status: "paused" }), jobs.scanned({ status: "paused" }, ADMIN));
+    for (const selector of SELECTORS) {
+      const { length } = jobs.scanned({ ...selector, status: "scheduled" }, ADMIN);
+      assert.equal(jobs.operate("pause", selector, ADMIN, true).done, length, JSON.stringify(selector));
+    }
   });
   await fc.assert(property, { numRuns: Number(process.env["PAWL_RUNS"] ?? 10), seed });
 });
@@ -172,7 +209,7 @@ test("URLs and commands are searched only where the caller may see payloads, als
     assert.deepEqual(await jobs.listed({ search }, reader), expected[reader]);
     assert.deepEqual(await jobs.listed({ search, jobIds }, reader), expected[reader]);
   }
-  assert.deepEqual([NO_PAYLOADS, PAYLOADS_IN_A].map((reader) => jobs.operate("pause", search, reader).done), [0, 1]);
+  assert.deepEqual([NO_PAYLOADS, PAYLOADS_IN_A].map((reader) => jobs.operate("pause", { search }, reader).done), [0, 1]);
   assert.deepEqual(await jobs.listed({ status: "paused" }), ["job-301"]);
   const turnsOf = async (jobId: string): Promise<number> => {
     const answer = await jobs.queries.answer({ kind: "job", jobId });

@@ -1,13 +1,15 @@
-// Revisions on a real node, by client and command line: authors, rights, drift, rollbacks and a crash.
+// Revisions on a real node, by client and command line: authors, rights, drift, rollbacks, a crash and a restore.
 
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { createClient } from "../../src/client/index.ts";
 import type { ApplyCommit, Client } from "../../src/client/index.ts";
 import { realSystem } from "../../src/system.ts";
 import { ranWith } from "../cli/helpers.ts";
 import type { Ran } from "../cli/helpers.ts";
-import { layOut, TOKEN, until } from "../support/processes.ts";
+import { layOut, ran, TOKEN, until } from "../support/processes.ts";
 
 const yearly = { cron: "0 6 1 1 *" };
 
@@ -32,18 +34,36 @@ async function byApply(client: Client, pawl: (...words: string[]) => Promise<Ran
   assert.equal(now.revisions[0]?.apply, undefined);
 }
 
+/** `writer` may change jobs and read the audit log, but not see payloads. */
+async function hiddenPayloads({ jobs, secrets, operations }: Client, writer: Client): Promise<void> {
+  const url = "http://127.0.0.1:1/hook";
+  await secrets.set("stripe-key", "a long enough value");
+  await jobs.submit({ job_id: "hook", job_type: "http", schedule: yearly, payload: { url, headers: { key: { $secret: "stripe-key" } } } });
+  await jobs.update("hook", { payload: { url } });
+  await secrets.remove("stripe-key");
+  await assert.rejects(jobs.rollback("hook", 1), /there is no secret stripe-key/);
+  await assert.rejects(writer.jobs.rollback("hook", 1), { code: "unprocessable", field: "payload", message: /^(?![^]*stripe)/ });
+  await assert.rejects(jobs.update("hook", { job_type: "noop" }), /there is no url/);
+  await assert.rejects(writer.jobs.update("hook", { job_type: "noop" }), { field: "payload", message: /^(?![^]*url)/ });
+  await operations.begin({ action: "pause", select: { namespace: "default", search: "1/hook" }, dry_run: true });
+  const targets: unknown[] = [];
+  for await (const { action, target } of writer.audit.list({ book: "work" })) if (action.startsWith("jobs.")) targets.push(target);
+  assert.deepEqual(targets, ["namespace=default search=***"]);
+}
+
 test("revisions on a real node", async (t) => {
-  const { nodes: [node], client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  const { nodes: [node], client, folder } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
   assert.ok(node);
   node.start();
   await node.ready();
   await until("the state has its newest version", 20_000, () => client.apply.begin("first", { planned_on: 0 }).catch(() => false));
-  const as = async (name: string, role: string): Promise<Client> => {
-    return createClient({ servers: [node.api], token: (await client.tokens.add({ name, grants: [`${role}@default`] })).token ?? "" });
+  const as = async (name: string, ...roles: string[]): Promise<Client> => {
+    const grants = roles.map((role) => `${role}@default`);
+    return createClient({ servers: [node.api], token: (await client.tokens.add({ name, grants })).token ?? "" });
   };
   const [anna, viewer] = [await as("anna", "submitter"), await as("vic", "viewer")];
-  const pawl = (...words: string[]): Promise<Ran> =>
-    ranWith(["job", ...words], { env: { PAWL_SERVER: node.api, PAWL_TOKEN: TOKEN }, system: realSystem });
+  const admin = { env: { PAWL_SERVER: node.api, PAWL_TOKEN: TOKEN }, system: realSystem };
+  const pawl = (...words: string[]): Promise<Ran> => ranWith(["job", ...words], admin);
   const { jobs } = client;
   await anna.jobs.submit({ job_id: "report", job_type: "noop", schedule: yearly, payload: { data: "old" } });
   await anna.jobs.update("report", { schedule: { cron: "30 6 1 1 *" }, payload: { data: "new" }, owner: "sales", timeout: "PT5M" });
@@ -71,12 +91,29 @@ test("revisions on a real node", async (t) => {
     await assert.rejects(anna.jobs.rollback("sh", 1), { code: "forbidden" });
   });
   await t.test("name pawl apply, its commit and the drift", () => byApply(client, pawl));
-  await t.test("survive a crash, and go with the job", async () => {
+  await t.test("tell nothing of a payload in a refusal or the audit log", async () => {
+    await hiddenPayloads(client, await as("wes", "viewer", "jobs:write", "audit:read"));
+  });
+  await t.test("name who imported a job", async () => {
+    for await (const _ of anna.jobs.import([{ job_id: "listed", job_type: "noop", schedule: yearly }]));
+    assert.deepEqual((await jobs.revisions("listed")).revisions.map(({ by }) => by), ["anna"]);
+  });
+  await t.test("survive a crash and a restore, and go with the job", async () => {
     const before = await jobs.revisions("report");
     await node.kill("SIGKILL");
     node.start();
     await node.ready();
     assert.deepEqual(await jobs.revisions("report"), before);
+    const backup = join(folder, "backup.pawl");
+    assert.equal((await ranWith(["backup", backup], admin)).code, 0);
+    await node.kill("SIGKILL");
+    rmSync(node.dataDir, { recursive: true });
+    assert.equal((await ran(["restore", backup, "--config", node.configFile])).code, 0);
+    node.start();
+    await node.ready();
+    assert.deepEqual(await jobs.revisions("report"), before);
+    await jobs.rollback("report", 2);
+    assert.deepEqual((await jobs.get("report")).payload, { data: "new" });
     await jobs.cancel("report");
     assert.deepEqual((await jobs.revisions("report")).revisions.map(({ action }) => action).slice(0, 2), ["deleted", "changed"]);
     await assert.rejects(jobs.rollback("report", 1), { code: "not_found" });
