@@ -37,7 +37,7 @@ async function byApply(client: Client, pawl: (...words: string[]) => Promise<Ran
 /** `writer` may change jobs and read the audit log, but not see payloads. */
 async function hiddenPayloads({ jobs, secrets, operations }: Client, writer: Client): Promise<void> {
   const url = "http://127.0.0.1:1/hook";
-  await secrets.set("stripe-key", "a long enough value");
+  await until("the cluster has its key", 20_000, () => secrets.set("stripe-key", "a long enough value").catch(() => false));
   await jobs.submit({ job_id: "hook", job_type: "http", schedule: yearly, payload: { url, headers: { key: { $secret: "stripe-key" } } } });
   await jobs.update("hook", { payload: { url } });
   await secrets.remove("stripe-key");
