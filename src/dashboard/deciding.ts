@@ -10,9 +10,9 @@ export type LetterFilters = { readonly prefix: string; readonly error: string; r
 const SELECT_MAX = 10_000;
 const PAGE = 1_000;
 
-/** What errors have in common that differ in numbers alone: the longest text between those. */
+/** What errors have in common that differ in numbers alone: the longest text between those. Statuses and exit codes count as text. */
 export function partOf(error: string): string {
-  const parts = error.split(/[0-9a-f]{8,}|\d+/i).map((part) => part.trim());
+  const parts = error.split(/(?<!(?:HTTP|exit code) \d*)(?:[0-9a-f]{8,}|\d+)/i).map((part) => part.trim());
   return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), "") || error;
 }
 

@@ -106,7 +106,7 @@ export function Many({ what, action, select, managed, close, after }: ManyProps)
 const NONE: Readonly<Record<ManyAction, string>> = {
   pause: "There is nothing to pause: they are paused already, or have ended.",
   resume: "There is nothing to resume: none of them is paused.",
-  cancel: "There is nothing to delete: they have ended.",
+  cancel: "There is nothing to delete.",
   trigger: "There is nothing to run: they have ended.",
 };
 
@@ -114,6 +114,6 @@ function countedText(what: ManyAction, found: Operation | undefined): string {
   if (found === undefined) return "Counting…";
   const { status, done, refused } = found;
   if (status === "running") return `Counting… ${done.toLocaleString("en")} so far`;
-  const others = refused === 0 ? "" : ` ${count(refused, "other")} would be refused: you may see them, but not change them so.`;
+  const others = refused === 0 ? "" : ` ${count(refused, "other")} would be refused: you lack the permission, or they are copies of a job.`;
   return done === 0 ? `${NONE[what]}${others}` : `${count(done, "job")} ${done === 1 ? "matches" : "match"}.${others}`;
 }
