@@ -17,11 +17,11 @@ const alone = [
 ];
 /** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */
 const slow = [
-  "tidy/", "constants.", "python/", "dashboard/", "process/", "api/", "bench/smoke.", "bench/peers.", "docs/commands.", "released/", "sim/",
+  "tidy/", "constants.", "python/", "dashboard/", "docs/typed.", "process/", "api/", "bench/smoke.", "bench/peers.", "released/", "sim/",
 ];
 /** Only `npm run test:all` runs these. */
 const deep = [
-  "released/", "bench/smoke.", "bench/peers.", "docs/commands.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
+  "released/", "bench/smoke.", "bench/peers.", "docs/typed.", "docs/examples.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
   "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
   "monitoring/promtool.", "python/cases.", "python/cluster.", "python/package.",
   "docs/languages.", "python/outbox.", "process/company.",
@@ -30,7 +30,7 @@ const deep = [
   "api/passwords.",
   ...[
     "chaos", "children", "credentials", "disk", "executable", "following", "import", "lasting", "members", "package", "pause", "recovery",
-    "rejoining", "returning", "roles", "snapshot", "startpages", "threemachines", "tls", "workercheck",
+    "rejoining", "returning", "roles", "snapshot", "threemachines", "tls", "workercheck",
   ].map((name) => `process/${name}.`),
 ];
 

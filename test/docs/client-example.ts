@@ -6,7 +6,7 @@ import { createClient } from "pawl/client";
 const client = createClient({
   servers: ["https://10.0.0.1:7500", "https://10.0.0.2:7500"],
   token: readFileSync("admin.token", "utf8").trim(),
-  ca: readFileSync("certs/node-a/ca.pem", "utf8"),
+  ca: readFileSync("pawl-cluster/ca.pem", "utf8"),
 });
 
 const submitted = await client.jobs.submit({

@@ -3,7 +3,8 @@
 import { blocksOf } from "./pages.ts";
 import type { Page } from "./pages.ts";
 
-export type ShownCommand = { readonly line: string; readonly printed: string };
+/** `code` is 0 unless the line ends with a comment such as `# exits with 1`. */
+export type ShownCommand = { readonly line: string; readonly printed: string; readonly code: number };
 
 /** A command goes on after a backslash, and until its single quotes are closed. */
 const COMMAND = /^((?:'[^']*'|\\\n|[^'\n])*)\n([\s\S]*)$/;
@@ -11,14 +12,26 @@ const COMMAND = /^((?:'[^']*'|\\\n|[^'\n])*)\n([\s\S]*)$/;
 export function commandsOf(page: Page): ShownCommand[] {
   return blocksOf(page, "console").flatMap((block) => block.split(/^\$ /m).slice(1)).map((part) => {
     const [, line = "", printed = ""] = COMMAND.exec(part) ?? [];
-    return { line, printed };
+    return { line, printed, code: Number(/#.*exits with (\d+)$/.exec(line)?.[1] ?? 0) };
   });
+}
+
+/** The page's text with other outputs, in the order of its commands. Undefined leaves one as it is. */
+export function withOutputs({ text }: Page, outputs: readonly (string | undefined)[]): string {
+  let at = 0;
+  return text.replaceAll(/(?<=^```console\n)[\s\S]*?(?=^```)/gm, (block) =>
+    block.split(/^\$ /m).slice(1).map((part) => {
+      const [, line = "", printed = ""] = COMMAND.exec(part) ?? [];
+      return `$ ${line}\n${outputs[at++] ?? printed}`;
+    }).join(""));
 }
 
 const DAY = String.raw`(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(?:\d{4}-\d\d-\d\d|\d\d?[ /][A-Z][a-z]{2,3}[ /]\d{4})`;
 /** What differs from run to run. */
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\b[a-z0-9]{8}-[a-z0-9]{1,4}\b(?!-)/g, "ID"],
+  [/(?<=\()[a-z0-9]{20}(?=\))/g, "CLUSTER"],
+  [/(?<=\b(?:term|index) )\d+/g, "NUMBER"],
   [new RegExp(DAY, "g"), "DAY"],
   [/\d\d:\d\d(?::\d\d)?(?:\.\d+)?(?: CES?T)?/g, "TIME"],
   // `job why` leaves out the day if it is today.
@@ -30,12 +43,12 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
   [/ ?\r?\n/g, "\n"],
 ];
 
-export function steady(text: string): string {
-  return VARYING.reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();
+export function steady(text: string, varying: readonly RegExp[] = []): string {
+  return [...varying.map((pattern) => [pattern, "VARIES"] as const), ...VARYING].reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();
 }
 
-/** A line of three dots stands for any number of lines. */
-export function isAsShown(text: string, printed: string): boolean {
-  const parts = `${steady(printed)}\n`.split(/^\.\.\.\n/m).map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"));
-  return new RegExp(`^${parts.join("(?:.*\\n)*")}$`).test(`${steady(text)}\n`);
+/** A line of three dots stands for any number of lines, and the character … for any text within a line. */
+export function isAsShown(text: string, printed: string, varying: readonly RegExp[] = []): boolean {
+  const parts = `${steady(printed, varying)}\n`.split(/^\.\.\.\n/m).map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"));
+  return new RegExp(`^${parts.join("(?:.*\\n)*").replaceAll("…", ".*")}$`).test(`${steady(text, varying)}\n`);
 }

@@ -1,6 +1,6 @@
 // The manual is held to the code: its example of embedding is the program that the tests run, and every command, flag, route, field,
 // metric, file and page that it names exists, and the other way round. What this cannot see is whether its sentences are true. Its tables
-// that are made of the code are held to it by test/tidy.test.ts, its commands are run by commands.test.ts.
+// that are made of the code are held to it by test/tidy.test.ts, its commands are run by typed.test.ts.
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync } from "node:fs";

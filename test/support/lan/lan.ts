@@ -18,6 +18,10 @@ const SYSTEMD = "/usr/lib/systemd/systemd";
 const PATH = "/usr/local/bin:/usr/sbin:/usr/bin";
 const BOOT = join(import.meta.dirname, "boot.sh");
 const ENTER = `--all env -i -C /root HOME=/root PATH=${PATH}`;
+/** Copies to a machine's home folder: `scp [-FLAGS] FILE... MACHINE:`. */
+const SCP = `case $1 in -*) shift;; esac
+for target; do :; done
+while [ $# -gt 1 ]; do tar -C "$(dirname "$1")" -c "$(basename "$1")" | ssh "\${target%:}" tar -x || exit; shift; done`;
 
 function cgroupMount(): string | undefined {
   return /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/mounts", "utf8"))?.[1];
@@ -51,7 +55,7 @@ export class Lan {
     this.plugIn(ADMIN, (await this.spawned(["unshare", "-mnui", "sh", BOOT, this.mountPoint, ADMIN, "cat"])).pid, "10.0.0.100");
     const pidOf = Object.keys(machines).map((name) => `${name}) pid=${this.pids.get(name)};;`).join(" ");
     this.addCommand(ADMIN, "ssh", `[ "$1" = -t ] && shift\ncase $1 in ${pidOf} esac\nshift\nexec nsenter -t $pid ${ENTER} sh -c "$*"`);
-    this.addCommand(ADMIN, "scp", 'tar -C "$(dirname "$2")" -c "$(basename "$2")" | ssh "${3%:}" tar -x');
+    this.addCommand(ADMIN, "scp", SCP);
     for (const name of this.pids.keys()) this.addCommand(name, "sudo", 'exec "$@"');
     for (const name of Object.keys(machines)) {
       await until(`${name} has booted`, 20_000, async () => (await this.type(name, "systemctl is-active multi-user.target")).code === 0);

@@ -1,0 +1,42 @@
+// Every configuration in the manual is read by the program's own reader, and the example of a client runs against a real node.
+
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { rootCertificates } from "node:tls";
+import { promisify } from "node:util";
+import { loadConfig } from "../../src/config/config.ts";
+import { layOut, temporaryFolder, TOKEN } from "../support/processes.ts";
+import { blocksOf, manualPages, root } from "./pages.ts";
+
+test("every configuration of the manual is read", (t) => {
+  const folder = temporaryFolder(t);
+  const blocks = manualPages().flatMap((page) => blocksOf(page, "toml").map((block) => ({ block, path: page.path })));
+  assert.ok(blocks.length > 0);
+  writeFileSync(join(folder, "admin.token"), TOKEN, { mode: 0o600 });
+  // A file with a name is read by the commands of its page.
+  for (const [at, { block, path }] of blocks.filter(({ block }) => !/^# \S+\.toml\n/.test(block)).entries()) {
+    const file = join(folder, `${at}.toml`);
+    writeFileSync(file, block.replaceAll("/var/lib/pawl", join(folder, "data")).replaceAll("0.0.0.0", "127.0.0.1"));
+    // A piece of a file is completed by what every node needs.
+    const node = block.includes("[node]") ? {} : { "node-id": "node-a", "data-dir": join(folder, "data") };
+    const cluster = block.includes("[cluster]") ? {} : { "cluster-name": "production" };
+    assert.doesNotThrow(() => loadConfig({ file, flags: { ...node, ...cluster }, env: {} }), `${path}: ${block}`);
+  }
+});
+
+test("the example of a client submits its job", async (t) => {
+  const { nodes: [node], folder, client } = await layOut(t, ["a"]);
+  assert.ok(node !== undefined);
+  node.start();
+  const example = readFileSync(join(root, "test/docs/client-example.ts"), "utf8");
+  writeFileSync(join(folder, "example.ts"), example.replaceAll(/https:\/\/[\w.:]+/g, node.api));
+  for (const inner of ["node_modules", "pawl-cluster"]) mkdirSync(join(folder, inner));
+  symlinkSync(root, join(folder, "node_modules", "pawl"));
+  writeFileSync(join(folder, "pawl-cluster", "ca.pem"), rootCertificates[0] ?? "");
+  await node.ready();
+  const { stdout } = await promisify(execFile)(process.execPath, ["example.ts"], { cwd: folder });
+  assert.equal((await client.jobs.get(/^submitted (\S+)\n$/.exec(stdout)?.[1] ?? stdout)).job_type, "http");
+});

@@ -1,0 +1,2 @@
+# The page starts Pawl itself.
+set_up() { :; }

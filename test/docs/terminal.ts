@@ -1,0 +1,107 @@
+// A reader at a terminal, on machines made of namespaces that reach nothing outside. test/docs/setups/ prepares them for each page.
+// The reader is the user anna on one empty machine, or root beside the three machines of a cluster.
+// `npm`, `sudo`, `crontab`, `ssh` and `scp` are stand-ins.
+
+import assert from "node:assert/strict";
+import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { ADMIN } from "../support/lan/lan.ts";
+import type { Lan, Typed } from "../support/lan/lan.ts";
+import { blocksOf, root } from "./pages.ts";
+import type { Page } from "./pages.ts";
+
+const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
+const SETUPS = join(import.meta.dirname, "setups");
+const CLUSTER = { web1: "10.0.0.1", web2: "10.0.0.2", web3: "10.0.0.3", web4: "10.0.0.4" };
+const LANGUAGES = ["bash", "python", "php", "ruby", "toml", "yaml", "sql"];
+/** A block is saved as a file if a comment at its top gives its name. */
+const FILE_NAME = /^(?:(?:#!|<\?php).*\n)?(?:<\?php )?(?:#|\/\/|--) ([\w/.-]+\.\w+)\n/;
+
+export function setupOf({ path }: Page): string {
+  const file = join(SETUPS, `${basename(path, ".md")}.sh`);
+  return existsSync(file) ? readFileSync(file, "utf8") : "";
+}
+
+export class Terminal {
+  /** Output that differs from run to run on this page. */
+  readonly varying: readonly RegExp[];
+  private readonly lan: Lan;
+  private readonly page: Page;
+  private readonly machine: string;
+  private readonly home: string;
+  /** Each command gets a shell of its own, so these are typed again before it. */
+  private readonly exports: string[] = [];
+
+  constructor(lan: Lan, page: Page) {
+    this.lan = lan;
+    this.page = page;
+    this.varying = [...setupOf(page).matchAll(/^# varies: (.+)$/gm)].map(([, pattern = ""]) => new RegExp(pattern, "gm"));
+    [this.machine, this.home] = /\b(?:three_machines|web\d)\b/.test(setupOf(page)) ? [ADMIN, "/root"] : ["home", "/home/anna"];
+  }
+
+  async open(): Promise<void> {
+    const { lan, page, machine, home } = this;
+    await lan.start(machine === ADMIN ? CLUSTER : { home: "10.0.0.1" });
+    this.install();
+    for (const file of LANGUAGES.flatMap((language) => blocksOf(page, language))) {
+      const name = FILE_NAME.exec(file)?.[1];
+      if (name !== undefined) this.write(`${home}/${name}`, file);
+    }
+    this.write("/tmp/setup", `${readFileSync(join(SETUPS, "common.sh"), "utf8")}\n${setupOf(page)}`);
+    const own = machine === ADMIN ? "mount -t devpts pts /dev/pts" : `chown -R anna: ${home} && sed -i /^anna/s,/tmp,${home}, /etc/passwd`;
+    const prepare = `${own} && chmod 666 /dev/pts/ptmx && ln -sf /usr/share/zoneinfo/Europe/Berlin /etc/localtime`;
+    assert.deepEqual(await lan.type(machine, prepare), { code: 0, text: "" });
+    await this.hook("set_up");
+  }
+
+  /** Calls a function of the page's setup. */
+  async hook(name: "set_up" | "before", line = ""): Promise<void> {
+    if (name === "before" && !setupOf(this.page).includes("before()")) return;
+    this.write("/tmp/next", line);
+    const { code, text } = await this.run(`bash -ec '. /tmp/setup; ${name} "$(cat /tmp/next)"'`, "");
+    assert.equal(code, 0, `${name} ${line}\n${text}`);
+  }
+
+  async type(line: string): Promise<Typed> {
+    const { code, text } = await this.run("script -qec 'bash /tmp/line' /dev/null", line);
+    if (/^(?:export|unset|cd|umask) /.test(line)) this.exports.push(line);
+    // A progress line starts with a carriage return.
+    return { code, text: stripVTControlCharacters(text).replace(/^\r[^\n]+\n/gm, "") };
+  }
+
+  /** Starts a command that runs until it is stopped, as if in another terminal. */
+  async leaveRunning(line: string): Promise<void> {
+    await this.run(`setsid -f bash -c "$(cat /tmp/line)" >> /tmp/servers.log 2>&1`, line);
+  }
+
+  private run(command: string, line: string): Promise<Typed> {
+    const { machine, home } = this;
+    this.write("/tmp/line", [...this.exports, line].join("\n"));
+    const reader = machine === ADMIN ? "env USER=root" : `setpriv --reuid 1000 --regid 1000 --clear-groups env -C ${home} USER=anna`;
+    return this.lan.type(machine, `${reader} HOME=${home} TERM=xterm ${command}`);
+  }
+
+  private write(path: string, text: string): void {
+    const file = this.lan.path(this.machine, path);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  }
+
+  private install(): void {
+    const { lan, machine } = this;
+    const at = (path: string): string => lan.path(machine, path);
+    mkdirSync(at(this.home), { recursive: true });
+    copyFileSync(executable, at(blocksOf(this.page, "console").join("").includes("$ npm ") ? "/var/built" : "/usr/local/bin/pawl"));
+    lan.addCommand(machine, "npm", `case "$*" in
+      "install --global .") sudo install /var/built /usr/local/bin/pawl;;
+      "run build:binary") install -D /var/built dist.binary/pawl;;
+      *) exit 1;; esac`);
+    if (machine === ADMIN) return;
+    copyFileSync("/usr/bin/setpriv", at("/usr/local/bin/as"));
+    chmodSync(at("/usr/local/bin/as"), 0o4755);
+    lan.addCommand(machine, "sudo", 'exec as --reuid 0 --regid 0 --clear-groups env HOME=/root USER=root "$@"');
+    lan.addCommand(machine, "crontab", 'if [ "$1" = -l ]; then cat ~/.crontab; else cat "$1" > ~/.crontab; fi');
+    if (existsSync("/usr/bin/php")) lan.addCommand(machine, "php", `exec ${realpathSync("/usr/bin/php")} "$@"`);
+  }
+}

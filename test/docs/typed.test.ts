@@ -1,0 +1,94 @@
+// Types the console blocks of every page at a terminal, and compares what they print with the page. Then it submits the page's JSON jobs.
+// PAWL_PAGES=backup,members tries only those pages. With PAWL_RECORD=1, output that differs is written into the page.
+// docs/three-machines.md has a test of its own, which goes on after the page.
+
+import assert from "node:assert/strict";
+import { existsSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { describe, test } from "node:test";
+import { Lan, lanObstacle } from "../support/lan/lan.ts";
+import type { Typed } from "../support/lan/lan.ts";
+import { until } from "../support/processes.ts";
+import { commandsOf, isAsShown, withOutputs } from "./console.ts";
+import type { ShownCommand } from "./console.ts";
+import { blocksOf, manualPages, pageAt, root } from "./pages.ts";
+import type { Page } from "./pages.ts";
+import { setupOf, Terminal } from "./terminal.ts";
+
+const isRecording = process.env["PAWL_RECORD"] === "1";
+const PROGRAMS = ["curl", "jq", "python3", "php", "ruby"];
+/** These run until they are stopped, like any command that ends with `&`. The second command succeeds once they are ready. */
+const SERVERS: readonly (readonly [RegExp, string])[] = [
+  [/^pawl dev$/, "pawl job get once"],
+  [/^pawl worker$/, `test "$(pawl node ls | grep -c ' up ')" = 4`],
+  [/^python3 app\.py/, "curl -s 127.0.0.1:8000"],
+];
+/** These change nothing, so they are repeated until the cluster has caught up: a reader types more slowly than a test. */
+const VERBS = "logs|history|why|ls|get|show|graph|status|health|demand|audit";
+const READING = new RegExp(`^(?:ssh [^|;&]*)?(?:pawl (?:[a-z-]+ )?(?:${VERBS})\\b|grep |journalctl|curl (?!.* -[dX] ))`, "s");
+
+/** Returns what the page must show instead, if it is recorded and differs. */
+async function follow(terminal: Terminal, { line, printed, code }: ShownCommand): Promise<string | undefined> {
+  await terminal.hook("before", line);
+  const ready = SERVERS.find(([pattern]) => pattern.test(line))?.[1];
+  if (ready !== undefined || line.endsWith(" &")) await terminal.leaveRunning(line.replace(/ &$/, ""));
+  if (ready === undefined && line.endsWith(" &")) return undefined;
+  let said: Typed = { code: 0, text: "" };
+  const isRight = async (): Promise<boolean> => {
+    said = await terminal.type(ready ?? line);
+    return said.code === code && (ready !== undefined || isAsShown(said.text, printed, terminal.varying));
+  };
+  const withinMs = isRecording && ready === undefined ? 1_500 : 20_000;
+  const isRepeated = ready !== undefined || READING.test(line);
+  if (isRepeated ? await until(line, withinMs, isRight).catch(() => false) : await isRight()) return undefined;
+  const report = `$ ${line}\nexited with ${said.code} and printed:\n${said.text}\nThe page shows:\n${printed}`;
+  assert.ok(isRecording && said.code === code, report);
+  return said.text.replaceAll(/ *\r*\n/g, "\n").replace(/(?<=[^\n])$/, "\n");
+}
+
+function jobsOf(page: Page): string[] {
+  return blocksOf(page, "json").flatMap((block) => block.split("\n")).filter((line) => /^\{.*"job_type": "(?!container).*\}$/.test(line));
+}
+
+/** Paused, so that it runs nothing. */
+async function submit(terminal: Terminal, job: string): Promise<void> {
+  const { job_id: _, ...fields } = JSON.parse(job) as Record<string, unknown>;
+  const isWhole = ["schedule", "schedule_time", "depends_on", "alert"].some((name) => name in fields);
+  const paused = { ...fields, ...(isWhole ? {} : { schedule_time: "2040-01-01T00:00:00Z" }), paused: true };
+  const { code, text } = await terminal.type(`pawl job add --file - <<'END'\n${JSON.stringify(paused)}\nEND`);
+  assert.equal(code, 0, `${job}\n${text}`);
+}
+
+const chosen = process.env["PAWL_PAGES"]?.split(",");
+const pages = manualPages().filter((page) => commandsOf(page).length + jobsOf(page).length > 0 && page.path !== "docs/three-machines.md");
+
+test("output is compared without times and ids, and with everything else", () => {
+  assert.ok(pages.length >= 6);
+  assert.ok(isAsShown("a\r\nb\r\nrun 9g64nd2p-1  took 3 ms\r\n", "...\nrun k3x9a2bq-7f took 1.2 s\n"));
+  for (const text of ["", "submitted 3\n", "submitted 2\nwarning\n"]) assert.ok(!isAsShown(text, "submitted 2\n"), text);
+  assert.ok(!isAsShown("warning\n", ""));
+  assert.ok(isAsShown("token pawl_x7Yq\n", "token pawl_…\n") && !isAsShown("token pawl_x\nmore\n", "token pawl_…\n"));
+});
+
+// Most of a page's time is spent waiting for elections and jobs.
+describe("each page works as it is written", { concurrency: 2 }, () => {
+  for (const page of pages.filter(({ path }) => chosen?.includes(basename(path, ".md")) ?? true)) {
+    test(page.path, async (t) => {
+      const lines = [setupOf(page), ...commandsOf(page).map(({ line }) => line)].join("\n");
+      const missing = PROGRAMS.find((name) => lines.includes(`${name} `) && !existsSync(`/usr/bin/${name}`));
+      const obstacle = lanObstacle() ?? (missing && `${missing} is not installed`);
+      if (obstacle !== undefined) return t.diagnostic(`not tried: ${obstacle}`);
+      const lan = new Lan();
+      t.after(() => lan.stop());
+      const terminal = new Terminal(lan, page);
+      await terminal.open();
+      const outputs: (string | undefined)[] = [];
+      try {
+        for (const command of commandsOf(page)) outputs.push(await follow(terminal, command));
+      } finally {
+        if (isRecording) writeFileSync(join(root, page.path), withOutputs(pageAt(page.path), outputs));
+      }
+      for (const job of jobsOf(page)) await submit(terminal, job);
+    });
+  }
+});
