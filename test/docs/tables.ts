@@ -42,7 +42,7 @@ function mistakes(rule: string): string {
       const files = [...new Set(edits.map(({ file }) => code(file)))].join(", ");
       return [timeline, name, files, typeof killer === "number" ? "simulator" : code(killer)];
     }));
-  return table(["", "mistake", "kept in", "noticed by"], rows);
+  return table(["Rule", "Bug", "Inserted in", "Caught by"], rows);
 }
 
 const ofRules = [...new Set(timelines.map(ruleOf))].map((rule) => [`mistakes against ${rule}`, () => mistakes(rule)] as const);
