@@ -7,22 +7,22 @@ const judging = "test/planner/judge.test.ts";
 const sessions = "test/api/sessions.test.ts";
 
 export const access: readonly Mutant[] = [
-  mutant("H19a", "what was judged before a right was taken away is done behind it", SEEDS, {
+  mutant("H19a", "a change is applied after its permission was revoked", SEEDS, {
     file: "src/jobs/apply/applyaccess.ts",
     find: "  if (!isCurrent && !isRepeated(state, inner)) return stale;\n",
     put: "",
   }),
-  mutant("H19a", "a token may do what its user may no longer", judging, {
+  mutant("H19a", "a token keeps permissions that its user has lost", judging, {
     file: "src/jobs/tables/principals.ts",
     find: "new Rights(row.grants, ...(owner === undefined ? [] : [owner.grants]))",
     put: "new Rights(row.grants)",
   }),
-  mutant("H19c", "an own token is logged as admin of everything", judging, {
+  mutant("H19c", "a personal token is audited as admin of everything", judging, {
     file: "src/planner/judge.ts",
     find: "isUnlimited ? principals.rows.get(row.owner) : row",
     put: "row",
   }),
-  mutant("H19b", "who repeats a change that was made is told that he may not", judging, {
+  mutant("H19b", "the retry of a successful change is forbidden", judging, {
     file: "src/planner/judge.ts",
     find: "number === 0 || isRepeated ? everything",
     put: "number === 0 ? everything",
@@ -42,12 +42,12 @@ export const access: readonly Mutant[] = [
     find: "key?.nameScope === undefined || version <= 2",
     put: "key?.nameScope === undefined || version <= 1",
   }),
-  mutant("H19b", "a key that expires on the way lends all rights", judging, {
+  mutant("H19b", "a key that expires in flight bypasses permissions", judging, {
     file: "src/planner/judge.ts",
     find: "isRepeated ? UNJUDGED : ",
     put: "",
   }),
-  mutant("H19c", "a repeated change is written down again", judging, {
+  mutant("H19c", "a retried change is audited again", judging, {
     file: "src/jobs/apply/applyaccess.ts",
     find: "  if (reply?.kind !== \"done\" || reply.index !== index) return reply;\n",
     put: "  if (reply?.kind !== \"done\") return reply;\n",

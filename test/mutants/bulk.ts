@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.ts";
 const jobsBulk = "test/jobs/bulk.test.ts";
 
 export const bulk: readonly Mutant[] = [
-  mutant("H12", "a block of definitions goes with the first of its jobs", jobsBulk, {
+  mutant("H12", "a block of definitions is deleted with its first job", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "  for (let other = first; other < first + BLOCK_JOBS; other++) if (jobs.has(other, jobFlags.inBlock)) return;\n",
     put: "",
@@ -21,17 +21,17 @@ export const bulk: readonly Mutant[] = [
     find: "  if (version !== FIRST_VERSION || !state.jobs.has(job, jobFlags.inBlock)) {",
     put: "  if (!state.jobs.has(job, jobFlags.inBlock)) {",
   }),
-  mutant("H12", "the definition of a block's neighbour is read", jobsBulk, {
+  mutant("H12", "a neighbor's definition is read from a block", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "this.begins[place] = input.at;",
     put: "this.begins[Math.min(place + 1, BLOCK_JOBS - 1)] = input.at;",
   }),
-  mutant("H12", "a block of definitions that has gone is still known", jobsBulk, {
+  mutant("H12", "a deleted block of definitions stays cached", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "  state.blocks.forget(blockOf(job));\n",
     put: "",
   }),
-  mutant("H2a", "numbers are taken for consecutive that are not", jobsBulk, {
+  mutant("H2a", "non-consecutive numbers are treated as consecutive", jobsBulk, {
     file: "src/jobs/apply/applybulk.ts",
     find: "numbers[at + BLOCK_JOBS - 1] === job + BLOCK_JOBS - 1",
     put: "numbers[at + BLOCK_JOBS - 1] !== undefined",
@@ -41,22 +41,22 @@ export const bulk: readonly Mutant[] = [
     find: 'const jobId = found !== 0 || mayHaveEnded(state, idHash) ? bulk.jobId(i) : "";',
     put: 'const jobId = found !== 0 ? bulk.jobId(i) : "";',
   }),
-  mutant("H2e", "rows of an earlier process are taken for none", "test/cluster/endedreader.test.ts", {
+  mutant("H2e", "finished jobs from before a restart are overlooked", "test/cluster/endedreader.test.ts", {
     file: "src/jobs/state.ts",
     find: "    if (this.endedJobs > 0) this.endedIds.lost();\n",
     put: "",
   }),
-  mutant("H2e", "what ends while rows are read is not known afterwards", "test/jobs/endedids.test.ts", {
+  mutant("H2e", "a job that finishes while ids are loaded is overlooked", "test/jobs/endedids.test.ts", {
     file: "src/jobs/tables/endedids.ts",
     find: "    this.reading = this.added(this.reading, hash);\n  }\n\n  private",
     put: "  }\n\n  private",
   }),
-  mutant("H2e", "too many ids of ended jobs are taken for all", "test/jobs/endedids.test.ts", {
+  mutant("H2e", "an overflowing set of finished ids is treated as complete", "test/jobs/endedids.test.ts", {
     file: "src/jobs/tables/endedids.ts",
     find: "hashes !== undefined && hashes.size > this.max ? undefined : hashes",
     put: "hashes !== undefined && hashes.size > this.max ? new Hashes() : hashes",
   }),
-  mutant("H2e", "ended jobs are not counted when their rows are forgotten", jobsBulk, {
+  mutant("H2e", "the count of finished jobs doesn't drop with their rows", jobsBulk, {
     file: "src/jobs/tables/endedrows.ts",
     find: "  state.endedJobs--;\n",
     put: "",
@@ -66,12 +66,12 @@ export const bulk: readonly Mutant[] = [
     find: "    return jobId === this.bulk.jobId(this.asked);",
     put: "    return place === undefined && jobId === this.bulk.jobId(this.asked);",
   }),
-  mutant("H11a", "a batch that is repeated is told nothing of what was refused", jobsBulk, {
+  mutant("H11a", "a retried batch doesn't list the refused jobs", jobsBulk, {
     file: "src/jobs/tables/keys.ts",
     find: "  return { ...reply, index, ...(refused && { refused }) };",
     put: "  return { ...reply, index, ...(refused && { refused: [] }) };",
   }),
-  mutant("H16.4", "a job of a batch is armed for what is no instant", jobsBulk, {
+  mutant("H16.4", "a batch schedules a job for an invalid time", jobsBulk, {
     file: "src/jobs/apply/applybulk.ts",
     find: "      notAnInstant(dueMs) ??\n",
     put: "",
@@ -81,7 +81,7 @@ export const bulk: readonly Mutant[] = [
     find: "  const memberships = list.map(({ membership }) => membership);",
     put: "  const memberships = list.slice(-1).map(({ membership }) => membership);",
   }),
-  mutant("H9", "first due times of a batch are those of the time when it was made", "test/planner/bulk.test.ts", {
+  mutant("H9", "a batch keeps first runs that were computed too early", "test/planner/bulk.test.ts", {
     file: "src/planner/changes.ts",
     find: lines("    bulk.setDueMs(i, bulk.isPaused(i) ? 0 : due);"),
     put: lines("    if (bulk.dueMs(i) === 0) bulk.setDueMs(i, bulk.isPaused(i) ? 0 : due);"),

@@ -30,12 +30,12 @@ export const chains: readonly Mutant[] = [
     find: "  chain.done = Math.max(chain.done, to);\n",
     put: "",
   }),
-  mutant("H18f", "a redrive in the middle is for the newest run", graphs, {
+  mutant("H18f", "a mid-chain redrive counts for the newest run", graphs, {
     file: following,
     find: "isRedrive && repeated !== 0",
     put: "false",
   }),
-  mutant("H18f", "a trigger in the middle is for no run", plays, {
+  mutant("H18f", "a mid-chain trigger counts for no run", plays, {
     file: links,
     find: "  if (isRun) chain.last = span;\n",
     put: "",
@@ -50,7 +50,7 @@ export const chains: readonly Mutant[] = [
     find: "repeated !== 0 && isOver(state, job)",
     put: "false",
   }),
-  mutant("H18f", "a join whose last ends don't match waits for ever", plays, {
+  mutant("H18f", "a join whose last ends don't match waits forever", plays, {
     file: links,
     find: "return edges.length > 1 && edges.every(({ upstream }) => upstream === 0)",
     put: "return false && edges.every(({ upstream }) => upstream === 0)",
@@ -60,12 +60,12 @@ export const chains: readonly Mutant[] = [
     find: " && (asks & CONTRADICTION) !== CONTRADICTION",
     put: "",
   }),
-  mutant("H18b", "a fan is told on while a job's last run is being made", plays, {
+  mutant("H18b", "a fan-out continues while a job's last run is created", plays, {
     file: "src/jobs/apply/applyitems.ts",
     find: "  links.budget = 0;\n",
     put: "",
   }),
-  mutant("H18h", "what a job that came back leaves behind depends on what the process remembers", plays, {
+  mutant("H18h", "a revived job's final row depends on process memory", plays, {
     file: "src/jobs/apply/executions.ts",
     find: "!isBack && ",
     put: "",
@@ -95,7 +95,7 @@ export const chains: readonly Mutant[] = [
     find: " && links.extraEnds < limits.extraEndsMax",
     put: "",
   }),
-  mutant("H18h", "after a restart a live run is for nothing", graphs, {
+  mutant("H18h", "after a restart a live run counts for no run", graphs, {
     file: "src/jobs/state.ts",
     find: "    this.links.unnotedSequence = this.lastSequence;\n",
     put: "",

@@ -14,7 +14,7 @@ export const claims: readonly Mutant[] = [
     find: "open === 0 && !hasWaited",
     put: "open === 0",
   }),
-  mutant("H17e", "executions always go before due times", plays, {
+  mutant("H17e", "queued executions always go before due jobs", plays, {
     file: "src/planner/shares.ts",
     find: "isReady ? sinceMs : 0",
     put: "0",
@@ -36,7 +36,7 @@ export const claims: readonly Mutant[] = [
     find: "claim.overtakes < limits.overtakesMax",
     put: "claim.overtakes < 2 * limits.overtakesMax",
   }),
-  mutant("H17f", "a run waits no longer for the second thing each time", plays, { file, find: "    claim.patienceMs *= 2;\n", put: "" }),
+  mutant("H17f", "a claim's patience doesn't double", plays, { file, find: "    claim.patienceMs *= 2;\n", put: "" }),
   mutant("H17f", "a run stays at a node that never becomes empty", plays, {
     file,
     find: "(held.size === 1 && !hasOtherNode)",
@@ -63,7 +63,7 @@ export const claims: readonly Mutant[] = [
     find: "line.startedAtMs = line.flow.startedAtMs = this.nowMs;",
     put: "",
   }),
-  mutant("H17g", "what no node can run uses up turns", plays, {
+  mutant("H17g", "runs that no node can take use up turns", plays, {
     file: planner,
     find: "if (!isHopeless) ",
     put: "",

@@ -11,7 +11,7 @@ export const company: readonly Mutant[] = [
   mutant("H19f", "members keep the grants of a removed mapping", SEEDS, {
     file: apply, find: '    if (present?.kind === "group") regrant(state, index);\n', put: "",
   }),
-  mutant("H19f", "a login brings the grants that its node believed in", state, {
+  mutant("H19f", "a login brings its node's outdated grants", state, {
     file: apply, find: " || fields.company !== undefined) regrant", put: ") regrant",
   }),
   mutant("H19f", "a change that was judged by a removed mapping is applied", state, {
@@ -38,7 +38,7 @@ export const company: readonly Mutant[] = [
   mutant("H19d", "a pending login never expires", logins, {
     file: "src/api/company/pending.ts", find: " && pending.expiresAtMs > nowMs", put: "",
   }),
-  mutant("H19f", "the way back from a login leads to another site", logins, {
+  mutant("H19f", "a login redirects to another site", logins, {
     file: "src/api/company/flows.ts", find: 'OWN_PATH.test(back) ? back : "/"', put: "back",
   }),
 ];

@@ -22,12 +22,12 @@ export const finished: readonly Mutant[] = [
     find: "  archiveIfFinished(state, jobId);\n  state.cold.put(",
     put: "  state.cold.put(",
   }),
-  mutant("H2c", "finished jobs make room by what this node has reserved", jobsFinished, {
+  mutant("H2c", "finished jobs are archived by this node's own capacity", jobsFinished, {
     file: endedRows,
     find: "+ count - state.jobsMax",
     put: "+ count - pool.capacity",
   }),
-  mutant("H2b", "a record gets whatever name the result has for a finished job", jobsFinished, {
+  mutant("H2b", "a finished job's record takes its id from the result, unchecked", jobsFinished, {
     file: "src/jobs/apply/executions.ts",
     find: " && hashText(jobId) === jobs.idHash[job]",
     put: " && hashText(jobId) >= 0",

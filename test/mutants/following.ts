@@ -15,42 +15,42 @@ export const followers: readonly Mutant[] = [
     find: "common === undefined ? noEnds : edge.ends.filter",
     put: "common === undefined ? edge.ends : edge.ends.filter",
   }),
-  mutant("H18a", "a failure in between clears nothing", following, {
+  mutant("H18a", "a later failure doesn't clear earlier ends", following, {
     file: "src/jobs/apply/following.ts",
     find: "isGood === undefined || isReleased ? ends : noEnds",
     put: "ends",
   }),
-  mutant("H18a", "what others made due is missed when it is late", "test/planner/released.test.ts", {
+  mutant("H18a", "a run released by its upstream job is missed when late", "test/planner/released.test.ts", {
     file: "src/planner/misfire.ts",
     find: " && !jobs.has(job, jobFlags.follows)",
     put: "",
   }),
-  mutant("H18b", "of a wide fan only those are told whom one entry reaches", following, {
+  mutant("H18b", "a wide fan-out stops after one entry", following, {
     file: "src/jobs/tables/links.ts",
     find: "    telling.isStored = true;\n",
     put: "    this.tellings.delete(job);\n    telling.isStored = true;\n",
   }),
-  mutant("H18b", "after a restart a fan is told from its beginning", following, {
+  mutant("H18b", "a fan-out starts over after a restart", following, {
     file: "src/jobs/tables/linkrows.ts",
     find: "  const from = input.u32();\n  const ends",
     put: "  const from = Math.min(1, input.u32());\n  const ends",
   }),
-  mutant("H18c", "one that failed leaves though others wait for it", following, {
+  mutant("H18c", "a failed job is removed although others wait for it", following, {
     file: "src/jobs/apply/following.ts",
     find: "if (isLast && !awaitsRedrive(state, edge)) links.detach",
     put: "if (isLast) links.detach",
   }),
-  mutant("H18c", "who is made after an end waits for another one", following, {
+  mutant("H18c", "a job created after an end waits for another one", following, {
     file: "src/jobs/apply/linking.ts",
     find: "  if (links.isReleased(job)) release(state, job);\n",
     put: "",
   }),
-  mutant("H18d H16.10", "a failure can be run again by two who press at the same time", outcomes, {
+  mutant("H18d H16.10", "two users can redrive the same failure at once", outcomes, {
     file: "src/jobs/tables/deadletters.ts",
     find: "  state.cold.del(coldKeys.deadLetter(jobId));\n",
     put: "",
   }),
-  mutant("H18d", "a skipped due time hides that the last run failed", outcomes, {
+  mutant("H18d", "a skipped run hides that the last run failed", outcomes, {
     file: "src/jobs/apply/outcomes.ts",
     find: "  const isLost = isFailure(record.ending);\n",
     put: "  const isLost = isFailure(record.ending);\n  if (!isLost) jobs.mark(job, jobFlags.dead, false);\n",
@@ -65,12 +65,12 @@ export const followers: readonly Mutant[] = [
     find: "alerts.rows.size === 0 || alerts.rows.has(job) || !alerts.hears(event)",
     put: "!alerts.hears(event)",
   }),
-  mutant("H18e", "what an alert has told is told again", SEEDS, {
+  mutant("H18e", "an alert repeats events that it has sent", SEEDS, {
     file: "src/jobs/tables/alerts.ts",
     find: "    this.set(job, { ...alert, ...nothingWaits, toldAtMs: nowMs });\n",
     put: "    this.set(job, { ...alert, toldAtMs: nowMs });\n",
   }),
-  mutant("H18e", "two leaders tell of one overdue execution", notices, {
+  mutant("H18e", "two leaders report the same overdue execution", notices, {
     file: "src/jobs/apply/alerting.ts",
     find: "alert === undefined || alert.overdueSeenMs !== fromMs",
     put: "alert === undefined",

@@ -8,7 +8,7 @@ const simGrow = "test/sim/grow.test.ts";
 const jobRoom = "src/cluster/members/jobroom.ts";
 
 export const growing: readonly Mutant[] = [
-  mutant("H2c", "a node takes as many jobs as it has room for", jobsGrow, {
+  mutant("H2c", "a node accepts jobs up to its own room, not the cluster's limit", jobsGrow, {
     file: "src/jobs/apply/newjob.ts",
     find: "jobs.pool.count < jobsMax",
     put: "jobs.pool.count < jobs.pool.capacity",
@@ -43,7 +43,7 @@ export const growing: readonly Mutant[] = [
     find: "    if (top < this.top) this.top = top;\n",
     put: "",
   }),
-  mutant("H2c", "a restore lays rows before it knows that they fit", "test/cluster/grownbackup.test.ts", {
+  mutant("H2c", "a restore loads rows before checking that they fit", "test/cluster/grownbackup.test.ts", {
     file: "src/storage/state/restore.ts",
     find: "  if (found !== undefined) before?.(found.restored);\n  await found?.lay();\n",
     put: "  await found?.lay();\n  if (found !== undefined) before?.(found.restored);\n",

@@ -8,7 +8,7 @@ const jobsHash = "test/jobs/hash.test.ts";
 const storageScrub = "test/storage/scrub.test.ts";
 
 export const hashes: readonly Mutant[] = [
-  mutant("H8f", "the hash does not know which row holds what", jobsHash, {
+  mutant("H8f", "the hash ignores row numbers", jobsHash, {
     file: "src/jobs/tables/columns.ts",
     find: "const hashes = rows.slice();",
     put: "const hashes = new Uint32Array(rows.length);",
@@ -47,12 +47,12 @@ export const hashes: readonly Mutant[] = [
     find: "    this.cold.sum.restore(input);\n",
     put: "    HashSum.of(input);\n",
   }),
-  mutant("H8f", "rows are loaded without a look at their sum", jobsHash, {
+  mutant("H8f", "rows are loaded without checking their sum", jobsHash, {
     file: "src/jobs/state.ts",
     find: "if (rows.sum().text() === this.rowSums[at]?.text()) continue;",
     put: "if (this.rowSums[at]) continue;",
   }),
-  mutant("H8f", "what a checkpoint replaced behind the scrubber stays in its sum", storageScrub, {
+  mutant("H8f", "a replaced row stays in the scrubber's sum", storageScrub, {
     file: "src/storage/state/scrub.ts",
     find: "    if (replaced !== undefined) this.coldSum.remove(replaced);\n",
     put: "",
@@ -62,22 +62,22 @@ export const hashes: readonly Mutant[] = [
     find: "if (round.coldSum.text() !== this.store.cold.sum.text()) {",
     put: 'if (round.coldSum.text() === "") {',
   }),
-  mutant("H8f", "the scrubber misses what is missing", storageScrub, {
+  mutant("H8f", "the scrubber overlooks missing keys", storageScrub, {
     file: "src/storage/state/scrub.ts",
     find: "    for (const key of round.unmet) throw missing(key);\n",
     put: "",
   }),
-  mutant("H8f", "the scrubber does not read again what was written behind it", storageScrub, {
+  mutant("H8f", "the scrubber doesn't reread keys written behind it", storageScrub, {
     file: "src/storage/state/scrub.ts",
     find: "    else if (!this.isRead) this.again.add(key);\n",
     put: "",
   }),
-  mutant("H8f", "the scrubber takes a stale page for the newest", storageScrub, {
+  mutant("H8f", "the scrubber accepts a stale page", storageScrub, {
     file: "src/storage/state/scrub.ts",
     find: "if (expected !== seal) throw",
     put: "if (expected === -1) throw",
   }),
-  mutant("H8f", "the scrubber takes an unnamed value for a good one", storageScrub, {
+  mutant("H8f", "the scrubber accepts an unexpected key", storageScrub, {
     file: "src/storage/state/scrub.ts",
     find: "if (expected === undefined) throw",
     put: lines(
@@ -100,22 +100,22 @@ export const hashes: readonly Mutant[] = [
     find: "    cold.sum = restored.coldSum;\n",
     put: "",
   }),
-  mutant("H8f", "the sum of cold rows is of a checkpoint that is not durable", storageScrub, {
+  mutant("H8f", "the sum of cold rows includes a checkpoint that isn't durable", storageScrub, {
     file: "src/storage/state/coldrows.ts",
     find: "this.nextSum = this.sum.copy();",
     put: "this.nextSum = this.sum;",
   }),
-  mutant("H8f", "what was read of a row that is replaced stays known", "test/storage/coldrowreads.test.ts", {
+  mutant("H8f", "a replaced row stays in the read cache", "test/storage/coldrowreads.test.ts", {
     file: "src/storage/state/coldrows.ts",
     find: "      this.recent.forget(key);\n",
     put: "",
   }),
-  mutant("H10b", "rows that wait in lists are not found", "test/storage/coldrowreads.test.ts", {
+  mutant("H10b", "newly added rows aren't found", "test/storage/coldrowreads.test.ts", {
     file: "src/storage/state/addedrows.ts",
     find: "    if (list === undefined) return this.map;\n",
     put: "    if (list === undefined || this.map.size > 0) return this.map;\n",
   }),
-  mutant("H8f", "a row that was added after its removal is taken for one that replaces nothing", "test/storage/coldrowreads.test.ts", {
+  mutant("H8f", "a row that is removed and added again is treated as new", "test/storage/coldrowreads.test.ts", {
     file: "src/storage/state/coldrows.ts",
     find: "    if (this.active.changed.has(key)) return this.put(key, value);\n",
     put: "",

@@ -26,7 +26,7 @@ export const httpWorkers: readonly Mutant[] = [
   mutant("H6l", "an instance that was replaced takes its name back", killer, {
     file: calls, find: "if (call.highest > 0 && row", put: "if (call.highest < 0 && row",
   }),
-  mutant("H6m", "what an HTTP worker runs in silence is taken back", killer, {
+  mutant("H6m", "a silent HTTP worker's running attempts are taken back", killer, {
     file: calls, find: "Math.max(caller.newest, starts?.tokens.at(-1) ?? 0)", put: "caller.newest",
   }),
   mutant("H6i", "an HTTP worker gets an attempt that is cancelled already", killer, {

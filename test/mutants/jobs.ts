@@ -31,7 +31,7 @@ export const jobs: readonly Mutant[] = [
     find: "slot !== 0 && state.live.token[slot] === item.token && state.occupies(slot)",
     put: "slot !== 0 && state.occupies(slot)",
   }),
-  mutant("H1a", "a due time is fired by a schedule that was changed in front of it", jobsTimelines, {
+  mutant("H1a", "a run fires from a schedule that was just changed", jobsTimelines, {
     file: "src/jobs/apply/applyitems.ts",
     find: lines(
       "jobs.is(job, item.generation, item.revision) &&",
@@ -39,12 +39,12 @@ export const jobs: readonly Mutant[] = [
     ),
     put: "jobs.pool.has(job) && jobs.enabled(job)",
   }),
-  mutant("H1a", "a change is done though the job is no longer what it was made from", jobsTimelines, {
+  mutant("H1a", "a change is applied although the job changed in between", jobsTimelines, {
     file: "src/planner/changes.ts",
     find: "  return from.revision === state.jobs.revision[job] && from.uid === definitionOf(state, job).uid ? job : 0;",
     put: "  return job;",
   }),
-  mutant("H11a", "a repeated change is refused for what the job has become since", apiUpdate, {
+  mutant("H11a", "a retried change is refused because the job has changed since", apiUpdate, {
     file: "src/api/updatejob.ts",
     find: "  if (origin.key === undefined) throw refusal;",
     put: "  if (origin.key !== undefined) throw refusal;",
@@ -94,7 +94,7 @@ export const jobs: readonly Mutant[] = [
     find: "return node.slots - node.running - (this.slots.get(node.session) ?? 0);",
     put: "return node.slots - node.running;",
   }),
-  mutant("H1f", "a change forgets the due time that has passed", SEEDS, {
+  mutant("H1f", "a change drops the scheduled time that has passed", SEEDS, {
     file: "src/jobs/apply/applychanges.ts",
     find: "return due !== 0 && due <= state.clockMs && !awaitsRefresh(state, ref.job, due) ? stale : undefined;",
     put: "return due < 0 ? stale : undefined;",
@@ -129,12 +129,12 @@ export const jobs: readonly Mutant[] = [
       "    this.count--;",
     ),
   }),
-  mutant("H2b", "a number is taken for the job that it once was", jobsTimelines, {
+  mutant("H2b", "a reused number is mistaken for its earlier job", jobsTimelines, {
     file: "src/jobs/tables/jobtable.ts",
     find: "this.pool.has(job) && this.generation[job] === generation && this.revision",
     put: "this.pool.has(job) && this.revision",
   }),
-  mutant("H2c", "a replica with room for another number of jobs takes part", jobsNumbers, {
+  mutant("H2c", "a replica with a different capacity takes part", jobsNumbers, {
     file: "src/jobs/apply/applynodes.ts",
     find: lines(
       `  assert(jobsMax === state.capacity.jobsMax && liveMax === state.capacity.liveMax, "the cluster's capacity differs ` +
@@ -178,7 +178,7 @@ export const jobs: readonly Mutant[] = [
     find: '  if (!ended || ended.status === "cancelled") return undefined;',
     put: "  if (!ended || ended.status) return undefined;",
   }),
-  mutant("H4b", "a waiting retry is a memory, not a row", SEEDS, {
+  mutant("H4b", "a waiting retry isn't armed after a restart", SEEDS, {
     file: "src/jobs/state.ts",
     find: lines(
       "      this.linkLive(slot);",
@@ -189,7 +189,7 @@ export const jobs: readonly Mutant[] = [
       "      if (live.state[slot] !== liveState.retrying) this.armLive(slot);",
     ),
   }),
-  mutant("H4c", "what must still start is not armed after a restart", SEEDS, {
+  mutant("H4c", "a queued execution isn't armed after a restart", SEEDS, {
     file: "src/jobs/state.ts",
     find: lines(
       "      this.linkLive(slot);",
@@ -218,7 +218,7 @@ export const jobs: readonly Mutant[] = [
       "/** Gives the execution",
     ),
   }),
-  mutant("H4e", "a due time beyond the bound of live executions has no record", jobsTimelines, {
+  mutant("H4e", "a run beyond the limit of live executions has no record", jobsTimelines, {
     file: "src/jobs/apply/applyitems.ts",
     find: '  recordUnrun(state, job, ending.skipped, atMs, atMs, 1, "capacity");\n',
     put: "",
@@ -238,17 +238,17 @@ export const jobs: readonly Mutant[] = [
     find: "    this.token = new Float64Array(size);",
     put: "    this.token = new Int32Array(size) as never;",
   }),
-  mutant("H2b", "the last record of a job names it, and those before it are nobody's", jobsRegressions, {
+  mutant("H2b", "only a job's last record gets its id", jobsRegressions, {
     file: "src/jobs/apply/executions.ts",
     find: "leavingId !== undefined && record.previous === 0 ?",
     put: "leavingId !== undefined ?",
   }),
-  mutant("H10f", "an ended job is forgotten while its history is kept", plannerRetention, {
+  mutant("H10f", "a finished job is forgotten while its history is kept", plannerRetention, {
     file: "src/jobs/apply/applyretention.ts",
     find: "decodeEnded(value).endedAtMs < keptFromMs",
     put: "decodeEnded(value).endedAtMs > 0",
   }),
-  mutant("H10f", "rows of jobs that are too old are passed over", plannerRetention, {
+  mutant("H10f", "retention skips the oldest job rows", plannerRetention, {
     file: "src/planner/retention.ts",
     find: "key >= kept && key < now",
     put: "key < now",
@@ -263,12 +263,12 @@ export const jobs: readonly Mutant[] = [
     find: "    this.historySink.dropBefore(this.historyFromDay);\n",
     put: "",
   }),
-  mutant("H11a", "whether a job exists is asked before its key is looked up", jobsTimelines, {
+  mutant("H11a", "a job's existence is checked before the key", jobsTimelines, {
     file: "src/jobs/apply/apply.ts",
     find: "    if (earlier) return earlier;\n",
     put: '    if (earlier && handler(state, body, index).kind === "done") return earlier;\n',
   }),
-  mutant("H11b", "a full generation of keys takes more", jobsTimelines, {
+  mutant("H11b", "a full generation accepts more keys", jobsTimelines, {
     file: "src/jobs/tables/keys.ts",
     find: "return state.keysInGeneration >= limits.keysPerGenerationMax;",
     put: "return state.keysInGeneration < 0;",
@@ -283,7 +283,7 @@ export const jobs: readonly Mutant[] = [
     find: '  if (key && reply.kind === "done") rememberKey(state, key, reply);\n',
     put: "",
   }),
-  mutant("H12", "a definition goes while an execution is pinned to it", jobsTimelines, {
+  mutant("H12", "a definition is deleted while an execution needs it", jobsTimelines, {
     file: "src/jobs/apply/executions.ts",
     find: "    if (state.live.version[slot] === version) return;\n",
     put: "",
@@ -293,12 +293,12 @@ export const jobs: readonly Mutant[] = [
     find: "if (needed <= state.version) return;",
     put: "if (needed <= state.versions.max) return;",
   }),
-  mutant("H14", "only the first job of a batch is asked for what it needs", jobsVersions, {
+  mutant("H14", "only a batch's first job is checked for its version", jobsVersions, {
     file: "src/jobs/versions.ts",
     find: "i < bulk.count; i++) needs",
     put: "i < Math.min(1, bulk.count); i++) needs",
   }),
-  mutant("H14", "items are not asked for their version", jobsVersions, {
+  mutant("H14", "items aren't checked for their version", jobsVersions, {
     file: "src/jobs/versions.ts",
     find: "return Math.max(needed, versionOfItems(versions, body));",
     put: "return needed;",
@@ -308,7 +308,7 @@ export const jobs: readonly Mutant[] = [
     find: "  if (data.length > 0) checkUnderstood(state.versions, index, data);\n",
     put: "",
   }),
-  mutant("H14", "a version above the build's is raised all the same", jobsVersions, {
+  mutant("H14", "a node accepts a version that its build doesn't know", jobsVersions, {
     file: "src/jobs/versions.ts",
     find: "checkVersion(versions, body.u32(), `log entry ${index}`)",
     put: "void body.u32()",
@@ -323,7 +323,7 @@ export const jobs: readonly Mutant[] = [
     find: "    checkVersion(this.versions, this.version, `checkpoint at ${appliedIndex}`);\n",
     put: "",
   }),
-  mutant("H16.3", "what is being cancelled holds no slot", jobsExecutions, {
+  mutant("H16.3", "an execution being cancelled holds no slot", jobsExecutions, {
     file: "src/jobs/state.ts",
     find: "return state === liveState.running || state === liveState.cancelling;",
     put: "return state === liveState.running;",

@@ -79,7 +79,7 @@ export const leading: readonly Mutant[] = [
     find: 'unknown("the leader did not answer in time"))',
     put: "overdue())",
   }),
-  mutant("H1b", "a change of the payload carries the due time it was computed beside", SEEDS, {
+  mutant("H1b", "a payload change carries a stale scheduled time", SEEDS, {
     file: "src/planner/changes.ts",
     find: "const nextDueMs = !reschedule ? 0 :",
     put: "const nextDueMs = !reschedule ? (state.jobs.dueAtMs[ref.job] as number) :",
@@ -95,12 +95,12 @@ export const leading: readonly Mutant[] = [
     ),
     put: "",
   }),
-  mutant("H1f", "a change turns unsure due times into executions", plannerRestored, {
+  mutant("H1f", "a change runs times that a restore left unknown", plannerRestored, {
     file: "src/planner/changes.ts",
     find: "isUnsure(state, job) ? state.unsureUntilMs : 0",
     put: "isUnsure(state, job) ? 0 : 0",
   }),
-  mutant("H14", "a node passes on what an older leader does not know", "test/sim/versions.test.ts", {
+  mutant("H14", "a node forwards a change that an older leader doesn't know", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/versioncheck.ts",
     find: 'return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, change);',
     put: "return this.state.version > 1 ? upgradePending(this.state.version, change) : undefined;",
@@ -109,7 +109,7 @@ export const leading: readonly Mutant[] = [
     find: "return upgradePending(",
     put: "if (leader !== \"\") return undefined;\n    return upgradePending(",
   }),
-  mutant("H13e", "what ended in an outage is put down before the clock is right", clusterLeadership, {
+  mutant("H13e", "ends during an outage are recorded before the clock is right", clusterLeadership, {
     file: "src/cluster/leading/leadership.ts",
     find: "startsFirst || isEarly ? undefined",
     put: "startsFirst ? undefined",
@@ -124,32 +124,32 @@ export const leading: readonly Mutant[] = [
     find: "if (this.silent.length > 0 && nowMs < this.untilMs) return undefined;",
     put: "",
   }),
-  mutant("H14", "a stored schedule takes the day rule of today", "test/schedule/readings.test.ts", {
+  mutant("H14", "a stored schedule is read with the newer day rule", "test/schedule/readings.test.ts", {
     file: "src/schedule/firstreading.ts",
     find: "both: anyDate || anyWeekday,",
     put: 'both: date.startsWith("*") || weekday.startsWith("*") || anyDate || anyWeekday,',
   }),
-  mutant("H14", "what those before do not read is stored without a mark", "test/schedule/readings.test.ts", {
+  mutant("H14", "a schedule that older builds misread is stored unmarked", "test/schedule/readings.test.ts", {
     file: "src/schedule/schedule.ts",
     find: "first !== undefined && sameTimes(first, fields) ? undefined : 2",
     put: "first === undefined || sameTimes(first, fields) ? undefined : 2",
   }),
-  mutant("H14", "a due time of other zone data fires again at the time that is right now", "test/planner/duecheck.test.ts", {
+  mutant("H14", "a run fires twice after time zone data changes", "test/planner/duecheck.test.ts", {
     file: "src/planner/schedulebook.ts",
     find: "ownMs !== atMs && standsForLater(compiled, schedule, atMs, ownMs);",
     put: "ownMs < atMs;",
   }),
-  mutant("H14", "the due time that the last one stood for is corrected into the rows", "test/planner/duecheck.test.ts", {
+  mutant("H14", "a time zone correction schedules the last run again", "test/planner/duecheck.test.ts", {
     file: "src/planner/schedulebook.ts",
     find: "lastMs === 0 ? 0 : following(compiled, schedule, lastMs)",
     put: "lastMs === 0 ? 0 : (schedule.nextAfter(lastMs) ?? 0)",
   }),
-  mutant("H14", "a due time is put off although what it stands for has passed", "test/planner/duecheck.test.ts", {
+  mutant("H14", "a time zone correction postpones a run that is already due", "test/planner/duecheck.test.ts", {
     file: "src/planner/schedulebook.ts",
     find: "return firstMs <= dueMs || standsForLater(compiled, schedule, dueMs, firstMs) ? firstMs : dueMs;",
     put: "return firstMs;",
   }),
-  mutant("H3", "what was proposed and lost is never due again", SEEDS, {
+  mutant("H3", "a job whose proposal was lost is never due again", SEEDS, {
     file: "src/planner/planner.ts",
     find: "if (!this.due.isDue(item) || !(wasRead || this.unchanged(item, seen))) return;",
     put: "if (!this.due.isDue(item) || !wasRead) return;",
@@ -159,7 +159,7 @@ export const leading: readonly Mutant[] = [
     find: "[state.jobs.rows, state.live.rows]",
     put: "[state.jobs.rows]",
   }),
-  mutant("H6g", "an entry of another term at its place is taken for the proposed one", clusterProposals, {
+  mutant("H6g", "another term's entry is mistaken for the proposed one", clusterProposals, {
     file: "src/cluster/leading/proposals.ts",
     find: "const ours = entry.index === index && entry.term === term;",
     put: "const ours = entry.index === index;",
@@ -169,27 +169,27 @@ export const leading: readonly Mutant[] = [
     find: "const left = this.deadlines.plan(nowMs, monotonicMs, most);",
     put: "const left = monotonicMs < 0 ? this.deadlines.plan(nowMs, monotonicMs, budget) : budget;",
   }),
-  mutant("H7c", "after a failover deadlines count from before", plannerPlanner, {
+  mutant("H7c", "deadlines don't restart after a failover", plannerPlanner, {
     file: "src/planner/deadlines.ts",
     find: "if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs) {",
     put: "if (monotonicMs < this.electedAtMs) {",
   }),
-  mutant("H9", "whatever is late is a misfire", plannerPlanner, {
+  mutant("H9", "every late run is a misfire", plannerPlanner, {
     file: "src/planner/misfire.ts",
     find: "return judgedAtMs - dueMs > misfire.withinMs",
     put: "return judgedAtMs > dueMs",
   }),
-  mutant("H9", "what was missed leaves no record", plannerPlanner, {
+  mutant("H9", "missed runs leave no record", plannerPlanner, {
     file: "src/planner/misfire.ts",
     find: "    writer.range(job, generation, revision, dueMs, missed.beforeLastMs, missed.count - 1, missed.lastMs);\n",
     put: "",
   }),
-  mutant("H10e", "history that one member lacks is given up without a word of the others", clusterHistoryfetch, {
+  mutant("H10e", "missing history is given up before all members have answered", clusterHistoryfetch, {
     file: "src/cluster/snapshots/historyfetch.ts",
     find: "others.every((peer) => this.lacking.has(peer))",
     put: "others.some((peer) => this.lacking.has(peer))",
   }),
-  mutant("H13a", "a cluster without a time takes that of the first leader", clusterClock, {
+  mutant("H13a", "a new cluster trusts its first leader's clock", clusterClock, {
     file: "src/cluster/time/clock.ts",
     find: "if (this.agreed(nowMs, wallMs) && (this.baseMs === 0",
     put: "if ((this.agreed(nowMs, wallMs) || this.baseMs === 0) && (this.baseMs === 0",
@@ -199,7 +199,7 @@ export const leading: readonly Mutant[] = [
     find: "    return agreeing >= this.quorum;",
     put: "    return agreeing >= 0;",
   }),
-  mutant("H13a", "a node without others stands still until its clock is right", clusterClock, {
+  mutant("H13a", "a single node stops until its clock is right", clusterClock, {
     file: "src/cluster/time/alone.ts",
     find: "Math.floor(fromMs + elapsedMs * rate)",
     put: "fromMs",
@@ -209,7 +209,7 @@ export const leading: readonly Mutant[] = [
     find: "if (other !== undefined && Math.abs(other - wallMs) <= limits.clockAgreementMs) agreeing++;",
     put: "if (other !== undefined) agreeing++;",
   }),
-  mutant("H13b", "a clock that was heard long ago agrees", clusterClock, {
+  mutant("H13b", "an outdated clock sample counts as agreement", clusterClock, {
     file: "src/cluster/time/clock.ts",
     find: "return sample && nowMs - sample.atMs < limits.clockSampleMaxMs ?",
     put: "return sample ?",
@@ -219,22 +219,22 @@ export const leading: readonly Mutant[] = [
     find: "return { nowMs: Math.max(wallMs, this.baseMs), trusted",
     put: "return { nowMs: wallMs, trusted",
   }),
-  mutant("H13c", "a due time that has fired is computed again", jobsTimelines, {
+  mutant("H13c", "a time that has fired is scheduled again", jobsTimelines, {
     file: "src/planner/changes.ts",
     find: "return firstDue(withDays(state, spec.schedule), Math.max(nowMs, lastMs), idHash);",
     put: "return firstDue(withDays(state, spec.schedule), nowMs, idHash);",
   }),
-  mutant("H9", "what is behind a due time that is being queued starts before it", "test/planner/burst.test.ts", {
+  mutant("H9", "a later run overtakes one that is being queued", "test/planner/burst.test.ts", {
     file: "src/planner/planner.ts",
     find: "    if (!isReady && (share.queueing[priority] as number) > 0) return 0;\n",
     put: "",
   }),
-  mutant("H8d", "a late acknowledgement of an earlier life brings a member its vote back", "test/raft/membership.test.ts", {
+  mutant("H8d", "a late acknowledgement from an old process restores a member's vote", "test/raft/membership.test.ts", {
     file: "src/raft/core.ts",
     find: "learner, this.nowMs, this.round);",
     put: "learner, this.nowMs, 0);",
   }),
-  mutant("H6f", "copies of a result that waits are taken too", "test/dispatch/desk.test.ts", {
+  mutant("H6f", "duplicates of a pending result are accepted", "test/dispatch/desk.test.ts", {
     file: "src/dispatch/desk.ts",
     find: "      if (runs && this.taken[slot] === item.token) continue;\n",
     put: "",
@@ -249,22 +249,22 @@ export const leading: readonly Mutant[] = [
     find: "      if (item.token > this.state.tokenCounter) {",
     put: "      if (item.token > Number.MAX_VALUE) {",
   }),
-  mutant("H6e", "what was started since a look is forgotten when its session ends", "test/jobs/lostsessions.test.ts", {
+  mutant("H6e", "a session's newest starts are overlooked when it ends", "test/jobs/lostsessions.test.ts", {
     file: "src/jobs/tables/sessionrows.ts",
     find: " || this.newestToken !== newestToken",
     put: "",
   }),
-  mutant("H6e", "what a session took over does not end with it", "test/jobs/lostsessions.test.ts", {
+  mutant("H6e", "attempts that a session took over don't end with it", "test/jobs/lostsessions.test.ts", {
     file: "src/jobs/apply/applynodes.ts",
     find: "  state.live.bySession.moved(slot, row.session);\n",
     put: "",
   }),
-  mutant("H6c", "another node says what a session holds", "test/dispatch/desk.test.ts", {
+  mutant("H6c", "another node can report what a session holds", "test/dispatch/desk.test.ts", {
     file: "src/dispatch/desk.ts",
     find: "this.reconciling.get(message.session)?.node === from",
     put: "this.reconciling.has(message.session)",
   }),
-  mutant("H16.16", "entries stay as large as they were however long they take to apply", "test/cluster/entrycost.test.ts", {
+  mutant("H16.16", "entries don't shrink when they are slow to apply", "test/cluster/entrycost.test.ts", {
     file: "src/cluster/leading/entrycost.ts",
     find: "Math.min(SURPRISE_MAX, tookMs / expectedMs - 1)",
     put: "Math.min(0, tookMs / expectedMs - 1)",
@@ -274,32 +274,32 @@ export const leading: readonly Mutant[] = [
     find: "    if (startsFirst && out.commands === 0) return this.draft(nowMs, hasDue);\n",
     put: "",
   }),
-  mutant("H9", "what waits for a slot for long counts as missed", "test/planner/burst.test.ts", {
+  mutant("H9", "a long wait for a slot counts as missed", "test/planner/burst.test.ts", {
     file: "src/planner/planner.ts",
     find: "Math.min(nowMs, this.servedSinceMs(line.shared, job))",
     put: "nowMs",
   }),
-  mutant("H9", "what was due while nobody was there waited for a slot", "test/cluster/clock.test.ts", {
+  mutant("H9", "an outage counts as waiting for a slot", "test/cluster/clock.test.ts", {
     file: "src/cluster/time/clock.ts",
     find: "clockMs < sinceMs || clockMs - untilMs > limits.servedGapMs",
     put: "clockMs < sinceMs || untilMs < 0",
   }),
-  mutant("H9", "nobody was there while nothing was due", "test/cluster/leadership.test.ts", {
+  mutant("H9", "idle time counts as a break", "test/cluster/leadership.test.ts", {
     file: "src/cluster/leading/leadership.ts",
     find: "    if (!hasDue && this.proposals.entriesInFlight === 0) this.clock.rests();\n",
     put: "",
   }),
-  mutant("H9", "a leader that got nothing into the log was there all the same", "test/cluster/clock.test.ts", {
+  mutant("H9", "a leader that logged nothing hides a break", "test/cluster/clock.test.ts", {
     file: "src/cluster/time/clock.ts",
     find: "    this.planned = withEntry(this.onItsWay, clockMs);\n",
     put: "    this.planned = this.onItsWay = withEntry(this.onItsWay, clockMs);\n",
   }),
-  mutant("H9", "a leader goes on from what it had on its way in an earlier term", "test/cluster/clock.test.ts", {
+  mutant("H9", "a leader counts its lost entries from an earlier term", "test/cluster/clock.test.ts", {
     file: "src/cluster/time/clock.ts",
     find: "  leads(): void {\n    this.planned = this.onItsWay = this.inLog;\n",
     put: "  leads(): void {\n",
   }),
-  mutant("H10b", "rows that are asked for while a checkpoint is put together are missing in it", "test/storage/coldrowreads.test.ts", {
+  mutant("H10b", "rows that are read during a checkpoint are left out of it", "test/storage/coldrowreads.test.ts", {
     file: "src/storage/state/addedrows.ts",
     find: "    const lists = [...this.lists];\n    yield* [...this.map];\n",
     put: "    const { lists } = this;\n    yield* this.map;\n",
@@ -314,12 +314,12 @@ export const leading: readonly Mutant[] = [
     find: "state.elapsedMs - state.historyDroppedAtMs <",
     put: "state.clockMs - state.historyDroppedAtMs <",
   }),
-  mutant("H16.6", "what is due waits until there are no changes", clusterLeadership, {
+  mutant("H16.6", "due runs wait until there are no changes", clusterLeadership, {
     file: "src/cluster/leading/leadership.ts",
     find: "const planned = reading.trusted ? this.plan(",
     put: "const planned = reading.trusted && changeBytes === 0 ? this.plan(",
   }),
-  mutant("H16.14", "answers to an earlier life of a node are taken for this one's", clusterProposals, {
+  mutant("H16.14", "replies to a node's earlier process are accepted", clusterProposals, {
     file: "src/cluster/leading/proposals.ts",
     find: "if (!entry || birth !== this.birth) return;",
     put: "if (!entry) return;",
@@ -334,17 +334,17 @@ export const leading: readonly Mutant[] = [
     find: "    this.next = next;\n",
     put: "",
   }),
-  mutant("H6f", "a new leader hears of the other nodes with their next beat", "test/cluster/newleader.test.ts", {
+  mutant("H6f", "a new leader hears from nodes only at their next heartbeat", "test/cluster/newleader.test.ts", {
     file: "src/cluster/replica.ts",
     find: "    this.listens(this.parts.system",
     put: '    if (status.role === "leader") this.listens(this.parts.system',
   }),
-  mutant("H16.14", "a copy of a forwarded change is tried again", SEEDS, {
+  mutant("H16.14", "a duplicate of a forwarded change is processed", SEEDS, {
     file: "src/cluster/replica.ts",
     find: "    if (!this.proposals.isNew(from, id)) return;\n",
     put: "",
   }),
-  mutant("H16.14", "a copy of an earlier term is taken up by the leader of the next", "test/cluster/handover.test.ts", {
+  mutant("H16.14", "a leader accepts a duplicate from an earlier term", "test/cluster/handover.test.ts", {
     file: "src/cluster/replica.ts",
     find: ' || (term ?? own) !== own',
     put: "",
@@ -359,7 +359,7 @@ export const leading: readonly Mutant[] = [
     find: "    return slot - 1;",
     put: "    return slot;",
   }),
-  mutant("H16.16", "a leader proposes while what it proposed is not applied", clusterLeadership, {
+  mutant("H16.16", "a leader keeps proposing while apply is behind", clusterLeadership, {
     file: "src/cluster/leading/leadership.ts",
     find: "    if (this.isHeld) return false;\n",
     put: "",

@@ -18,7 +18,7 @@ export const managing: readonly Mutant[] = [
   mutant("H25c", "a step overwrites what its plan didn't see", state, {
     file, find: "fingerprint !== step.from", put: "step.from === what",
   }),
-  mutant("H25d", "a one-shot runs again once retention has dropped it", state, {
+  mutant("H25d", "a one-off job runs again once retention has dropped it", state, {
     file: "src/jobs/apply/applyretention.ts", find: "if (earlier !== undefined) rememberEnd(", put: "if (earlier === null) rememberEnd(",
   }),
   mutant("H25e", "a job is managed because it has the id of one that was", state, {

@@ -31,7 +31,7 @@ export const oneRun: readonly Mutant[] = [
   mutant("H27d", "a skipped or missed run ends an interval from the end", afterEnd, {
     file: executions, find: "  startInterval(state, job, 0);\n", put: "",
   }),
-  mutant("H27d", "a running job is taken for one that is over", afterEnd, {
+  mutant("H27d", "a running job is mistaken for a finished one", afterEnd, {
     file: "src/jobs/apply/following.ts", find: "  if (awaitsEnd(state, job)) return false;\n", put: "",
   }),
   mutant("H27e", "a job is due while its triggered run is going", SEEDS, {
@@ -40,7 +40,7 @@ export const oneRun: readonly Mutant[] = [
   mutant("H27e", "the interval starts when the first of two runs ends", afterEnd, {
     file: interval, find: " || jobs.liveCount[job] !== ending", put: "",
   }),
-  mutant("H27e", "a redrive takes a due time that has passed", afterEnd, {
+  mutant("H27e", "a redrive discards a scheduled time that has passed", afterEnd, {
     file: interval, find: "(jobs.dueAtMs[job] as number) > clockMs", put: "clockMs > 0",
   }),
   mutant("H27f", "a redrive runs with the defaults", inputs, {

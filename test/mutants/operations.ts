@@ -7,7 +7,7 @@ const steps = "test/planner/operations.test.ts";
 const copies = "test/planner/operationcopies.test.ts";
 
 export const operating: readonly Mutant[] = [
-  mutant("H22a", "a step that comes again changes its jobs again", steps, {
+  mutant("H22a", "a repeated step changes its jobs again", steps, {
     file: "src/jobs/apply/applyoperations.ts",
     find: " && operation.at === at;",
     put: ";",
@@ -27,7 +27,7 @@ export const operating: readonly Mutant[] = [
     find: "return definition.uid <= index && this",
     put: "return this",
   }),
-  mutant("H22c", "a backfill runs a due time that has run", steps, {
+  mutant("H22c", "a backfill repeats a completed run", steps, {
     file: "src/cluster/answers/duetimes.ts",
     find: "    if (record.ending === COMPLETED) ran.add(record.scheduledAtMs);\n",
     put: "",
@@ -57,7 +57,7 @@ export const operating: readonly Mutant[] = [
     find: "job === 0 ? -1 : ",
     put: "job === 0 ? 0 : ",
   }),
-  mutant("H16.4", "a backfill of no job makes executions", steps, {
+  mutant("H16.4", "a backfill without a job creates executions", steps, {
     file: "src/jobs/apply/applyoperations.ts",
     find: "job === 0 || !isThere(",
     put: "!isThere(",

@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.ts";
 const checkpoints = "test/jobs/checkpoints.test.ts";
 
 export const progress: readonly Mutant[] = [
-  mutant("H20a", "who was replaced takes back what came after it", checkpoints, {
+  mutant("H20a", "a replaced attempt overwrites newer progress", checkpoints, {
     file: "src/jobs/apply/checkpoints.ts",
     find: "token === 0 || token !== live.token[slot]",
     put: "token === 0",
@@ -31,12 +31,12 @@ export const progress: readonly Mutant[] = [
     find: "  if (live.hasCheckpoint(slot)) state.cold.del(coldKeys.checkpoint(record.sequence));\n",
     put: "",
   }),
-  mutant("H20c", "a failure is told before what was saved last", "test/worker/checkpoints.test.ts", {
+  mutant("H20c", "a failure is reported before the last checkpoint", "test/worker/checkpoints.test.ts", {
     file: "src/worker/runner.ts",
     find: "else await checkpoints.settle();",
     put: "else void checkpoints.settle();",
   }),
-  mutant("H20d", "a sign of life of an attempt that was replaced counts for the next one", "test/worker/heartbeats.test.ts", {
+  mutant("H20d", "a replaced attempt's heartbeat counts for the next one", "test/worker/heartbeats.test.ts", {
     file: "src/worker/runner.ts",
     find: "if (attempt?.token === token && attempt.pulse !== undefined)",
     put: "if (attempt?.pulse !== undefined)",

@@ -64,7 +64,7 @@ export const replication: readonly Mutant[] = [
     find: "      if (message.term > core.term) {\n",
     put: '      if (message.term > core.term && message.kind !== "vote_reply") {\n',
   }),
-  mutant("31", "whoever hears a leader follows a higher term all the same", raftPlays, {
+  mutant("31", "a node that hears its leader still follows a higher term", raftPlays, {
     file: "src/raft/raft.ts",
     find: '        if (message.kind === "vote" && !message.transfer && core.sticksToLeader(from)) return;\n',
     put: "",
@@ -207,7 +207,7 @@ export const replication: readonly Mutant[] = [
     find: "Math.min(maxBytes, limits.logReadBytes)",
     put: "maxBytes",
   }),
-  mutant("H16.16", "what a turn has no time to apply is read again in the next", "test/cluster/catchup.test.ts", {
+  mutant("H16.16", "entries that a turn can't apply are reread in the next", "test/cluster/catchup.test.ts", {
     file: "src/cluster/leading/committed.ts",
     find: "    if (this.read.length === 0) this.read = this.raft",
     put: lines("    this.at = 0;", "    this.read = this.raft"),

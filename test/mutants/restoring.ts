@@ -17,27 +17,27 @@ export const restoring: readonly Mutant[] = [
     find: "Math.max(state.tokenCounter, command.tokenFloor)",
     put: "command.tokenFloor",
   }),
-  mutant("H5b", "execution numbers of an earlier life come again", plannerRestored, {
+  mutant("H5b", "a restore reuses execution numbers", plannerRestored, {
     file: "src/jobs/apply/applyrestored.ts",
     find: "state.lastSequence = Math.max(state.lastSequence, Math.floor(command.tokenFloor / TOKENS_PER_SEQUENCE));",
     put: "",
   }),
-  mutant("H5b", "nodes of a restored cluster are taken for older ones", plannerRestored, {
+  mutant("H5b", "nodes of a restored cluster are mistaken for older processes", plannerRestored, {
     file: "src/jobs/apply/applyrestored.ts",
     find: "    row.incarnation = 0;\n",
     put: "",
   }),
-  mutant("H15", "what waits and runs at most once is started again after a restore", plannerRestored, {
+  mutant("H15", "a waiting at-most-once execution starts after a restore", plannerRestored, {
     file: "src/jobs/apply/applyrestored.ts",
     find: 'state.classOfLive(slot).delivery === "at_most_once" || (occupies',
     put: "(occupies",
   }),
-  mutant("H15", "a lost last attempt is tried once more after a restore", plannerRestored, {
+  mutant("H15", "a lost last attempt is retried after a restore", plannerRestored, {
     file: "src/jobs/apply/applyrestored.ts",
     find: "(occupies && !mayRetry(state, slot))",
     put: "(occupies && slot < 0)",
   }),
-  mutant("H15", "a cluster made by force records downtime as unknown", plannerRestored, {
+  mutant("H15", "a forced new cluster records downtime as unknown", plannerRestored, {
     file: "src/jobs/apply/applyrestored.ts",
     find: 'command.reason === "restore" && !command.catchUp',
     put: "!command.catchUp",
@@ -52,17 +52,17 @@ export const restoring: readonly Mutant[] = [
     find: "makeUnsure(state, command.atMs)",
     put: "makeUnsure(state, 0)",
   }),
-  mutant("H15", "a second restore is sure of what was asked for after the first", plannerRestored, {
+  mutant("H15", "a second restore reruns jobs submitted after the first", plannerRestored, {
     file: "src/jobs/unsure.ts",
     find: "if (!jobs.has(job, jobFlags.anew)) continue;",
     put: "if (job > 0) continue;",
   }),
-  mutant("H15", "what is asked for after a restore is recorded as unknown", plannerRestored, {
+  mutant("H15", "a job submitted after a restore is recorded as unknown", plannerRestored, {
     file: "src/jobs/unsure.ts",
     find: " && !state.jobs.has(job, jobFlags.anew)",
     put: "",
   }),
-  mutant("H15", "a due time planned before the restore is fired after it", plannerRestored, {
+  mutant("H15", "a run planned before a restore fires after it", plannerRestored, {
     file: "src/jobs/apply/applyitems.ts",
     find: "isUnsure(state, job) === (item.type === planType.unsure)",
     put: "job > 0",
@@ -77,7 +77,7 @@ export const restoring: readonly Mutant[] = [
     find: "book.missed(job, dueMs, state.unsureUntilMs)",
     put: "book.missed(job, dueMs, state.unsureUntilMs - 1)",
   }),
-  mutant("H16.2 H15", "at_most_once is tried again", jobsTimelines, {
+  mutant("H16.2 H15", "at_most_once is retried", jobsTimelines, {
     file: "src/jobs/apply/applyitems.ts",
     find: '  if (spec.delivery === "at_most_once") return false;\n',
     put: "",

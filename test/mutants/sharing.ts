@@ -6,87 +6,87 @@ import type { Mutant } from "./mutant.ts";
 const sharing = "test/planner/sharing.test.ts";
 
 export const limiting: readonly Mutant[] = [
-  mutant("H17a", "a key is looked at by the leader alone", SEEDS, {
+  mutant("H17a", "only the leader checks a concurrency key", SEEDS, {
     file: "src/jobs/apply/admission.ts",
     find: "key.running + taken.key >= (spec.maxConcurrent ?? 1)",
     put: "taken.key > 0 && key.running + taken.key >= (spec.maxConcurrent ?? 1)",
   }),
-  mutant("H17a", "as many run of a job as come due", SEEDS, {
+  mutant("H17a", "a job's own concurrency limit is ignored", SEEDS, {
     file: "src/jobs/apply/admission.ts",
     find: "if (isStrict) return (state.jobs.running[job] as number) >= ownMax(spec);",
     put: "if (isStrict) return false;",
   }),
-  mutant("H17b", "what runs is left behind in its old queue", SEEDS, {
+  mutant("H17b", "running executions still count in their old queue", SEEDS, {
     file: "src/jobs/tables/occupancy.ts",
     find: "  to.queue.running += running;\n",
     put: "",
   }),
-  mutant("H17b", "after a restart nothing counts that runs", SEEDS, {
+  mutant("H17b", "running executions aren't counted after a restart", SEEDS, {
     file: "src/jobs/state.ts",
     find: "      countRunning(jobs, job, this.classOf(job), 1);\n",
     put: "",
   }),
-  mutant("H17c", "what is to be caught up is skipped because of each other", sharing, {
+  mutant("H17c", "catch-up runs cause each other to be skipped", sharing, {
     file: "src/planner/planner.ts",
     find: "if (isCaughtUp && isBounded(shared)) this.writer.turn(",
     put: "if (isCaughtUp && isBounded(shared) && nextMs < 0) this.writer.turn(",
   }),
-  mutant("H17c", "a due time that waits is lost with a change of its job", sharing, {
+  mutant("H17c", "a waiting run is lost when its job changes", sharing, {
     file: "src/jobs/apply/applyitems.ts",
     find: "const hasNoPlace = !isOwed && isFull(state, job, shared.spec);",
     put: "const hasNoPlace = isFull(state, job, shared.spec);",
   }),
-  mutant("H16.7", "a rate begins anew with each leader", sharing, {
+  mutant("H16.7", "a rate limit resets with each leader", sharing, {
     file: "src/jobs/apply/executions.ts",
     find: "shared.queue.started(state.clockMs);",
     put: "",
   }),
-  mutant("H17d", "a node that comes later is not drained, though it was said so", SEEDS, {
+  mutant("H17d", "a drain is ignored for a node that joins later", SEEDS, {
     file: "src/jobs/apply/applynodes.ts",
     find: "  state.settings.nodeAdded(id);\n",
     put: "",
   }),
-  mutant("H17e", "who idled may start more for it", sharing, {
+  mutant("H17e", "idling earns extra starts", sharing, {
     file: "src/planner/shares.ts",
     find: "share.pass = Math.max(share.pass, this.front);",
     put: "share.pass = Math.min(share.pass, this.front);",
   }),
-  mutant("H17e", "the end of an execution wakes nobody who waits for its key", sharing, {
+  mutant("H17e", "an execution's end doesn't wake runs that wait for its key", sharing, {
     file: "src/planner/planner.ts",
     find: "    for (const key of endedKeys) this.lines.reopen(key);\n",
     put: "",
   }),
-  mutant("H17e", "a priority of which nothing could start saves its turns up", sharing, {
+  mutant("H17e", "a blocked priority saves up its turns", sharing, {
     file: "src/planner/shares.ts",
     find: "share.front = Math.max(share.front, share.passes[priority] as number);",
     put: "share.front = share.passes[priority] as number;",
   }),
-  mutant("H17e", "a due time stops what has not begun, again and again", sharing, {
+  mutant("H17e", "each new run replaces one that hasn't begun", sharing, {
     file: "src/planner/planner.ts",
     find: "const isOvertaken = stops && startedAtMs !== 0 && ",
     put: "const isOvertaken = stops && ",
   }),
-  mutant("H17a", "what runs an older definition is placed by what its job needs now", sharing, {
+  mutant("H17a", "an older definition is placed by the job's current needs", sharing, {
     file: "src/planner/lines.ts",
     find: "const { resources } = isPinned ? state.classOfLive(slot) : shared.spec;",
     put: "const { resources } = isPinned && slot < 0 ? state.classOfLive(slot) : shared.spec;",
   }),
-  mutant("H17d", "a queue waits as long as its rate was before", sharing, {
+  mutant("H17d", "a queue keeps waiting by its old rate", sharing, {
     file: "src/jobs/apply/applysettings.ts",
     find: "  state.groups.keepRates(state.clockMs);\n",
     put: "",
   }),
-  mutant("H9", "to resume what is not paused makes a break of what waits", sharing, {
+  mutant("H9", "resuming a queue that isn't paused counts as a break", sharing, {
     file: "src/jobs/tables/settings.ts",
     find: 'if (text !== "" && resumedIn(JSON.parse(text)) === 0) this',
     put: 'if (text !== "") this',
   }),
-  mutant("H9", "a change of a job runs all that passed during a pause", sharing, {
+  mutant("H9", "changing a job runs everything that was due during a pause", sharing, {
     file: "src/planner/misfire.ts",
     find: "if (settings.halt !== undefined || halt !== undefined) return Number.POSITIVE_INFINITY;",
     put: "if (settings.halt !== undefined && halt !== undefined) return Number.POSITIVE_INFINITY;",
   }),
-  mutant("H13c", "a queue goes on only when a wrong time has come", sharing, {
+  mutant("H13c", "a queue keeps waiting for a wrong time after lower-clock", sharing, {
     file: "src/jobs/apply/applyclock.ts",
     find: "  state.settings.setBack(toMs);\n",
     put: "",

@@ -34,12 +34,12 @@ export const storage: readonly Mutant[] = [
     find: "    await values.append();\n",
     put: "    void values.append();\n",
   }),
-  mutant("H10b", "what a write that was cut off left in a file of values stays there", storageApartkv, {
+  mutant("H10b", "a torn write stays in a value file", storageApartkv, {
     file: "src/storage/state/valuefiles.ts",
     find: "      else if (this.files.size(name) > bytes) this.files.truncate(name, bytes);\n",
     put: "",
   }),
-  mutant("H10c", "a file of values goes while its values move", storageApartkv, {
+  mutant("H10c", "a value file is deleted while its values move", storageApartkv, {
     file: "src/storage/state/valuefiles.ts",
     find: "this.held.get(file)?.needed === 0",
     put: "(this.held.get(file)?.needed ?? 0) < 2",
@@ -79,7 +79,7 @@ export const storage: readonly Mutant[] = [
     find: "      this.cuts.truncate(truncateFrom);\n",
     put: "",
   }),
-  mutant("12 13 H8b", "a write of the log that follows another one than is stored is taken", storageLog, {
+  mutant("12 13 H8b", "a log write that breaks the chain is accepted", storageLog, {
     file: "src/storage/log.ts",
     find: lines(
       "    if (write.number !== this.newest + 1) return `follows write ${this.newest}, some are missing`;",
@@ -194,7 +194,7 @@ export const storage: readonly Mutant[] = [
     find: "    const due = before === undefined ? key : keys.header(before.header.number + 1);\n",
     put: "    const due = key;\n",
   }),
-  mutant("H8b", "after an install the log is held against the sender's position", storageStatecopy, {
+  mutant("H8b", "after a snapshot, the log is checked against the sender's position", storageStatecopy, {
     file: "src/storage/state/restore.ts",
     find: "{ ...restored, logPosition: mark.position, historyMarks: mark.marks }",
     put: "{ ...restored, historyMarks: mark.marks }",
@@ -209,7 +209,7 @@ export const storage: readonly Mutant[] = [
     find: "  if (number < witnessed.number) {",
     put: "  if (number < 0) {",
   }),
-  mutant("H8b", "the write that a checkpoint saw may be another one", storageLog, {
+  mutant("H8b", "the write that a checkpoint saw isn't compared", storageLog, {
     file: "src/storage/log.ts",
     find: "const isSame = stored.checksum === checksum && stored.index === index && stored.term === term && stored.vote === vote;",
     put: "const isSame = stored.checksum === checksum || stored.index === index;",
@@ -237,7 +237,7 @@ export const storage: readonly Mutant[] = [
     find: "    assert(appliedIndex <= position.index,",
     put: "    assert(appliedIndex >= 0 || position.index >= 0,",
   }),
-  mutant("H8d", "a checkpoint is taken of an entry in whose place the own log has another", "test/cluster/checkpointer.test.ts", {
+  mutant("H8d", "a checkpoint includes an entry that differs in the local log", "test/cluster/checkpointer.test.ts", {
     file: "src/cluster/upkeep/checkpointer.ts",
     find: "this.consensus.durableIndex() >= this.state.appliedIndex",
     put: "this.log.lastIndex >= this.state.appliedIndex",
@@ -273,7 +273,7 @@ export const storage: readonly Mutant[] = [
       "  /** What a checkpoint of this turn's state must name.",
     ),
   }),
-  mutant("H8e", "seals cover the value alone", storageLog, {
+  mutant("H8e", "checksums cover only the value", storageLog, {
     file: "src/storage/quarantine.ts",
     find: "  return checksum(content, checksum(key, seed));",
     put: '  return checksum(content, key === "" ? 1 : seed);',
@@ -283,17 +283,17 @@ export const storage: readonly Mutant[] = [
     find: "    this.cold.freeze();\n",
     put: "    this.soon(() => this.cold.freeze());\n",
   }),
-  mutant("H10b", "cold rows under a checkpoint are not read", storageState, {
+  mutant("H10b", "cold rows aren't read while their checkpoint is written", storageState, {
     file: "src/storage/state/coldrows.ts",
     find: "    return change === undefined ? frozen.of(key) : change;",
     put: "    return change === undefined && frozen.added.size < 0 ? frozen.of(key) : change;",
   }),
-  mutant("H10c", "a copy does not hear of deletions", storageStatecopy, {
+  mutant("H10c", "a copy misses deletions", storageStatecopy, {
     file: "src/storage/copies/statecopy.ts",
     find: "      if (key.startsWith(BESIDE)) continue;",
     put: '      if (key.startsWith(BESIDE) || "del" in op) continue;',
   }),
-  mutant("H10c", "what was written behind the reading is not read again", storageStatecopy, {
+  mutant("H10c", "a copy doesn't reread keys written behind it", storageStatecopy, {
     file: "src/storage/copies/statecopy.ts",
     find: "this.isScanned || this.isReading || compareUtf8(key, this.after) <= 0",
     put: "this.isScanned || (this.isReading && compareUtf8(key, this.after) > 0)",
@@ -303,7 +303,7 @@ export const storage: readonly Mutant[] = [
     find: "this.dirty.size > limits.copyDirtyKeysMax / 2;",
     put: "this.dirty.size < 0;",
   }),
-  mutant("H10d", "the log names a state before that knows of it", storageStatecopy, {
+  mutant("H10d", "the log names a new state before it is complete", storageStatecopy, {
     file: "src/storage/copies/install.ts",
     find: "  await stage.complete(position, {",
     put: "  const complete = (): Promise<void> => stage.complete(position, {",
@@ -321,12 +321,12 @@ export const storage: readonly Mutant[] = [
     find: "  if (newest > used && !numbers.includes(used)) {",
     put: "  if (newest > used && numbers.includes(0)) {",
   }),
-  mutant("H10f", "the room of jobs that were forgotten is never taken back", storageState, {
+  mutant("H10f", "the disk space of forgotten jobs is never reclaimed", storageState, {
     file: "src/storage/state/coldrows.ts",
     find: "    this.dead.take(this.frozen.dead);",
     put: "    this.frozen.dead.take(this.dead);",
   }),
-  mutant("H10e", "who lacks records of the history answers as if there had been none", storageHistoryholes, {
+  mutant("H10e", "a node with missing history answers that there was none", storageHistoryholes, {
     file: "src/storage/history/historyholes.ts",
     find: "if (this.holes.some((hole) => hole.from < to && hole.to > from)) throw",
     put: "if (this.holes.some((hole) => hole.from < to && hole.to > from && to < 0)) throw",

@@ -6,22 +6,22 @@ import type { Mutant } from "./mutant.ts";
 const times = "test/planner/times.test.ts";
 
 export const duetimes: readonly Mutant[] = [
-  mutant("H16.9", "a job comes later than others the first time only", times, {
+  mutant("H16.9", "jitter applies only to the first run", times, {
     file: "src/planner/schedulebook.ts",
     find: "return jitterMs === 0 ? 0 : delayOf(",
     put: "return jitterMs >= 0 ? 0 : delayOf(",
   }),
-  mutant("H21a", "executions are counted by nobody", SEEDS, {
+  mutant("H21a", "executions aren't counted", SEEDS, {
     file: "src/jobs/apply/applyitems.ts",
     find: "if (slot !== 0) return made(state, job);",
     put: "if (slot !== 0) return;",
   }),
-  mutant("H21a", "what is skipped is counted", times, {
+  mutant("H21a", "skipped runs are counted", times, {
     file: "src/jobs/apply/applyitems.ts",
     find: "  if (isSkipped) return recordUnrun(",
     put: "  if (isSkipped) made(state, job);\n  if (isSkipped) return recordUnrun(",
   }),
-  mutant("H21b", "a job that is resumed begins to count anew", times, {
+  mutant("H21b", "resuming a job resets its count", times, {
     file: "src/jobs/apply/applychanges.ts",
     find: "isUsedUp(state, job) ? 0 : nextDueMs",
     put: "nextDueMs",

@@ -11,7 +11,7 @@ const workerAttachment = "test/worker/attachment.test.ts";
 const workerWire = "test/worker/wire.test.ts";
 
 export const attaching: readonly Mutant[] = [
-  mutant("H6l", "another process with a worker's name begins again what may have begun", jobsAttach, {
+  mutant("H6l", "a worker's replacement restarts attempts that may have begun", jobsAttach, {
     file: "src/jobs/apply/applynodes.ts",
     find: "const newest = before?.birth === birth ? fields.newest : Number.POSITIVE_INFINITY;",
     put: "const { newest } = fields;",
@@ -26,7 +26,7 @@ export const attaching: readonly Mutant[] = [
     find: "if (row.session !== replaces || (",
     put: "if ((",
   }),
-  mutant("H6b", "what never reached a worker counts as lost with it", jobsAttach, {
+  mutant("H6b", "a start that never reached a worker counts as lost", jobsAttach, {
     file: "src/jobs/apply/applynodes.ts",
     find: "(live.token[slot] as number) > newest && live.state[slot] === liveState.running",
     put: "newest < 0",
@@ -36,52 +36,52 @@ export const attaching: readonly Mutant[] = [
     find: "if (row === undefined || (before === undefined && row.incarnation !== 0)) return;",
     put: "if (row === undefined) return;",
   }),
-  mutant("H6e", "an attachment that is over keeps the next one waiting", dispatchAttaching, {
+  mutant("H6e", "a closed attachment keeps the next one waiting", dispatchAttaching, {
     file: "src/dispatch/desk.ts",
     find: "const isOnItsWay = asked?.connection === connection && nowMs",
     put: "const isOnItsWay = asked !== undefined && nowMs",
   }),
-  mutant("H6m", "what never reached a worker waits as long as what runs there", dispatchUnconfirmed, {
+  mutant("H6m", "an undelivered start waits as long as running work", dispatchUnconfirmed, {
     file: "src/dispatch/desk.ts",
     find: "else if (lease.newest !== undefined) newest.set(session, lease.newest);",
     put: "",
   }),
-  mutant("H6m", "what has reached a silent worker is taken back too", dispatchUnconfirmed, {
+  mutant("H6m", "delivered starts are taken back from a silent worker too", dispatchUnconfirmed, {
     file: "src/dispatch/unconfirmed.ts",
     find: "(live.token[slot] as number) > token && ",
     put: "",
   }),
-  mutant("H6m", "what may run once at most is taken back from a silent worker", dispatchUnconfirmed, {
+  mutant("H6m", "an at-most-once start is taken back from a silent worker", dispatchUnconfirmed, {
     file: "src/dispatch/unconfirmed.ts",
     find: ' && state.classOfLive(slot).delivery !== "at_most_once"',
     put: "",
   }),
-  mutant("H6m", "a worker that was silent goes on with what was taken back", attachedWorkers, {
+  mutant("H6m", "a worker continues an attempt that was taken back", attachedWorkers, {
     file: "src/jobs/apply/applyitems.ts",
     find: "  if (outcome === resultOutcome.notStarted) {\n    state.watcher",
     put: "  if (outcome < 0) {\n    state.watcher",
   }),
-  mutant("H6m", "a worker says late what has reached it", workerAttachment, {
+  mutant("H6m", "a worker confirms its starts late", workerAttachment, {
     file: "src/worker/remote/attachment.ts",
     find: "    if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // (T6)\n",
     put: "",
   }),
-  mutant("H6f", "a result of the member's own is sent for ever", attachedWorkers, {
+  mutant("H6f", "a result that the member itself produced is resent forever", attachedWorkers, {
     file: "src/cluster/attachedworkers.ts",
     find: "      ended: (token) => void this.ending.set(token, one),\n",
     put: "",
   }),
-  mutant("H6c", "what a worker brings along is void when its member takes up a snapshot", attachedWorkers, {
+  mutant("H6c", "a worker's attempts are voided when its member installs a snapshot", attachedWorkers, {
     file: "src/worker/session.ts",
     find: "if (hadSession) this.voidRunning",
     put: "this.voidRunning",
   }),
-  mutant("H6e", "what a worker did for another cluster counts in this one", attachedWorkers, {
+  mutant("H6e", "a worker's results for another cluster count in this one", attachedWorkers, {
     file: "src/cluster/attachedworkers.ts",
     find: "told.cluster === undefined || told.cluster === state.clusterId ? told",
     put: "state.clusterId !== \"\" ? told",
   }),
-  mutant("H6d", "a worker's lease counts from when it hears of it", workerAttachment, {
+  mutant("H6d", "a worker's lease counts from when the renewal arrives", workerAttachment, {
     file: "src/worker/remote/attachment.ts",
     find: "Math.min(frame.atMs, this.heardAtMs) + limits.leaseNodeMs",
     put: "this.heardAtMs + limits.leaseNodeMs",
@@ -96,12 +96,12 @@ export const attaching: readonly Mutant[] = [
     find: '        if (frame.refusal.code === "conflict" || frame.refusal.code === "invalid") this.letGo();\n',
     put: "",
   }),
-  mutant("H6a", "what a member starts twice begins twice", workerAttachment, {
+  mutant("H6a", "a worker runs a start twice if its member repeats it", workerAttachment, {
     file: "src/worker/remote/attachment.ts",
     find: "(i === 0 ? this.newest : (batch.tokens[i - 1] as number))",
     put: "(i === 0 ? 0 : (batch.tokens[i - 1] as number))",
   }),
-  mutant("H6f", "results that end in the middle are read as far as they go", workerWire, {
+  mutant("H6f", "truncated results are read in part", workerWire, {
     file: "src/worker/remote/wire.ts",
     find: "  if (!resultsAreWhole(items)) throw unreadable();\n",
     put: "",

@@ -12,7 +12,7 @@ const workerRunner = "test/worker/runner.test.ts";
 const workerSession = "test/worker/session.test.ts";
 
 export const working: readonly Mutant[] = [
-  mutant("H6b", "a start that is refused for want of a lease is not reported, and the session lives on", SEEDS, {
+  mutant("H6b", "a start refused without a lease isn't reported, and the session lives on", SEEDS, {
     file: "src/worker/session.ts",
     find: '      } else this.finish(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");',
     put: '      } else if (sequence < 0) this.finish(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");',
@@ -30,7 +30,7 @@ export const working: readonly Mutant[] = [
     find: "if (!asked || this.state.appliedIndex < asked.index) return;",
     put: "if (!asked) return;",
   }),
-  mutant("H6d", "the face starts what its lease does not cover any more", workerRunner, {
+  mutant("H6d", "the main thread doesn't recheck the lease after user code", workerRunner, {
     file: "src/worker/runner.ts",
     find: lines(
       "        // User code has run meanwhile: the clocks are looked at again (R3).",
@@ -39,7 +39,7 @@ export const working: readonly Mutant[] = [
     ),
     put: "",
   }),
-  mutant("H6d", "the face looks at no lease", workerRunner, {
+  mutant("H6d", "the main thread doesn't check the lease", workerRunner, {
     file: "src/worker/runner.ts",
     find: "    let late = this.refusing || system.monotonicMs() > notAfterMs;",
     put: "    let late = this.refusing;",
@@ -83,7 +83,7 @@ export const working: readonly Mutant[] = [
     find: "return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);",
     put: "return exchangeKept(sending);",
   }),
-  mutant("H6j", "a connection for one request dials again for what it believes unsent", workerHttp, {
+  mutant("H6j", "a single-use connection redials for a request that looks unsent", workerHttp, {
     file: "src/worker/http/connections.ts",
     find: "      dialled = true;\n",
     put: "",
@@ -98,27 +98,27 @@ export const working: readonly Mutant[] = [
     find: "record.rangeCount = state.version > 2 ?",
     put: "record.rangeCount = state.version > 1 ?",
   }),
-  mutant("H6k", "what was not started counts as a node that was lost", jobsExecutions, {
+  mutant("H6k", "an attempt that never started counts as a lost node", jobsExecutions, {
     file: "src/jobs/apply/executions.ts",
     find: "state.version === 1 ? (live.losses[slot] as number) : live.lostNodes(slot)",
     put: "live.losses[slot] as number",
   }),
-  mutant("H6k", "what was given back is due again at once", jobsExecutions, {
+  mutant("H6k", "an attempt that was handed back is due again at once", jobsExecutions, {
     file: "src/jobs/apply/executions.ts",
     find: "queue(state, slot, Math.max(usualMs, notBeforeMs));",
     put: "queue(state, slot, usualMs);",
   }),
-  mutant("H6k", "a rest ends between two milliseconds, which no node survives", SEEDS, {
+  mutant("H6k", "a fractional retry time crashes every node", SEEDS, {
     file: "src/planner/retry.ts",
     find: "Math.ceil(nowMs + Math.min(waitMs, limits.givenBackMaxMs))",
     put: "nowMs + Math.min(waitMs, limits.givenBackMaxMs)",
   }),
-  mutant("H6k", "a target that rests is tried by all that wait for it at once", "test/worker/circuits.test.ts", {
+  mutant("H6k", "all waiting attempts probe a failing target at once", "test/worker/circuits.test.ts", {
     file: "src/worker/http/circuits.ts",
     find: "    circuit.untilMs = nowMs + limits.circuitRestMinMs;\n",
     put: "",
   }),
-  mutant("H7a", "what was heard of a session before this leader counts", workerSession, {
+  mutant("H7a", "a new leader doesn't restart leases", workerSession, {
     file: "src/dispatch/desk.ts",
     find: lines(
       "      this.leases.set(node.session, newLease(nowMs));",
@@ -138,12 +138,12 @@ export const working: readonly Mutant[] = [
     ),
     put: "",
   }),
-  mutant("H7c", "the face waits for user code that ignores its timeout", workerRunner, {
+  mutant("H7c", "the main thread waits for user code that ignores its timeout", workerRunner, {
     file: "src/worker/runner.ts",
     find: "      this.finish(attempt, failedWith(`${reason}, and did not end within ${limits.abortMaxMs} ms`));\n",
     put: "",
   }),
-  mutant("H13a", "when the next attempt may come is taken from the clock of the node that ran the last", workerSession, {
+  mutant("H13a", "a retry time depends on the clock of the last attempt's node", workerSession, {
     file: "src/dispatch/desk.ts",
     find: "item.retryAtMs - item.endAtMs",
     put: "item.retryAtMs - this.state.clockMs",
@@ -153,7 +153,7 @@ export const working: readonly Mutant[] = [
     find: "  return findDefinition(state, live.job[slot] as number, live.version[slot] as number);",
     put: "  return findDefinition(state, live.job[slot] as number, state.jobs.revision[live.job[slot] as number] as number);",
   }),
-  mutant("H16.11", "a stream of events skips what is not kept any more", apiEvents, {
+  mutant("H16.11", "an event stream silently skips dropped events", apiEvents, {
     file: "src/api/events.ts",
     find: "  if (!dropped) return;\n",
     put: "  if (dropped || !dropped) return;\n",
