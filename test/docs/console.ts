@@ -44,7 +44,8 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
 ];
 
 export function steady(text: string, varying: readonly RegExp[] = []): string {
-  return [...varying.map((pattern) => [pattern, "VARIES"] as const), ...VARYING].reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();
+  const own = varying.map((pattern) => [pattern, "VARIES"] as const);
+  return [...own, ...VARYING].reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();
 }
 
 /** A line of three dots stands for any number of lines, and the character … for any text within a line. */
