@@ -27,14 +27,14 @@ test("a login is kept for its servers alone, found by later commands, and ended 
   assert.deepEqual(server.asked[0]?.body, { name: "anna", password: "secret words" });
   assert.equal(statSync(file).mode & 0o777, 0o600);
   const who = await ranWith(["whoami"], { env });
-  assert.equal(who.stdout, "anna at prod, by login, until 2026-12-21 09:30:00Z\nmay: viewer@a\n");
+  assert.equal(who.stdout, "anna at prod, via login, until 2026-12-21 09:30:00Z\ngrants: viewer@a\n");
   assert.equal(server.asked[1]?.token, "Bearer pawl_s_1");
   assert.throws(() => findConnection({ server: "http://127.0.0.1:1" }, env), /no token/);
   assert.equal(findConnection({}, { ...env, PAWL_TOKEN: "given" }).token, "given");
-  assert.equal((await ranWith(["logout"], { env })).stdout, `anna is logged out at ${server.url}\n`);
+  assert.equal((await ranWith(["logout"], { env })).stdout, `anna is logged out of ${server.url}\n`);
   assert.equal(server.asked[2]?.token, "Bearer pawl_s_1");
   assert.deepEqual(JSON.parse(readFileSync(file, "utf8")), { logins: [] });
-  assert.match((await ranWith(["logout"], { env })).stderr, /nobody is logged in there/);
+  assert.match((await ranWith(["logout"], { env })).stderr, /you aren't logged in to that cluster/);
 });
 
 test("a new user's code is printed with what to do with it; a token is alone on stdout", async (t) => {
@@ -52,7 +52,7 @@ test("a new user's code is printed with what to do with it; a token is alone on 
   assert.deepEqual([token.stdout, token.code], ["pawl_t_1\n", 0]);
   assert.deepEqual(server.asked[1]?.body, { name: "ci", grants: ["submitter@reports"], expires: "PT7776000S" });
   const out = await ranWith(["user", "logout", "ben"], { env: server.env });
-  assert.equal(out.stdout, "ben is logged out everywhere; his tokens still count: pawl token ls\n");
+  assert.equal(out.stdout, "ben is logged out everywhere; their tokens still work: see `pawl token ls`\n");
 });
 
 test("--out writes a token that only its owner can read, whatever was there; without a file no token is made", async (t) => {
@@ -94,16 +94,17 @@ function records(count: number): AuditRecord[] {
 test("a record that is missing, or was changed, is named", async (t) => {
   const whole = records(5);
   const head = `5:${whole[0]?.hash}`;
-  assert.deepEqual(await verified(whole, undefined), { whole: true, text: `1 to 5 whole, head ${head}`, book: "access", head });
-  assert.equal((await verified(whole.filter(({ number }) => number !== 3), undefined)).text, "3 is missing");
+  const text = `records 1 to 5 are intact, head ${head}`;
+  assert.deepEqual(await verified(whole, undefined), { whole: true, text, book: "access", head });
+  assert.equal((await verified(whole.filter(({ number }) => number !== 3), undefined)).text, "record 3 is missing");
   const forged = whole.map((each) => (each.number === 2 ? { ...each, principal: "carla" } : each));
-  assert.equal((await verified(forged, undefined)).text, "2 was changed");
+  assert.equal((await verified(forged, undefined)).text, "record 2 was changed");
   const anew = records(6).slice(1);
-  assert.equal((await verified(anew, { number: 5, hash: "0".repeat(64) })).text, "5 is not the one that was there");
+  assert.equal((await verified(anew, { number: 5, hash: "0".repeat(64) })).text, "record 5 doesn't match --head");
   const file = join(folder(t), "audit.json");
   writeFileSync(file, JSON.stringify(whole.slice(0, 3), undefined, 2));
   const told = await ranWith(["audit", "verify", file, "--head", head]);
-  assert.deepEqual([told.code, told.stdout], [0, `access: 3 to 5 whole, head ${head}\n`]);
+  assert.deepEqual([told.code, told.stdout], [0, `access: records 3 to 5 are intact, head ${head}\n`]);
   writeFileSync(file, JSON.stringify(forged));
   assert.equal((await ranWith(["audit", "verify", file])).code, 1);
 });
@@ -116,7 +117,7 @@ test("how many jobs a namespace may have is set, taken back, and shown", async (
   await set("none");
   assert.deepEqual(server.asked.map(({ body }) => body), [{ jobs_max: 10 }, { jobs_max: null }]);
   assert.equal((await set("many")).code, 2);
-  assert.match((await ranWith(["namespace", "ls"], { env: server.env })).stdout, /^NAMESPACE +JOBS +MAY HAVE\nreports +7 +10\n$/);
+  assert.match((await ranWith(["namespace", "ls"], { env: server.env })).stdout, /^NAMESPACE +JOBS +LIMIT\nreports +7 +10\n$/);
 });
 
 test("the admin of one namespace gets no false alarm for the records of others, but a real one for a changed record", async (t) => {
@@ -127,11 +128,11 @@ test("the admin of one namespace gets no false alarm for the records of others, 
   };
   const seen = records(5).filter(({ number }) => number !== 3);
   const team = { grants: ["audit:read@*"], may_everywhere: [] };
-  assert.match(await verify(team, seen), /^0 access: the records of your namespaces match .* needs audit:read@\*\n$/);
+  assert.match(await verify(team, seen), /^0 access: the records in your namespaces match .* requires audit:read@\*\n$/);
   assert.match(await verify({ grants: ["admin@reports"] }, seen), /^0 /, "an older server names only the grants");
   const forged = seen.map((each) => (each.number === 2 ? { ...each, principal: "carla" } : each));
-  assert.equal(await verify(team, forged), "1 access: 2 was changed\n");
-  assert.equal(await verify({ grants: [], may_everywhere: ["audit:read"] }, seen), "1 access: 3 is missing\n");
+  assert.equal(await verify(team, forged), "1 access: record 2 was changed\n");
+  assert.equal(await verify({ grants: [], may_everywhere: ["audit:read"] }, seen), "1 access: record 3 is missing\n");
 });
 
 test("rotating the key says that everybody is logged out", async (t) => {

@@ -48,7 +48,7 @@ test("a backup goes through a pipe whole, or says that it did not", async (t) =>
     const server = await fakeServer(t, { "GET /api/v1/cluster/backup": { body: bytes } });
     return ranWith(argv, { env: server.env, input: bytes.toString("latin1"), encoding: "latin1", isTTY });
   };
-  const told = /^the backup is whole: .*, cluster prod \(c-1\) as of index 7, 2026-11-21T09:30:00.000Z\n$/;
+  const told = /^the backup is intact: .*, cluster prod \(c-1\) as of index 7, 2026-11-21T09:30:00.000Z\n$/;
   const done = await run(whole);
   assert.deepEqual([done.code, done.stdout === whole.toString("latin1")], [0, true], done.stderr);
   assert.match(done.stderr, told);

@@ -168,7 +168,7 @@ test("the command tells its prefix first, its figures as JSON or as a table, and
   const argv = ["bench", "--rate", "2", "--duration", "1s"];
   const system = { ...stillSystem, random: () => 0.5 };
   const table = await ranWith(argv, { env: server.env, system });
-  assert.match(table.stderr, /^ids of the jobs begin with bench-i00000-\n/);
+  assert.match(table.stderr, /^job ids start with bench-i00000-\n/);
   assert.match(table.stdout, /^submitted jobs +2$/m);
   const { code, stdout } = await ranWith([...argv, "--json"], { env: server.env, system });
   const told = JSON.parse(stdout) as { submitted: { jobs: number }; executions: unknown; removed: number; left: unknown };
@@ -180,5 +180,5 @@ test("the command tells its prefix first, its figures as JSON or as a table, and
   });
   const failed = await ranWith(argv, { env: kept.env, system });
   assert.equal(failed.code, 5);
-  assert.match(failed.stderr, /1 jobs whose ids begin with bench-i00000- could not be removed \(forbidden\)/);
+  assert.match(failed.stderr, /1 jobs whose ids start with bench-i00000- couldn't be deleted \(forbidden\)/);
 });

@@ -112,9 +112,9 @@ test("an import replaces the holidays and leaves the weekend as it is", async (t
   const input = file(["DTSTART;VALUE=DATE:29991225"], ["DTSTART:20261201T090000Z", "SUMMARY:Meeting"]);
   const done = await ranWith(["calendar", "import", "de", "-"], { env, input });
   assert.deepEqual(done, {
-    code: 0, stdout: "calendar de has 1 holiday, the last on 2999-12-25, and each SUN off\n",
-    stderr: "line 6: left out, because it doesn't last whole days: Meeting\n" +
-      "never due any more, as all their times are on its days off: a, b and 1 more\n",
+    code: 0, stdout: "calendar de has 1 holiday, the last on 2999-12-25, and every SUN off\n",
+    stderr: "line 6: ignored, because it isn't an all-day event: Meeting\n" +
+      "these jobs will never run, because all their scheduled times fall on days off: a, b and 1 more\n",
   });
   assert.deepEqual(asked.at(-1)?.body, { dates: [{ date: "2999-12-25" }], weekend: ["SUN"] });
   await ranWith(["calendar", "import", "de", "-", "--weekend", "sat,sunday"], { env, input });

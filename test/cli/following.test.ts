@@ -108,7 +108,7 @@ test("one is shown with all that is needed to decide about it", async (t) => {
   });
   const { stdout } = await ranWith(["dead-letter", "show", "load"], { env: fake.env });
   for (const part of [
-    /error +no such host/, /failures +4 one after the other, since 2026-11-20/, /last_worked +2026-11-19T09:00:00.000Z \(x-2\)/,
+    /error +no such host/, /failures +4 in a row, since 2026-11-20/, /last_success +2026-11-19T09:00:00.000Z \(x-2\)/,
     /attempts +3 failed on n/, /payload +\{"url":"http:\/\/x\/"\}/, /response of attempt 3:\nnothing\n/,
   ]) assert.match(stdout, part);
   const other = await ranWith(["dead-letter", "show", "loa"], { env: fake.env });
@@ -186,13 +186,13 @@ test("a test of an alert waits for its outcome, and says why when the message di
   const retrying = { status: "queued", detail: "retrying", attempt: 1, error: "refused" };
   const good = await tried({ status: "queued" }, retrying, { status: "running", attempt: 2 }, { status: "completed" });
   assert.deepEqual([good.code, good.stdout], [0, "a works: the message was delivered\n"]);
-  assert.equal(good.stderr, "attempt 1 failed: refused; it is tried again\n");
+  assert.equal(good.stderr, "attempt 1 failed: refused; retrying\n");
   const accepted = await tried({ status: "completed", job_type: "http" });
   assert.deepEqual([accepted.code, accepted.stdout], [0, "a works: the receiver accepted the message; check that it shows up there\n"]);
   const bad = await tried(retrying, { status: "failed", error: "HTTP 403" });
-  assert.deepEqual([bad.code, bad.stdout], [1, "a does not work: HTTP 403\n"]);
+  assert.deepEqual([bad.code, bad.stdout], [1, "a doesn't work: HTTP 403\n"]);
   const late = await tried(retrying);
-  assert.deepEqual([late.code, late.stdout], [3, "not delivered after 2s: refused; `pawl execution get x-1` tells what becomes of it\n"]);
+  assert.deepEqual([late.code, late.stdout], [3, "not delivered after 2s: refused; check on it with `pawl execution get x-1`\n"]);
 });
 
 const state = {
@@ -212,10 +212,10 @@ test("alerts are listed with what is wrong with them, muted, and seen in the sta
     "muted until 2026-11-21 10:30:00Z; not delivered: HTTP 403",
   ]]);
   const status = await ranWith(["cluster", "status"], { env: fake.env });
-  assert.deepEqual([status.code, status.stdout.trimEnd().split("\n").at(-1)], [1, "the alert page cannot be delivered: HTTP 403"]);
+  assert.deepEqual([status.code, status.stdout.trimEnd().split("\n").at(-1)], [1, "the alert page can't be delivered: HTTP 403"]);
   assert.equal((await ranWith(["alert", "mute", "page", "1h"], { env: fake.env })).code, 0);
   assert.deepEqual(fake.asked.at(-1)?.body, { for: "PT3600S" });
-  assert.equal((await ranWith(["alert", "unmute", "page"], { env: fake.env })).stdout, "page tells again\n");
+  assert.equal((await ranWith(["alert", "unmute", "page"], { env: fake.env })).stdout, "page is unmuted\n");
   assert.deepEqual(fake.asked.at(-1)?.body, { for: null });
 });
 
@@ -231,7 +231,7 @@ test("a message that is still retried fails the status of the cluster; one that 
     return [code, stdout.trimEnd().split("\n").at(-1), rowsOf(await ranWith(["alert", "ls"], { env: fake.env }))[0]?.at(-1)];
   };
   const stuck = "HTTP 403 (3 events waiting since 2026-11-21 09:00:00Z, next attempt at 2026-11-21 09:05:00Z)";
-  assert.deepEqual(await shown(), [1, `the alert page cannot be delivered: ${stuck}`, `not delivered: ${stuck}`]);
+  assert.deepEqual(await shown(), [1, `the alert page can't be delivered: ${stuck}`, `not delivered: ${stuck}`]);
   alert = { ...quiet, error: null, late: { delivered_at: AT, waited_ms: 7_500_000, error: "HTTP 503" }, dropped: 1 };
   const late = "delivered 2 h 5 min late at 2026-11-21 09:00:00Z (HTTP 503)";
   assert.deepEqual(await shown(), [0, `the alert page was ${late}`, `${late}; 1 event dropped while muted or paused`]);

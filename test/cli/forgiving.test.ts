@@ -150,7 +150,7 @@ test("several names: a refused job doesn't stop the rest, a failing cluster does
   assert.equal(asked.length, 2);
   const stderr = "pawl: there is no job b\ntriggered 2 of 3 jobs; failed: b\n";
   assert.deepEqual(await trigger("a", "b", "c"), { code: 4, stdout: "triggered a\ntriggered c\n", stderr });
-  assert.match((await trigger("a", "d", "c")).stderr, /\ntriggered 1 of 3 jobs; failed: d; not tried: c\n$/);
+  assert.match((await trigger("a", "d", "c")).stderr, /\ntriggered 1 of 3 jobs; failed: d; not attempted: c\n$/);
   const error = { code: "not_found", message: "there is no job b", outcome: "rejected" };
   assert.deepEqual(JSON.parse((await trigger("a", "b", "--json")).stdout), [triggered("a").body, { job_id: "b", error }]);
   assert.deepEqual(JSON.parse((await trigger("a", "--json")).stdout), triggered("a").body);

@@ -84,7 +84,8 @@ test("init never makes a second cluster by accident (I1)", async (t) => {
 test("wrong arguments are refused, and nothing is written", async (t) => {
   const home = folder(t);
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
-    [[], /name the machines/], [["web1"], /expected NAME=ADDRESS/], [["../a=10.0.0.1"], /a name has/], [["a="], /IP address or host name/],
+    [[], /name the machines/], [["web1"], /expected NAME=ADDRESS/], [["../a=10.0.0.1"], /name must have/],
+    [["a="], /IP address or host name/],
     [["a=10.0.0.1:7500"], /leave out the port/], [["a=10.0.0.300"], /IP address/], [["a=0.0.0.0"], /IP address/],
     [["a=10.0.0.1", "A=10.0.0.2"], /two machines have the name a/], [["a=10.0.0.1", "b=10.0.0.1"], /the address 10/],
     [["a=127.0.0.1", "b=10.0.0.2"], /can't reach a/], [["ca.pem=10.0.0.1"], /can't end in/], [["--renew"], /no cluster to renew/],

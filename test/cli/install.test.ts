@@ -24,7 +24,7 @@ test("a service is made whole, with files that `pawl start` takes, and a second 
   assert.equal(loadConfig({ file: machine.path("/etc/pawl/pawl.toml"), flags, env: {} }).cluster.name, "pawl");
   assert.ok(said.includes(readFileSync(machine.path(UNIT), "utf8").split("\n")[3] as string), "it shows what it writes");
   const again = await machine.install({});
-  assert.deepEqual([/All is there\. Next:/.test(again), again.includes("left as it is")], [true, false]);
+  assert.deepEqual([/Already installed\. Next:/.test(again), again.includes("left as it is")], [true, false]);
   assert.equal(machine.ran.length, 1);
 });
 

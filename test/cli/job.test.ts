@@ -93,7 +93,8 @@ test("job add: files of a body as curl takes them, several tags in one word, par
     });
     const ran = await ranWith(["job", "add", ...flags], { env: server.env });
     assert.deepEqual(server.asked[0]?.body, JSON.parse(JSON.stringify(body)), ran.stderr);
-    const note = "no node has all of the tags eu, gpu, big: it waits until one joins that has; `pawl node ls` shows the tags there are\n";
+    const note = "no node has all of the tags eu, gpu, big: the job waits until a matching node joins; " +
+    "`pawl node ls` shows each node's tags\n";
     assert.equal(ran.stderr, flags.includes("--tag") ? note : "");
   }
 });
@@ -283,7 +284,7 @@ test("job history shows what ran under an id before its job was deleted and made
   assert.match(small.asked[1] ?? "", /\?to=2026-11-05T00%3A00%3A00.001Z&limit=1000$/);
   const large = await told(9);
   assert.deepEqual([large.ids, large.asked.length], [["c-5", "c-3"], 1 + limits.historyLooksMax]);
-  assert.match(large.note, /^deleted jobs that had this id may have more: pawl job history a --earlier /);
+  assert.match(large.note, /^there may be more runs, from deleted jobs with this id: `pawl job history a --earlier` /);
   const whole = await told(9, "--earlier");
   assert.deepEqual([whole.ids, whole.note, whole.asked.length], [["c-5", "c-3"], "", 11]);
   assert.deepEqual((await told(9, "--json")).ids, ["c-5"], "programs get what they always got");

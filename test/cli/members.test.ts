@@ -34,7 +34,7 @@ test("add tells what happens meanwhile and waits until the member votes", async 
   const { code, stdout } = await ranWith(ADD, { env: fake.env });
   assert.deepEqual(
     [code, stdout],
-    [0, "c is a learner: it votes when it has caught up; start it with `pawl start --join` if it does not run\nc is a voter\n"],
+    [0, "c is a learner: it becomes a voter once it has caught up; start it with `pawl start --join` if it isn't running\nc is a voter\n"],
   );
   assert.deepEqual(fake.asked[0]?.body, { id: "c", peer: "10.0.0.3:7600", api: "https://10.0.0.3:7500", role: "voter" });
   assert.equal(fake.asked.length, 4);
@@ -45,7 +45,7 @@ test("a learner is there as soon as it is up; --no-wait and --json do as they sa
   const learner = await ranWith([...ADD, "--learner"], { env: fake.env });
   assert.deepEqual([learner.code, learner.stdout], [0, "c is a learner\n"]);
   const impatient = await ranWith([...ADD, "--no-wait"], { env: fake.env });
-  assert.equal(impatient.stdout, "accepted; `pawl cluster status` shows when it is so\n");
+  assert.equal(impatient.stdout, "accepted; check its progress with `pawl cluster status`\n");
   const json = await ranWith([...ADD, "--json"], { env: fake.env });
   assert.deepEqual(JSON.parse(json.stdout), voting);
 });
@@ -54,27 +54,27 @@ test("what does not come in time ends as unknown and says how to look (W1)", asy
   const fake = await server(t, "POST /api/v1/cluster/members", learning, [learning]);
   const { code, stderr } = await ranWith(ADD, { env: fake.env });
   assert.equal(code, 3);
-  assert.match(stderr, /not so after 60 seconds, but it may come; `pawl cluster status` shows the members and their state/);
+  assert.match(stderr, /isn't complete after 60 seconds, but may still finish; `pawl cluster status` shows the members and their state/);
   assert.equal(fake.asked.length, 1 + limits.memberWaitMs / limits.memberPollMs);
 });
 
 test("remove, promote and transfer ask for what they say and wait for it", async (t) => {
   const removal = await server(t, "DELETE /api/v1/cluster/members/c", learning, [learning, learning, before]);
   const removed = await ranWith(["cluster", "remove", "c", "--force"], { env: removal.env });
-  assert.deepEqual([removed.code, removed.stdout], [0, "c is no member any more; stop it if it still runs\n"]);
+  assert.deepEqual([removed.code, removed.stdout], [0, "c is no longer a member; stop it if it's still running\n"]);
   assert.equal(removal.asked[1]?.url, "/api/v1/cluster/members/c?force=true");
   const mistyped = await ranWith(["cluster", "remove", "x"], {
     env: (await server(t, "DELETE /api/v1/cluster/members/x", before, [before])).env,
   });
-  assert.deepEqual([mistyped.code, mistyped.stderr], [4, "pawl: x is not a member; `pawl cluster status` lists them\n"]);
+  assert.deepEqual([mistyped.code, mistyped.stderr], [4, "pawl: x is not a member; `pawl cluster status` lists the members\n"]);
   const promotion = await server(t, "POST /api/v1/cluster/members/c/promote", learning, [voting]);
   assert.equal((await ranWith(["cluster", "promote", "c"], { env: promotion.env })).stdout, "c is a voter\n");
   const moved = cluster("b", { a: "voter", b: "leader" });
   const named = await server(t, "POST /api/v1/cluster/transfer", before, [cluster(null, {}), moved]);
-  assert.equal((await ranWith(["cluster", "transfer", "b"], { env: named.env })).stdout, "b leads\n");
+  assert.equal((await ranWith(["cluster", "transfer", "b"], { env: named.env })).stdout, "b is the leader\n");
   assert.deepEqual(named.asked[0]?.body, { to: "b" });
   const unnamed = await server(t, "POST /api/v1/cluster/transfer", before, [before, before, moved]);
-  assert.equal((await ranWith(["cluster", "transfer"], { env: unnamed.env })).stdout, "b leads\n");
+  assert.equal((await ranWith(["cluster", "transfer"], { env: unnamed.env })).stdout, "b is the leader\n");
   assert.deepEqual(
     unnamed.asked.map(({ body }) => body),
     [undefined, {}, undefined, undefined],

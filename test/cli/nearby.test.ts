@@ -118,7 +118,7 @@ test("login warns when an environment variable wins over it", async (t) => {
   const env = { HOME: folder(t), PAWL_TOKEN_FILE: "admin.token" };
   const { code, stderr } = await ranWith(["login", "hugo", "--server", server.url], { env, input: "secret words\n" });
   assert.equal(code, 0);
-  assert.match(stderr, /^warning: PAWL_TOKEN_FILE is set and wins over this login; to work as hugo, run: unset /);
+  assert.match(stderr, /^warning: PAWL_TOKEN_FILE is set and overrides this login; to work as hugo, run: unset /);
 });
 
 test("a wrong scheme, port or CA is answered with what helps", () => {

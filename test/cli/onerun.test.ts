@@ -120,7 +120,7 @@ async function notText({ client }: Place): Promise<void> {
 async function skipping(t: TestContext, { pawl, client }: Place): Promise<void> {
   const [first, second] = (await client.jobs.occurrences("report", { limit: 2 })).map(({ at }) => at);
   const { stdout, stderr } = await pawl("job skip report --reason", "disk swap");
-  assert.equal(stdout, "skipped report\n");
+  assert.equal(stdout, "planned a skip for report\n");
   assert.match(stderr, /^will skip \d{4}-01-01 02:00:00Z \(by admin: disk swap\)\nruns next at \d{4}-01-01 02:00:00Z\n$/);
   await pawl("job skip report --at 2099-01-01T03:00");
   const job = await client.jobs.get("report");
@@ -134,7 +134,7 @@ async function skipping(t: TestContext, { pawl, client }: Place): Promise<void> 
   writeFileSync(file, (await pawl("job get report --json")).stdout);
   assert.equal((await pawl("job update report --file", file)).code, 0);
   await pawl("job skip report --undo --at 2099-01-01T03:00");
-  assert.equal((await pawl("job skip report --undo")).stdout, "unskipped report\n");
+  assert.equal((await pawl("job skip report --undo")).stdout, "removed a planned skip for report\n");
   assert.equal((await client.jobs.get("report")).next_run, first);
 }
 

@@ -74,7 +74,7 @@ test("jobs, with every kind of schedule", async (t) => {
     "e    http  scheduled  every 2 s                2026-11-21 10:00:00Z  2026-11-21 09:29:58Z  failed       1",
     "",
   ]);
-  assert.equal(stderr, "there are more than 2; --limit shows more\n");
+  assert.equal(stderr, "there are more than 2; raise --limit to see more\n");
   const all = await ranWith(["job", "ls", "--json"], { env: server.env });
   assert.deepEqual([JSON.parse(all.stdout).length, all.stderr], [3, ""]);
 });
@@ -124,7 +124,7 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
   const body = { cluster_id: "c1", name: "dev", term: 4, leader_id: null, members };
   const ending = await fakeServer(t, { "GET /api/v1/cluster": { body } });
   const { code, stdout } = await ranWith(["cluster", "status"], { env: ending.env });
-  const line = "node.pem of soon-true ends at 2026-12-01 00:00:00Z; for new certificates: pawl cluster certs --renew";
+  const line = "node.pem on soon-true expires at 2026-12-01 00:00:00Z; to get new certificates: pawl cluster certs --renew";
   const hint = "If the cluster came from `pawl cluster init`, run `pawl cluster init --renew` instead.";
   assert.deepEqual([code, stdout.trimEnd().split("\n").slice(4)], [1, [line, hint]]);
 });

@@ -26,7 +26,7 @@ test("what is set is sent in the words of the API; none takes it back", async (t
     assert.deepEqual(fake.asked.at(-1)?.body, body, flags);
   }
   const asked = fake.asked.length;
-  const wrong = [["", /name what to set/], ["--rate fast", /like 100\/1m/], ["--weight many", /--weight: expected a number/]] as const;
+  const wrong = [["", /nothing to change/], ["--rate fast", /like 100\/1m/], ["--weight many", /--weight: expected a number/]] as const;
   for (const [flags, told] of wrong) {
     const { code, stderr } = await ranWith(["queue", "set", "etl", ...flags.split(" ").filter(Boolean)], { env: fake.env });
     assert.equal(code, 2);
@@ -55,13 +55,13 @@ test("draining waits until nothing runs there, as long as it was told to, and sa
   const drained = { body: { status: "draining", node_id: "b" } };
   const fake = await fakeServer(t, { "POST /api/v1/nodes/b/drain": drained, "GET /api/v1/nodes": nodes });
   const waited = await ranWith(["node", "drain", "b", "--wait", "10m", "--reason", "disk"], { env: fake.env });
-  assert.deepEqual([waited.code, waited.stdout, waited.stderr], [0, "draining b\n", "nothing runs there any more\n"]);
+  assert.deepEqual([waited.code, waited.stdout, waited.stderr], [0, "draining b\n", "no runs are in progress on this node\n"]);
   assert.deepEqual(fake.asked[0]?.body, { reason: "disk" });
   looks = 0;
   const quick = await ranWith(["node", "drain", "b"], { env: fake.env });
-  assert.deepEqual([quick.code, quick.stderr], [0, "2 executions still run there\n"]);
+  assert.deepEqual([quick.code, quick.stderr], [0, "2 runs are still in progress\n"]);
   looks = 0;
   const late = await ranWith(["node", "drain", "b", "--wait", "500ms"], { env: fake.env });
   assert.equal(late.code, 3);
-  assert.match(late.stderr, /b drains, but 1 execution still runs there after 500ms/);
+  assert.match(late.stderr, /b is draining, but 1 run is still in progress after 500ms/);
 });

@@ -90,7 +90,7 @@ test("recover tells, and changes nothing without --yes; without a node, or on da
   const before = await logOf(dataDir);
   const told = await ranWith(recover);
   assert.deepEqual([told.code, await logOf(dataDir)], [1, before], told.stderr);
-  assert.match(told.stdout, /may be lost: what the others held beyond that/);
+  assert.match(told.stdout, /may be lost: any later entries on the other nodes/);
   writeStandstill(dataDir, { atMs: NOW_MS, reason: "a row is bad", by: "damage" });
   const damaged = await ranWith([...recover, "--yes"]);
   assert.deepEqual([damaged.code, await logOf(dataDir)], [74, before]);
@@ -127,7 +127,7 @@ test("H8: resync has the node demoted first, takes its data out, and leaves one 
   const fake = await server(t, cluster("voter"), cluster("voter"), cluster("learner"));
   const { code, stdout, stderr } = await ranWith(["resync", ...place.flags], { env: fake.env });
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /a is a learner without data: start it with `pawl start`/);
+  assert.match(stdout, /a is now a learner with no data\. Start it with `pawl start`/);
   assert.deepEqual(fake.asked.map(({ method, url }) => `${method} ${url}`), [
     "GET /api/v1/cluster", "POST /api/v1/cluster/members/a/demote?force=true", "GET /api/v1/cluster", "GET /api/v1/cluster",
   ]);
@@ -166,16 +166,16 @@ test("resync touches nothing when the others do not answer, do not know the node
     assert.equal(readStandstill(place.dataDir), undefined);
   };
   await refused((await server(t, cluster(undefined))).env, 4, /a is not a member of the cluster: empty its data directory/);
-  await refused((await server(t, cluster("voter"))).env, 3, /a still votes/);
+  await refused((await server(t, cluster("voter"))).env, 3, /a is still a voter/);
   const alone = { ...cluster("leader"), members: [{ id: "a", role: "leader", state: "up" }] };
-  await refused((await server(t, alone)).env, 1, /nobody has its data; restore a backup/);
+  await refused((await server(t, alone)).env, 1, /no other node has its data; restore a backup/);
   await refused((await fakeServer(t, {})).env, 4, /status 404/);
   const hold = await holdDirectory(place.dataDir);
   await refused((await server(t, cluster("voter"))).env, 2, /is used by another process/);
   await hold.release();
   const single = placed(t, ["a"]);
   used(single);
-  await refused({}, 2, /a is the only member in its settings: name another one with --server/, single.flags);
+  await refused({}, 2, /a is the only member in its settings: specify another member with --server/, single.flags);
 });
 
 test("no node starts on a directory that must not be started on, nor when the note cannot be read", async (t) => {

@@ -34,7 +34,7 @@ test("a list says which ones must be set again", async (t) => {
   const { env, asked } = await fakeServer(t, { "GET /api/v1/secrets": { body: [row] }, [`DELETE ${path}`]: { body: deleted } });
   const { stdout } = await ranWith(["secret", "ls", "--namespace", "default"], { env });
   assert.match(stdout, /^stripe +default +1 +unreadable +2026-11-21 09:00:00Z +anna$/m);
-  assert.equal((await ranWith(["secret", "rm", "stripe", "--namespace", "default"], { env })).stdout, "stripe deleted in default\n");
+  assert.equal((await ranWith(["secret", "rm", "stripe", "--namespace", "default"], { env })).stdout, "stripe deleted from default\n");
   assert.deepEqual(asked.map(({ url }) => url), ["/api/v1/secrets?namespace=default", `${path}?namespace=default`]);
 });
 

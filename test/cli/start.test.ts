@@ -116,7 +116,7 @@ test("cluster certs makes what a node beyond loopback needs, and never writes ov
   assert.deepEqual(readdirSync(join(dir, "certs")).sort(), ["a", "b", "ca-key.pem"]);
   for (const file of ["ca-key.pem", "a/node-key.pem"]) assert.equal(statSync(join(dir, "certs", file)).mode & 0o777, 0o600);
   const again = await ranWith(argv);
-  assert.deepEqual([again.code, /certs exists; name a new folder/.test(again.stderr)], [2, true]);
+  assert.deepEqual([again.code, /certs already exists; choose a new folder/.test(again.stderr)], [2, true]);
   mkdirSync(join(dir, "data"));
   cpSync(join(dir, "certs", "a"), join(dir, "data", "tls"), { recursive: true });
   writeFileSync(join(dir, "data", "admin.token"), "0123456789abcdef");
@@ -149,12 +149,12 @@ test("certificates are made for one more node, all anew, and by another authorit
   const both = readFileSync(join(other, "a", "ca.pem"), "utf8");
   assert.equal(both, readFileSync(join(other, "ca.pem"), "utf8") + readFileSync(join(next, "a", "ca.pem"), "utf8"));
   const wrong: [string[], RegExp][] = [
-    [["--ca", first, "--add", "d", "--host", "h"], /--add: .*certs\/d exists; name a new folder/],
-    [["--ca", first, "--add", "e"], /--host: say where e is reached/],
-    [["--ca", first], /--ca: say what its authority is to sign/],
+    [["--ca", first, "--add", "d", "--host", "h"], /--add: .*certs\/d already exists; choose a new folder/],
+    [["--ca", first, "--add", "e"], /--host is required: the address of e/],
+    [["--ca", first], /--ca needs either --add/],
     [["--ca", join(dir, "none"), "--renew", "--out", join(dir, "x")], /none\/ca-key.pem cannot be read/],
-    [["--out", join(dir, "x")], /--config: name the settings file/],
-    [["--config", join(dir, "c.toml"), "--out", join(dir, "x"), "--trust", join(dir, "c.toml")], /--trust: .*c.toml holds no certificate/],
+    [["--out", join(dir, "x")], /--config is required: the settings file/],
+    [["--config", join(dir, "c.toml"), "--out", join(dir, "x"), "--trust", join(dir, "c.toml")], /--trust: .*c.toml has no certificate/],
   ];
   for (const [argv, expected] of wrong) {
     const refused = await certs(...argv);

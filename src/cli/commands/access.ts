@@ -11,10 +11,10 @@ Examples:
   pawl access map "Data Team" --grant submitter@reports --grant viewer@*`;
 
 export function addAccess(program: Command, context: Context): void {
-  const access = program.command("access").description("give grants to the groups of your company login");
+  const access = program.command("access").description("grant permissions to company login groups");
   access
     .command("map")
-    .argument("<group>", "exactly as your provider sends it")
+    .argument("<group>", "the group's name, exactly as your identity provider sends it")
     .description("set a group's grants, replacing the ones it had")
     .requiredOption("--grant <grant>", GRANT, collected)
     .addHelpText("after", examples)
@@ -22,19 +22,19 @@ export function addAccess(program: Command, context: Context): void {
       const options = command.optsWithGlobals<GlobalOptions & { readonly grant: readonly string[] }>();
       const mapped = await context.connect(options).groups.map(group, options.grant);
       if (options.json) context.out.json(mapped);
-      else context.out.line(`members of ${plain(group)} get: ${plain(mapped.grants.join(", "))}`);
+      else context.out.line(`users in ${plain(group)} get: ${plain(mapped.grants.join(", "))}`);
     });
   access.command("ls").description("list the mapped groups and their grants").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const groups = await context.connect(options).groups.list();
     const { out } = context;
     if (options.json) return out.json(groups);
-    if (groups.length === 0) return out.line("none; `pawl access map` maps a group");
-    out.table(["GROUP", "MAY", "USERS", "MADE", "BY"], groups.map(({ group, grants, users, made_at: at, made_by: by }) => {
+    if (groups.length === 0) return out.line("none; map a group with `pawl access map`");
+    out.table(["GROUP", "GRANTS", "USERS", "CREATED", "BY"], groups.map(({ group, grants, users, made_at: at, made_by: by }) => {
       return [plain(group), plain(grants.join(", ")), String(users), out.time(at), plain(by)];
     }));
   });
-  access.command("unmap").argument("<group>").description("remove a group's grants, also from members who are logged in").action(
+  access.command("unmap").argument("<group>").description("remove a group's grants, even from logged-in users").action(
     async (group: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).groups.unmap(group);

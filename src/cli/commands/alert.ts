@@ -32,19 +32,19 @@ Examples:
   pawl alert add late --on overdue --after 30m --label tier=1 --pagerduty KEY`;
 
 const ways: readonly (readonly [FormName, string, string])[] = [
-  ["email", "<addresses>", "by email; separate addresses with commas"],
-  ["slack", "<url>", "to an incoming webhook of Slack"],
-  ["teams", "<url>", "to a workflow of Microsoft Teams"],
-  ["discord", "<url>", "to a webhook of Discord"],
-  ["pagerduty", "<key>", "to PagerDuty, by the key of an Events API v2 integration"],
-  ["webhook", "<url>", "to any other address, as JSON"],
-  ["command", "<command>", "by a command, which reads $PAWL_TEXT and $PAWL_EVENTS"],
+  ["email", "<addresses>", "send an email; separate addresses with commas"],
+  ["slack", "<url>", "post to a Slack incoming webhook"],
+  ["teams", "<url>", "post to a Microsoft Teams workflow"],
+  ["discord", "<url>", "post to a Discord webhook"],
+  ["pagerduty", "<key>", "send to PagerDuty, using an Events API v2 integration key"],
+  ["webhook", "<url>", "post JSON to any other URL"],
+  ["command", "<command>", "run a command, which can read $PAWL_TEXT and $PAWL_EVENTS"],
 ];
 
 export function addAlert(program: Command, context: Context): void {
   const alert = program.command("alert").description("get notified when jobs fail, are missed or are late");
   addAdd(alert, context);
-  alert.command("ls").description("list alerts, and whether they get through").action(async (_: unknown, command: Command) => {
+  alert.command("ls").description("list alerts and their delivery status").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const alerts = await context.connect(options).alerts.list();
     if (options.json) return context.out.json(alerts);
@@ -60,7 +60,7 @@ export function addAlert(program: Command, context: Context): void {
     .action((id: string, _: unknown, command: Command) => {
       return tryOut(id, command.optsWithGlobals<GlobalOptions & { readonly wait: string }>(), context);
     });
-  const mute = alert.command("mute").argument("<job>").argument("<duration>", "like 1h");
+  const mute = alert.command("mute").argument("<job>").argument("<duration>", "how long, like 1h");
   mute.description("silence an alert for a while; events in that time are dropped");
   mute.action((id: string, time: string, _: unknown, command: Command) => {
     const iso = isoOfTyped(time, "the duration");
@@ -72,7 +72,7 @@ export function addAlert(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const client = context.connect(options);
     const job = await client.jobs.get(id);
-    if (job.alert === undefined) throw new PawlError("conflict", `${id} is no alert; \`pawl job rm ${id}\` deletes it`);
+    if (job.alert === undefined) throw new PawlError("conflict", `${id} is not an alert. To delete the job: \`pawl job rm ${id}\``);
     showDone(await client.jobs.cancel(id), options, context);
   });
 }
@@ -91,8 +91,8 @@ function addAdd(alert: Command, context: Context): void {
     .option("--match <pattern>", "only jobs whose id matches, like 'etl-*'")
     .option("--namespace <name>", "only jobs in this namespace")
     .option("--label <name=value>", "only jobs with this label", collect)
-    .option("--after <duration>", "with overdue: how long after its due time a job should have completed")
-    .option("--every <duration>", "send at most one message in this time; 5m by default")
+    .option("--after <duration>", "with overdue: how long after its scheduled time a run must be complete")
+    .option("--every <duration>", "send at most one message per interval; 5m by default")
     .addHelpText("after", examples)
     .action((name: string | undefined, _: unknown, command: Command) => submit(name, command.optsWithGlobals<AddOptions>(), context));
 }
@@ -107,7 +107,7 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
   const job = { ...form, alert: alertOf(options) };
   const done = await submitted(context.connect(options), name, way, job);
   showDone(done, options, context);
-  if (!options.json) context.io.stderr.write(`\`pawl alert test ${plain(done.job_id)}\` sends a message to try it\n`);
+  if (!options.json) context.io.stderr.write(`\`pawl alert test ${plain(done.job_id)}\` sends a test message\n`);
 }
 
 /** One without a name is called after its way, with a number when there is one already. */
@@ -127,8 +127,8 @@ async function submitted(
 function formOf(options: AddOptions): readonly [FormName, AlertForm] {
   const [given, other] = ways.flatMap(([name]) => (options[name] === undefined ? [] : [name]));
   const all = ways.map(([name]) => `--${name}`).join(", ");
-  if (given === undefined) throw new PawlError("invalid", `say how to tell: one of ${all}`);
-  if (other !== undefined) throw new PawlError("invalid", `give one of --${given} and --${other}, and add another alert for the other`);
+  if (given === undefined) throw new PawlError("invalid", `choose how to be notified, with one of ${all}`);
+  if (other !== undefined) throw new PawlError("invalid", `--${given} and --${other} can't be combined; add one alert for each`);
   return [given, alertForms[given](options[given] ?? "")];
 }
 
@@ -151,7 +151,7 @@ async function silence(id: string, time: string | null, options: GlobalOptions, 
   const done = await context.connect(options).alerts.mute(id, time);
   if (options.json) return context.out.json(done);
   const { muted_until: until } = done;
-  context.out.line(until === null ? `${plain(id)} tells again` : `${plain(id)} is muted until ${context.out.time(until, plain(until))}`);
+  context.out.line(until === null ? `${plain(id)} is unmuted` : `${plain(id)} is muted until ${context.out.time(until, plain(until))}`);
 }
 
 const live: ReadonlySet<string> = new Set(["queued", "running"]);
@@ -171,9 +171,9 @@ async function tryOut(id: string, options: GlobalOptions & { readonly wait: stri
   if (!isDone) context.exit(live.has(run.status) ? exitCodes.unknown : exitCodes.refused);
   if (options.json) return context.out.json(run);
   if (isDone) return context.out.line(`${plain(id)} works: ${verdicts.get(run.job_type) ?? "the message was delivered"}`);
-  const why = plain(run.error ?? run.reason ?? run.waiting_for?.text ?? "it has not ended");
-  if (!live.has(run.status)) return context.out.line(`${plain(id)} does not work: ${why}`);
-  context.out.line(`not delivered after ${options.wait}: ${why}; \`pawl execution get ${executionId}\` tells what becomes of it`);
+  const why = plain(run.error ?? run.reason ?? run.waiting_for?.text ?? "it is still in progress");
+  if (!live.has(run.status)) return context.out.line(`${plain(id)} doesn't work: ${why}`);
+  context.out.line(`not delivered after ${options.wait}: ${why}; check on it with \`pawl execution get ${executionId}\``);
 }
 
 /** As it is in the end, or after so long. Why an attempt failed is told at once. */
@@ -184,7 +184,7 @@ async function endOf(executionId: string, client: Client, mostMs: number, { io }
     if (!live.has(run.status) || waitedMs >= mostMs) return run;
     if (run.detail === "retrying" && run.attempt > told) {
       told = run.attempt;
-      io.stderr.write(`attempt ${run.attempt} failed: ${plain(run.error)}; it is tried again\n`);
+      io.stderr.write(`attempt ${run.attempt} failed: ${plain(run.error)}; retrying\n`);
     }
     await new Promise<void>((resolve) => io.system.after(limits.alertPollMs, resolve));
   }

@@ -17,12 +17,12 @@ export function addApply(program: Command, context: Context): void {
     .command("apply")
     .argument("[path]", "a folder or a file of jobs, queues, calendars and namespaces; - for standard input")
     .description("make the cluster match a folder or a file")
-    .option("--name <name>", "what it creates is managed under this name; by default, that of the folder or file")
-    .option("--yes", "don't ask")
+    .option("--name <name>", "manage what it creates under this name; the folder's or file's name by default")
+    .option("--yes", "don't ask for confirmation")
     .option("--check", "only show the plan, and exit with 1 if the cluster differs")
     .option("--dry-run", "only show the plan")
     .option("--prune [n]", "delete what is no longer in the files; to delete more than half, give the number: --prune=120")
-    .option("--adopt", "take over what exists already, unless another name manages it")
+    .option("--adopt", "take over what already exists, unless it's managed under another name")
     .option("--rollback", "apply this commit even if a newer one was applied");
   addReadingOptions(apply).addHelpText("after", examples).action(async (path: string | undefined, _: unknown, command: Command) => {
     const { runApply } = await import("../applying/run.ts");

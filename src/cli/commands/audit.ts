@@ -21,10 +21,10 @@ type Book = AuditRecord["book"];
 type Listing = OfBook & LimitOptions & { readonly by?: string; readonly from?: string; readonly to?: string };
 type OfBook = GlobalOptions & { readonly book?: string };
 
-const BOOK = "access (who may do what, settings, members; when absent) or work (jobs)";
+const BOOK = "which audit log: access (permissions, settings and members; the default) or work (jobs)";
 
 const MISSING = "is missing";
-const FILTERED = "a list has gaps anyway if it was filtered, or made by someone without audit:read@*";
+const FILTERED = "gaps are expected if the list was filtered, or exported without audit:read@*";
 
 function wholeInstant(text: string | undefined): string | undefined {
   return text !== undefined && /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : text;
@@ -35,9 +35,9 @@ export function addAudit(program: Command, context: Context): void {
   addLimit(audit.command("ls"))
     .description("list changes, newest first")
     .option("--book <book>", BOOK)
-    .option("--by <name>", "only those of this user or token")
-    .option("--from <instant>", "from then on; a day alone begins at 00:00 UTC")
-    .option("--to <instant>", "before then")
+    .option("--by <name>", "only changes by this user or token")
+    .option("--from <time>", "only changes at or after this time; a date alone means 00:00 UTC")
+    .option("--to <time>", "only changes before this time")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<Listing>();
       const limit = limitOf(options);
@@ -47,10 +47,10 @@ export function addAudit(program: Command, context: Context): void {
     });
   audit
     .command("verify")
-    .argument("[file]", "what `pawl audit ls --json` wrote; the cluster is asked when absent")
-    .description("check that no record is missing or was changed; it ends with 1 when one is")
+    .argument("[file]", "the output of `pawl audit ls --json`; by default, check the cluster's records")
+    .description("check for missing or changed records; exits with 1 if there are any")
     .option("--book <book>", BOOK)
-    .option("--head <number:hash>", "as an earlier check told it: nothing up to there was written anew")
+    .option("--head <number:hash>", "the head that an earlier check printed; verifies that nothing up to it was rewritten")
     .action(async (file: string | undefined, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<OfBook & { readonly head?: string }>();
       const book = bookOf(options);
@@ -74,7 +74,7 @@ function headOf(text: string | undefined): Head | undefined {
   if (text === undefined) return undefined;
   const [, number, hash = ""] = /^(\d{1,15}):([0-9a-f]{64})$/.exec(text) ?? [];
   if (number !== undefined) return { number: Number(number), hash };
-  throw new PawlError("invalid", "--head: expected number:hash, as `pawl audit verify` told it");
+  throw new PawlError("invalid", "--head: expected number:hash, as printed by `pawl audit verify`");
 }
 
 /** `partial`: only the records of some namespaces were checked. */
@@ -103,30 +103,30 @@ export async function verified(
     const { number, hash, book } = record;
     const wrong = (text: string): Verdict => ({ whole: false, text, book });
     const next = newer?.number === number + 1 ? newer : undefined;
-    if (newer !== next && newer !== undefined && !hasGaps) return wrong(`${newer.number - 1} ${MISSING}`);
+    if (newer !== next && newer !== undefined && !hasGaps) return wrong(`record ${newer.number - 1} ${MISSING}`);
     const isOwn = hashOf(record) === hash;
-    if (!isOwn || (next !== undefined && next.previous !== hash)) return wrong(`${number} was changed`);
+    if (!isOwn || (next !== undefined && next.previous !== hash)) return wrong(`record ${number} was changed`);
     if (number === head?.number) {
-      if (hash !== head.hash) return wrong(`${number} is not the one that was there`);
+      if (hash !== head.hash) return wrong(`record ${number} doesn't match --head`);
       hasHead = true;
     }
     newest ??= record;
     newer = record;
   }
   if (hasGaps) return partVerdict(newest, hasHead ? undefined : head);
-  if (newest === undefined || newer === undefined) return { whole: hasHead, text: hasHead ? "nothing is written down yet" : "all is gone" };
+  if (newest === undefined || newer === undefined) return { whole: hasHead, text: hasHead ? "no records yet" : "all records are gone" };
   const { book } = newest;
-  if (!hasHead) return { whole: false, text: `${head?.number} is missing`, book };
+  if (!hasHead) return { whole: false, text: `record ${head?.number} is missing`, book };
   const at = `${newest.number}:${newest.hash}`;
-  return { whole: true, text: `${newer.number} to ${newest.number} whole, head ${at}`, book, head: at };
+  return { whole: true, text: `records ${newer.number} to ${newest.number} are intact, head ${at}`, book, head: at };
 }
 
 function partVerdict(newest: AuditRecord | undefined, lostHead: Head | undefined): Verdict {
-  if (lostHead !== undefined) return { whole: false, text: `${lostHead.number} is not among the records that you can read` };
-  const limit = "finding missing records needs audit:read@*";
+  if (lostHead !== undefined) return { whole: false, text: `record ${lostHead.number} is not among those you can read` };
+  const limit = "detecting missing records requires audit:read@*";
   if (newest === undefined) return { whole: true, text: `your namespaces have no records; ${limit}` };
   const head = `${newest.number}:${newest.hash}`;
-  return { whole: true, text: `the records of your namespaces match their hashes, head ${head}; ${limit}`, book: newest.book, head };
+  return { whole: true, text: `the records in your namespaces match their hashes, head ${head}; ${limit}`, book: newest.book, head };
 }
 
 /** A list, as `ls --json` writes it. */
@@ -136,7 +136,7 @@ async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undef
     for await (const line of createInterface({ input: createReadStream(file) })) text += `${line}\n`;
     yield* JSON.parse(text) as AuditRecord[];
   } catch (error) {
-    throw new PawlError("config", `${file}: expected what \`pawl audit ls --json\` writes`, { cause: error });
+    throw new PawlError("config", `${file}: expected the output of \`pawl audit ls --json\``, { cause: error });
   }
 }
 
@@ -149,7 +149,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
       plain(changed.join("; ")),
     ];
   });
-  return { head: ["AT", "WHO", "VIA", "FROM", "DID", "TO", "NAMESPACE", "CHANGE"], rows };
+  return { head: ["TIME", "BY", "VIA", "FROM", "ACTION", "TARGET", "NAMESPACE", "CHANGE"], rows };
 }
 
 function textOf(value: unknown): string {

@@ -16,7 +16,7 @@ export function addBackup(program: Command, context: Context): void {
     .action((file: string | undefined, _: unknown, command: Command) => save(file, command.optsWithGlobals<GlobalOptions>(), context));
   backup
     .command("verify <file>")
-    .description("check every byte of a backup, - for standard input, without a server")
+    .description("check a backup for damage, without a server; - for standard input")
     .action((file: string, _: unknown, command: Command) => verify(file, command.optsWithGlobals<GlobalOptions>(), context));
 }
 
@@ -25,7 +25,7 @@ async function save(file: string | undefined, options: GlobalOptions, context: C
   const { passBackup, saveBackup } = await import("../../offline.ts");
   if (file === "-") {
     const { io } = context;
-    if (io.stdout.isTTY === true) throw new PawlError("config", "a backup is nothing to read on a terminal: pawl backup - > FILE");
+    if (io.stdout.isTTY === true) throw new PawlError("config", "can't write a backup to a terminal; use pawl backup - > FILE");
     if (options.json !== true) warnIfOutputIsPublic(io);
     const source = await context.connect(options).cluster.backup();
     const summary = await passBackup(source, (bytes) => written(io.stdout, bytes), () => undefined);
@@ -53,5 +53,5 @@ function tell(file: string, { header, end, fileBytes }: BackupSummary, { json }:
   const taken = new Date(header.takenAtMs).toISOString();
   if (json) return out.json({ file, bytes: fileBytes, cluster, cluster_id: clusterId, index: end.index, taken_at: taken, version });
   const at = out.time(taken, taken);
-  out.line(`${file} is whole: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
+  out.line(`${file} is intact: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
 }

@@ -16,11 +16,11 @@ export function addBench(program: Command, context: Context): void {
   program
     .command("bench")
     .description("measure a running cluster with temporary jobs")
-    .option("--rate <n>", "one-shots submitted a second, one request each", "100")
-    .option("--duration <duration>", "for how long", "10s")
-    .option("--schedules <n>", "daily schedules that are submitted before and do not fire", "0")
+    .option("--rate <n>", "one-off jobs to submit per second, one per request", "100")
+    .option("--duration <duration>", "how long to keep submitting", "10s")
+    .option("--schedules <n>", "daily jobs to create first; they don't run during the benchmark", "0")
     .option("--payload <bytes>", "size of each job's payload", "0")
-    .option("--clients <n>", "requests that may be under way at a time", "50")
+    .option("--clients <n>", "maximum number of concurrent requests", "50")
     .action((_: unknown, command: Command) => bench(command.optsWithGlobals<BenchOptions>(), context));
 }
 
@@ -32,21 +32,21 @@ async function bench(options: BenchOptions, context: Context): Promise<void> {
   const ending = new AbortController();
   context.onSignal(["SIGINT", "SIGTERM"], () => {
     if (ending.signal.aborted) {
-      said(`not removed: what is left of the jobs whose ids begin with ${plan.prefix}-`);
+      said(`cleanup skipped: jobs whose ids start with ${plan.prefix}- may remain`);
       context.exitNow(exitCodes.refused);
     }
-    said("ending; again to leave the jobs there");
+    said("stopping; press Ctrl-C again to exit without deleting the jobs");
     ending.abort();
   });
-  said(`ids of the jobs begin with ${plan.prefix}-`);
+  said(`job ids start with ${plan.prefix}-`);
   const measured = await measure(plan, { client, system: io.system, signal: ending.signal, said });
   const told = figuresOf(plan, measured);
   if (options.json) out.json(told);
-  else out.table(["FIGURE", "VALUE"], rowsOf(told));
+  else out.table(["METRIC", "VALUE"], rowsOf(told));
   const left = Object.values(told.left).reduce((sum, each) => sum + each, 0);
   if (left > 0) {
-    const why = `${left} jobs whose ids begin with ${plan.prefix}- could not be removed (${Object.keys(told.left).join(", ")})`;
-    throw new PawlError("unavailable", `${why}; pawl job rm removes them`);
+    const why = `${left} jobs whose ids start with ${plan.prefix}- couldn't be deleted (${Object.keys(told.left).join(", ")})`;
+    throw new PawlError("unavailable", `${why}; delete them with \`pawl job rm\``);
   }
 }
 
@@ -104,6 +104,6 @@ function rowsOf(told: Readonly<Record<string, unknown>>): (readonly [string, str
 function row(name: string, value: unknown): readonly [string, string] {
   const [, words = name, unit = ""] = /^(.*?)_?(ms|bytes|per_second)?$/.exec(name) ?? [];
   const shown = typeof value === "number" ? value.toLocaleString("en") : String(value);
-  if (unit === "per_second") return ["rate", `${shown} a second`];
+  if (unit === "per_second") return ["rate", `${shown} per second`];
   return [words.replaceAll("_", " "), unit === "" ? shown : `${shown} ${unit}`];
 }

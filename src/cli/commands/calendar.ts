@@ -40,7 +40,7 @@ export function addCalendar(program: Command, context: Context): void {
     const { head, rows } = calendarTable(calendars);
     context.out.table(head, rows);
   });
-  const get = calendar.command("get").argument("<name>").description("show the days of a calendar");
+  const get = calendar.command("get").argument("<name>").description("show a calendar's days off");
   get.action(async (name: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const found = await context.connect(options).calendars.get(name);
@@ -65,11 +65,11 @@ async function importDays(context: Context, name: string, file: string, options:
   const nowMs = io.system.wallMs();
   const { dates, timed, untilYear } = daysOffIn(text, nowMs, options.tz);
   const shown = timed.slice(0, limits.importErrorsShown);
-  for (const event of shown) io.stderr.write(`line ${event.line}: left out, because it doesn't last whole days: ${plain(event.text)}\n`);
-  if (timed.length > shown.length) io.stderr.write(`and ${timed.length - shown.length} more events were left out\n`);
+  for (const event of shown) io.stderr.write(`line ${event.line}: ignored, because it isn't an all-day event: ${plain(event.text)}\n`);
+  if (timed.length > shown.length) io.stderr.write(`and ${timed.length - shown.length} more events were ignored\n`);
   if (dates.length === 0) {
-    const why = `the file has no ${timed.length === 0 ? "" : "all-day "}events from last year on`;
-    throw new PawlError("unprocessable", `${why}; the calendar stays as it is`);
+    const why = `the file has no ${timed.length === 0 ? "" : "all-day "}events dated last year or later`;
+    throw new PawlError("unprocessable", `${why}; the calendar is unchanged`);
   }
   const client = context.connect(options);
   const weekend = typed ?? (await weekendBefore(() => client.calendars.get(name)));
@@ -79,7 +79,7 @@ async function importDays(context: Context, name: string, file: string, options:
   if (set.never_due !== undefined) {
     const { count, job_ids: ids } = set.never_due;
     const jobs = `${ids.map(plain).join(", ")}${count > ids.length ? ` and ${count - ids.length} more` : ""}`;
-    io.stderr.write(`never due any more, as all their times are on its days off: ${jobs}\n`);
+    io.stderr.write(`these jobs will never run, because all their scheduled times fall on days off: ${jobs}\n`);
   }
   if (untilYear !== undefined) io.stderr.write(`recurring holidays are included up to ${untilYear}; import the file again before then\n`);
 }
@@ -99,7 +99,7 @@ function weekendOf(text: string): Weekday[] {
   return text.split(",").map((typed) => {
     const day = weekdayNames.find((name) => typed.trim().toUpperCase().startsWith(name));
     if (day !== undefined) return day;
-    throw new PawlError("invalid", `--weekend: ${JSON.stringify(typed)} is no day of the week; write days like SAT,SUN`);
+    throw new PawlError("invalid", `--weekend: ${JSON.stringify(typed)} is not a day of the week; expected days like SAT,SUN`);
   });
 }
 
@@ -108,5 +108,5 @@ function countOf(dates: readonly Holiday[]): string {
 }
 
 function weekendText(weekend: readonly Weekday[]): string {
-  return weekend.length === 0 ? "" : `, and each ${weekend.join(", ")} off`;
+  return weekend.length === 0 ? "" : `, and every ${weekend.join(", ")} off`;
 }

@@ -32,27 +32,27 @@ const DAY_MS = 86_400_000;
 export function addCerts(cluster: Command, context: Context): void {
   cluster
     .command("certs")
-    .description("make an authority and one certificate per member, from the members of a settings file; with --ca more of an earlier one")
-    .option("--config <file>", "TOML file with [cluster] and [[cluster.members]]; or PAWL_CLUSTER_NAME and PAWL_CLUSTER_MEMBERS say it")
-    .option("--out <folder>", "a new folder: <member>/ca.pem, node.pem, node-key.pem, and ca-key.pem")
-    .option("--days <n>", "how long they are valid", "825")
-    .option("--trust <file>", "an authority that the nodes believe besides the new one, while that takes its place")
-    .option("--ca <folder>", "what this command has made before: its authority signs")
-    .option("--add <node>", "with --ca: a certificate for one more node")
-    .option("--host <address>", "with --add: where it is reached; again for more", (host: string, hosts: string[]) => [...hosts, host], [])
-    .option("--renew", "with --ca and --out: all certificates anew, with the same names")
+    .description("create a CA and a certificate for each member; with --ca, add or renew certificates")
+    .option("--config <file>", "TOML file with [cluster] and [[cluster.members]]; or set PAWL_CLUSTER_NAME and PAWL_CLUSTER_MEMBERS")
+    .option("--out <folder>", "a new folder for ca-key.pem and each member's ca.pem, node.pem and node-key.pem")
+    .option("--days <n>", "how long the certificates are valid", "825")
+    .option("--trust <file>", "the old CA's ca.pem, so that nodes trust both CAs while you replace it")
+    .option("--ca <folder>", "sign with the existing CA in this folder, which an earlier --out created")
+    .option("--add <node>", "with --ca: create a certificate for a new node")
+    .option("--host <address>", "with --add: the node's address; repeatable", (host: string, hosts: string[]) => [...hosts, host], [])
+    .option("--renew", "with --ca and --out: renew all certificates, keeping their names")
     .action(async (options: Options) => {
       if (options.ca === undefined) await makeAll(options, context);
       else if (options.add !== undefined) await addOne(options.ca, options.add, options, context);
       else if (options.renew === true) await renewAll(options.ca, options, context);
-      else throw new PawlError("config", "--ca: say what its authority is to sign: --add NODE --host ADDRESS, or --renew --out FOLDER");
+      else throw new PawlError("config", "--ca needs either --add NODE --host ADDRESS, or --renew --out FOLDER");
     });
 }
 
 async function makeAll({ config, out, days, trust }: Options, context: Context): Promise<void> {
   const folder = newFolder("--out", out);
   if (config === undefined && !context.io.env[variableOf(keys.members.path)]) {
-    throw new PawlError("config", "--config: name the settings file with [[cluster.members]]");
+    throw new PawlError("config", "--config is required: the settings file that lists [[cluster.members]]");
   }
   const nowMs = context.io.system.wallMs();
   const before = trust === undefined ? "" : authorityIn(trust);
@@ -72,7 +72,7 @@ async function renewAll(folder: string, { out, days }: Options, context: Context
 }
 
 async function addOne(folder: string, id: string, { host, days }: Options, context: Context): Promise<void> {
-  if (host.length === 0) throw new PawlError("config", `--host: say where ${id} is reached, as 10.0.0.4`);
+  if (host.length === 0) throw new PawlError("config", `--host is required: the address of ${id}, like 10.0.0.4`);
   const made = usable(folder, daysOf(days), context);
   const member = { id, hosts: host };
   const { nodes } = await makeCertificates(made.cluster, [member], {
@@ -87,9 +87,9 @@ function usable(folder: string, days: number, { io, out }: Context): MadeBefore 
   const nowMs = io.system.wallMs();
   const instant = formatInstant(made.expiresAtMs);
   const until = out.time(instant, instant);
-  const another = "make another one with --config FILE --out FOLDER --trust FILE";
-  if (made.expiresAtMs <= nowMs) throw new PawlError("config", `--ca: its authority expired at ${until}; ${another}`);
-  if (made.expiresAtMs < nowMs + days * DAY_MS) out.line(`valid until ${until}, as the authority is; ${another}`);
+  const another = "create a new CA with --config FILE --out FOLDER --trust FILE";
+  if (made.expiresAtMs <= nowMs) throw new PawlError("config", `--ca: the CA expired at ${until}; ${another}`);
+  if (made.expiresAtMs < nowMs + days * DAY_MS) out.line(`valid only until ${until}, when the CA expires; ${another}`);
   return made;
 }
 
@@ -100,9 +100,9 @@ export function daysOf(text: string): number {
 
 /** (T1) */
 function newFolder(flag: string, folder: string | undefined): string {
-  if (folder === undefined) throw new PawlError("config", `${flag}: name a new folder`);
+  if (folder === undefined) throw new PawlError("config", `${flag} is required: a new folder for the certificates`);
   if (!existsSync(folder)) return folder;
-  throw new PawlError("config", `${flag}: ${folder} exists; name a new folder, so that no key in use is written over`);
+  throw new PawlError("config", `${flag}: ${folder} already exists; choose a new folder, so that no keys are overwritten`);
 }
 
 function authorityIn(file: string): string {
@@ -110,9 +110,9 @@ function authorityIn(file: string): string {
   try {
     text = readFileSync(file, "utf8");
   } catch (error) {
-    throw new PawlError("config", `--trust: ${file} cannot be read (${messageOf(error).split(":", 1)[0]})`, { cause: error });
+    throw new PawlError("config", `--trust: can't read ${file} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
   }
-  if (!text.includes("-----BEGIN CERTIFICATE-----")) throw new PawlError("config", `--trust: ${file} holds no certificate; name a ca.pem`);
+  if (!text.includes("-----BEGIN CERTIFICATE-----")) throw new PawlError("config", `--trust: ${file} has no certificate; use a ca.pem`);
   return text;
 }
 
@@ -124,7 +124,7 @@ function writeAll(
   for (const { id } of members) writeNode(join(folder, id), ca.cert + trusted, nodes[id], context);
   if (trusted !== "") writeFileSync(join(folder, "ca.pem"), ca.cert); // for the day when the other one is believed no more
   writeFileSync(join(folder, "ca-key.pem"), ca.key, { mode: 0o600 });
-  context.out.line(`keep ${join(folder, "ca-key.pem")} away from the nodes: who has it can join the cluster`);
+  context.out.line(`keep ${join(folder, "ca-key.pem")} off the nodes: anyone who has it can join the cluster`);
 }
 
 function writeNode(folder: string, ca: string, made: Certificate | undefined, { out }: Context): void {
@@ -133,7 +133,7 @@ function writeNode(folder: string, ca: string, made: Certificate | undefined, { 
   writeFileSync(join(folder, "ca.pem"), ca);
   writeFileSync(join(folder, "node.pem"), made.cert);
   writeFileSync(join(folder, "node-key.pem"), made.key, { mode: 0o600 });
-  out.line(`copy ${folder}/* to data_dir/tls/ of ${folder.split("/").at(-1)}`);
+  out.line(`copy ${folder}/* to data_dir/tls/ on ${folder.split("/").at(-1)}`);
 }
 
 function hostOf(address: string): string {

@@ -16,8 +16,8 @@ import { addMembers } from "./members.ts";
 import { showDone } from "./showing.ts";
 
 export function addCluster(program: Command, context: Context): void {
-  const cluster = program.command("cluster").description("look at the cluster, change its members, make its certificates");
-  const show = cluster.command("status").description("show members and leader");
+  const cluster = program.command("cluster").description("set up, inspect and manage the cluster");
+  const show = cluster.command("status").description("show the members and the leader");
   show.option("--check", "for monitoring: print one line, and exit with 0 (ok), 1 (warning), 2 (critical) or 3 (unknown)");
   show.action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions & { readonly check?: boolean }>();
@@ -32,21 +32,21 @@ export function addCluster(program: Command, context: Context): void {
     if (options.json) return context.out.json({ ...status, undelivered_alerts: undelivered, late_alerts: late, health, stale });
     context.out.line(`cluster ${status.name} (${status.cluster_id}): leader ${status.leader_id ?? "none"}, term ${status.term}`);
     const since = context.out.time(status.paused?.at, plain(status.paused?.at));
-    if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${since}: nothing starts`);
+    if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${since}: no runs start`);
     const { head, rows } = memberTable(status, context.out.paint);
     context.out.table(head, rows);
     const jobs = jobsLine(status);
     if (jobs !== undefined) context.out.line(jobs);
     if (hasNoMajority) context.out.line(context.out.paint("red", missingText(status)));
     for (const each of undelivered) {
-      const what = `the alert ${plain(each.job_id)} cannot be delivered: ${plain(each.error)}`;
+      const what = `the alert ${plain(each.job_id)} can't be delivered: ${plain(each.error)}`;
       context.out.line(context.out.paint("red", what + backlogText(each.undelivered, context.out.time)));
     }
     for (const each of late) {
       context.out.line(context.out.paint("yellow", `the alert ${plain(each.job_id)} was ${lateText(each, context.out.time)}`));
     }
     for (const { id, file, expires_at: at, renew_with: command } of ending) {
-      const what = `${plain(file)} of ${plain(id)} ends at ${context.out.time(at)}; for new certificates: ${plain(command)}`;
+      const what = `${plain(file)} on ${plain(id)} expires at ${context.out.time(at)}; to get new certificates: ${plain(command)}`;
       context.out.line(context.out.paint("red", what));
     }
     const isRenewable = ending.some(({ file }) => file === "node.pem");
@@ -56,19 +56,19 @@ export function addCluster(program: Command, context: Context): void {
   addMembers(cluster, context);
   addPause(cluster, context);
   addGrow(cluster, context);
-  const confirm = "say that the leader's clock is right, when it waits for that after a gap of more than 400 days";
+  const confirm = "confirm that the leader's clock is right after a jump of more than 400 days";
   cluster.command("confirm-clock").description(confirm).action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const answer = await context.connect(options).cluster.confirmClock();
     if (options.json) return context.out.json(answer);
     context.out.line(answer.status);
   });
-  const lower = "set the cluster's clock back to the wall clocks, after a wrong one had moved it ahead";
+  const lower = "reset the cluster's clock to system time after a wrong clock moved it ahead";
   cluster.command("lower-clock").description(lower).action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const answer = await context.connect(options).cluster.lowerClock();
     if (options.json) return context.out.json(answer);
-    context.out.line("the clock was set back; due times that were computed from the wrong time are computed again");
+    context.out.line("the clock was set back; next runs that were based on the wrong time are recalculated");
   });
   const rotate = "replace the key that protects secrets, and log out all users; every member must be reachable";
   cluster.command("rotate-key").description(rotate).action(async (_: unknown, command: Command) => {
@@ -76,7 +76,7 @@ export function addCluster(program: Command, context: Context): void {
     const answer = await context.connect(options).cluster.rotateKey();
     context.io.stderr.write("all users are logged out, because the key also signs logins: they must run `pawl login`; tokens still work\n");
     if (options.json) return context.out.json(answer);
-    context.out.line(`the key was replaced, and ${answer.secrets} secrets sealed anew; copy cluster.key to where you keep it`);
+    context.out.line(`the key was replaced, and ${answer.secrets} secrets were re-encrypted; back up the new cluster.key`);
   });
   addCerts(cluster, context);
 }
@@ -106,7 +106,7 @@ function missingText({ members }: Cluster): string {
   const voters = members.filter(({ role }) => role !== "learner");
   const missing = voters.filter(({ state }) => state === "unreachable").map(({ id }) => plain(id));
   const needed = `${Math.floor(voters.length / 2) + 1} of ${voters.length} voters must be up for jobs to start`;
-  return missing.length === 0 ? `no leader is elected; ${needed}` : `missing: ${missing.join(", ")}; ${needed}`;
+  return missing.length === 0 ? `no leader has been elected; ${needed}` : `missing: ${missing.join(", ")}; ${needed}`;
 }
 
 /** The members are told whatever becomes of the question: an older server has no alerts. */
@@ -122,13 +122,13 @@ async function alertsOf({ alerts }: Client): Promise<readonly AlertState[]> {
 function addPause(cluster: Command, context: Context): void {
   cluster
     .command("pause")
-    .description("start nothing anywhere until `resume`; what runs goes on, what is due waits")
-    .option("--reason <text>", "for those who ask why")
+    .description("hold back all new runs until you resume; current runs continue")
+    .option("--reason <text>", "a note for others")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly reason?: string }>();
       showDone(await context.connect(options).cluster.pause(options.reason), options, context);
     });
-  cluster.command("resume").description("let due times start again").action(async (_: unknown, command: Command) => {
+  cluster.command("resume").description("let a paused cluster start runs again").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     showDone(await context.connect(options).cluster.resume(), options, context);
   });

@@ -22,14 +22,14 @@ type RedriveOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?
 const examples = `
 Examples:
   pawl dead-letter redrive load                        one job
-  pawl dead-letter redrive --all --error "no such host"  all with this error
-  pawl dead-letter redrive --all --dry-run             list them, and run nothing`;
+  pawl dead-letter redrive --all --error "no such host"  all jobs with this error
+  pawl dead-letter redrive --all --dry-run             only list them`;
 
 export function addDeadLetter(program: Command, context: Context): void {
   const group = program.command("dead-letter").description("list jobs whose last run failed, and run them again");
   addFilter(addLimit(group.command("ls")))
     .description("list jobs whose last run failed and has no attempts left")
-    .option("--by-error", "count them by error")
+    .option("--by-error", "count the jobs by error")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
       if (options.byError) return byError(options, context);
@@ -42,13 +42,13 @@ export function addDeadLetter(program: Command, context: Context): void {
   addFilter(group.command("redrive").argument("[job...]"))
     .description("run failed jobs again")
     .option("--all", "all dead letters, or all that match --error, --namespace and --prefix")
-    .option("--dry-run", "list them without running them")
+    .option("--dry-run", "list the jobs without running them")
     .addHelpText("after", examples)
     .action((ids: string[], _: unknown, command: Command) => redrive(ids, command.optsWithGlobals<RedriveOptions>(), context));
   group
     .command("aside")
     .argument("<job>")
-    .description("mark a failure as handled; the job keeps its schedule")
+    .description("set a dead letter aside as handled; the job keeps its schedule")
     .requiredOption("--reason <text>", "a note for others")
     .action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly reason: string }>();
@@ -89,9 +89,9 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
   const { dead_letter: letter, job, execution, output, last_completed: last } = details;
   const time = (instant: string): string => context.out.time(instant, instant);
   const fields = {
-    job: letter.job_id, error: letter.error, execution: letter.execution_id, scheduled_at: letter.scheduled_at, ended_at: letter.ended_at,
-    failures: letter.failures < 2 ? undefined : `${letter.failures} one after the other, since ${time(letter.failing_since)}`,
-    last_worked: last === null ? "never, as far as the history goes" : `${time(last.scheduled_at)} (${last.execution_id})`,
+    job: letter.job_id, error: letter.error, run: letter.execution_id, scheduled_at: letter.scheduled_at, ended_at: letter.ended_at,
+    failures: letter.failures < 2 ? undefined : `${letter.failures} in a row, since ${time(letter.failing_since)}`,
+    last_success: last === null ? "none in the history" : `${time(last.scheduled_at)} (${last.execution_id})`,
     attempts: execution?.attempts ?? [], job_type: letter.job_type, payload: job.payload,
   };
   const { head, rows } = fieldTable(fields, context.out);
@@ -101,8 +101,8 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
     context.io.stdout.write(shownOn(context.io.stdout, text.endsWith("\n") ? text : `${text}\n`));
   }
   const typed = plain(letter.job_id);
-  const aside = `\`pawl dead-letter aside ${typed} --reason ...\` ends this`;
-  context.io.stderr.write(`\`pawl dead-letter redrive ${typed}\` runs it again, ${aside}\n`);
+  const aside = `\`pawl dead-letter aside ${typed} --reason ...\` sets it aside`;
+  context.io.stderr.write(`\`pawl dead-letter redrive ${typed}\` runs it again; ${aside}\n`);
 }
 
 async function detailsOf(id: string, client: Client): Promise<Details> {
@@ -133,8 +133,8 @@ function noneKept(error: unknown): readonly Output[] {
 
 async function redrive(ids: readonly string[], options: RedriveOptions, context: Context): Promise<void> {
   const isFiltered = Object.keys(filterOf(options)).length > 0;
-  if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "name jobs, or --all with what they have in common");
-  if (ids.length === 0 && !options.all) throw new PawlError("invalid", "name the jobs, or --all for all that fail");
+  if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "job names can't be combined with --all or a filter");
+  if (ids.length === 0 && !options.all) throw new PawlError("invalid", "name the jobs, or use --all for all dead letters");
   const { deadLetters } = context.connect(options);
   const [only, second] = ids;
   if (only !== undefined && second === undefined && !options.dryRun) return showStarted(await deadLetters.redrive(only), options, context);
@@ -160,7 +160,7 @@ const SHOWN = 20;
 async function redriveAll(
   found: AsyncIterable<Named> | Iterable<Named>, deadLetters: Client["deadLetters"], options: GlobalOptions, context: Context,
 ): Promise<void> {
-  const shown = progress(context.io, "redrive", (done, perSecond) => `${done} done, ${Math.round(perSecond)} a second`);
+  const shown = progress(context.io, "redrive", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
   const refused: AllRedriven["refused"][number][] = [];
   let redriven = 0;
   for await (const jobs of inGroups(found, limits.redrivesMax)) {
@@ -177,7 +177,7 @@ async function redriveAll(
 
 function brokenOff(error: unknown, redriven: number): never {
   if (!(error instanceof PawlError)) throw error;
-  const way = `${redriven} were redriven before; begin it again, nothing is run twice`;
+  const way = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
   throw new PawlError(error.code, `${error.message}; ${way}`, { outcome: error.outcome, cause: error });
 }
 

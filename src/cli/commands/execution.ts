@@ -17,7 +17,7 @@ export function addExecution(program: Command, context: Context): void {
   addExecutionFilter(addLimit(execution.command("ls")))
     .description("list runs, newest first")
     .option("--job <job>", "only runs of this job")
-    .option("--node <node>", "only what is running on this node now")
+    .option("--node <node>", "only runs in progress on this node")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
       const limit = limitOf(options);

@@ -7,10 +7,10 @@ export type ExecutionOptions = { readonly status?: string; readonly type?: strin
 
 export function addExecutionFilter(command: Command): Command {
   return command
-    .option("--status <status>", "only runs with this status; warned: those that completed with a warning")
-    .option("--type <type>", "only executions of jobs of this type")
-    .option("--from <instant>", "only what was scheduled from then on")
-    .option("--to <instant>", "only what was scheduled before then");
+    .option("--status <status>", "only runs with this status; `warned` means completed with a warning")
+    .option("--type <type>", "only runs of this job type")
+    .option("--from <time>", "only runs scheduled at or after this time")
+    .option("--to <time>", "only runs scheduled before this time");
 }
 
 /** Which words and instants there are is known to the server, which refuses others by name. */

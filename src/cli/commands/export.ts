@@ -13,8 +13,8 @@ type Flags = GlobalOptions & { readonly out?: string; readonly type?: string };
 export function addExport(job: Command, context: Context): void {
   job
     .command("export")
-    .description("export all active jobs, in the form that `pawl job import` reads")
-    .option("--out <file>", "file to write, instead of standard output; payloads may be secret, so only you can read it")
+    .description("export all active jobs, in the format that `pawl job import` reads")
+    .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
     .option("--type <type>", "only jobs of this type")
     .action(async (_: unknown, command: Command) => {
       const flags = command.optsWithGlobals<Flags>();
@@ -29,20 +29,20 @@ async function* definitions({ jobs }: Client, filter: JobFilter): AsyncGenerator
     yield* jobs.export(filter);
   } catch (error) {
     if (!(error instanceof PawlError) || error.field !== "payload") throw error;
-    throw new PawlError("unavailable", "the server runs an older Pawl, which cannot list whole jobs: upgrade it first", { cause: error });
+    throw new PawlError("unavailable", "the server's version of Pawl is too old to export jobs; upgrade it first", { cause: error });
   }
 }
 
 async function toFile(jobs: AsyncIterable<NewJob>, file: string, { json }: GlobalOptions, { io, out, onSignal }: Context): Promise<void> {
   let isStopped = false;
   onSignal(["SIGINT", "SIGTERM"], () => void (isStopped = true));
-  const shown = progress(io, "export", (count, perSecond) => `${count} jobs, ${Math.round(perSecond)} a second`);
+  const shown = progress(io, "export", (count, perSecond) => `${count} jobs, ${Math.round(perSecond)} per second`);
   let count = 0;
   await writePrivately(file, async (write) => {
     for await (const each of jobs) {
       write(`${JSON.stringify(each)}\n`);
       shown.at(++count);
-      if (isStopped) throw new PawlError("unavailable", `it was asked to stop; ${file} was not written`);
+      if (isStopped) throw new PawlError("unavailable", `interrupted; ${file} was not written`);
     }
   }).finally(shown.end);
   if (json) out.json({ file, jobs: count });

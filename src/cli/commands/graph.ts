@@ -13,7 +13,7 @@ export function addGraph(job: Command, context: Context): void {
     .command("graph")
     .argument("<job>")
     .description("show the chain that a job is part of")
-    .option("--limit <n>", "how many of them at most, the nearest first", LIMIT_DEFAULT)
+    .option("--limit <n>", "maximum number of jobs to show, nearest first", LIMIT_DEFAULT)
     .action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & LimitOptions>();
       const limit = limitOf(options);
@@ -21,6 +21,6 @@ export function addGraph(job: Command, context: Context): void {
       if (options.json) return context.out.json(graph);
       const { head, rows, left } = graphTable(graph, id, limit, context.out.paint);
       context.out.table(head, rows);
-      if (left > 0) context.io.stderr.write(`${left} more belong to it; --limit shows more, --json all that the server tells\n`);
+      if (left > 0) context.io.stderr.write(`${left} more in this chain; raise --limit, or use --json for all that the server returns\n`);
     });
 }

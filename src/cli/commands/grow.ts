@@ -10,7 +10,7 @@ import { plain } from "../output.ts";
 export function addGrow(cluster: Command, context: Context): void {
   cluster
     .command("grow")
-    .description("raise the limit of jobs; first set storage.job_capacity on every member. It can't be lowered again")
+    .description("permanently raise the job limit; first set storage.job_capacity on every member")
     .requiredOption("--jobs <n>", "the new limit, like 50M or 50000000")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly jobs: string }>();

@@ -16,8 +16,8 @@ export function addHealth(program: Command, context: Context): void {
   program
     .command("health")
     .description("check whether each server is ready; exits with 5 if not")
-    .option("--live", "whether it should be left running, which a node without a majority should")
-    .option("--wait <duration>", "wait so long at most until they are, like 5m")
+    .option("--live", "check liveness instead; a node without a majority is still alive")
+    .option("--wait <duration>", "wait up to this long for the check to pass, like 5m")
     .action((_: unknown, command: Command) => health(command.optsWithGlobals<Options>(), context));
 }
 
@@ -49,7 +49,7 @@ async function troubleOf(transport: Transport, server: string, path: string): Pr
     const parts: Uint8Array[] = [];
     for await (const part of body) parts.push(part);
     if (status === 200) return undefined;
-    const said = /"detail":"([^"\\]*)"/.exec(Buffer.concat(parts).toString())?.[1] ?? `it answers ${status}`;
+    const said = /"detail":"([^"\\]*)"/.exec(Buffer.concat(parts).toString())?.[1] ?? `HTTP status ${status}`;
     return `${server}: ${said}`;
   } catch (error) {
     if (error instanceof TransportError) return withAdvice(error.message);

@@ -38,8 +38,8 @@ async function history(id: string, options: Options, context: Context): Promise<
   const elsewhere = job && runsAreOnNodes(job, "history");
   if (elsewhere !== undefined) return void context.io.stderr.write(`${elsewhere}\n`);
   if (search.isWhole || options.json) return;
-  const way = `pawl job history ${id} --earlier looks through the whole history`;
-  context.io.stderr.write(`deleted jobs that had this id may have more: ${way}\n`);
+  const way = `\`pawl job history ${id} --earlier\` searches the whole history`;
+  context.io.stderr.write(`there may be more runs, from deleted jobs with this id: ${way}\n`);
 }
 
 /** They all lie before those of the job that has the id now. */

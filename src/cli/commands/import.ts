@@ -12,12 +12,12 @@ export function addImport(job: Command, context: Context): void {
     .argument("<file>", "jobs as JSON or YAML, a crontab, a systemd timer, or another scheduler's file; - for standard input")
     .description("import a crontab or a file of jobs; safe to repeat")
     .option("--dry-run", "show when and where each job would run, and change nothing")
-    .option("--update", "change jobs that exist and differ")
-    .option("--keep", "leave jobs that exist as they are");
+    .option("--update", "update existing jobs that differ")
+    .option("--keep", "leave existing jobs unchanged");
   addReadingOptions(importing)
-    .option("--key <key>", "Idempotency-Key for all of it, instead of one that is made of the lines")
-    .option("--from <line>", "lines at the beginning that an earlier import has done")
-    .option("--parallel <n>", `requests at once, up to ${limits.importRequestsMax}`, String(limits.importRequestsDefault))
+    .option("--key <key>", "idempotency key for the whole import; derived from its lines by default")
+    .option("--from <line>", "skip this many lines, to resume an earlier import")
+    .option("--parallel <n>", `number of concurrent requests, up to ${limits.importRequestsMax}`, String(limits.importRequestsDefault))
     .action(async (file: string, _: unknown, command: Command) => {
       const { runImport } = await import("../importing/run.ts");
       await runImport(file, command.optsWithGlobals<ImportFlags>(), context);

@@ -13,16 +13,16 @@ type Wanted = number | "latest" | "all";
 
 const examples = `
 Examples:
-  pawl inbox                       list the mails
-  pawl inbox 3                     show mail 3
-  pawl inbox latest --wait 30s     show the newest mail; if the inbox is empty, wait for one`;
+  pawl inbox                       list the emails
+  pawl inbox 3                     show email 3
+  pawl inbox latest --wait 30s     show the newest email; if the inbox is empty, wait for one`;
 
 export function addInbox(program: Command, context: Context): void {
   program
     .command("inbox")
-    .argument("[mail]", "the number of a mail, or `latest`")
-    .description("list the mails that `pawl dev` has caught, or show one")
-    .option("--wait <duration>", "if the mail isn't there yet, wait up to this long, like 30s")
+    .argument("[email]", "an email's number, or `latest`")
+    .description("list the emails that `pawl dev` has caught, or show one")
+    .option("--wait <duration>", "if the email isn't there yet, wait up to this long, like 30s")
     .addHelpText("after", examples)
     .action((mail: string | undefined, _: unknown, command: Command) => {
       return showInbox(wantedOf(mail), command.optsWithGlobals<Options>(), context);
@@ -33,7 +33,7 @@ function wantedOf(text = "ls"): Wanted {
   if (["ls", "list"].includes(text)) return "all";
   if (["latest", "last", "newest"].includes(text)) return "latest";
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw new PawlError("invalid", `expected the number of a mail or \`latest\`, got ${JSON.stringify(text)}`);
+  throw new PawlError("invalid", `expected an email's number or \`latest\`, got ${JSON.stringify(text)}`);
 }
 
 async function showInbox(wanted: Wanted, options: Options, context: Context): Promise<void> {
@@ -49,7 +49,7 @@ async function showInbox(wanted: Wanted, options: Options, context: Context): Pr
   }
   const [newest] = mails;
   if (newest === undefined && (wanted !== "all" || waitMs > 0)) {
-    const missing = typeof wanted === "number" ? `there is no mail ${wanted} in the inbox` : "the inbox is empty";
+    const missing = typeof wanted === "number" ? `there is no email ${wanted} in the inbox` : "the inbox is empty";
     throw new PawlError("not_found", waitMs > 0 ? `after ${durationText(waitMs)}, ${missing}` : missing);
   }
   if (wanted === "all") return options.json ? out.json(mails) : showList(mails, context);
@@ -67,11 +67,11 @@ async function listed(client: Client, after: number | undefined): Promise<Listed
 }
 
 function showList(mails: readonly ListedMail[], { out }: Context): void {
-  if (mails.length === 0) return out.line("The inbox is empty. Mail from email jobs and alerts arrives here.");
+  if (mails.length === 0) return out.line("The inbox is empty. Emails from jobs and alerts arrive here.");
   const rows = mails.map(({ mail_id: id, received_at: at, to, subject }) => {
     return [String(id), out.time(at), plain(to.length > 1 ? `${to[0]} and ${to.length - 1} more` : to[0]), plain(subject)];
   });
-  out.table(["MAIL", "RECEIVED", "TO", "SUBJECT"], rows);
+  out.table(["EMAIL", "RECEIVED", "TO", "SUBJECT"], rows);
 }
 
 function showMail(mail: Mail, { out }: Context): void {

@@ -36,7 +36,7 @@ type Options = GlobalOptions & {
 };
 
 const USUAL = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
-const NO_PASSWORD = "--email-url has no password, and there is no terminal to ask at; write 'smtp://user:password@host' in single quotes";
+const NO_PASSWORD = "--email-url has no password, and prompting needs a terminal; write 'smtp://user:password@host' in single quotes";
 const EXAMPLE = "pawl cluster init web1=10.0.0.1 web2=10.0.0.2 web3=10.0.0.3";
 
 export function addInit(cluster: Command, context: Context): void {
@@ -49,7 +49,7 @@ export function addInit(cluster: Command, context: Context): void {
     .option("--no-shell", "turn shell jobs off again")
     .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call, like 127.0.0.1/32,10.0.0.0/24")
     .option("--email-url <url>", "mail server, like smtp://user@mail.example.com:587; asks for the password (PAWL_EMAIL_URL)")
-    .option("--email-from <address>", "sender of mails (PAWL_EMAIL_FROM)")
+    .option("--email-from <address>", "sender address for emails (PAWL_EMAIL_FROM)")
     .option("--name <name>", `name of the cluster (default: ${USUAL.name})`)
     .option("--out <folder>", "where to write the folders (default: ./NAME-cluster)")
     .option("--api-port <port>", `port for commands, applications and the dashboard (default: ${USUAL.apiPort})`)
@@ -99,7 +99,7 @@ function machineOf(word: string): PlannedMachine {
   const [, id, address = ""] = /^([^=]*)=\[?(.*?)\]?$/s.exec(word) ?? [];
   const refused = (why: string): PawlError => new PawlError("invalid", `${JSON.stringify(word)}: ${why}`);
   if (id === undefined) throw refused("expected NAME=ADDRESS, like web1=10.0.0.1");
-  if (!isName(id)) throw refused(`a name has ${nameExpected}`);
+  if (!isName(id)) throw refused(`a name must have ${nameExpected}`);
   // A machine's folder lies next to these files.
   if (/\.(pem|json|token)$/.test(id)) throw refused("a name can't end in .pem, .json or .token");
   if (parseAddress(address, 0) !== undefined) throw refused("leave out the port; to change the ports, use --api-port and --peer-port");
@@ -131,7 +131,7 @@ async function planOf(options: Options, given: readonly PlannedMachine[], before
   const url = settingOf<string>(sources, keys.emailUrl)?.value;
   const emailFrom = settingOf<string>(sources, keys.emailFrom)?.value ?? before?.emailFrom;
   if (((url ?? before?.emailUrl) === undefined) !== (emailFrom === undefined)) {
-    throw new PawlError("config", "mail needs both --email-url and --email-from");
+    throw new PawlError("config", "sending email requires both --email-url and --email-from");
   }
   const emailUrl = url === undefined ? before?.emailUrl : await withPassword(new URL(url), io);
   return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom };

@@ -24,8 +24,8 @@ export function addInsight(program: Command, context: Context): void {
     .action(async (_: unknown, command: Command) => top(command.optsWithGlobals<TopOptions>(), context));
   program
     .command("forecast")
-    .description("show how many jobs are due in the next hours")
-    .option("--hours <n>", `how far ahead, 1 to ${HOURS_MAX}`, "24")
+    .description("show how many runs are due in the coming hours")
+    .option("--hours <n>", `how many hours to look ahead, 1 to ${HOURS_MAX}`, "24")
     .option("--queue <name>", "only jobs in this queue")
     .action(async (_: unknown, command: Command) => forecast(command.optsWithGlobals<ForecastOptions>(), context));
 }
@@ -46,7 +46,7 @@ function lineOf(now: Live, time: ShowTime): string {
   const failing = now.dead_letters ?? now.failing;
   const trouble = failing === 0 ? "" : `, ${failing} failing`;
   const { healthy, all } = now.members;
-  const cluster = `${healthy} of ${all} members${now.leader_id === null ? ", nobody leads" : `, ${plain(now.leader_id)} leads`}`;
+  const cluster = `${healthy} of ${all} members${now.leader_id === null ? ", no leader" : `, leader ${plain(now.leader_id)}`}`;
   const work = `${now.running} running on ${now.slots} slots, ${now.due_waiting} due and waiting${rate}${late}`;
   const pause = now.paused ? `; paused ${haltText(now.paused)}` : "";
   return `${time(now.at, now.at.slice(0, 19)).slice(11)}  ${work}; ${now.jobs} jobs${trouble}; ${cluster}${pause}`;
@@ -69,17 +69,17 @@ async function forecast(options: ForecastOptions, { connect, io, out }: Context)
   if (found.busiest.length === 0) return;
   out.line();
   out.table(
-    ["BUSIEST", "DUE", `OF ${found.slots} SLOTS, AMONG THEM`],
+    ["BUSIEST", "DUE", `JOBS (SHARING ${found.slots} SLOTS)`],
     found.busiest.map(({ at, count, jobs }) => [minute(at), String(count), jobs.map(toldOf).join(", ")]),
   );
   for (const { at, count, jobs, spread } of found.busiest) {
     if (spread === undefined) continue;
-    out.line(`\n${minute(at)} would have about ${spread.count} of ${count} left with a jitter of ${spread.jitter}:`);
+    out.line(`\nA jitter of ${spread.jitter} would cut the runs at ${minute(at)} from ${count} to about ${spread.count}:`);
     for (const command of spread.commands) out.line(`  ${plain(command)}`);
     const isShared = jobs.some(({ count: together }) => together > 1);
-    if (isShared) out.line("  and the same for each job with that schedule: the dashboard's forecast lists them");
+    if (isShared) out.line("  repeat this for each job with the same schedule; the dashboard's forecast lists them");
   }
-  if (!found.whole) out.line("there are too many schedules to play them all: the rarest are not counted");
+  if (!found.whole) out.line("there are too many schedules to evaluate, so the least common ones aren't counted");
 }
 
 function toldOf({ job_id, count }: Forecast["busiest"][number]["jobs"][number]): string {

@@ -21,11 +21,11 @@ const tools = ["grafana", "prometheus"] as const;
 export function addInstall(program: Command, context: Context): void {
   program
     .command("install")
-    .description("have this machine run a node as a service: shows what it would write, and asks; or write the files for monitoring")
+    .description("install a node as a service, or write monitoring files; shows the service's plan and asks first")
     .option("--from <folder>", "install this machine's folder from `pawl cluster init` and start the service, without asking")
-    .option("--for <what>", `${[...kinds, ...tools].join(", ")}; without it what this machine has`)
-    .option("--print", "print the file alone, and change nothing; for prometheus, the alert rules")
-    .option("--yes", "do not ask")
+    .option("--for <what>", `${[...kinds, ...tools].join(", ")}; detected by default`)
+    .option("--print", "only print the file; for prometheus, the alert rules")
+    .option("--yes", "don't ask for confirmation")
     .action(async (_: unknown, command: Command) => {
       const { from, ...options } = command.optsWithGlobals<InstallOptions & { readonly from?: string }>();
       const machine = new Machine();
@@ -39,9 +39,9 @@ export function addInstall(program: Command, context: Context): void {
     });
   program
     .command("uninstall")
-    .description("stop the service and remove it from this machine: shows what it would do, and asks")
+    .description("stop and remove the service; shows the plan and asks first")
     .option("--purge", "also delete its settings, keys and data, its user and the executable")
-    .option("--yes", "do not ask")
+    .option("--yes", "don't ask for confirmation")
     .action((_: unknown, command: Command) => uninstall(command.optsWithGlobals<UninstallOptions>(), context, new Machine()));
 }
 
@@ -54,7 +54,7 @@ export async function uninstall(options: UninstallOptions, context: Pick<Context
     for (const step of steps) step.run();
   }
   if (options.json === true) return out.json({ done: steps.map(({ what }) => what), left: kept });
-  out.line(`${steps.length > 0 ? "Done." : "No service is installed."}${kept.length > 0 ? ` Still there: ${kept.join(", ")}` : ""}`);
+  out.line(`${steps.length > 0 ? "Done." : "No service is installed."}${kept.length > 0 ? ` Kept: ${kept.join(", ")}` : ""}`);
 }
 
 export async function install(options: InstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {
@@ -70,7 +70,7 @@ export async function install(options: InstallOptions, context: Pick<Context, "i
   }
   const next = nextOf(plan);
   if (options.json === true) return out.json({ file: form.file, done: steps.map(({ what }) => what), left, next });
-  out.line(steps.length > 0 ? "Done. Next:" : "All is there. Next:");
+  out.line(steps.length > 0 ? "Done. Next:" : "Already installed. Next:");
   for (const line of next) out.line(`  ${line}`);
 }
 
@@ -96,7 +96,7 @@ async function allowed(
 ): Promise<void> {
   if (needsRoot && !machine.isRoot) throw new PawlError("forbidden", "nothing was changed: this needs root; run it again with sudo");
   if (yes === true) return;
-  const answer = await typedShown(io, "Do this? [y/N] ");
+  const answer = await typedShown(io, "Continue? [y/N] ");
   if (answer === undefined) throw new PawlError("conflict", "nothing was changed; to do this, run it again with --yes");
   if (!/^y(es)?$/i.test(answer.trim())) throw new PawlError("conflict", "nothing was changed");
 }

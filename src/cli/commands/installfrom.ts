@@ -60,7 +60,7 @@ function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined 
 
 function stuck(kind: ManagerKind, { config: { node, peer } }: MachineFolder, machine: Machine): PawlError {
   const reason = lastComplaint(kind, machine);
-  const hint = reason === undefined ? `Check that the machines reach each other on port ${peer.port}` : `Its last warning: ${reason}`;
+  const hint = reason === undefined ? `Check that the machines can reach each other on port ${peer.port}` : `Its last warning: ${reason}`;
   const log = managers[kind].log.join(" ");
   return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster. ${hint}. To read its log: ${log}`);
 }
@@ -78,7 +78,7 @@ function changesOf({ start: how, hasNewCertificates, isFirst }: FolderPlan, { co
 function sentenceOf({ state, members, missing }: Arrival): string {
   const names = new Intl.ListFormat("en").format(missing);
   const majority = Math.floor(members / 2) + 1;
-  if (state === "waiting") return `Waiting for ${names}. The cluster starts when ${majority} of ${members} machines run.`;
+  if (state === "waiting") return `Waiting for ${names}. The cluster starts when ${majority} of ${members} machines are running.`;
   if (missing.length > 0) return `The cluster is up with ${members - missing.length} of ${members} machines. Still waiting for ${names}.`;
   return members === 1 ? "The cluster is up." : `The cluster is up with all ${members} machines.`;
 }

@@ -16,15 +16,15 @@ const examples = `
 Examples:
   pawl login --server https://pawl.example.com         with your company account, if the cluster offers that
   pawl login anna --server https://10.0.0.1:7500       asks for the password
-  pawl login --server https://10.0.0.1:7500 --code 4hT9...   the first time: asks for a new one
-  pawl login anna < password.txt                       from a script; programs should have a token: pawl token add`;
+  pawl login --server https://10.0.0.1:7500 --code 4hT9...   first login: asks for a new password
+  pawl login anna < password.txt                       from a script; programs should use a token: pawl token add`;
 
 export function addLogin(program: Command, context: Context): void {
   program
     .command("login")
     .argument("[name]")
     .description("log in as a user")
-    .option("--code <code>", "of `pawl user add` or `pawl user code`: good once, and asks for a new password")
+    .option("--code <code>", "one-time code from `pawl user add` or `pawl user code`; asks for a new password")
     .option("--no-browser", "company login: show a code to enter on another device")
     .addHelpText("after", examples)
     .action(async (name: string | undefined, _: unknown, command: Command) => {
@@ -48,18 +48,18 @@ export function addLogin(program: Command, context: Context): void {
       const options = command.optsWithGlobals<GlobalOptions>();
       const place = findPlace(options, context.io.env);
       const { auth } = context.connect(options);
-      const present = await secretLine(context, "Present password: ");
+      const present = await secretLine(context, "Current password: ");
       keep(await auth.setPassword(present, await newPassword(context)), place, options, context);
     });
-  program.command("whoami").description("show who you are and what you may do").action(
+  program.command("whoami").description("show who you are and your permissions").action(
     async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const me = await context.connect(options).auth.me();
       if (options.json) return context.out.json(me);
       const { name, via, expires_at: end, grants, cluster } = me;
-      const by = via === null ? "by the admin's token" : `by ${me.company ? "company " : ""}${plain(via)}`;
+      const by = via === null ? "via the admin token" : `via ${me.company ? "company " : ""}${plain(via)}`;
       context.out.line(`${plain(name)} at ${plain(cluster.name)}, ${by}${end === null ? "" : `, until ${context.out.time(end)}`}`);
-      context.out.line(`may: ${plain(grants.join(", ")) || "nothing"}`);
+      context.out.line(`grants: ${plain(grants.join(", ")) || "none"}`);
     });
 }
 
@@ -74,7 +74,7 @@ async function offersCompany(calls: Client["companyLogin"]): Promise<boolean> {
 }
 
 function keep({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, options: GlobalOptions, { io, out }: Context): void {
-  if (token === undefined) throw new PawlError("unavailable", "the server gave no login; it may run an older Pawl");
+  if (token === undefined) throw new PawlError("unavailable", "the server returned no login token; it may run an older Pawl version");
   const { servers, caFile } = place;
   keepLogin(io.env, { servers, name, token, expiresAt, ...(caFile === undefined ? {} : { caFile }) });
   if (options.json) out.json({ name, expires_at: expiresAt, servers });
@@ -82,37 +82,37 @@ function keep({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, op
   const variable = tokenVariable(io.env);
   if (variable === undefined) return;
   const how = `to work as ${plain(name)}, run: unset PAWL_TOKEN PAWL_TOKEN_FILE`;
-  io.stderr.write(`warning: ${variable} is set and wins over this login; ${how}\n`);
+  io.stderr.write(`warning: ${variable} is set and overrides this login; ${how}\n`);
 }
 
 async function logOut(options: GlobalOptions, context: Context): Promise<void> {
   const { io, out } = context;
   const isNamed = options.server !== undefined || Boolean(io.env["PAWL_SERVER"]);
   const login = findLogin(io.env, isNamed ? findPlace(options, io.env).servers : undefined);
-  if (login === undefined) throw new PawlError("not_found", "nobody is logged in there");
+  if (login === undefined) throw new PawlError("not_found", "you aren't logged in to that cluster");
   forgetLogin(io.env, login);
   try {
     await context.open(findPlace({ ...options, server: login.servers.join(",") }, io.env), login.token).auth.logout();
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
-    const how = `the login is forgotten here, but not ended at the servers (${error.message}); a new password ends it`;
+    const how = `logged out locally, but the cluster may still accept the login (${error.message}); change your password to revoke it`;
     throw new PawlError(error.code, how, { cause: error, outcome: error.outcome });
   }
   if (options.json) out.json({ status: "signed_out", name: login.name });
-  else out.line(`${plain(login.name)} is logged out at ${login.servers.join(", ")}`);
+  else out.line(`${plain(login.name)} is logged out of ${login.servers.join(", ")}`);
 }
 
 async function namedLogin(context: Context, given: string | undefined): Promise<{ name: string; password: string }> {
   const name = given ?? (await typedShown(context.io, "Name: "));
-  if (name === undefined || name === "") throw new PawlError("invalid", "say who you are: pawl login NAME");
+  if (name === undefined || name === "") throw new PawlError("invalid", "a user name is required: pawl login NAME");
   return { name, password: await secretLine(context, "Password: ") };
 }
 
 async function newPassword(context: Context): Promise<string> {
   const password = await typedHidden(context.io, `New password, ${limits.passwordMinChars} characters or more: `);
   if (password === undefined) return piped(context);
-  if ((await typedHidden(context.io, "The same again: ")) === password) return password;
-  throw new PawlError("invalid", "these were two different passwords: nothing is changed");
+  if ((await typedHidden(context.io, "Repeat the password: ")) === password) return password;
+  throw new PawlError("invalid", "the passwords don't match; nothing was changed");
 }
 
 async function secretLine(context: Context, question: string): Promise<string> {

@@ -20,27 +20,27 @@ type Wanted = {
   done(cluster: Cluster): string;
 };
 
-const noWait = ["--no-wait", "do not wait until it is so"] as const;
+const noWait = ["--no-wait", "don't wait for the change to complete"] as const;
 
 export function addMembers(cluster: Command, context: Context): void {
   cluster
     .command("add <id>")
-    .description("add a member: it learns first, and votes when it has caught up")
-    .requiredOption("--peer <host:port>", "where the other nodes reach it")
-    .requiredOption("--api <url>", "where clients reach it")
-    .option("--learner", "keep it a learner: it has all data but no vote")
+    .description("add a member; it starts as a learner and becomes a voter once it has caught up")
+    .requiredOption("--peer <host:port>", "the address that other nodes connect to")
+    .requiredOption("--api <url>", "the URL that clients connect to")
+    .option("--learner", "keep it as a learner, which copies all data but doesn't vote")
     .option(...noWait)
     .action((id: string, _: unknown, command: Command) => add(id, command.optsWithGlobals<AddOptions>(), context));
   cluster
     .command("remove <id>")
-    .description("remove a member for good")
-    .option("--force", "also when the cluster bears fewer losses without it")
-    .option("--revoke", "refuse the certificates that it has, for good: its machine was lost or broken into")
+    .description("remove a member permanently")
+    .option("--force", "remove it even if the cluster would then tolerate fewer failures")
+    .option("--revoke", "permanently revoke its certificates; use this if its machine was lost or compromised")
     .option(...noWait)
     .action((id: string, _: unknown, command: Command) => remove(id, command.optsWithGlobals<RemoveOptions>(), context));
   cluster
     .command("promote <id>")
-    .description("make a learner that has caught up a voter")
+    .description("promote a learner to voter, once it has caught up")
     .option(...noWait)
     .action((id: string, _: unknown, command: Command) => {
       const wanted = { ask: (client: Client) => client.cluster.promote(id), holds: votes(id), done: () => `${id} is a voter` };
@@ -48,7 +48,7 @@ export function addMembers(cluster: Command, context: Context): void {
     });
   cluster
     .command("transfer [id]")
-    .description("hand leadership to a member, or to the voter that is furthest")
+    .description("transfer leadership to a member; by default, the most up-to-date voter")
     .option(...noWait)
     .action((id: string | undefined, _: unknown, command: Command) => {
       return transfer(id, command.optsWithGlobals<GlobalOptions & Waits>(), context);
@@ -58,11 +58,11 @@ export function addMembers(cluster: Command, context: Context): void {
 function add(id: string, options: AddOptions, context: Context): Promise<void> {
   const { peer, api, learner = false } = options;
   const role = learner ? "learner" : "voter";
-  const next = learner ? "it gets all data but no vote" : "it votes when it has caught up";
+  const next = learner ? "it copies all data but doesn't vote" : "it becomes a voter once it has caught up";
   return change({
     ask: (client) => client.cluster.add({ id, peer, api, role }),
     holds: learner ? (cluster) => memberOf(cluster, id)?.state === "up" : votes(id),
-    meanwhile: `${id} is a learner: ${next}; start it with \`pawl start --join\` if it does not run`,
+    meanwhile: `${id} is a learner: ${next}; start it with \`pawl start --join\` if it isn't running`,
     done: () => `${id} is a ${role}`,
   }, options, context);
 }
@@ -70,12 +70,12 @@ function add(id: string, options: AddOptions, context: Context): Promise<void> {
 /** For the cluster it is done already; but who names nobody has mistyped. */
 async function remove(id: string, options: RemoveOptions, context: Context): Promise<void> {
   if (memberOf(await context.connect(options).cluster.status(), id) === undefined) {
-    throw new PawlError("unknown_member", `${id} is not a member; \`pawl cluster status\` lists them`);
+    throw new PawlError("unknown_member", `${id} is not a member; \`pawl cluster status\` lists the members`);
   }
   return change({
     ask: (client) => client.cluster.remove(id, { force: options.force === true, revoke: options.revoke === true }),
     holds: (cluster) => memberOf(cluster, id) === undefined,
-    done: () => `${id} is no member any more; stop it if it still runs`,
+    done: () => `${id} is no longer a member; stop it if it's still running`,
   }, options, context);
 }
 
@@ -84,7 +84,7 @@ async function transfer(id: string | undefined, options: GlobalOptions & Waits, 
   return change({
     ask: (client) => client.cluster.transfer(id),
     holds: ({ leader_id: leader }) => leader !== null && (id === undefined ? leader !== before : leader === id),
-    done: (cluster) => `${cluster.leader_id ?? ""} leads`,
+    done: (cluster) => `${cluster.leader_id ?? ""} is the leader`,
   }, options, context);
 }
 
@@ -98,7 +98,7 @@ async function change(wanted: Wanted, options: GlobalOptions & Waits, context: C
   }
   if (options.json) return out.json(cluster);
   if (wanted.holds(cluster)) out.line(wanted.done(cluster));
-  else out.line("accepted; `pawl cluster status` shows when it is so");
+  else out.line("accepted; check its progress with `pawl cluster status`");
 }
 
 /** (W1) */
@@ -108,7 +108,7 @@ async function until({ holds }: Wanted, client: Client, { io: { system } }: Cont
     const cluster = await client.cluster.status({ consistency: "stale" });
     if (holds(cluster)) return cluster;
   }
-  const waited = `not so after ${limits.memberWaitMs / 1000} seconds, but it may come`;
+  const waited = `the change isn't complete after ${limits.memberWaitMs / 1000} seconds, but may still finish`;
   throw new PawlError("timeout", `${waited}; \`pawl cluster status\` shows the members and their state`, { outcome: "unknown" });
 }
 

@@ -12,13 +12,13 @@ export function addNamespace(program: Command, context: Context): void {
     const all = await context.connect(options).namespaces.list();
     if (options.json) return context.out.json(all);
     const rows = all.map(({ name, jobs, jobs_max: most }) => [plain(name), String(jobs), most === null ? "no limit" : String(most)]);
-    context.out.table(["NAMESPACE", "JOBS", "MAY HAVE"], rows);
+    context.out.table(["NAMESPACE", "JOBS", "LIMIT"], rows);
   });
   namespace
     .command("set")
     .argument("<name>")
-    .description("limit how many jobs it may have; those that are there stay")
-    .requiredOption("--jobs <n>", "how many jobs that have not ended; none takes the limit back")
+    .description("limit the number of jobs in a namespace; existing jobs are kept")
+    .requiredOption("--jobs <n>", "maximum number of unfinished jobs; `none` removes the limit")
     .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly jobs: string }>();
       const most = options.jobs === "none" ? null : (numberOf(options.jobs, "--jobs") ?? null);

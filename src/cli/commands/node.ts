@@ -31,19 +31,19 @@ export function addNode(program: Command, context: Context): void {
   node
     .command("drain")
     .argument("<id>")
-    .description("give it nothing new until `resume`, also after a restart; what runs there goes on")
-    .option("--wait <duration>", "wait so long at most until nothing runs there, like 10m")
-    .option("--reason <text>", "for those who ask why")
+    .description("stop giving a node new runs until you resume it, even after a restart; current runs continue")
+    .option("--wait <duration>", "wait up to this long for its runs to finish, like 10m")
+    .option("--reason <text>", "a note for others")
     .action((id: string, _: unknown, command: Command) => drain(id, command.optsWithGlobals<DrainOptions>(), context));
   node
     .command("demand")
-    .description("say how many slots of workers are wanted, for who starts and stops machines")
-    .option("--tags <tags>", "what the machines have, comma separated; without, for jobs that ask for no tags")
-    .option("--types <types>", "of these types of jobs alone, comma separated")
+    .description("show how many worker slots are needed, for autoscaling")
+    .option("--tags <tags>", "the workers' tags, comma separated; by default, count jobs that require no tags")
+    .option("--types <types>", "only these job types, comma separated")
     .option("--ahead <duration>", "how far to look ahead, up to 1h", "5m")
-    .option("--per <slots>", "say how many machines of so many slots that is, and no more")
+    .option("--per <slots>", "print only the number of machines needed, at this many slots each")
     .action((_: unknown, command: Command) => demand(command.optsWithGlobals<DemandOptions>(), context));
-  const resume = node.command("resume").argument("<id>").description("let it take new work again");
+  const resume = node.command("resume").argument("<id>").description("let a drained node take new runs again");
   resume.action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     showDone(await context.connect(options).nodes.resume(id), options, context);
@@ -53,14 +53,14 @@ export function addNode(program: Command, context: Context): void {
 async function demand({ tags, types, ahead, per, ...options }: DemandOptions, context: Context): Promise<void> {
   const aheadMs = typedDuration(ahead, "--ahead");
   const slots = per === undefined ? undefined : /^[1-9]\d{0,5}$/.test(per) ? Number(per) : 0;
-  if (slots === 0) throw new PawlError("invalid", `--per: expected how many slots a machine has, like 32, got ${JSON.stringify(per)}`);
+  if (slots === 0) throw new PawlError("invalid", `--per: expected the number of slots per machine, like 32, got ${JSON.stringify(per)}`);
   const names = (text: string | undefined): string[] | undefined => text?.split(",").map((name) => name.trim());
   const found = await context.connect(options).nodes.demand({ tags: names(tags), types: names(types), ahead: formatDuration(aheadMs) });
   if (slots !== undefined) return context.out.line(String(Math.ceil(found.wanted / slots)));
   if (options.json) return context.out.json(found);
   const { wanted, running, waiting, coming, members, workers } = found;
-  const there = `${count(workers, "worker")} and ${count(members, "slot")} of members there`;
-  context.out.line(`${count(wanted, "slot")} wanted: ${running} running, ${waiting} waiting, ${coming} coming; ${there}`);
+  const there = `the cluster has ${count(workers, "worker")} and ${count(members, "member slot")}`;
+  context.out.line(`${count(wanted, "slot")} needed: ${running} running, ${waiting} waiting, ${coming} due soon; ${there}`);
 }
 
 function count(many: number, what: string): string {
@@ -73,14 +73,14 @@ async function drain(id: string, options: DrainOptions, context: Context): Promi
   const done = await client.nodes.drain(id, options.reason);
   const left = await leftAt(id, client, waitMs, context);
   if (left > 0 && options.wait !== undefined) {
-    throw new PawlError("timeout", `${id} drains, but ${runs(left)} there after ${options.wait}; \`pawl node ls\` shows when it is idle`);
+    throw new PawlError("timeout", `${id} is draining, but ${runs(left)} after ${options.wait}; \`pawl node ls\` shows when it is idle`);
   }
   showDone(done, options, context);
-  if (!options.json) context.io.stderr.write(left > 0 ? `${runs(left)} there\n` : "nothing runs there any more\n");
+  if (!options.json) context.io.stderr.write(left > 0 ? `${runs(left)}\n` : "no runs are in progress on this node\n");
 }
 
 function runs(count: number): string {
-  return count === 1 ? "1 execution still runs" : `${count} executions still run`;
+  return count === 1 ? "1 run is still in progress" : `${count} runs are still in progress`;
 }
 
 /** How many run there, at the latest after this time (N1). */

@@ -52,7 +52,7 @@ export function takesMany(command: Command): Command {
     .option("--status <status>", "all jobs with this status")
     .option("--last-status <status>", "all jobs with this last result, like failed")
     .option("--owner <name>", "all jobs with this owner")
-    .option("--next-run <from/to>", "all jobs that run next between these two instants")
+    .option("--next-run <from/to>", "all jobs whose next run is between these two times")
     .option("--queue <name>", "all jobs in this queue")
     .option("--type <type>", "all jobs of this type")
     .option("--all", "all jobs")
@@ -91,11 +91,11 @@ export async function follow(begun: Operation, client: Client, options: GlobalOp
   const { io, onSignal, exitNow } = context;
   const { operation_id: id, action } = begun;
   onSignal(["SIGINT", "SIGTERM"], () => {
-    io.stderr.write(`\nthe cluster goes on with it: \`pawl operation get ${id}\` says how far, \`pawl operation cancel ${id}\` ends it\n`);
+    io.stderr.write(`\nthe operation continues: \`pawl operation get ${id}\` shows progress, \`pawl operation cancel ${id}\` stops it\n`);
     exitNow(exitCodes.ok);
   });
   const word = begun.dry_run ? "found" : pastTense[action];
-  const shown = progress(io, action, (count, perSecond) => `${count} ${word}, ${Math.round(perSecond)} a second`);
+  const shown = progress(io, action, (count, perSecond) => `${count} ${word}, ${Math.round(perSecond)} per second`);
   let operation = begun;
   for (let waitMs: number = limits.operationPollMinMs; operation.status === "running"; waitMs *= 2) {
     await new Promise<void>((resolve) => void io.system.after(Math.min(waitMs, limits.operationPollMs), resolve));
@@ -110,10 +110,10 @@ function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: 
   const { action, dry_run: isDry, done: count, refused, refusals, reason } = operation;
   if (refused > 0 || reason !== null) exit(exitCodes.refused);
   if (json) return out.json(operation);
-  const what = `${count} ${action === "backfill" ? "due time" : "job"}${count === 1 ? "" : "s"}`;
+  const what = `${count} ${action === "backfill" ? "scheduled time" : "job"}${count === 1 ? "" : "s"}`;
   const text = isDry ? `${what} would be ${pastTense[action]}` : action === "backfill" ? `ran ${what}` : `${pastTense[action]} ${what}`;
   out.line(`${text}${refused === 0 ? "" : `, refused ${refused}`}`);
-  if (reason !== null) io.stderr.write(`it ended before its end: ${plain(reason)}\n`);
+  if (reason !== null) io.stderr.write(`the operation stopped early: ${plain(reason)}\n`);
   for (const each of refusals) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
   if (refused > refusals.length) io.stderr.write(`and ${refused - refusals.length} more\n`);
 }
@@ -154,7 +154,7 @@ export function addBackfill(job: Command, context: Context): void {
         ...(dryRun && { dry_run: true }),
       });
       const isPaused = begun.status === "running" && (await client.jobs.get(id)).status === "paused";
-      if (isPaused) context.io.stderr.write(`${plain(id)} is paused: this begins when \`pawl job resume ${plain(id)}\` was run\n`);
+      if (isPaused) context.io.stderr.write(`${plain(id)} is paused; the backfill starts after \`pawl job resume ${plain(id)}\`\n`);
       await follow(begun, client, options, context);
     });
 }

@@ -12,7 +12,7 @@ const LIMIT_DEFAULT = "50";
 const LIMIT_MAX = 1_000_000;
 
 export function addLimit(command: Command): Command {
-  return command.option("--limit <n>", "how many at most", LIMIT_DEFAULT);
+  return command.option("--limit <n>", "maximum number of rows", LIMIT_DEFAULT);
 }
 
 export function limitOf({ limit }: LimitOptions): number {
@@ -43,5 +43,5 @@ export async function showFirst<T>(
     const { head, rows } = table(shown);
     out.table(head, rows);
   }
-  if (isMore) io.stderr.write(`there are more than ${limit}; --limit shows more\n`);
+  if (isMore) io.stderr.write(`there are more than ${limit}; raise --limit to see more\n`);
 }

@@ -19,7 +19,7 @@ type SetOptions = GlobalOptions & {
 const examples = `
 Examples:
   pawl queue set etl --weight 3                    three times the usual share
-  pawl queue set mails --rate 100/1m --burst 10
+  pawl queue set emails --rate 100/1m --burst 10
   pawl queue set etl --max-concurrent none         remove the limit`;
 
 export function addQueue(program: Command, context: Context): void {
@@ -40,7 +40,7 @@ export function addQueue(program: Command, context: Context): void {
     .command("set")
     .argument("<name>")
     .description("change a queue's limits; `none` resets a value")
-    .option("--weight <n>", "its share of starts when queues compete, 1 to 100")
+    .option("--weight <n>", "queue weight: its share of run starts when queues compete, 1 to 100")
     .option("--max-concurrent <n>", "concurrency limit: how many run at once")
     .option("--rate <count/time>", "rate limit, like 100/1m")
     .option("--burst <n>", "how many extra runs can start after an idle period")
@@ -75,7 +75,7 @@ function changeOf({ weight, maxConcurrent, rate, burst }: SetOptions): QueueChan
   const given = { weight: orNone(weight, "--weight"), max_concurrent: most, rate_limit: rateOf(rate, burst) };
   const change = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   if (Object.keys(change).length > 0) return change;
-  throw new PawlError("invalid", "name what to set: --weight, --max-concurrent, --rate or --burst");
+  throw new PawlError("invalid", "nothing to change: give --weight, --max-concurrent, --rate or --burst");
 }
 
 function orNone(text: string | undefined, flag: string): number | null | undefined {
@@ -88,7 +88,7 @@ function rateOf(rate: string | undefined, burst: string | undefined): QueueChang
   if (rate === "none") return null;
   const [, count, time] = /^(\d{1,9})\/(.+)$/.exec(rate) ?? [];
   if (count === undefined || time === undefined) {
-    throw new PawlError("invalid", `--rate: expected a number and a time, like 100/1m, got ${JSON.stringify(rate)}`);
+    throw new PawlError("invalid", `--rate: expected a count and a duration, like 100/1m, got ${JSON.stringify(rate)}`);
   }
   // "100/m" is one minute.
   return { count: Number(count), per: isoOfTyped(/^\d|^[Pp]/.test(time) ? time : `1${time}`, "--rate"), ...more };

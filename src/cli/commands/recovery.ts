@@ -20,15 +20,15 @@ const SHARD = 0;
 export function addRecovery(program: Command, context: Context): void {
   addDirectory(program.command("restore <file>"))
     .description("start a new cluster from a backup")
-    .option("--catch-up", "treat due times since the backup as after a downtime, also those that may have run")
-    .option("--paused", "start nothing until `pawl cluster resume`: to look at a copy while the original runs")
-    .option("--cluster-key <file>", "cluster.key of the cluster that the backup is of; without it secrets must be set again")
+    .option("--catch-up", "treat runs due since the backup as missed during downtime, even if they may have run")
+    .option("--paused", "start no runs until `pawl cluster resume`, so you can inspect a copy while the original is running")
+    .option("--cluster-key <file>", "the original cluster's cluster.key; without it, you must set all secrets again")
     .option(...floorOption)
     .action((file: string, _: unknown, command: Command) => restore(file, command.optsWithGlobals<RestoreOptions>(), context));
   addDirectory(program.command("recover"))
     .description("rebuild the cluster from one node, after the majority is permanently lost")
     .requiredOption("--force-new-cluster", "make this node the only voter of a new cluster")
-    .option("--yes", "do it; else only tell what would be")
+    .option("--yes", "go ahead; without this flag, only show what would happen")
     .option(...floorOption)
     .action((_: unknown, command: Command) => recover(command.optsWithGlobals<RecoverOptions>(), context));
 }
@@ -46,7 +46,7 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const asOf = `as of index ${end.index} at ${timeText(header.takenAtMs, context)}`;
   out.line(`restored cluster ${header.cluster} (${header.clusterId}), ${asOf}, to ${config.node.dataDir}`);
   tellOutlook(done.outlook, "restore", context);
-  if (options.paused === true) out.line("nothing starts until you run `pawl cluster resume`");
+  if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
   tellNext(config, context);
 }
 
@@ -67,19 +67,19 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   out.line(`jobs: ${jobs}`);
   if (unsureFromMs !== undefined) {
     const from = timeText(unsureFromMs, { out });
-    out.line(`due times from ${from} up to now, of ${unsureJobs} jobs: recorded as unknown (${reason}), not run`);
-  } else if (reason === "restore") out.line("due times that may have run since the backup: none is treated as such");
+    out.line(`runs due from ${from} until now, in ${unsureJobs} jobs: recorded as unknown (${reason}) and not started`);
+  } else if (reason === "restore") out.line("runs due since the backup: none are recorded as unknown");
   const ended = `${unknown} end as unknown, ${cancelled} as cancelled`;
-  out.line(`executions that had not ended: ${goOn} go on, those that had started with a newer token; ${ended}`);
-  out.line(`fencing tokens from now on are above ${tokenText(outlook.tokenCounter, SHARD)}`);
+  out.line(`unfinished runs: ${goOn} continue (with a new fencing token if they had started); ${ended}`);
+  out.line(`new fencing tokens will be above ${tokenText(outlook.tokenCounter, SHARD)}`);
   if (outlook.principals === 0) return;
-  out.line(`users and tokens: ${outlook.principals}. Everybody must log in again. Later deletions and changes of passwords or grants`);
-  out.line("are lost: check `pawl user ls` and `pawl token ls`, and repeat them");
+  out.line(`users and tokens: ${outlook.principals}. All users must log in again. Later deletions and changes to passwords or grants`);
+  out.line("are lost: check `pawl user ls` and `pawl token ls`, and make those changes again");
 }
 
 function tellNext({ node }: Config, { out }: Context): void {
-  out.line(`next: start ${node.id} with \`pawl start\`; on each other machine empty the data directory, start it with`);
-  out.line("`pawl start --join`, and add it with `pawl cluster add`. Nodes of the earlier cluster, with their old data, are refused.");
+  out.line(`next: start ${node.id} with \`pawl start\`. On each of the other machines, empty the data directory, start the node with`);
+  out.line("`pawl start --join`, and add it with `pawl cluster add`. Nodes that still have the old cluster's data are refused.");
 }
 
 async function recover(options: RecoverOptions, context: Context): Promise<void> {
@@ -107,10 +107,10 @@ function tellRemains(config: Config, remains: Remains, context: Context): void {
   const { lastIndex, commit, checkpointIndex, voters, newestMs } = remains;
   const newest = timeText(newestMs, context);
   const ids = voters ?? config.cluster.members.map(({ id }) => id);
-  out.line(`${config.node.id} holds cluster ${remains.clusterId} of ${ids.join(", ")}: term ${remains.term}, log up to index ${lastIndex}`);
+  out.line(`${config.node.id} holds cluster ${remains.clusterId} (${ids.join(", ")}): term ${remains.term}, log up to index ${lastIndex}`);
   out.line(`known to be committed: up to index ${commit}; in a checkpoint: up to ${checkpointIndex}; newest entry: ${newest}`);
-  out.line(`kept: all of it, also ${lastIndex - commit} entries that are not known to be committed`);
-  out.line("may be lost: what the others held beyond that. Nobody can tell from here; choose the node whose log reaches furthest");
+  out.line(`kept: the whole log, including ${lastIndex - commit} entries that aren't known to be committed`);
+  out.line("may be lost: any later entries on the other nodes. This node can't see those, so choose the node with the highest log index");
   tellOutlook(remains.outlook, "forced", context);
 }
 

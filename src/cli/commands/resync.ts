@@ -15,8 +15,8 @@ type ResyncOptions = DirectoryOptions & { readonly discard?: boolean };
 
 export function addResync(program: Command, context: Context): void {
   addDirectory(program.command("resync"))
-    .description("replace a stopped node's damaged data from the other members")
-    .option("--discard", "delete the damaged data; else the newest are kept in a folder of the data directory")
+    .description("replace a stopped node's damaged data with a copy from the other members")
+    .option("--discard", "delete the damaged data; by default, it's kept in the data directory until the next resync")
     .action((_: unknown, command: Command) => resync(command.optsWithGlobals<ResyncOptions>(), context));
 }
 
@@ -29,8 +29,8 @@ async function resync(options: ResyncOptions, context: Context): Promise<void> {
   const keep = options.discard !== true;
   const aside = await offline.resync(config, keep, io.system, () => demoted(client, id, context));
   if (options.json) return out.json({ node_id: id, data_dir: dataDir, kept_in: aside ?? null });
-  out.line(`${id} is a learner without data: start it with \`pawl start\`; it gets all from the others, and votes again then`);
-  if (aside !== undefined) out.line(`what it had is in ${dataDir}/${aside} until the next resync; delete that folder when nobody needs it`);
+  out.line(`${id} is now a learner with no data. Start it with \`pawl start\`: it copies the data and becomes a voter again`);
+  if (aside !== undefined) out.line(`its old data is in ${dataDir}/${aside} until the next resync; delete it when you no longer need it`);
 }
 
 /** The other members, as the settings name them, unless told otherwise; with this node's own token and authority. */
@@ -39,7 +39,7 @@ function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: C
   const others = config.cluster.members.filter(({ id }) => id !== config.node.id).map(({ api }) => `${scheme}://${api}`);
   const server = options.server ?? (env["PAWL_SERVER"] || others.join(","));
   if (server === "") {
-    const next = "name another one with --server, or restore a backup with `pawl restore`";
+    const next = "specify another member with --server, or restore a backup with `pawl restore`";
     throw new PawlError("config", `${config.node.id} is the only member in its settings: ${next}`);
   }
   const hasToken = options.tokenFile !== undefined || env["PAWL_TOKEN"] || env["PAWL_TOKEN_FILE"];
@@ -53,7 +53,7 @@ async function demoted(client: Client, id: string, { io: { system } }: Context):
   const before = await client.cluster.status();
   const member = memberOf(before, id);
   if (before.members.length === 1 && member !== undefined) {
-    throw new PawlError("conflict", `${id} is the only member of its cluster: nobody has its data; restore a backup with \`pawl restore\``);
+    throw new PawlError("conflict", `${id} is the only member, so no other node has its data; restore a backup with \`pawl restore\``);
   }
   // It does not run, so that it bears nothing: the cluster bears as many losses without its vote.
   if (isVoter(member)) await client.cluster.demote(id, { force: true });
@@ -64,7 +64,7 @@ async function demoted(client: Client, id: string, { io: { system } }: Context):
     if (now.role === "learner") return cluster.term;
     await new Promise<void>((resolve) => system.after(limits.memberPollMs, resolve));
   }
-  throw new PawlError("timeout", `${id} still votes; \`pawl cluster status\` shows the members; run this again`, { outcome: "unknown" });
+  throw new PawlError("timeout", `${id} is still a voter; check \`pawl cluster status\` and run this again`, { outcome: "unknown" });
 }
 
 function notMember(id: string): PawlError {

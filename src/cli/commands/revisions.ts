@@ -20,19 +20,19 @@ export function addRevisions(job: Command, context: Context): void {
     .command("diff")
     .argument("<job>")
     .argument("<from>", "a revision, as `pawl job history --changes` lists them")
-    .argument("[to]", "another one; the present one by default")
-    .description("show what differs between two revisions of a job")
+    .argument("[to]", "the revision to compare it with; the current one by default")
+    .description("show the differences between two revisions of a job")
     .action(async (id: string, from: string, to: string | undefined, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const between = { from: revisionIn(from), ...(to !== undefined && { to: revisionIn(to) }) };
       const diff = await context.connect(options).jobs.diff(id, between);
       if (options.json) return context.out.json(diff);
-      for (const line of diff.changes.length === 0 ? ["no difference"] : changeLines(diff)) context.out.line(line);
+      for (const line of diff.changes.length === 0 ? ["no differences"] : changeLines(diff)) context.out.line(line);
     });
   job
     .command("rollback")
     .argument("<job>")
-    .description("take a job back to an earlier revision")
+    .description("roll a job back to an earlier revision")
     .option("--to <revision>", "the revision to go back to; by default the one before the last change")
     .option("--if-revision <revision>", "only if the job still has this revision")
     .action((id: string, _: unknown, command: Command) => rollBack(id, command.optsWithGlobals<RollbackOptions>(), context));
@@ -44,7 +44,7 @@ function revisionIn(text: string): number {
 }
 
 function changeLines({ changes, more }: RevisionChanges): string[] {
-  const lines = changes.map((each) => (each.hidden === true ? "payload: changed (you may not see payloads)" : changeText(each)));
+  const lines = changes.map((each) => (each.hidden === true ? "payload: changed (you aren't allowed to see payloads)" : changeText(each)));
   return more === undefined ? lines : [...lines, `and ${more} more`];
 }
 
@@ -64,7 +64,7 @@ function whatLines(revision: JobRevision): string[] {
 export async function showRevisions(id: string, options: GlobalOptions & LimitOptions, context: Context): Promise<void> {
   const { io, out } = context;
   const stray = OF_RUNS.find((name) => name in options);
-  if (stray !== undefined) throw new PawlError("invalid", `--${stray} selects runs, so it doesn't go with --changes`);
+  if (stray !== undefined) throw new PawlError("invalid", `--${stray} selects runs, so it can't be combined with --changes`);
   const limit = limitOf(options);
   const { revisions, managed } = await context.connect(options).jobs.revisions(id);
   const shown = revisions.slice(0, limit);
@@ -74,7 +74,7 @@ export async function showRevisions(id: string, options: GlobalOptions & LimitOp
   });
   if (options.json) out.json(shown);
   else out.table(["REVISION", "WHEN", "BY", "CHANGE"], rows);
-  if (revisions.length > limit) io.stderr.write(`there are more than ${limit}; --limit shows more\n`);
+  if (revisions.length > limit) io.stderr.write(`there are more than ${limit}; raise --limit to see more\n`);
   if (options.json || managed === undefined || managed.changes.length === 0) return;
   const fields = managed.changes.map(({ field }) => field).join(", ");
   io.stderr.write(`note: ${plain(`it differs from what \`pawl apply --name ${managed.name}\` last applied: ${fields}`)}\n`);
@@ -87,10 +87,10 @@ async function rollBack(id: string, options: RollbackOptions, context: Context):
   const { revision, revisions } = await jobs.revisions(id);
   const last = revisions.find(({ changes }) => changes.length > 0)?.revision ?? undefined;
   const to = wanted ?? revisions.find((each) => last !== undefined && each.revision !== null && each.revision < last)?.revision;
-  if (to === undefined || to === null) throw new PawlError("unprocessable", `${id} has no earlier revision with other fields`);
+  if (to === undefined || to === null) throw new PawlError("unprocessable", `${id} has no earlier revision that differs`);
   const diff = await jobs.diff(id, { from: revision, to });
   showDone(await jobs.rollback(id, to, { revision: expected ?? revision }), options, context);
   if (options.json) return;
-  const lines = diff.changes.length === 0 ? [`it already had the fields of revision ${to}`] : [`back to revision ${to}:`];
+  const lines = diff.changes.length === 0 ? [`it already matched revision ${to}`] : [`back to revision ${to}:`];
   context.io.stderr.write(`${[...lines, ...changeLines(diff)].join("\n  ")}\n`);
 }

@@ -39,14 +39,14 @@ type Times = { readonly instants: readonly string[]; readonly notes: readonly st
 export function addSchedule(program: Command, context: Context): void {
   const schedule = program.command("schedule").description("check when a cron expression or a schedule in words fires");
   withOptions(schedule.command("next").argument("<expression>"))
-    .description("print the next times; only --calendar needs a server")
+    .description("print the next runs; only --calendar needs a server")
     .addHelpText("after", '\nExamples:\n  pawl schedule next "0 9 * * 1-5" --tz Europe/Berlin\n  pawl schedule next "Mondays at noon"')
     .action(async (expression: string, _options: unknown, command: Command) => {
       const options = command.optsWithGlobals<NextOptions>();
       show(expression, await computed(expression, options, context), options, context);
     });
   withOptions(schedule.command("preview").argument("<expression>"))
-    .description("ask a server for the next times")
+    .description("ask a server for the next runs")
     .action(async (expression: string, _options: unknown, command: Command) => {
       const options = command.optsWithGlobals<NextOptions>();
       show(expression, await previewed(expression, options, context), options, context);
@@ -59,7 +59,7 @@ function withOptions(command: Command): Command {
   return command
     .option("--tz <zone>", "time zone, like Europe/Berlin; UTC by default")
     .option("--after <time>", "start after this time; now by default")
-    .option("--count <n>", "how many times to print", "5")
+    .option("--count <n>", "how many runs to print", "5")
     .option("--calendar <name>", "leave out this calendar's holidays")
     .addOption(new Option("--on-holiday <policy>", "move to a working day; skip by default").choices(holidayPolicies))
     .option("--job-id <id>", "the job id that decides what an H stands for")
@@ -135,7 +135,7 @@ async function previewed(expression: string, options: NextOptions, context: Cont
     const reading = isPhrase(expression) && result.text !== undefined ? [result.text] : [];
     return { instants: result.next, notes: [...reading, ...(result.notes ?? [])] };
   }
-  throw new PawlError("invalid", result?.error.detail ?? "the server answered nothing", { field: result?.error.field });
+  throw new PawlError("invalid", result?.error.detail ?? "the server returned no result", { field: result?.error.field });
 }
 
 function countOf(text: string): number {

@@ -12,29 +12,29 @@ import { secretTable } from "../views.ts";
 
 type OfNamespace = GlobalOptions & { readonly namespace?: string };
 
-const USUAL = "if absent, the only one that you may write in, or else `default`";
+const USUAL = "by default, the only one you can write to, or else `default`";
 
 const examples = `
 Examples:
-  pawl secret set stripe < key.txt                 the line's end at the end of the file is left out
-  pawl secret set stripe --namespace reports       asks for it
-  pawl secret set hook --generate                  makes one that signs requests, and prints it once`;
+  pawl secret set stripe < key.txt                 a trailing newline is removed
+  pawl secret set stripe --namespace reports       prompts for the value
+  pawl secret set hook --generate                  generates a signing secret and prints it once`;
 
 export function addSecret(program: Command, context: Context): void {
   const secret = program.command("secret").description("manage passwords and keys for jobs");
   secret
     .command("set")
     .argument("<name>")
-    .description("set the value, from standard input or as you type it")
-    .option("--namespace <name>", `whose jobs may use it; ${USUAL}`)
-    .option("--generate", "make one that signs requests, and print it once")
+    .description("set a secret from standard input or a prompt")
+    .option("--namespace <name>", `the namespace whose jobs can use it; ${USUAL}`)
+    .option("--generate", "generate a secret for signing requests, and print it once")
     .addHelpText("after", examples)
     // Refused here, since a refusal of the parser would show it.
     .allowExcessArguments()
     .action(async (name: string, _: unknown, command: Command) => {
       if (command.args.length > 1) {
-        const why = "others see what stands on a command line";
-        throw new PawlError("invalid", `${why}: write \`pawl secret set ${name}\`, and it asks for the value`);
+        const why = "other users can see command-line arguments";
+        throw new PawlError("invalid", `${why}; run \`pawl secret set ${name}\` and enter the value at the prompt`);
       }
       const options = command.optsWithGlobals<OfNamespace & { readonly generate?: boolean }>();
       const { out, io } = context;
@@ -43,13 +43,13 @@ export function addSecret(program: Command, context: Context): void {
       if (options.json) return out.json(options.generate === true ? { ...set, value } : set);
       if (options.generate !== true) return out.line(`${name} set in ${set.namespace}, revision ${set.revision}`);
       warnIfOutputIsPublic(io);
-      io.stderr.write(`${name} set in ${set.namespace}; give this to those who check signatures, it is not shown again:\n`);
+      io.stderr.write(`${name} set in ${set.namespace}; share it with the receivers that verify signatures. It won't be shown again:\n`);
       out.line(value);
     });
   secret
     .command("ls")
     .description("list secrets, without their values")
-    .option("--namespace <name>", "only those of it")
+    .option("--namespace <name>", "only secrets in this namespace")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<OfNamespace>();
       const secrets: Secret[] = [];
@@ -61,13 +61,13 @@ export function addSecret(program: Command, context: Context): void {
   secret
     .command("rm")
     .argument("<name>")
-    .description("delete it; jobs that refer to it fail until it is set again")
-    .option("--namespace <name>", `whose it is; ${USUAL}`)
+    .description("delete a secret; jobs that use it fail until you set it again")
+    .option("--namespace <name>", `the secret's namespace; ${USUAL}`)
     .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<OfNamespace>();
       const done = await context.connect(options).secrets.remove(name, { namespace: options.namespace });
       if (options.json) context.out.json(done);
-      else context.out.line(`${name} deleted in ${done.namespace}`);
+      else context.out.line(`${name} deleted from ${done.namespace}`);
     });
 }
 
@@ -78,7 +78,7 @@ async function givenValue({ io }: Context, name: string): Promise<string> {
   let bytes = 0;
   for await (const piece of io.input()) {
     bytes += piece.length;
-    if (bytes > limits.secretMaxBytes + 2) throw new PawlError("too_large", `a secret has at most ${limits.secretMaxBytes} bytes`);
+    if (bytes > limits.secretMaxBytes + 2) throw new PawlError("too_large", `a secret can be at most ${limits.secretMaxBytes} bytes`);
     pieces.push(piece);
   }
   return Buffer.concat(pieces).toString().replace(/\r?\n$/, "");

@@ -77,7 +77,7 @@ export async function blockersOf(jobId: string, client: Client): Promise<Blocker
 
 export function tellBlockers(blockers: Blockers, { io }: Context): void {
   for (const { reason, text, next_step: next } of blockers ?? []) {
-    io.stderr.write(`${reason === "paused" ? "it can't start while" : "nobody can run it now:"} ${plain(text)}\n${plain(next)}\n`);
+    io.stderr.write(`${reason === "paused" ? "it can't start while" : "it can't start now:"} ${plain(text)}\n${plain(next)}\n`);
   }
 }
 
@@ -99,6 +99,6 @@ export async function tellPlaces({ tags = [], mode = "all" }: Placement = {}, cl
   const fits = (own: readonly string[]): boolean => tags[mode === "any" ? "some" : "every"]((tag) => own.includes(tag));
   if (nodes === undefined || nodes.some((node) => fits([...node.tags, nodeTag(node.node_id)]))) return;
   const what = tags.length === 1 ? "the tag" : `${mode} of the tags`;
-  const then = "it waits until one joins that has; `pawl node ls` shows the tags there are";
+  const then = "the job waits until a matching node joins; `pawl node ls` shows each node's tags";
   io.stderr.write(`no node has ${what} ${plain(tags.join(", "))}: ${then}\n`);
 }

@@ -5,7 +5,6 @@ import { PawlError } from "../../base/errors.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 import { skipText } from "../views.ts";
-import { showDone } from "./showing.ts";
 
 type Options = GlobalOptions & { readonly at?: string; readonly tz?: string; readonly reason?: string; readonly undo?: boolean };
 
@@ -22,7 +21,7 @@ export function addSkip(job: Command, context: Context): void {
     .description("skip a job's next run, or a later one")
     .option("--at <time>", "the run's time, like 21:00 (today) or 2027-01-01T03:00")
     .option("--tz <zone>", "the time zone of --at; the job's by default")
-    .option("--reason <text>", "why; shown with the job and kept in its history")
+    .option("--reason <text>", "the reason; shown with the job and kept in its history")
     .option("--undo", "undo the earliest skip, or the one at --at")
     .addHelpText("after", examples)
     .action((id: string, _: unknown, command: Command) => skip(id, command.optsWithGlobals<Options>(), context));
@@ -35,8 +34,8 @@ async function skip(id: string, options: Options, context: Context): Promise<voi
   const when = { at, timezone };
   const { jobs } = context.connect(options);
   const done = await (undo === true ? jobs.unskip(id, when) : jobs.skip(id, { ...when, reason }));
-  showDone(done, options, context);
-  if (options.json) return;
+  if (options.json) return out.json(done);
+  out.line(`${undo === true ? "removed a planned" : "planned a"} skip for ${plain(done.job_id)}`);
   for (const each of done.skips) io.stderr.write(`will skip ${plain(skipText(each, out.time))}\n`);
   if (done.next_run !== null) io.stderr.write(`runs next at ${out.time(done.next_run)}\n`);
 }

@@ -85,10 +85,10 @@ async function changeNamed(action: BulkAction, named: readonly string[], options
   if (!options.json) context.io.stderr.write(`${plain(summary(action, ids, results.length, failures))}\n`);
 }
 
-/** "triggered 1 of 4 jobs; failed: b; unknown: c; not tried: d". */
+/** "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */
 function summary(action: BulkAction, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
   const idsOf = (outcome: string): string[] => failures.filter(({ error }) => error.outcome === outcome).map(({ id }) => id);
-  const lists = Object.entries({ "failed": idsOf("rejected"), "unknown": idsOf("unknown"), "not tried": ids.slice(tried) });
+  const lists = Object.entries({ "failed": idsOf("rejected"), "unknown": idsOf("unknown"), "not attempted": ids.slice(tried) });
   const rest = lists.filter(([, list]) => list.length > 0).map(([what, list]) => `; ${what}: ${list.join(", ")}`);
   return `${pastTense[action]} ${tried - failures.length} of ${ids.length} jobs${rest.join("")}`;
 }

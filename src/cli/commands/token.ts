@@ -28,27 +28,27 @@ export function addToken(program: Command, context: Context): void {
   token
     .command("add")
     .argument("<name>")
-    .description("make a token, and write it to a file or print it, once")
+    .description("create a token, and print it once or write it to a file")
     .option("--grant <grant>", GRANT, collected)
-    .option("--expires <duration>", "when it ends, like 90d; a year when absent")
-    .option("--rate <n>", "requests a second that it may send to each node")
-    .option("--own", "for yourself: it may do what you may, or less with --grant")
+    .option("--expires <duration>", "how long it's valid, like 90d; one year by default")
+    .option("--rate <n>", "rate limit: requests per second to each node")
+    .option("--own", "create a personal token with your permissions, or fewer with --grant")
     .option("--out <file>", "write the token to this file, which only you can read")
     .addHelpText("after", examples)
     .action((name: string, _: unknown, command: Command) => add(name, command.optsWithGlobals<Making>(), context));
-  token.command("ls").description("list tokens, without themselves").action(async (_: unknown, command: Command) => {
+  token.command("ls").description("list tokens, without their values").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const tokens = await context.connect(options).tokens.list();
     if (options.json) return context.out.json(tokens);
-    if (tokens.length === 0) return context.out.line("none; `pawl token add` makes one");
-    context.out.table(["TOKEN", "MAY", "OF", "MADE", "BY", "ENDS"], tokens.map((each) => rowOf(each, context.out)));
+    if (tokens.length === 0) return context.out.line("none; create one with `pawl token add`");
+    context.out.table(["TOKEN", "GRANTS", "OWNER", "CREATED", "BY", "EXPIRES"], tokens.map((each) => rowOf(each, context.out)));
   });
-  token.command("rm").argument("<name>").description("end a token, at all nodes").action(
+  token.command("rm").argument("<name>").description("revoke a token on all nodes").action(
     async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).tokens.remove(name);
       if (options.json) context.out.json(done);
-      else context.out.line(`${done.name} deleted: it is not taken any more`);
+      else context.out.line(`${done.name} deleted: it's no longer accepted`);
     });
 }
 
@@ -66,7 +66,7 @@ async function add(name: string, options: Making, context: Context): Promise<voi
   const made = await make(client, wanted);
   if (json) return out.json(made);
   warnIfOutputIsPublic(io);
-  io.stderr.write(`${made.name} is good until ${out.time(made.expires_at)}; it is not shown again:\n`);
+  io.stderr.write(`${made.name} is valid until ${out.time(made.expires_at)}; it won't be shown again:\n`);
   out.line(made.token ?? "");
 }
 
@@ -92,7 +92,7 @@ async function make({ tokens }: Client, wanted: NewAccessToken): Promise<MadeTok
   await tokens.remove(made.name);
   const again = await tokens.add(wanted);
   if (again.token !== null) return again;
-  throw new PawlError("unavailable", `the answer with the token got lost twice: \`pawl token rm ${made.name}\`, then try again`);
+  throw new PawlError("unavailable", `the response with the token was lost twice; run \`pawl token rm ${made.name}\` and try again`);
 }
 
 function rowOf({ name, grants, owner, made_at: at, made_by: by, expires_at: end }: AccessToken, { time }: Display): string[] {

@@ -11,7 +11,7 @@ export function addWhy(job: Command, context: Context): void {
     .command("why")
     .argument("<job>")
     .description("explain why a job did or didn't run")
-    .option("--at <time>", "like 09:00 (today) or 2026-12-20T09:00; now by default")
+    .option("--at <time>", "the time to explain, like 09:00 (today) or 2026-12-20T09:00; now by default")
     .option("--tz <zone>", "the time zone of --at; the job's by default")
     .action(async (id: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<Options>();

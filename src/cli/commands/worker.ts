@@ -39,30 +39,30 @@ export function addWorker(program: Command, context: Context): void {
   const worker = program
     .command("worker")
     .description("run jobs on this machine, without storing any data")
-    .option("--join <urls>", "servers of the cluster, comma separated; one is enough (--server)")
-    .option("--name <name>", "by which it is known; that of the machine and four digits by default (PAWL_WORKER_NAME)")
-    .option("--slots <count>", "executions at the same time; 100 by default (PAWL_WORKER_SLOTS)")
-    .option("--tags <tags>", "for placement, comma separated (PAWL_WORKER_TAGS)")
-    .option("--cpu <count>", "processors for jobs that say what they need; those of the machine by default (PAWL_WORKER_CPU)")
-    .option("--memory <mb>", "memory for these, in MiB; 80 % of the machine's by default (PAWL_WORKER_MEMORY)")
-    .option("--namespaces <names>", "takes jobs of these only, comma separated (PAWL_WORKER_NAMESPACES)")
-    .option("--shell", "runs commands too; the default next to a `pawl dev` (PAWL_WORKER_SHELL)")
-    .option("--no-shell", "runs no commands, even next to a `pawl dev`")
-    .option("--container", "runs containers too (PAWL_WORKER_CONTAINER)")
-    .option("--container-socket <path>", "of Docker or Podman, where it is not the usual one (PAWL_WORKER_CONTAINER_SOCKET)")
-    .option("--container-mounts <folders>", "that jobs may mount, or one inside, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
-    .option("--plugins <list>", "modules by job type, like resize=./resize.js,crop=./crop.js (PAWL_WORKER_PLUGINS)")
-    .option("--http-allow-addresses <networks>", "beyond public ones that http jobs may reach (PAWL_WORKER_HTTP_ALLOW_ADDRESSES)")
-    .option("--grace <duration>", "how long what runs may go on when it is stopped; 20s by default (PAWL_WORKER_GRACE)")
-    .option("--lost-after <duration>", "how long its silence leaves alone what it runs, 15s to 1h; 15s by default (PAWL_WORKER_LOST_AFTER)")
-    .option("--exit-when-idle [duration]", `leave when there was nothing to do for so long, ${IDLE} by itself (PAWL_WORKER_EXIT_WHEN_IDLE)`)
+    .option("--join <urls>", "the cluster's servers, comma separated; one is enough (same as --server)")
+    .option("--name <name>", "the worker's name; the host name plus four digits by default (PAWL_WORKER_NAME)")
+    .option("--slots <count>", "maximum number of concurrent runs; 100 by default (PAWL_WORKER_SLOTS)")
+    .option("--tags <tags>", "tags that jobs can require, comma separated (PAWL_WORKER_TAGS)")
+    .option("--cpu <count>", "CPUs that jobs can reserve; all of the machine's by default (PAWL_WORKER_CPU)")
+    .option("--memory <mb>", "memory that jobs can reserve, in MiB; 80% of the machine's by default (PAWL_WORKER_MEMORY)")
+    .option("--namespaces <names>", "only run jobs from these namespaces, comma separated (PAWL_WORKER_NAMESPACES)")
+    .option("--shell", "allow shell jobs; the default when joining `pawl dev` (PAWL_WORKER_SHELL)")
+    .option("--no-shell", "don't allow shell jobs, even when joining `pawl dev`")
+    .option("--container", "allow container jobs (PAWL_WORKER_CONTAINER)")
+    .option("--container-socket <path>", "Docker or Podman socket, if not the standard one (PAWL_WORKER_CONTAINER_SOCKET)")
+    .option("--container-mounts <folders>", "folders (with subfolders) jobs can mount, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
+    .option("--plugins <list>", "plugin modules by job type, like resize=./resize.js,crop=./crop.js (PAWL_WORKER_PLUGINS)")
+    .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call (PAWL_WORKER_HTTP_ALLOW_ADDRESSES)")
+    .option("--grace <duration>", "how long runs get to finish at shutdown; 20s by default (PAWL_WORKER_GRACE)")
+    .option("--lost-after <duration>", "reassign its runs if it's silent this long, 15s (the default) to 1h (PAWL_WORKER_LOST_AFTER)")
+    .option("--exit-when-idle [duration]", `exit after being idle this long; ${IDLE} if no value is given (PAWL_WORKER_EXIT_WHEN_IDLE)`)
     .action((_: unknown, command: Command) => work(withVariables(command.optsWithGlobals<Given>(), context.io.env), context));
   worker
     .command("check")
-    .description("test an HTTP worker of your own against a temporary cluster")
-    .argument("<command...>", "starts your worker; put -- before it")
+    .description("test your own HTTP worker against a temporary cluster")
+    .argument("<command...>", "the command that starts your worker, after --")
     .option("--only <cases>", "run only these cases, comma separated")
-    .option("--skip <cases>", "leave out these cases, comma separated")
+    .option("--skip <cases>", "skip these cases, comma separated")
     .action(async (words: string[], _: unknown, command: Command) => {
       await (await import("../workercheck/run.ts")).checkWorker(words, command.optsWithGlobals(), context);
     });
@@ -116,7 +116,7 @@ function likeNodes({ shell, container, http, inbox }: Config, given: Given): Par
 
 function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exitCodes)[keyof typeof exitCodes] {
   const unheard = unsettled === 0 ? undefined
-    : new PawlError("unavailable", `no member has acknowledged ${unsettled} results: these jobs may run again`, { outcome: "unknown" });
+    : new PawlError("unavailable", `no member acknowledged ${unsettled} results, so those jobs may run again`, { outcome: "unknown" });
   const failure = error ?? unheard;
   if (failure === undefined) return exitCodes.ok;
   context.complain(failure);
