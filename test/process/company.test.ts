@@ -122,7 +122,7 @@ async function withCode({ nodes, folder, first, provider, client }: Stage): Prom
   await first.kill("SIGKILL");
   await new Visitor().enterCode(url, code);
   assert.match(await printed(login), /^logged in as anna/);
-  assert.match(await printed(pawl("whoami")), /^anna at process, by company login, until .*\nmay: admin@\*\n$/);
+  assert.match(await printed(pawl("whoami")), /^anna at process, via company login, until .*\ngrants: admin@\*\n$/);
   await printed(pawl("access", "map", "ops", "--grant", "admin@reports"));
   assert.match(await printed(pawl("access", "ls")), /^ops +admin@reports +1 /m);
   await printed(pawl("access", "unmap", "ops"));

@@ -42,7 +42,7 @@ test("a node joins, votes, leads, starts again, is wiped and refused, and is rem
   await says("this node is not a member; add it with `pawl cluster add`");
   assert.match(await pawl("add", "d", "--peer", peer, "--api", `http://${api}`), /^d is a voter$/m);
   await d.ready();
-  assert.equal(await pawl("transfer", "d"), "d leads");
+  assert.equal(await pawl("transfer", "d"), "d is the leader");
   await d.kill("SIGTERM");
   await until("another one leads", 30_000, async () => !["d", null].includes((await cluster.client.cluster.status()).leader_id));
   d.start();
@@ -55,7 +55,7 @@ test("a node joins, votes, leads, starts again, is wiped and refused, and is rem
   await says("the directory was wiped, or is an old copy");
   await d.kill("SIGKILL");
 
-  assert.equal(await pawl("remove", "d"), "d is no member any more; stop it if it still runs");
+  assert.equal(await pawl("remove", "d"), "d is no longer a member; stop it if it's still running");
   const left = (await cluster.client.cluster.status()).members;
   assert.deepEqual(left.map(({ id, role }) => `${id} ${role === "learner"}`), ["a false", "b false", "c false"]);
   await until("d is not listed", 30_000, async () => (await cluster.client.nodes.list()).every(({ node_id: id }) => id !== "d"));

@@ -64,7 +64,7 @@ test("a node whose log is damaged says so, is resynchronised by one command, and
   assert.equal((await c.process?.ended)?.code, 74);
   assert.match(c.process?.stderr ?? "", /acknowledged writes are lost|some are missing|checksum|damaged/);
   assert.match(c.process?.stderr ?? "", /`pawl resync`/);
-  assert.match(await pawl(["resync", ...onNode(c)]), /c is a learner without data: start it with `pawl start`/);
+  assert.match(await pawl(["resync", ...onNode(c)]), /c is now a learner with no data\. Start it with `pawl start`/);
   assert.equal(readdirSync(c.dataDir).filter((name) => name.startsWith("damaged-")).length, 1);
   c.start();
   await c.ready();
@@ -116,7 +116,7 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   const afterBackup = new Date(Date.now() + underLoad(5_000)).toISOString();
   await client.jobs.submit({ job_id: "last", job_type: "noop", schedule_time: afterBackup });
   const file = join(folder, "a.pawl");
-  assert.match(await pawl(["backup", file, ...servers]), /a\.pawl is whole: .* cluster process/);
+  assert.match(await pawl(["backup", file, ...servers]), /a\.pawl is intact: .* cluster process/);
   await Promise.all(load);
   const told = JSON.parse(await pawl(["backup", "verify", file, "--json"]));
   assert.deepEqual([told.cluster, told.cluster_id], ["process", (await client.cluster.status()).cluster_id]);
@@ -137,7 +137,7 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   assert.match(await pawl(["restore", bad, ...onNode(n1)], 74), /bad\.pawl, byte \d+: /);
   const key = join(nodes[0]?.dataDir ?? "", "cluster.key");
   const restored = await pawl(["restore", file, "--cluster-key", key, ...onNode(n1)]);
-  assert.match(restored, /jobs: \d+.*recorded as unknown \(restore\), not run.*tokens from now on are above \d+.*pawl start --join/s);
+  assert.match(restored, /jobs: \d+.*recorded as unknown \(restore\) and not started.*tokens will be above \d+.*pawl start --join/s);
   assert.match(await pawl(["restore", file, ...onNode(n1)], 1), /is not empty, it holds/);
   n1.start();
   await n1.ready();
