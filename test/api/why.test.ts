@@ -61,7 +61,7 @@ const over = { status: "completed", endedAtMs: at("07:00:04"), lastScheduledAtMs
 const queued = { ...run, status: "queued", startAtMs: undefined, endAtMs: undefined } as const;
 const unstarted = { ...queued, attempt: 0, scheduledAtMs: at("07:00:00") } as const;
 const overlap = { ...unrun, status: "skipped", reason: "overlap" } as const;
-const own = { reason: "self", text: "waits for its own execution" } as const;
+const own = { reason: "self", text: "waits for its previous run" } as const;
 const paused: Turn = { atMs: at("07:10:00"), did: "pause", by: "alice" };
 const half = parseCron("30 * * * *", undefined, "run_at_gap_end", "first");
 
@@ -70,88 +70,91 @@ const once = { kind: "at", atMs: run.scheduledAtMs } as const;
 const late = { ...unrun, status: "missed" } as const;
 
 const table: readonly (readonly [asked: string, known: Known, code: Cause["code"], text: RegExp, next: RegExp])[] = [
-  ["08:00", { runs: [run] }, "ran", /^It ran: it started 12 ms after its time and completed after 4 s\.$/, /pawl execution get c-1/],
+  ["08:00", { runs: [run] }, "ran", /^It ran: it started 12 ms after its scheduled time and completed after 4 s\.$/, /execution get c-1/],
   ["08:00", { runs: [{ ...run, status: "failed", error: "exit 1" }] }, "ran", /and failed: exit 1\.$/, /pawl execution logs c-1/],
-  ["08:10", { runs: [{ ...run, kind: "trigger" }] }, "ran", /^It ran, started by hand, and completed/, /pawl execution get/],
-  ["08:00", { runs: [{ ...run, kind: "backfill" }] }, "ran", /^It ran, by backfill: it started 12 ms after its time/, /c-1/],
-  ["08:00", { runs: [{ ...run, status: "running", endAtMs: undefined }] }, "running", /^It runs on node-a since 08:00:00\.?/, /--follow/],
+  ["08:10", { runs: [{ ...run, kind: "trigger" }] }, "ran", /^It was triggered manually and completed/, /pawl execution get/],
+  ["08:00", { runs: [{ ...run, kind: "backfill" }] }, "ran", /^It ran as a backfill: it started 12 ms after its scheduled time/, /c-1/],
+  [
+    "08:00", { runs: [{ ...run, status: "running", endAtMs: undefined }] },
+    "running", /^It has been running on node-a since 08:00:00\.?/, /--follow/,
+  ],
   ["08:00", { runs: [{ ...run, status: "cancelled", startAtMs: undefined }] }, "cancelled", /before it started/, /c-1/],
   [
     "08:00", { runs: [overlap], beside: { ...run, scheduledAtMs: at("07:00:00"), startAtMs: at("07:00:00"), endAtMs: at("08:07:00") } },
-    "skipped", /run before it was not over\. The one of 07:00 ran until 08:07\.$/, /--overlap queue/,
+    "skipped", /previous run hadn't finished\. The run scheduled for 07:00 ran until 08:07\.$/, /--overlap queue/,
   ],
   [
     "08:00", { runs: [overlap], beside: { ...unstarted, waitingFor: { reason: "placement", text: "no node has the tag gpu" } } },
-    "skipped", /still waiting to start\. The one of 07:00 still waits: no node has the tag gpu\.$/, /^`pawl node ls/,
+    "skipped", /still waiting to start\. The run scheduled for 07:00 is still waiting: no node has the tag gpu\.$/, /^`pawl node ls/,
   ],
   [
     "08:00", { runs: [overlap], beside: { ...unstarted, attempt: 1, startAtMs: at("08:05:00") } },
-    "skipped", /still waiting to start\. The one of 07:00 started at 08:05\.$/, /pawl execution get c-1/,
+    "skipped", /still waiting to start\. The run scheduled for 07:00 started at 08:05\.$/, /pawl execution get c-1/,
   ],
   ["08:00", { runs: [overlap], beside: { ...unstarted, endAtMs: at("08:05:00") } }, "skipped", /07:00 never started\.$/, /execution get/],
-  ["08:00", { runs: [{ ...unrun, status: "skipped", reason: "capacity" }] }, "skipped", /as many executions/, /pawl job trigger report/],
-  ["08:00", { runs: [{ ...range, status: "missed" }] }, "missed", /one run stands for all .* 2 other due times/, /pawl job trigger/],
+  ["08:00", { runs: [{ ...unrun, status: "skipped", reason: "capacity" }] }, "skipped", /of unfinished runs/, /pawl job trigger report/],
+  ["08:00", { runs: [{ ...range, status: "missed" }] }, "missed", /single catch-up run covers .* 2 other runs/, /pawl job trigger/],
   ["08:00", { runs: [{ ...unrun, status: "unknown", reason: "restore" }] }, "unknown", /before the backup was restored/, /trigger/],
-  ["08:00", { runs: [{ ...run, status: "unknown", reason: "lost" }] }, "unknown", /how it ended: lost\./, /pawl execution get/],
+  ["08:00", { runs: [{ ...run, status: "unknown", reason: "lost" }] }, "unknown", /is unknown: lost\./, /pawl execution get/],
   [
     "08:00", { runs: [{ ...queued, waitingFor: { reason: "placement", text: "no node has the tag gpu" } }] },
-    "waiting", /^It is due, but waits: no node has the tag gpu\.$/, /pawl node ls/,
+    "waiting", /^It is due, but is waiting: no node has the tag gpu\.$/, /pawl node ls/,
   ],
-  ["09:00", { nextDueAtMs: NOW_MS, waitingFor: own }, "waiting", /but waits for/, /history/],
+  ["09:00", { nextDueAtMs: NOW_MS, waitingFor: own }, "waiting", /but is waiting for/, /history/],
   ["09:00", { nextDueAtMs: NOW_MS }, "waiting", /about to start/, /pawl job get/],
   ["12:00", {}, "will_run", /^It will be due at 12:00\.$/, /pawl job trigger report/],
-  ["2026-11-20T23:00", {}, "not_made", /made at 2026-11-21 00:30\.$/, /--earlier/],
-  ["08:00", { status: "completed", endedAtMs: at("07:00:00") }, "ended", /ended at 07:00/, /pawl job history/],
+  ["2026-11-20T23:00", {}, "not_made", /created at 2026-11-21 00:30\.$/, /--earlier/],
+  ["08:00", { status: "completed", endedAtMs: at("07:00:00") }, "ended", /finished at 07:00/, /pawl job history/],
   [
     "08:00", { status: "cancelled", endedAtMs: at("07:00:00"), turns: [{ atMs: at("06:30:00"), did: "delete", by: "bob" }] },
-    "deleted", /^It was deleted at 06:30 by bob\.$/, /make it again/,
+    "deleted", /^It was deleted at 06:30 by bob\.$/, /create it again/,
   ],
   [
     "08:00", { turns: [paused, { atMs: at("08:20:00"), did: "resume", by: "bob" }] },
-    "paused", /^It was paused from 07:10 to 08:20 by alice, when bob resumed it\.$/, /trigger/,
+    "paused", /^It was paused by alice from 07:10 until 08:20\. It was resumed by bob\.$/, /trigger/,
   ],
   [
     "08:00", { runs: [{ ...unrun, status: "missed" }], turns: [paused, { atMs: at("08:20:00"), did: "resume", by: "alice" }] },
-    "paused", /^It was paused from 07:10 to 08:20 by alice\.$/, /trigger/,
+    "paused", /^It was paused by alice from 07:10 until 08:20\.$/, /trigger/,
   ],
   // It was given this time when that had passed: until then it was due at others.
   ["08:00", { runs: [late], spec: { ...spec, schedule: once }, status: "paused", turns: [paused, halfPast] }, "missed", /missed/, /t/],
-  ["08:00", { status: "paused", turns: [paused] }, "paused", /^It is paused since 07:10 by alice\.$/, /pawl job resume report/],
-  ["10:00", { status: "paused", turns: [paused] }, "paused", /Unless it is resumed, nothing will happen then\.$/, /pawl job resume/],
-  ["07:30", { runs: [{ ...range, status: "missed" }] }, "not_due", /but at 07:00 and 08:00\.$/, /pawl job get/],
-  ["08:20", {}, "not_due", /^It was not due then, but at 08:00 and 09:00\.$/, /pawl job get report/],
-  ["08:00", { turns: [{ atMs: at("08:10:00"), did: "reschedule", schedule: half }] }, "not_due", /at 07:30 and 08:30\.$/, /pawl job get/],
-  ["08:00", { spec: { ...spec, schedule: fromNine } }, "outside_window", /^Its schedule began at 09:00: /, /--start-at/],
-  ["08:20", { turns: [{ atMs: at("08:30:00"), did: "reschedule", schedule: toSeven }] }, "not_due", /at 07:00\.$/, /pawl job get/],
+  ["08:00", { status: "paused", turns: [paused] }, "paused", /^It has been paused by alice since 07:10\.$/, /pawl job resume report/],
+  ["10:00", { status: "paused", turns: [paused] }, "paused", /It won't run then unless it is resumed\.$/, /pawl job resume/],
+  ["07:30", { runs: [{ ...range, status: "missed" }] }, "not_due", /times are 07:00 and 08:00\.$/, /pawl job get/],
+  ["08:20", {}, "not_due", /^It wasn't due then\. The nearest scheduled times are 08:00 and 09:00\.$/, /pawl job get report/],
+  ["08:00", { turns: [{ atMs: at("08:10:00"), did: "reschedule", schedule: half }] }, "not_due", /are 07:30 and 08:30\.$/, /pawl job get/],
+  ["08:00", { spec: { ...spec, schedule: fromNine } }, "outside_window", /^Its schedule started at 09:00: /, /--start-at/],
+  ["08:20", { turns: [{ atMs: at("08:30:00"), did: "reschedule", schedule: toSeven }] }, "not_due", /is 07:00\.$/, /pawl job get/],
   [
     "08:00", { turns: [{ atMs: at("08:30:00"), did: "reschedule", schedule: toSeven }] },
     "outside_window", /^Its schedule ended at 07:00: nothing is due after that\.$/, /pawl job trigger report/,
   ],
   ["11:00", { spec: { ...spec, schedule: { ...toSeven, endMs: at("10:30:00") } } }, "outside_window", /schedule ends at 10:30/, /--end-at/],
-  ["08:00", { ...over, spec: { ...spec, schedule: toSeven } }, "outside_window", /ended at 07:00, and the job with it/, /a later/],
-  ["08:00", { ...over, spec: { ...spec, schedule: thrice } }, "outside_window", /all 3 executions .* last one at 07:00/, /--max-exec/],
+  ["08:00", { ...over, spec: { ...spec, schedule: toSeven } }, "outside_window", /ended at 07:00, so the job is finished/, /a later/],
+  ["08:00", { ...over, spec: { ...spec, schedule: thrice } }, "outside_window", /limit of 3 runs, the last one at 07:00/, /--max-exec/],
   [
     "08:00", { ...over, spec: { ...spec, schedule: { ...thrice, endMs: at("20:00:00") } } },
-    "outside_window", /^It had made all 3 executions/, /pawl job rm report/,
+    "outside_window", /^It had reached its limit of 3 runs/, /pawl job rm report/,
   ],
   [
     "08:00", { spec: { ...spec, schedule: thrice }, runsMade: 3, lastScheduledAtMs: at("07:00:00"), nextDueAtMs: undefined },
-    "outside_window", /^It has made all 3 executions that it may make\.$/, /pawl job update report --max-executions/,
+    "outside_window", /^It has reached its limit of 3 runs\.$/, /pawl job update report --max-executions/,
   ],
-  ["12:00", { spec: { ...spec, schedule: thrice }, runsMade: 1 }, "outside_window", /2 executions more, the last one at 11:00/, /--max/],
+  ["12:00", { spec: { ...spec, schedule: thrice }, runsMade: 1 }, "outside_window", /only 2 runs left, the last one at 11:00/, /--max/],
   ["11:00", { spec: { ...spec, schedule: thrice }, runsMade: 1 }, "will_run", /^It will be due at 11:00/, /trigger/],
-  ["08:00", { spec: { ...spec, schedule: workdays } }, "holiday", /de-by, and the job does not run/, /pawl calendar get de-by/],
+  ["08:00", { spec: { ...spec, schedule: workdays } }, "holiday", /de-by, and the job doesn't run/, /pawl calendar get de-by/],
   ["08:00", { turns: [{ atMs: at("08:10:00"), did: "reschedule", schedule: workdays }] }, "holiday", /calendar de-by/, /calendar get/],
   [
     "08:00", { spec: { ...spec, schedule: { ...workdays, calendar: { name: "de-by", onHoliday: "next", days } } } },
     "holiday", /the job is due at 2026-11-23 00:00 instead\.$/, /calendar get/,
   ],
-  ["08:00", { spec: { ...spec, schedule: changedDays(at("08:30:00")) } }, "aged_out", /calendar de-by was changed at 08:30: /, /history/],
-  ["08:00", { spec: { ...spec, schedule: changedDays(at("07:30:00")) } }, "paused", /^It was paused then, by an operation/, /trigger/],
-  ["08:00", { spec: { ...spec, schedule: lostDays } }, "aged_out", /^Its calendar de-by is gone: /, /pawl job history/],
+  ["08:00", { spec: { ...spec, schedule: changedDays(at("08:30:00")) } }, "aged_out", /calendar de-by was changed at 08:30, /, /history/],
+  ["08:00", { spec: { ...spec, schedule: changedDays(at("07:30:00")) } }, "paused", /^It was paused then by a bulk operation/, /trigger/],
+  ["08:00", { spec: { ...spec, schedule: lostDays } }, "aged_out", /^Its calendar de-by was deleted, /, /pawl job history/],
   ["08:00", { isCut: true }, "aged_out", /^There is too much history/, /pawl job history/],
-  ["08:00", { isUnknown: true }, "aged_out", /what its schedule was then is not known any more/, /pawl job history/],
-  ["08:00", { keptFromMs: at("08:30:00") }, "aged_out", /older than the history/, /history\.retention_days/],
+  ["08:00", { isUnknown: true }, "aged_out", /its schedule at that time is no longer known/, /pawl job history/],
+  ["08:00", { keptFromMs: at("08:30:00") }, "aged_out", /doesn't go back that far/, /history\.retention_days/],
 ];
 
 test("each code has its cause in words, and what to type next", () => {
@@ -175,12 +178,12 @@ test("a time that the clocks skipped or showed twice", () => {
   };
   const skipped = about("2026-03-29T02:30", "skip");
   assert.equal(skipped.code, "clock_change");
-  assert.match(skipped.text, /^02:30 did not exist that day: the clocks were set forward to 03:00\. It skips such times\.$/);
+  assert.equal(skipped.text, "02:30 didn't exist that day: DST moved the clocks forward to 03:00. The job skips times that don't exist.");
   const moved = { ...run, scheduledAtMs: Date.parse("2026-03-29T01:00:00Z"), startAtMs: Date.parse("2026-03-29T01:00:00.005Z") };
   const ran = about("2026-03-29T02:30", "run_at_gap_end", [moved]);
-  assert.match(ran.text, /^02:30 did not exist that day: the clocks were set forward to 03:00\. It ran: it started 5 ms after/);
+  assert.match(ran.text, /^02:30 didn't exist that day: DST moved the clocks forward to 03:00\. It ran: it started 5 ms after/);
   assert.equal(ran.code, "clock_change");
-  assert.match(about("2026-10-25T01:30:00Z", "skip").text, /^The clocks showed 02:30 twice that day, and it runs at one/);
+  assert.match(about("2026-10-25T01:30:00Z", "skip").text, /^Because of DST, 02:30 occurred twice that day\. The job runs only once/);
 });
 
 test("why it does not run now", () => {
@@ -188,15 +191,27 @@ test("why it does not run now", () => {
     const { code, text } = causeNow(factsOf(known, NOW_MS));
     return [code, text];
   };
-  assert.deepEqual(now({}), ["not_due", "It is not due now, but next at 10:00."]);
-  assert.deepEqual(now({ status: "paused", nextDueAtMs: undefined, turns: [paused] }), ["paused", "It is paused since 07:10 by alice."]);
+  assert.deepEqual(now({}), ["not_due", "It isn't due now. Its next run is at 10:00."]);
+  const halted = now({ status: "paused", nextDueAtMs: undefined, turns: [paused] });
+  assert.deepEqual(halted, ["paused", "It has been paused by alice since 07:10."]);
   const live = { ...run, status: "running", endAtMs: undefined } as const;
   assert.equal(now({ execution: live })[0], "running");
   const upstream = { reason: "upstream", text: "waits for extract" } as const;
-  assert.deepEqual(now({ nextDueAtMs: undefined, waitingFor: upstream }), ["waiting", "It waits for extract."]);
+  assert.deepEqual(now({ nextDueAtMs: undefined, waitingFor: upstream }), ["waiting", "It is waiting for extract."]);
   const stopped = now({ nextDueAtMs: undefined, spec: { ...spec, schedule: workdays } });
-  assert.deepEqual(stopped, ["holiday", "It is never due any more: all its times are on days off of the calendar de-by."]);
+  assert.deepEqual(stopped, ["holiday", "It has no more runs: all its scheduled times fall on days off in the calendar de-by."]);
   assert.equal(now({ status: "cancelled", endedAtMs: at("07:00:00") })[0], "deleted");
+});
+
+test("a sentence about the present includes the date unless the time is today", () => {
+  const yesterday = Date.parse("2026-11-20T23:57:39Z");
+  const known = { createdAtMs: 0, status: "paused", turns: [{ ...paused, atMs: yesterday }] } as const;
+  const text = "It has been paused by alice since 2026-11-20 23:57:39.";
+  assert.equal(why("2026-11-20T23:59", known).text, text);
+  assert.equal(why("08:00", known).text, text);
+  assert.equal(causeNow(factsOf(known, NOW_MS)).text, text);
+  const live = { ...run, status: "running", scheduledAtMs: yesterday, startAtMs: yesterday, endAtMs: undefined } as const;
+  assert.equal(why("2026-11-20T23:57", { createdAtMs: 0, runs: [live] }).text, "It has been running on node-a since 2026-11-20 23:57:39.");
 });
 
 test("the route takes times as people write them, and refuses others with the way", async () => {
@@ -208,20 +223,20 @@ test("the route takes times as people write them, and refuses others with the wa
   const asked = async (query: string): Promise<Record<string, unknown>> => (await ask(api, "GET", `/api/v1/jobs/a/why${query}`)).json();
   const { at: instant, timezone, code, text, due_at, execution } = await asked("?at=9:00");
   assert.deepEqual([instant, timezone, code], ["2026-11-21T08:00:00.000Z", "Europe/Berlin", "paused"]);
-  assert.deepEqual([text, due_at, execution], ["It is paused since 01:00 by alice.", instant, null]);
+  assert.deepEqual([text, due_at, execution], ["It has been paused by alice since 01:00.", instant, null]);
   assert.equal((await asked("?at=08:00&timezone=UTC"))["at"], instant);
   // What it was due by before names a calendar, whose days are looked up.
   await ask(api, "PUT", "/api/v1/calendars/de-by", { dates: [{ date: "2026-11-21", name: "Party" }], weekend: [] });
   const workdays = { kind: "any", of: [view.spec.schedule], calendar: { name: "de-by", onHoliday: "skip" } };
   const moved = { atMs: at("08:30:00"), did: "reschedule", schedule: workdays };
   backend.jobs.set("a", { ...view, createdAtMs: 0, past: JSON.stringify({ sinceMs: 0, turns: [moved] }) });
-  assert.match(String((await asked("?at=09:00"))["text"]), /^That day is off in the calendar de-by \(Party\), and/);
+  assert.match(String((await asked("?at=09:00"))["text"]), /^That is a day off in the calendar de-by \(Party\), and/);
   const byMany = [{ ...paused, withOthers: true }, { atMs: at("08:30:00"), did: "resume", by: "alice", withOthers: true }] as const;
   backend.jobs.set("a", { ...view, createdAtMs: 0, revision: 1, byMany });
-  assert.equal((await asked("?at=09:00"))["text"], "It was paused from 08:10 to 09:30 by alice, together with other jobs.");
+  assert.equal((await asked("?at=09:00"))["text"], "It was paused by alice from 08:10 until 09:30, along with other jobs.");
   assert.equal((await asked("?at=2026-11-21T09:00:00+01:00"))["at"], instant);
-  assert.match(String((await asked("?at=25:00"))["detail"]), /^at: expected a time of today like 09:00, .*"25:00"/);
-  assert.match(String((await asked("?at=soon"))["detail"]), /^at: expected a time of today like 09:00/);
+  assert.match(String((await asked("?at=25:00"))["detail"]), /^at: expected a time today like 09:00, .*"25:00"/);
+  assert.match(String((await asked("?at=soon"))["detail"]), /^at: expected a time today like 09:00/);
   assert.match(String((await asked("?at=09:00&timezone=Berlin"))["detail"]), /^timezone: .*Europe\/Berlin/);
   assert.equal((await ask(api, "GET", "/api/v1/jobs/b/why")).statusCode, 404);
 });

@@ -53,10 +53,10 @@ test("a due job is told which pause holds it, and only the command that ends tha
   const cluster = new Cluster();
   cluster.oneShot("job", { queue: "etl" });
   cluster.pause(settingNames.queueHalt("etl"));
-  assert.deepEqual(await cluster.why("job"), ["It is due, but waits: its queue etl is paused by alice.", resumeQueue]);
+  assert.deepEqual(await cluster.why("job"), ["It is due, but is waiting: its queue etl is paused by alice.", resumeQueue]);
   cluster.pause(settingNames.halt);
   assert.deepEqual(await cluster.why("job"), [
-    "It is due, but waits: the cluster is paused by alice. It also can't start while its queue etl is paused by alice.",
+    "It is due, but is waiting: the cluster is paused by alice. It also can't start while its queue etl is paused by alice.",
     `${resumeCluster}; ${resumeQueue}`,
   ]);
 });
@@ -67,11 +67,11 @@ test("a job that isn't due yet is told of the pause that it will meet, and isn't
   cluster.create("follower", after("job"), 0);
   cluster.pause(settingNames.halt);
   const held = "It can't start while the cluster is paused by alice.";
-  assert.deepEqual(await cluster.why("job"), [`It is not due now, but next at 13:00. ${held}`, resumeCluster]);
+  assert.deepEqual(await cluster.why("job"), [`It isn't due now. Its next run is at 13:00. ${held}`, resumeCluster]);
   assert.deepEqual(await cluster.why("job", NOON + HOUR), [`It will be due at 13:00. ${held}`, resumeCluster]);
   const [text, next] = await cluster.why("follower");
-  assert.equal(text, "It waits for job. It also can't start while the cluster is paused by alice.");
-  assert.equal(next, `\`pawl job graph follower\` shows how far they are; ${resumeCluster}`);
+  assert.equal(text, "It is waiting for job. It also can't start while the cluster is paused by alice.");
+  assert.equal(next, `\`pawl job graph follower\` shows their progress; ${resumeCluster}`);
 });
 
 test("a pause is named even if the cluster's clock hasn't reached the due time yet", async () => {
@@ -79,7 +79,7 @@ test("a pause is named even if the cluster's clock hasn't reached the due time y
   cluster.create("job", spec(at(NOON + SECOND)), NOON + SECOND);
   cluster.pause(settingNames.halt);
   cluster.clockMs += SECOND;
-  assert.deepEqual(await cluster.why("job"), ["It is due, but waits: the cluster is paused by alice.", resumeCluster]);
+  assert.deepEqual(await cluster.why("job"), ["It is due, but is waiting: the cluster is paused by alice.", resumeCluster]);
 });
 
 test("a pause is no news for a job that is running", async () => {
@@ -87,14 +87,14 @@ test("a pause is no news for a job that is running", async () => {
   cluster.oneShot("job");
   cluster.fire("job", 0, cluster.session);
   cluster.pause(settingNames.halt);
-  assert.equal((await cluster.why("job"))[0], "It runs on a since 12:00.");
+  assert.equal((await cluster.why("job"))[0], "It has been running on a since 12:00.");
 });
 
 test("a node that has the tag is named, with what it lacks", async () => {
   const command = { jobType: "shell", namespace: "etl", placement: { tags: ["gpu"], mode: "all" } } as const;
   const cases: readonly (readonly [offer: Partial<WorkerOffer>, isLost: boolean, lack: string])[] = [
     [{ types: ["http"] }, false, "doesn't run shell jobs"],
-    [{ namespaces: ["secret"] }, false, "doesn't run jobs of the namespace etl"],
+    [{ namespaces: ["secret"] }, false, "doesn't run jobs in the namespace etl"],
     [{}, true, "is down"],
   ];
   for (const [offer, isLost, lack] of cases) {
@@ -102,7 +102,7 @@ test("a node that has the tag is named, with what it lacks", async () => {
     const session = cluster.worker("w", offer);
     if (isLost) cluster.entry([{ kind: "nodeLost", session }]);
     cluster.oneShot("job", command);
-    assert.equal((await cluster.why("job"))[0], `It is due, but waits: no available node has the tag gpu (w has it, but ${lack}).`);
+    assert.equal((await cluster.why("job"))[0], `It is due, but is waiting: no available node has the tag gpu (w has it, but ${lack}).`);
   }
 });
 
@@ -116,7 +116,7 @@ test("a job that waits for its key is told how many run, and isn't advised to ra
   cluster.oneShot("alone", { concurrencyKey });
   cluster.oneShot("pair", { concurrencyKey, maxConcurrent: 2 });
   const [text, next] = await cluster.why("alone");
-  assert.equal(text, "It is due, but waits for its concurrency key db: 3 running with it, and this job starts only while none is.");
+  assert.equal(text, "It is due, but is waiting for its concurrency key db: 3 running with it, and this job starts only while none is.");
   assert.match(next, /^`pawl execution ls --status running` .* `pawl execution cancel`/);
   assert.match((await cluster.why("pair"))[0], /3 running with it, and this job starts only while fewer than 2 are\.$/);
 });
@@ -150,7 +150,7 @@ test("a job that was skipped because its upstream can never end as it must is to
     const sequence = cluster.state.live.sequence[slot] as number;
     if (outcome === "cancelled") cluster.one({ kind: "cancelExecution", key: undefined, sequence });
     cluster.result(slot, outcome);
-    assert.deepEqual(await cluster.why("second"), [`It was skipped: ${cause}.`, "`pawl job graph second` shows what it runs after"]);
+    assert.deepEqual(await cluster.why("second"), [`It was skipped: ${cause}.`, "`pawl job graph second` shows the jobs it depends on"]);
     assert.equal((await cluster.why("second", NOON + HOUR))[0], `It was skipped: ${cause}.`);
     const [text] = await cluster.why("third");
     assert.equal(text, "It was skipped: it runs when second succeeds, but second was skipped and won't run again.");

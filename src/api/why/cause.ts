@@ -33,8 +33,8 @@ export function causeAt(facts: Facts, moment: Moment): Cause {
   const found = causeIn(facts, moment);
   const cause = withBlockers(facts.job, found, found.code === "waiting" || found.code === "will_run");
   if (moment.skipped === undefined) return cause;
-  const then = cause.code === "clock_change" ? "It skips such times." : cause.text;
-  const text = `${moment.skipped} did not exist that day: the clocks were set forward to ${facts.clock.at(moment.fromMs)}. ${then}`;
+  const then = cause.code === "clock_change" ? "The job skips times that don't exist." : cause.text;
+  const text = `${moment.skipped} didn't exist that day: DST moved the clocks forward to ${facts.clock.at(moment.fromMs)}. ${then}`;
   return { ...cause, code: "clock_change", text };
 }
 
@@ -50,14 +50,14 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   if (run !== undefined) return ofRun(facts, run, dueAtMs ?? run.scheduledAtMs);
   const id = job.jobId;
   if (fromMs < job.createdAtMs) {
-    const earlier = `\`pawl job history ${id} --earlier\` shows what a deleted job with this id did`;
-    return { code: "not_made", text: `There was no ${id} yet: it was made at ${clock.at(job.createdAtMs)}.`, next: earlier };
+    const earlier = `\`pawl job history ${id} --earlier\` shows the runs of any deleted job with this ID`;
+    return { code: "not_made", text: `${id} didn't exist yet: it was created at ${clock.at(job.createdAtMs)}.`, next: earlier };
   }
   const ended = endOf(facts, fromMs);
   if (ended !== undefined) return ended;
   if (fromMs < keptFromMs) {
-    const text = `That is older than the history, which begins at ${clock.at(keptFromMs)}.`;
-    return { code: "aged_out", text, next: "`history.retention_days` says how long it is kept" };
+    const text = `The history doesn't go back that far: it starts at ${clock.at(keptFromMs)}.`;
+    return { code: "aged_out", text, next: "`history.retention_days` sets how long history is kept" };
   }
   if (then.paused) return ofPause(facts, then, fromMs, dueAtMs);
   if (schedule === undefined) return ofUntimed(job);
@@ -90,28 +90,28 @@ function endOf(facts: Facts, atMs: number): Cause | undefined {
   const isDeleted = deleted !== undefined || status === "cancelled";
   const overMs = deleted?.atMs ?? endedAtMs;
   if (atMs < overMs) return undefined;
-  const next = `\`pawl job history ${jobId}\` shows what it did; to run it again, make it again`;
+  const next = `\`pawl job history ${jobId}\` shows its runs; to run it again, create it again`;
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
   if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
   if (job.execution?.reason === "upstream") return ofRun(facts, job.execution, job.execution.scheduledAtMs);
   const over = isTimed(schedule) ? ofEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;
   if (over !== undefined) return over;
-  return { code: "ended", text: `It had ended at ${clock.at(overMs)}: it was not to run again.`, next };
+  return { code: "ended", text: `The job finished at ${clock.at(overMs)} and had no more runs.`, next };
 }
 
 function ofPause({ job, clock, nowMs }: Facts, { pause, resume }: Then, atMs: number, dueAtMs: number | undefined): Cause {
   const { jobId } = job;
   const by = pause?.by === undefined ? "" : ` by ${pause.by}`;
-  const others = pause?.withOthers === true ? ", together with other jobs" : "";
-  const since = pause === undefined ? "" : clock.at(pause.atMs);
+  const others = pause?.withOthers === true ? ", along with other jobs" : "";
   if (resume === undefined) {
-    const next = `\`pawl job resume ${jobId}\` lets it run again`;
-    const loses = atMs > nowMs && dueAtMs !== undefined ? " Unless it is resumed, nothing will happen then." : "";
-    return { code: "paused", text: `It is paused${since === "" ? "" : ` since ${since}`}${by}${others}.${loses}`, next, dueAtMs };
+    const next = `\`pawl job resume ${jobId}\` resumes it`;
+    const loses = atMs > nowMs && dueAtMs !== undefined ? " It won't run then unless it is resumed." : "";
+    const state = pause === undefined ? "It is paused" : `It has been paused${by} since ${clock.seenFrom(nowMs, pause.atMs)}`;
+    return { code: "paused", text: `${state}${others}.${loses}`, next, dueAtMs };
   }
-  const from = since === "" ? "" : ` from ${since}`;
-  const ended = resume.by === undefined || resume.by === pause?.by ? "" : `, when ${resume.by} resumed it`;
-  const text = `It was paused${from}${since === "" ? " until" : " to"} ${clock.at(resume.atMs)}${by}${others}${ended}.`;
+  const from = pause === undefined ? "" : ` from ${clock.at(pause.atMs)}`;
+  const ended = resume.by === undefined || resume.by === pause?.by ? "" : ` It was resumed by ${resume.by}.`;
+  const text = `It was paused${by}${from} until ${clock.at(resume.atMs)}${others}.${ended}`;
   return { code: "paused", text, next: runNow(jobId), dueAtMs };
 }
 
@@ -120,12 +120,12 @@ function ofUntimed({ jobId, spec: { schedule }, copies }: JobView): Cause {
   if (copies !== undefined) return { code: "not_due", text: "None of its copies has a next run.", next: runNow(jobId) };
   if (schedule.kind === "any" && schedule.calendar !== undefined) {
     const { name } = schedule.calendar;
-    const text = `It is never due any more: all its times are on days off of the calendar ${name}.`;
-    return { code: "holiday", text, next: `\`pawl calendar get ${name}\` shows them; change these, or when the job runs` };
+    const text = `It has no more runs: all its scheduled times fall on days off in the calendar ${name}.`;
+    return { code: "holiday", text, next: `\`pawl calendar get ${name}\` shows the days off; change the calendar or the job's schedule` };
   }
   const isAlert = schedule.kind === "alert";
-  const text = isAlert ? "It has no due times: it runs when there is news." : "It has no due times: it runs after other jobs.";
-  const next = isAlert ? `\`pawl alert test ${jobId}\` tries it` : `\`pawl job graph ${jobId}\` shows them`;
+  const text = isAlert ? "It has no schedule: it runs when there is something to report." : "It has no schedule: it runs after other jobs.";
+  const next = isAlert ? `\`pawl alert test ${jobId}\` sends a test message` : `\`pawl job graph ${jobId}\` shows them`;
   return { code: "not_due", text, next };
 }
 
@@ -135,11 +135,11 @@ function notDue(facts: Facts, { schedule: spec, isKnown }: Then, schedule: DueTi
   if (nearly !== undefined) return nearly;
   const next = `\`pawl job get ${job.jobId}\` shows its schedule`;
   const around = [lastBefore(schedule, moment.fromMs), schedule.nextAfter(moment.fromMs)];
-  const times = around.flatMap((atMs) => (atMs === undefined || atMs < job.createdAtMs ? [] : [clock.at(atMs)])).join(" and ");
-  if (times === "") return { code: "not_due", text: "It is not due then, and has no later time.", next };
-  const by = isKnown || moment.fromMs > nowMs ? "" : ", by its schedule of today";
-  if (moment.fromMs > nowMs) return { code: "not_due", text: `It will not be due then, but at ${times}.`, next };
-  return { code: "not_due", text: `It was not due then, but at ${times}${by}.`, next };
+  const times = around.flatMap((atMs) => (atMs === undefined || atMs < job.createdAtMs ? [] : [clock.at(atMs)]));
+  if (times.length === 0) return { code: "not_due", text: "It isn't due then or at any later time.", next };
+  const by = isKnown || moment.fromMs > nowMs ? "" : ", according to its current schedule";
+  const nearest = `The nearest scheduled ${times.length === 1 ? "time is" : "times are"} ${times.join(" and ")}${by}.`;
+  return { code: "not_due", text: `It ${moment.fromMs > nowMs ? "won't be" : "wasn't"} due then. ${nearest}`, next };
 }
 
 /** Why it does not run now. */
@@ -161,13 +161,13 @@ function ownCauseNow(facts: Facts): Cause {
   const skip = nextDueAtMs === undefined ? undefined : ofSkipAhead(facts, nextDueAtMs);
   if (skip !== undefined) return skip;
   if (job.copies !== undefined && job.runningCount > 0) {
-    return { code: "running", text: "Some of its runs haven't ended.", next: `\`pawl job get ${jobId}\` shows each node` };
+    return { code: "running", text: "Some of its runs haven't finished.", next: `\`pawl job get ${jobId}\` shows each node` };
   }
   const isDue = nextDueAtMs !== undefined && nextDueAtMs <= nowMs;
   if (isDue) return { ...ofWait(facts, waitingFor, nextDueAtMs), dueAtMs: nextDueAtMs };
   if (waitingFor !== undefined) return ofWait(facts, waitingFor, nowMs);
   if (nextDueAtMs === undefined) return ofUntimed(job);
-  const last = job.lastScheduledAtMs === undefined ? "" : ` It was due last at ${clock.at(job.lastScheduledAtMs)}.`;
-  const text = `It is not due now, but next at ${clock.at(nextDueAtMs)}.${last}`;
+  const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}.`;
+  const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
   return { code: "not_due", text, next: runNow(jobId), dueAtMs: nextDueAtMs };
 }

@@ -37,7 +37,7 @@ function localOf(text: string, timezone: string, nowMs: number): number | undefi
 }
 
 function unreadable(text: string): PawlError {
-  const ways = "a time of today like 09:00, a day with it like 2026-12-20T09:00, or an instant like 2026-12-20T09:00:00Z";
+  const ways = "a time today like 09:00, a date and time like 2026-12-20T09:00, or a timestamp like 2026-12-20T09:00:00Z";
   return new PawlError("invalid", `${FIELD}: expected ${ways}, got ${JSON.stringify(text.slice(0, 64))}`, { field: FIELD });
 }
 
@@ -76,6 +76,12 @@ export class Clock {
   at(atMs: number): string {
     const [day, time] = dayAndTime(atMs, this.timezone);
     return day === this.day ? time : `${day} ${time}`;
+  }
+
+  /** For a sentence about the present, where a bare time reads as today's even if the question was about another day. */
+  seenFrom(nowMs: number, atMs: number): string {
+    const [today] = dayAndTime(nowMs, this.timezone);
+    return today === this.day ? this.at(atMs) : dayAndTime(atMs, this.timezone).join(" ");
   }
 }
 

@@ -25,11 +25,11 @@ export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Mo
     if (spec.calendar !== undefined && isDueBy({ ...spec, calendar: undefined })) return ofHoliday(facts, spec, spec.calendar, fromMs);
   }
   if (isDueBy(withClocks(spec, { gap: "run_at_gap_end" }))) {
-    const text = `The clocks were set forward to ${clock.at(fromMs)}: its time did not exist that day, and it skips such times.`;
+    const text = `DST moved the clocks forward to ${clock.at(fromMs)}, so its time didn't exist that day. The job skips such times.`;
     return { code: "clock_change", text, next };
   }
   if (!isDueBy(withClocks(spec, { overlap: "both" }))) return undefined;
-  return { code: "clock_change", text: `The clocks showed ${clock.at(fromMs)} twice that day, and it runs at one of them only.`, next };
+  return { code: "clock_change", text: `Because of DST, ${clock.at(fromMs)} occurred twice that day. The job runs only once.`, next };
 }
 
 function withClocks<Spec extends ScheduleSpec>(spec: Spec, clocks: Clocks): ScheduleSpec {
@@ -41,9 +41,9 @@ function ofHoliday({ job: { jobId }, clock }: Facts, spec: AnySpec, { name, onHo
   const schedule = scheduleOfJob(spec, hashText(jobId));
   const insteadMs = onHoliday === "previous" ? lastBefore(schedule, atMs) : schedule.nextAfter(atMs);
   const isMoved = onHoliday !== "skip" && insteadMs !== undefined;
-  const then = isMoved ? `the job is due at ${clock.at(insteadMs)} instead` : "the job does not run on such days";
+  const then = isMoved ? `the job is due at ${clock.at(insteadMs)} instead` : "the job doesn't run on days off";
   const [, day = ""] = localText(atMs, timezoneOf(spec)).split(" ");
   const holiday = days?.names?.get(Date.parse(day) / DAY_MS);
-  const text = `That day is off in the calendar ${name}${holiday === undefined ? "" : ` (${holiday})`}, and ${then}.`;
-  return { code: "holiday", text, next: `\`pawl calendar get ${name}\` shows its days` };
+  const text = `That is a day off in the calendar ${name}${holiday === undefined ? "" : ` (${holiday})`}, and ${then}.`;
+  return { code: "holiday", text, next: `\`pawl calendar get ${name}\` shows the days off` };
 }

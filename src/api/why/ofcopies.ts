@@ -37,7 +37,7 @@ export function ofCopiesAt(causes: readonly (readonly [CopyView, Cause])[]): Cau
 /** Undefined where the answer is the same as for any job. */
 export function withoutCopies({ job }: Pick<Facts, "job">, { fromMs }: Moment): Cause | undefined {
   if (fromMs < job.createdAtMs) return undefined;
-  return { code: "not_due", text: "It runs on every node that matches it, and none of today's nodes did then.", next: SEE_NODES };
+  return { code: "not_due", text: "It runs on every matching node, but none of the current nodes matched at that time.", next: SEE_NODES };
 }
 
 function nextFor({ jobId, nodeId }: CopyView): string {

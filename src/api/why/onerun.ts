@@ -11,11 +11,11 @@ import { runNow } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
 
 /** Undefined unless the run at `dueAtMs` is going to be skipped. */
-export function ofSkipAhead({ job, clock }: Facts, dueAtMs: number): Cause | undefined {
+export function ofSkipAhead({ job, clock, nowMs }: Facts, dueAtMs: number): Cause | undefined {
   const { skips = [], nextRunAtMs } = job.skipping ?? {};
   const skip = skips.find(({ atMs }) => atMs === dueAtMs);
   if (skip === undefined) return undefined;
-  const after = nextRunAtMs === undefined ? "" : ` Its next run is at ${clock.at(nextRunAtMs)}.`;
+  const after = nextRunAtMs === undefined ? "" : ` Its next run is at ${clock.seenFrom(nowMs, nextRunAtMs)}.`;
   const text = `The run at ${clock.at(dueAtMs)} will be skipped, as requested ${sentence(skipNote(skip))}${after}`;
   const which = skip === skips[0] ? "" : ` --at ${formatInstant(dueAtMs)}`;
   return { code: "skipped", text, next: `\`pawl job skip ${job.jobId} --undo${which}\` lets it run`, dueAtMs };
@@ -40,9 +40,9 @@ export function ofAfterEnd({ job, clock, nowMs }: Facts, { schedule }: Then, fro
   if (!isTimed(schedule) || afterEndOf(schedule) === undefined) return undefined;
   const { nextDueAtMs, jobId, runningCount } = job;
   const isAhead = fromMs > nowMs;
-  const lead = !isAhead ? "It was not due then." : fromMs < (nextDueAtMs ?? 0) ? "It will not be due then." : "That isn't known yet.";
-  const due = nextDueAtMs === undefined ? "" : ` It is next due at ${clock.at(nextDueAtMs)}.`;
-  const running = nextDueAtMs === undefined && runningCount > 0 ? " Its current run hasn't ended." : "";
+  const lead = !isAhead ? "It wasn't due then." : fromMs < (nextDueAtMs ?? 0) ? "It won't be due then." : "That isn't known yet.";
+  const due = nextDueAtMs === undefined ? "" : ` It is next due at ${clock.seenFrom(nowMs, nextDueAtMs)}.`;
+  const running = nextDueAtMs === undefined && runningCount > 0 ? " Its current run hasn't finished." : "";
   const text = `${lead} It has no fixed times: it runs ${scheduleInWords(schedule)}.${due}${running}`;
   return { code: "not_due", text, next: `\`pawl job history ${jobId}\` shows when it ran` };
 }

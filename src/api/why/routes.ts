@@ -37,7 +37,7 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
       method: "GET", path: `${PREFIX}/jobs/{job_id}/why`, permission: "executions:read", reach: "job", change: false,
-      summary: "Why the job did or did not run at a time, or will; without `at` why it does not run now: a code, the cause, the next step",
+      summary: "Explain why a job did, didn't or will run at a given time, or without `at`, why it isn't running now",
       query: whyQuery, answers: { 200: answers.why },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");

@@ -5,20 +5,20 @@ import type { Cause, Facts } from "./facts.ts";
 
 export function ofUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isKnown }: Then, dueAtMs: number): Cause {
   const { jobId } = job;
-  const history = `\`pawl job history ${jobId}\` shows what is known`;
-  if (isCut) return { code: "aged_out", text: "There is too much history to look for it in one answer.", next: history, dueAtMs };
+  const history = `\`pawl job history ${jobId}\` shows what was recorded`;
+  if (isCut) return { code: "aged_out", text: "There is too much history to search in one request.", next: history, dueAtMs };
   if (!isKnown) {
-    const text = "Nothing is known of it: by its schedule of today it was due, but what its schedule was then is not known any more.";
+    const text = "There is no record of it. It was due on its current schedule, but its schedule at that time is no longer known.";
     return { code: "aged_out", text, next: history, dueAtMs };
   }
   const calendar = schedule.kind === "any" ? schedule.calendar : undefined;
   const { days } = calendar ?? {};
   if (calendar !== undefined && (days === undefined || (days.sinceMs ?? 0) > dueAtMs)) {
-    const change = days === undefined ? "is gone" : `was changed at ${clock.at(days.sinceMs ?? 0)}`;
-    const text = `Its calendar ${calendar.name} ${change}: whether that was a day off before is not known any more.`;
+    const change = days === undefined ? "was deleted" : `was changed at ${clock.at(days.sinceMs ?? 0)}`;
+    const text = `Its calendar ${calendar.name} ${change}, so it is no longer known whether that was a day off.`;
     return { code: "aged_out", text, next: history, dueAtMs };
   }
   // Nothing else leaves a due time without a record (W1).
-  const text = "It was paused then, by an operation on many jobs: who began that and how long it lasted is not known any more.";
+  const text = "It was paused then by a bulk operation. Who started it and how long the pause lasted are no longer known.";
   return { code: "paused", text, next: `\`pawl job trigger ${jobId}\` runs it now`, dueAtMs };
 }

@@ -13,7 +13,7 @@ export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: num
   const { jobId, spec: { schedule } } = job;
   const isBefore = spec.startMs !== undefined && atMs < spec.startMs;
   const edgeMs = (isBefore ? spec.startMs : spec.endMs) ?? atMs;
-  const [did, does] = isBefore ? ["began", "begins"] : ["ended", "ends"];
+  const [did, does] = isBefore ? ["started", "starts"] : ["ended", "ends"];
   const text = `Its schedule ${edgeMs > nowMs ? does : did} at ${clock.at(edgeMs)}: nothing is due ${isBefore ? "before" : "after"} that.`;
   const changes = `\`pawl job update ${jobId} ${isBefore ? "--start-at" : "--end-at"}\` changes that`;
   return { code, text, next: schedule === spec ? changes : `\`pawl job trigger ${jobId}\` runs it now` };
@@ -25,14 +25,14 @@ export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): 
   if (spec.kind !== "any") return undefined;
   const { endMs, runsMax } = spec;
   const last = lastScheduledAtMs === undefined ? "" : `, the last one at ${clock.at(lastScheduledAtMs)}`;
-  const again = `\`pawl job rm ${jobId}\` frees its name for one that is made with`;
+  const again = `\`pawl job rm ${jobId}\` frees its ID, so you can create it again with`;
   const isOver = runsMax === undefined || schedule?.nextAfter(lastScheduledAtMs ?? 0) === undefined;
   if (endMs !== undefined && isOver) {
-    const text = `Its schedule ended at ${clock.at(endMs)}, and the job with it: nothing is due after that.`;
+    const text = `Its schedule ended at ${clock.at(endMs)}, so the job is finished: nothing is due after that.`;
     return { code, text, next: `${again} a later \`--end-at\`` };
   }
   if (runsMax === undefined) return undefined;
-  return { code, text: `It had made all ${timesOf(runsMax)} that it was to make${last}.`, next: `${again} a higher \`--max-executions\`` };
+  return { code, text: `It had reached its limit of ${timesOf(runsMax)}${last}.`, next: `${again} a higher \`--max-executions\`` };
 }
 
 /** Of a due time that comes when the schedule has made all executions that it may make; undefined where there are enough of them. */
@@ -40,14 +40,14 @@ export function ofUsedUp({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAt
   const { jobId, nextDueAtMs, lastScheduledAtMs = 0, runsMade = 0, spec: { schedule: spec } } = job;
   if (spec.kind !== "any" || spec.runsMax === undefined) return undefined;
   const left = spec.runsMax - runsMade;
-  const next = `\`pawl job update ${jobId} --max-executions\` lets it make more`;
-  if (left <= 0 && dueAtMs > lastScheduledAtMs) return { code, text: `It has made all ${timesOf(spec.runsMax)} that it may make.`, next };
+  const next = `\`pawl job update ${jobId} --max-executions\` raises the limit`;
+  if (left <= 0 && dueAtMs > lastScheduledAtMs) return { code, text: `It has reached its limit of ${timesOf(spec.runsMax)}.`, next };
   if (left <= 0 || dueAtMs <= nowMs || nextDueAtMs === undefined) return undefined;
   const { count, lastMs } = countBetween(schedule, nextDueAtMs, dueAtMs, left);
   if (count < left || lastMs >= dueAtMs) return undefined;
-  return { code, text: `It may make ${timesOf(left)} more, the last one at ${clock.at(lastMs)}.`, next };
+  return { code, text: `It has only ${timesOf(left)} left, the last one at ${clock.at(lastMs)}.`, next };
 }
 
 function timesOf(count: number): string {
-  return count === 1 ? "1 execution" : `${count} executions`;
+  return count === 1 ? "1 run" : `${count} runs`;
 }
