@@ -14,17 +14,17 @@ export type AttachMessage = { readonly kind: "attach"; readonly known: number } 
 /** `silentMs`: for how long nothing was heard of the session that has the name now. */
 export function attachRefusal({ nodes, version }: State, { node, birth }: AttachMessage, silentMs: number): AttachRefusal | undefined {
   if (version === 1) {
-    const text = "workers need every member on the same newer Pawl; some seconds after the last upgrade they are taken";
+    const text = "workers can't connect until a few seconds after every member is upgraded to the same newer version of Pawl";
     return { code: "upgrade_pending", text };
   }
   const row = nodes.find(node);
   if (row === undefined) {
     const isFull = nodes.rows.length >= rulesOf(version).nodesMax && nodes.longestGone() === undefined;
-    return isFull ? { code: "capacity", text: `the cluster has ${nodes.rows.length} nodes and workers, and takes no more` } : undefined;
+    return isFull ? { code: "capacity", text: `the cluster has reached its limit of ${nodes.rows.length} members and workers` } : undefined;
   }
   if (row.worker === undefined && row.incarnation !== 0) {
-    return { code: "invalid", text: `${node} is the name of a member: choose another one` };
+    return { code: "invalid", text: `${node} is the name of a member: choose another name` };
   }
   const isTaken = row.session !== 0 && row.worker?.birth !== birth && silentMs < limits.workerSilenceMs;
-  return isTaken ? { code: "conflict", text: `another worker has the name ${node} and is alive: choose another one` } : undefined;
+  return isTaken ? { code: "conflict", text: `a worker named ${node} is already running: choose another name` } : undefined;
 }

@@ -74,7 +74,7 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
     case "attach":
       return { ...(JSON.parse(text(a)) as Omit<AttachMessage, "held">), held: heldOf(b) };
     default:
-      throw new PawlError("invalid", "unknown message of a worker");
+      throw new PawlError("invalid", "unknown message from a worker");
   }
 }
 
@@ -82,12 +82,12 @@ export function decodeLeaderMessage(value: readonly unknown[]): LeaderMessage {
   const [kind, a, b, c, d] = value;
   if (kind === "beat_reply") return { kind, term: number(a), session: number(b), sentAtMs: number(c), alive: d === true };
   if (kind === "reconcile") return { kind, term: number(a), session: number(b), index: number(c) };
-  throw new PawlError("invalid", "unknown message of a leader");
+  throw new PawlError("invalid", "unknown message from a leader");
 }
 
 /** Items are read without further checks: their lengths must add up. */
 function resultItems(items: Uint8Array): Uint8Array {
-  if (!resultsAreWhole(items)) throw new PawlError("invalid", "result items end in the middle");
+  if (!resultsAreWhole(items)) throw new PawlError("invalid", "result items are truncated");
   return items;
 }
 
@@ -112,7 +112,7 @@ function number(value: unknown): number {
 }
 
 function text(value: unknown): string {
-  if (typeof value !== "string") throw new PawlError("invalid", "expected a text");
+  if (typeof value !== "string") throw new PawlError("invalid", "expected a string");
   return value;
 }
 

@@ -116,7 +116,7 @@ export class Bulk {
   constructor(data: Uint8Array) {
     const input = new ByteReader(data);
     const form = input.u8();
-    if (form !== FORMAT) throw new PawlError("invalid", `jobs in form ${form}, which is not known here; run the same Pawl on every node`);
+    if (form !== FORMAT) throw new PawlError("invalid", `unknown job batch format ${form}; run the same version of Pawl on every node`);
     this.data = data;
     this.view = new DataView(data.buffer, data.byteOffset, data.byteLength);
     this.count = input.u32();
@@ -132,10 +132,10 @@ export class Bulk {
       this.ends[i] = input.at;
       for (let fields = 0; fields < 2; fields++) input.skip(input.u32());
       const isKnown = this.schedule(i) <= schedules && this.class(i) < classes;
-      if (!isKnown) throw new PawlError("invalid", `job ${i} of a batch names a text that is not there`);
+      if (!isKnown) throw new PawlError("invalid", `job ${i} of a batch refers to a missing string`);
     }
     this.ends[this.count] = input.at;
-    if (input.left !== 0) throw new PawlError("invalid", "a batch of jobs is longer than its jobs");
+    if (input.left !== 0) throw new PawlError("invalid", "a batch of jobs has trailing data");
   }
 
   dueMs(i: number): number {

@@ -302,7 +302,7 @@ function putDefinition(out: ByteWriter, fields: DefinitionFields): void {
 export function readHeader(data: Uint8Array): EntryHeader {
   const input = new ByteReader(data);
   const version = input.u8();
-  if (version !== VERSION) throw new PawlError("too_new", `log entry of format ${version}: written by a newer Pawl; upgrade this node`);
+  if (version !== VERSION) throw new PawlError("too_new", `log entry has format ${version}, which a newer Pawl wrote; upgrade this node`);
   return { clockMs: input.f64(), elapsedMs: input.u32() };
 }
 

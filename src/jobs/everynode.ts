@@ -65,8 +65,10 @@ export function copyFields(state: State, parent: number, node: string, paused?: 
 /** Why a node can't get its copy now. */
 export function copyProblem(state: State, parent: number, node: string): Reply | undefined {
   const { everyNode, jobs, classes, schedules } = state;
-  if (everyNode.copies.size >= limits.copiesMax) return refused("capacity", `all ${limits.copiesMax} copies of jobs are in use`);
-  if (everyNode.countOf(parent) >= limits.copiesPerJobMax) return refused("capacity", `a job has up to ${limits.copiesPerJobMax} copies`);
+  if (everyNode.copies.size >= limits.copiesMax) return refused("capacity", `the cluster can have up to ${limits.copiesMax} job copies`);
+  if (everyNode.countOf(parent) >= limits.copiesPerJobMax) {
+    return refused("capacity", `a job can have up to ${limits.copiesPerJobMax} copies`);
+  }
   const full = tableIsFull(state) ?? quotaProblem(state, classes.text(jobs.class[parent] as number));
   if (full !== undefined) return full;
   const fields = copyFields(state, parent, node);

@@ -105,7 +105,7 @@ const SETTINGS_FORMAT = 3;
 
 function checkFormat(format: number): void {
   if (format === SCALARS_FORMAT || format === SETTINGS_FORMAT) return;
-  throw new PawlError("too_new", `a state of form ${format} was stored by another Pawl; upgrade Pawl on this node, its data is whole`);
+  throw new PawlError("too_new", `another version of Pawl stored the state in format ${format}; upgrade this node. Its data is intact`);
 }
 
 /** The version of a state that was stored, without the state. */
@@ -404,7 +404,7 @@ export class State {
     for (const [at, { rows }] of [this.jobs, this.live].entries()) {
       yield* rows.rehash();
       if (rows.sum().text() === this.rowSums[at]?.text()) continue;
-      throw new PawlError("quarantined", `the ${rows.name} that were loaded are not those of the checkpoint; resynchronise this node`);
+      throw new PawlError("quarantined", `the ${rows.name} that were loaded don't match the checkpoint; resynchronize this node`);
     }
   }
 

@@ -145,8 +145,8 @@ export function upgradePending(version: number, change: Parameters<typeof needed
   if (need === undefined || need.version <= version) return undefined;
   const { field, value } = need;
   const what = value === undefined ? field : `${field}: ${JSON.stringify(value)}`;
-  const how = "`pawl cluster status` shows who is older; some seconds after the last upgrade it is taken";
-  return new PawlError("upgrade_pending", `${what} needs every member on the same newer Pawl; ${how}`, { field });
+  const how = "`pawl cluster status` shows each member's version. Try again a few seconds after the last upgrade";
+  return new PawlError("upgrade_pending", `${what} requires every member to run the same newer version of Pawl; ${how}`, { field });
 }
 
 /** The version that a command needs; Infinity when it holds what this build does not know. */
@@ -169,8 +169,8 @@ export function checkProposable(state: { readonly versions: Versions; readonly v
   const kind = command[0] as number;
   const needed = versionOf(state.versions, kind, command.subarray(5));
   if (needed <= state.version) return;
-  const have = `the cluster's state has version ${state.version}, this needs version ${needed}`;
-  throw new PawlError("conflict", `${have}: run the same newer Pawl on every member, then ask again`);
+  const have = `the cluster's state has version ${state.version}, but this requires version ${needed}`;
+  throw new PawlError("conflict", `${have}: upgrade every member to the same newer version of Pawl, then try again`);
 }
 
 /** Throws before anything of the entry is applied when this build does not understand all of it (V2). */
@@ -178,7 +178,7 @@ export function checkUnderstood(versions: Versions, index: number, data: Uint8Ar
   for (const { kind, body, length } of commandsOf(data)) {
     const from = body.at;
     const needed = versionOf(versions, kind, body.raw(length));
-    if (needed > versions.max) throw tooNew(`log entry ${index} holds a command of kind ${kind}`);
+    if (needed > versions.max) throw tooNew(`log entry ${index} contains a command of kind ${kind}`);
     body.at = from;
     if (kind === commandKind.raiseVersion) checkVersion(versions, body.u32(), `log entry ${index}`);
   }
@@ -186,9 +186,9 @@ export function checkUnderstood(versions: Versions, index: number, data: Uint8Ar
 
 /** Throws when a state has, or is to have, a version that this build does not understand. */
 export function checkVersion(versions: Versions, version: number, where: string): void {
-  if (version > versions.max) throw tooNew(`${where}: the state has version ${version}, this build understands ${versions.max}`);
+  if (version > versions.max) throw tooNew(`${where}: this build supports up to ${versions.max}, but the state has version ${version}`);
 }
 
 function tooNew(what: string): PawlError {
-  return new PawlError("too_new", `${what}, which a newer Pawl wrote; upgrade Pawl on this node, its data is whole`);
+  return new PawlError("too_new", `${what}, which a newer Pawl wrote; upgrade Pawl on this node. Its data is intact`);
 }

@@ -64,7 +64,7 @@ export class Deadlines {
         live.startedAtMs[slot] as number,
         nowMs,
         retryAt(spec.retry, attempt, nowMs, this.random()),
-        "timeout: nothing was heard of it by its deadline",
+        "timeout: no result was reported by the deadline",
       );
       this.items.note(item, live.timerAtMs[slot] as number);
       left--;

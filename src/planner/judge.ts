@@ -37,7 +37,7 @@ export function judge(state: State, change: Plannable, isKnown: () => boolean): 
   // A checkpoint goes into the log without its actor, so apply could not hold it to a repetition.
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
-  if (rights === undefined) throw new PawlError("unauthorized", "this token is not known here");
+  if (rights === undefined) throw new PawlError("unauthorized", "invalid token");
   const judgement = new Judgement(state, rights, principal);
   if (change.kind === "save") return judgement.mayReport(change.executionId);
   const event = judgement.of(change);
@@ -268,7 +268,7 @@ class Judgement {
     const before = this.state.principals.rows.get(number);
     const grants = [...(before?.grants ?? []), ...(value?.grants ?? [])];
     const lacking = grants.find((grant) => !this.rights.mayGrant(grant));
-    if (lacking !== undefined) throw new PawlError("forbidden", `${this.name} cannot grant ${lacking}: nobody grants what he lacks`);
+    if (lacking !== undefined) throw new PawlError("forbidden", `${this.name} can't grant ${lacking} without having it`);
     if (grants.length === 0) this.need("access:admin", "*");
     const kind = before?.kind ?? value?.kind ?? "user";
     const [was, is] = [this.grantsOf(before), this.grantsOf(value)];

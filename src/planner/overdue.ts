@@ -77,7 +77,7 @@ function eventOf(state: State, { job, slot, dueAtMs }: Late, { spec }: AlertRow,
   if (!matches(spec.match, subject)) return undefined;
   const { owner } = subject.spec;
   const waits = slot === 0 ? jobWaitsFor(state, job) : executionWaitsFor(state, slot);
-  const text = waits?.text ?? (slot !== 0 && state.occupies(slot) ? "still runs" : "has not started");
+  const text = waits?.text ?? (slot !== 0 && state.occupies(slot) ? "still running" : "hasn't started");
   const id = slot === 0 ? {} : { executionId: executionId(state.idSpace, live.sequence[slot] as number) };
   return { event: "overdue", atMs: nowMs, jobId, ...id, scheduledAtMs: dueAtMs, text, ...(owner && { owner }) };
 }

@@ -148,7 +148,7 @@ function orderOf(state: State, job: number, change: SkipChange & { readonly prin
   if (upcoming.isAfterEnd) return { field: "at", refusal: `only the next run of ${jobId} can be skipped; leave the time out` };
   const shownMs = atMs === undefined ? undefined : upcoming.timeOf(atMs, nowMs);
   const hint = shownMs === undefined ? ", or at any later time" : `; its first run after that is at ${formatInstant(shownMs)}`;
-  return { field: "at", refusal: `${jobId} is not due then${hint}` };
+  return { field: "at", refusal: `${jobId} isn't due then${hint}` };
 }
 
 function undoing(upcoming: Upcoming, { jobId, window }: SkipChange, nowMs: number): SkipOrder {

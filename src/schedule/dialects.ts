@@ -23,7 +23,7 @@ export function refuseDialect(expression: string, fields: readonly string[], ref
   const days = fields.length === 5 ? [2, 4] : [3, 5];
   const isYear = (at: number): boolean => at === 6;
   if (marks.some((at) => !isYear(at) && (!days.includes(at) || fields[at] !== "?")) || marks.filter((at) => days.includes(at)).length > 1) {
-    throw refused('a "?" stands alone in one of the two day fields, for any day; write * elsewhere');
+    throw refused('"?" means any day, and is only allowed by itself in one of the two day fields; use * elsewhere');
   }
   const [year] = fields.slice(6);
   if (fields.length === 7 && year !== "*" && year !== "?" && /^[\d*,/-]+$/.test(year as string)) {
@@ -37,11 +37,11 @@ export function refuseDialect(expression: string, fields: readonly string[], ref
 /** Minutes first, a year last, and Sunday is 1. */
 function asAmazonHasIt(fields: readonly string[]): string {
   if (fields.length !== 6) return `Amazon EventBridge's cron() has 6 fields, but this has ${fields.length}; write one like 0 9 * * MON-FRI`;
-  return `minutes first and the year last are Amazon EventBridge's order; ${inPawl(respelled(fields))}`;
+  return `this is Amazon EventBridge's format, with minutes first and the year last; ${inPawl(respelled(fields))}`;
 }
 
 function inPawl({ cron, start, end, years }: Respelled): string {
-  const here = `here that is ${JSON.stringify(cron)}`;
+  const here = `in Pawl, write ${JSON.stringify(cron)}`;
   if (years !== undefined) return `${here} with start_at and end_at, in one job for each year of ${years}`;
   const bounds = [start && `start_at ${start}Z`, end && `end_at ${end}Z`].filter(Boolean);
   return bounds.length === 0 ? here : `${here} with ${bounds.join(" ")}${LOCAL}`;
@@ -55,7 +55,7 @@ export function refuseUnclearDays(weekday: string, meaning: (text: string) => st
   if (!/(^|[,-])[1-7]/.test(weekday) || /(^|[,-])0/.test(weekday)) return;
   const toQuartz = weekday.replace(DAY_NUMBER, (_, before: string, day: string) => `${before}${Number(day) - 1}`);
   if (meaning(toQuartz) === meaning(weekday)) return;
-  const what = `${JSON.stringify(weekday)} beside a "?" is ${weekdaysByName(weekday)} to Quartz and ${named(weekday)} to others`;
+  const what = `${JSON.stringify(weekday)} with a "?" means ${weekdaysByName(weekday)} in Quartz but ${named(weekday)} elsewhere`;
   throw refused(`${what}; write the days by name`);
 }
 

@@ -65,7 +65,7 @@ type RawFields = readonly [second: string, minute: string, hour: string, date: s
 
 function rawFields(expression: string): RawFields {
   if (expression.startsWith("@") && !firstAliases.has(expression)) {
-    throw refused(`${JSON.stringify(expression)} is no alias; use one of ${[...firstAliases.keys()].join(", ")} or @every <duration>`);
+    throw refused(`${JSON.stringify(expression)} isn't an alias; use one of ${[...firstAliases.keys()].join(", ")} or @every <duration>`);
   }
   const fields = (firstAliases.get(expression) ?? expression).split(" ");
   refuseDialect(expression, fields, refused);
@@ -88,9 +88,9 @@ function itemValues(item: string, text: string, field: Field): number[] {
   const { lowest, highest } = field;
   const [range = "", stepText, ...more] = item.split("/");
   const step = stepText === undefined ? 1 : Number(/^\d{1,4}$/.test(stepText) ? stepText : 0);
-  if (step === 0 || more.length > 0) throw wrong(text, field, `${JSON.stringify(item)} has no step such as */5 or 10-40/10`);
+  if (step === 0 || more.length > 0) throw wrong(text, field, `${JSON.stringify(item)} has an invalid step; write it like */5 or 10-40/10`);
   const [first = "", last, ...rest] = range.split("-");
-  if (rest.length > 0 || last === "") throw wrong(text, field, `${JSON.stringify(range)} is no range such as 1-5`);
+  if (rest.length > 0 || last === "") throw wrong(text, field, `${JSON.stringify(range)} isn't a range like 1-5`);
   const isAny = range === "*" || range === "?";
   const from = isAny ? lowest : valueOf(first, text, field);
   const size = field === WEEKDAY ? 7 : highest - lowest + 1;
@@ -114,7 +114,7 @@ function valueOf(word: string, text: string, field: Field): number {
   const at = word.length < 3 ? -1 : names.findIndex((name) => name.startsWith(word.toLowerCase()));
   if (at >= 0) return at + lowest;
   const example = names.length === 0 ? "" : ` or names such as ${names.slice(1, 3).map(short).join(", ")}`;
-  throw wrong(text, field, `${JSON.stringify(word)} is no number; write ${lowest} to ${highest}${example}`);
+  throw wrong(text, field, `${JSON.stringify(word)} isn't a number; write ${lowest} to ${highest}${example}`);
 }
 
 /** MON for Monday. */
@@ -146,8 +146,8 @@ function weekdaysOf(text: string): Pick<DayRules, "weekdays" | "lastWeekdays" | 
   for (const item of text.split(",")) {
     const [, day, nth] = /^(\w+)#(\w*)$/.exec(item) ?? [];
     const last = /^(\w*)L$/i.exec(item)?.[1];
-    if (last === "") throw wrong(text, WEEKDAY, "an L has a day before it, as 5L, the last Friday; Saturday is SAT");
-    if (nth !== undefined && !/^[1-5]$/.test(nth)) throw wrong(text, WEEKDAY, `${JSON.stringify(nth)} is no week from 1 to 5`);
+    if (last === "") throw wrong(text, WEEKDAY, "L must follow a day, like 5L for the last Friday; for Saturday, write SAT");
+    if (nth !== undefined && !/^[1-5]$/.test(nth)) throw wrong(text, WEEKDAY, `${JSON.stringify(nth)} isn't a week from 1 to 5`);
     if (last !== undefined) lastWeekdays |= maskOfDay(last);
     else if (day !== undefined) partly.push({ weekdays: maskOfDay(day), within: sevenDays(Number(nth)) });
     else weekdays |= maskOf(itemValues(item, text, WEEKDAY), 0);
@@ -156,5 +156,5 @@ function weekdaysOf(text: string): Pick<DayRules, "weekdays" | "lastWeekdays" | 
 }
 
 function wrong(text: string, field: Field, reason: string): PawlError {
-  return refused(`the ${field.name} field ${JSON.stringify(text)} is not valid: ${reason}`);
+  return refused(`the ${field.name} field ${JSON.stringify(text)} is invalid: ${reason}`);
 }

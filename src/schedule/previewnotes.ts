@@ -10,7 +10,7 @@ import { localText } from "./zone.ts";
 /** Whose times are shown where an H stands for a number, and nobody has said for which job. */
 export const EXAMPLE_ID = "example";
 export const exampleNote =
-  `an H is a number that the job's id decides; these are the times of a job "${EXAMPLE_ID}"; name yours with job_id`;
+  `H depends on the job's ID; these times are for a job named "${EXAMPLE_ID}"; set job_id to see yours`;
 
 const DAY_MS = 86_400_000;
 const DAYS_TOLD = 5;
@@ -33,8 +33,8 @@ export function daysOffNote(spec: ScheduleSpec, afterMs: number, lastMs: number 
   if (found.size === 0) return undefined;
   const sorted = [...found.values()].sort((a, b) => a.day - b.day);
   const told = sorted.slice(0, DAYS_TOLD).map((each) => dayText(each, days));
-  const way = onHoliday === "skip" ? "left out" : "moved";
-  return `${way}, as they are days off of ${name}: ${told.join(", ")}${sorted.length > DAYS_TOLD ? " and others" : ""}`;
+  const way = onHoliday === "skip" ? "skipped" : "moved";
+  return `${way} because of days off in ${name}: ${told.join(", ")}${sorted.length > DAYS_TOLD ? " and others" : ""}`;
 }
 
 /** "Fri 2026-12-25 (Christmas) to Mon 2026-12-28". */

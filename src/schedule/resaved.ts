@@ -17,11 +17,11 @@ export function changedWhenSaved(spec: ScheduleSpec): string | undefined {
   try {
     if (sameTimes(parseFields(expression), fieldsOf(spec))) return undefined;
   } catch (error) {
-    if (error instanceof PawlError) return `saved again it would be refused: ${error.message}`;
+    if (error instanceof PawlError) return `if saved again, it would be rejected: ${error.message}`;
     throw error;
   }
   const same = JSON.stringify(withoutStars(expression));
-  return `saved again it would run only when both day fields match; to keep its times, save it as ${same}`;
+  return `if saved again, it would run only when both day fields match; to keep its times, save it as ${same}`;
 }
 
 /** Day fields that only begin with `*`, as ranges. */

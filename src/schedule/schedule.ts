@@ -117,7 +117,7 @@ export function parseCron(
   const known = parsed.get(key);
   if (known !== undefined) return known;
   const { text: written, zone } = withZone(normalised(expression), timezone);
-  if (isHashed && idHash === undefined) throw refused("an H stands for a number that the job's id decides; say for which job_id");
+  if (isHashed && idHash === undefined) throw refused("H depends on the job's ID, so job_id is required");
   const text = isHashed && idHash !== undefined ? filledIn(written, idHash, refused) : written;
   const every = /^@every(?: (.*))?$/.exec(text);
   const spec: CronSpec | EverySpec =
@@ -135,7 +135,7 @@ function withZone(whole: string, timezone: string | undefined): { readonly text:
   const [prefix, zone] = ZONE_PREFIX.exec(whole) ?? [];
   if (prefix === undefined || zone === undefined) return { text: whole, zone: timezone ?? "UTC" };
   if (timezone === undefined) return { text: normalised(whole.slice(prefix.length)), zone };
-  throw refused(`begins with ${prefix.trim()}, and there is a timezone; leave one of them out`);
+  throw refused(`starts with ${prefix.trim()}, but timezone is set too; remove one of them`);
 }
 
 /** A schedule that the first reading takes for the same is stored as it always was: older members can be handed it. */
@@ -224,13 +224,13 @@ function parseEvery(text: string): number {
 function requireInterval(everyMs: number, field: string): number {
   if (!Number.isInteger(everyMs) || everyMs < limits.everyMinMs || everyMs > limits.everyMaxMs) {
     const range = `${limits.everyMinMs / 1000} second and ${limits.everyMaxMs / 86_400_000} days`;
-    throw new PawlError("invalid", `${field}: an interval is between ${range}, got ${everyMs} ms`, { field });
+    throw new PawlError("invalid", `${field}: the interval must be between ${range}, got ${everyMs} ms`, { field });
   }
   return everyMs;
 }
 
 function requireInstant(atMs: number, field: string): void {
   if (!Number.isInteger(atMs) || atMs < EARLIEST_MS || atMs > LATEST_MS) {
-    throw new PawlError("invalid", `${field}: expected whole milliseconds of the years 0000 to 9999, got ${atMs}`, { field });
+    throw new PawlError("invalid", `${field}: expected whole milliseconds within the years 0000 to 9999, got ${atMs}`, { field });
   }
 }

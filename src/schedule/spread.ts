@@ -48,11 +48,11 @@ function numberFor(item: string, { name, lowest, highest }: Range, hash: number,
   const [low, high] = [Number(from), Number(to)];
   const size = high - low + 1;
   if (low < lowest || high > highest || size < 1) {
-    throw refused(`the ${name} field has ${JSON.stringify(item)}; its H is between ${lowest} and ${highest}, the smaller number first`);
+    throw refused(`the ${name} field has ${JSON.stringify(item)}; H's range must be within ${lowest} to ${highest}, lower number first`);
   }
   if (stepText === undefined) return String(low + (hash % size));
   const step = Number(stepText);
-  if (step < 1 || step > size) throw refused(`the ${name} field has ${JSON.stringify(item)}; its step is between 1 and ${size}`);
+  if (step < 1 || step > size) throw refused(`the ${name} field has ${JSON.stringify(item)}; the step must be between 1 and ${size}`);
   const first = low + (hash % step);
   return first + step > high ? String(first) : `${first}-${high}/${step}`;
 }

@@ -84,14 +84,14 @@ export function instantOfLocal(localMs: number, timezone: string): number {
 
 function refuseUnknown(name: string, key: string): void {
   const shown = JSON.stringify(name.slice(0, 64));
-  const ask = `${FIELD}: name an IANA time zone such as Europe/Berlin or UTC`;
+  const ask = `${FIELD}: use an IANA time zone such as Europe/Berlin or UTC`;
   const offset = /^(?:utc|gmt)?([+-])(\d{1,2})(?::?(\d\d))?$/.exec(key);
   if (offset !== null) {
     const [, sign, hours, minutes = "00"] = offset;
     // The sign of these names is the other way round.
     const fixed = `Etc/GMT${sign === "+" ? "-" : "+"}${Number(hours)}`;
-    const always = minutes === "00" && Number(hours) > 0 && isKnown(fixed) ? `; for that all year write ${fixed}` : "";
-    throw new PawlError("invalid", `${ask}; ${shown} is an offset, which says nothing about summer time${always}`, { field: FIELD });
+    const always = minutes === "00" && Number(hours) > 0 && isKnown(fixed) ? `; to use that offset all year, write ${fixed}` : "";
+    throw new PawlError("invalid", `${ask}; ${shown} is an offset, which doesn't account for DST${always}`, { field: FIELD });
   }
   const abbreviated = (/^[a-z]{3}$/.test(key) && !SHORT_NAMES.includes(key)) || key.startsWith("systemv/");
   if (abbreviated || !/^[a-z][a-z0-9_+/-]{0,63}$/.test(key) || !isKnown(name)) {

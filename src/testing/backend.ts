@@ -24,13 +24,13 @@ export type SimulatedBackendParts = {
 };
 
 function missing(what: string): PawlError {
-  return new PawlError("unprocessable", `a simulated cluster has no ${what}`);
+  return new PawlError("unprocessable", `a simulated cluster doesn't support ${what}`);
 }
 
 export function simulatedBackend({ cluster, executors, vault, isOver }: SimulatedBackendParts): Backend {
   const leader = { now: async () => cluster.waits(), forTeams: async () => cluster.waits() };
   const refuse = async (): Promise<never> => {
-    throw missing("members to change, and no backups");
+    throw missing("membership changes or backups");
   };
   return {
     change: (change, origin) => changeIn(cluster, isOver(), change, origin),
@@ -47,7 +47,7 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: Simulate
       return { index: cluster.state.appliedIndex, refused };
     },
     query: async (query: Query): Promise<Answered> => {
-      if (query.kind === "cluster") throw missing("members to tell of");
+      if (query.kind === "cluster") throw missing("cluster status");
       const core = { queries: cluster.queries, replica: cluster, wheel: cluster.wheel };
       return { answer: await answerFor(query, core, leader, () => version), appliedIndex: cluster.state.appliedIndex, ageMs: 0 };
     },
@@ -79,7 +79,7 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: Simulate
 }
 
 async function changeIn(cluster: SimulatedCluster, isOver: boolean, change: Change, origin: ChangeOrigin): Promise<ChangeReply> {
-  if (isOver) throw new PawlError("conflict", "the simulation is over: it can be read, but not changed");
+  if (isOver) throw new PawlError("conflict", "the simulation is over: it is now read-only");
   return cluster.change({ ...withDetails(change), by: actorOf(origin, NAME) }, keyOf(origin));
 }
 

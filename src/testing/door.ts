@@ -34,7 +34,7 @@ export function doorTo(routes: readonly Route[]): Transport {
         const params = row.method === request.method ? pattern.exec(path)?.groups : undefined;
         if (params !== undefined || (row.method === request.method && row.path === path)) return pass(row, request, params ?? {}, search);
       }
-      throw new PawlError("unprocessable", `a simulated cluster does not answer ${request.method} ${path}`);
+      throw new PawlError("unprocessable", `a simulated cluster doesn't support ${request.method} ${path}`);
     },
   };
 }

@@ -76,7 +76,7 @@ function of<Row extends { readonly job_id: string }>(rows: readonly Row[], jobId
 
 function endText({ status, scheduled_at: due, end_time: end, attempt, error }: Execution): string {
   const when = end === null || end === due ? "" : ` at ${short(end)}`;
-  return `${status}${when}${attempt > 1 ? ` in attempt ${attempt}` : ""}${error === null ? "" : `: ${error}`}`;
+  return `${status}${when}${attempt > 1 ? ` on attempt ${attempt}` : ""}${error === null ? "" : `: ${error}`}`;
 }
 
 /** An instant without its milliseconds, where it has none. */
@@ -112,7 +112,7 @@ export async function gathered(client: Client, span: TimeSpan, seed: number): Pr
   missed.sort((a, b) => compare(a.scheduled_at, b.scheduled_at) || compare(a.job_id, b.job_id));
   const due = new Set([...ran, ...missed].map((each) => each.job_id));
   const idle: string[] = [];
-  for (const jobId of jobs) if (!due.has(jobId)) idle.push(`${jobId} did not run. ${(await client.jobs.why(jobId)).text}`);
+  for (const jobId of jobs) if (!due.has(jobId)) idle.push(`${jobId} didn't run. ${(await client.jobs.why(jobId)).text}`);
   return new SimulatedRun(seed, span, client, { jobs, ran: ran.sort(inOrder), missed, idle });
 }
 

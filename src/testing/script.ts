@@ -24,7 +24,7 @@ type OfJob = TimeSpan & { readonly jobId: string; left: number };
 type Failing = OfJob & { readonly error: string };
 type Dying = OfJob & { readonly afterMs: number };
 
-const ERROR = "the simulation lets it fail";
+const ERROR = "simulated failure";
 
 /** Of a test in JavaScript it may be anything. */
 function lengthIn(value: unknown, field: string): number {
@@ -34,7 +34,7 @@ function lengthIn(value: unknown, field: string): number {
 export function spanOf(from: string, lasts: string, names: { readonly from: string; readonly for: string }): TimeSpan {
   const fromMs = parseInstant(String(from), names.from);
   const forMs = lengthIn(lasts, names.for);
-  if (forMs === 0) throw new PawlError("invalid", `${names.for}: expected some time, like P3D`, { field: names.for });
+  if (forMs === 0) throw new PawlError("invalid", `${names.for}: expected a duration greater than zero, like P3D`, { field: names.for });
   return { fromMs, toMs: fromMs + forMs };
 }
 
@@ -121,7 +121,7 @@ function joined(spans: readonly TimeSpan[]): TimeSpan[] {
 function lastingOf(lasting: Lasting, field: string): [number, number] {
   const [least, most] = Array.isArray(lasting) ? (lasting as readonly string[]) : [lasting, lasting];
   const [leastMs, mostMs] = [lengthIn(least, field), lengthIn(most, field)];
-  if (mostMs < leastMs) throw wrong(field, "expected the shorter time first");
+  if (mostMs < leastMs) throw wrong(field, "expected the shorter duration first");
   return [leastMs, mostMs];
 }
 

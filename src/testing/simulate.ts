@@ -93,7 +93,7 @@ const names: Readonly<Record<keyof SimulateOptions, true>> = {
 /** What is misspelt would be left out, and the test pass for the wrong reason. */
 function checkNames(options: SimulateOptions): void {
   const other = Object.keys(options).find((name) => !Object.hasOwn(names, name));
-  if (other !== undefined) throw wrong(other, `there is no such option; there are ${Object.keys(names).join(", ")}`);
+  if (other !== undefined) throw wrong(other, `unknown option; the options are ${Object.keys(names).join(", ")}`);
   if (!Array.isArray(options.jobs) && typeof options.jobs !== "function") {
     throw wrong("jobs", "expected a list of definitions, or a function that submits them");
   }
@@ -117,7 +117,7 @@ class Simulation {
     this.options = options;
     this.seed = seed;
     this.span = spanOf(options.from, options.for, { from: "from", for: "for" });
-    if (this.span.toMs - this.span.fromMs > testingLimits.simulatedSpanMaxMs) throw wrong("for", "expected ten years at most");
+    if (this.span.toMs - this.span.fromMs > testingLimits.simulatedSpanMaxMs) throw wrong("for", "expected at most ten years");
     // So that what is due at `from` is due after its job was made.
     this.clock = new SimulatedClock(this.span.fromMs - 1, seed, options.setTime);
     this.script = new Script(this.span, takes, failures, this.clock.random);
@@ -179,7 +179,7 @@ class Simulation {
     const { clock, cluster, script } = this;
     if (++this.starts > testingLimits.simulatedStartsMax) {
       const many = `more than ${testingLimits.simulatedStartsMax} attempts by ${formatInstant(clock.nowMs)}`;
-      this.failure = new PawlError("too_large", `${many}: simulate a shorter time, or fewer jobs`);
+      this.failure = new PawlError("too_large", `${many}: simulate a shorter period or fewer jobs`);
     }
     const afterMs = script.diesAfterMs(jobId, clock.nowMs);
     if (afterMs === undefined) return;

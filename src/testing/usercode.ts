@@ -69,8 +69,8 @@ export class UserCodeRunner {
   }
 
   private stuck(): PawlError {
-    const within = `within ${formatDuration(this.patienceMs)} of real time, while simulated time stands still`;
-    const instead = "to let time pass, say in `takes` how long the job lasts, or await `sleep` of its context";
-    return new PawlError("timeout", `${this.busy?.what} has not ended ${within}; ${instead}; \`patience\` gives it longer`);
+    const within = `within ${formatDuration(this.patienceMs)} of real time, and simulated time is stopped until it does`;
+    const instead = "To let time pass, set the job's duration in `takes`, or await its context's `sleep`";
+    return new PawlError("timeout", `${this.busy?.what} didn't finish ${within}. ${instead}. To wait longer, raise \`patience\``);
   }
 }

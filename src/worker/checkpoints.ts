@@ -14,10 +14,10 @@ export type SendCheckpoint = (executionId: string, tokenCounter: number, progres
 /** A value as it is kept: JSON in ASCII, which headers carry too. */
 export function checkpointText(value: unknown): string {
   const text = jsonOf(value)?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
-  if (text === undefined) throw new PawlError("invalid", "checkpoint: expected a value that JSON has", { field: "checkpoint" });
+  if (text === undefined) throw new PawlError("invalid", "checkpoint: expected a JSON-serializable value", { field: "checkpoint" });
   if (text.length <= limits.progressMaxBytes) return text;
-  const instead = "save where to go on, such as the number of a row or the name of a file, and keep the rest there";
-  const size = `checkpoint: ${text.length} bytes as JSON, and ${limits.progressMaxBytes} are kept`;
+  const instead = "save only where to resume, such as a row number or a file name, and store the rest elsewhere";
+  const size = `checkpoint: ${text.length} bytes as JSON, but the limit is ${limits.progressMaxBytes}`;
   throw new PawlError("too_large", `${size}; ${instead}`, { field: "checkpoint" });
 }
 

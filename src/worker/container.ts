@@ -119,7 +119,7 @@ class Containers {
 
   /** Returns the name of a container that has not started. */
   private async make({ image, login }: ContainerOrder, body: object, context: RunContext): Promise<string> {
-    const what = `no container can be made of ${image}`;
+    const what = `cannot create a container from ${image}`;
     try {
       return await this.create(body, context);
     } catch (error) {
@@ -161,7 +161,7 @@ class Containers {
     const { engine } = this.options;
     const inspect = async (): Promise<Inspected> => (await engine.ask(`/containers/${name}/json`)) as Inspected;
     const { HostConfig: { NetworkMode: network } } = await step(`cannot start ${image}`, inspect());
-    if (network === "host") return failedWith("containers have the network of their machine here: give Docker or Podman another default");
+    if (network === "host") return failedWith("containers default to the host network on this node: change that in Docker or Podman");
     const reading = new AbortController();
     const written = await step(`cannot start ${image}`, this.read(name, context, reading.signal));
     try {
@@ -177,7 +177,7 @@ class Containers {
     if (memoryMib === undefined || (code !== KILLED && !wasShort)) return exitOutcome(code, context.codes, wasShort);
     // Not every Podman notes why a container was killed.
     const why = `used more than ${memoryMib} MB`;
-    return failedWith(wasShort ? why : `exit code ${code}: it was killed, most likely since it ${why}`);
+    return failedWith(wasShort ? why : `exit code ${code}: it was killed, most likely because it ${why}`);
   }
 
   /** Resolves when it is being read; `end` when there is no more (D3). */
@@ -241,7 +241,7 @@ class Containers {
         break;
       } catch (error) {
         if (tries === limits.containerRemovalsMax) {
-          logger.error({ jobId, executionId, container: name, reason: messageOf(error) }, "a container cannot be removed");
+          logger.error({ jobId, executionId, container: name, reason: messageOf(error) }, "failed to remove a container");
           break;
         }
         await new Promise<void>((resolve) => void system.after(limits.containerRemovalWaitMs * 2 ** (tries - 1), resolve));

@@ -50,7 +50,7 @@ export function detailedText(briefing: Briefing, style: TextStyle = plainStyle):
   const parts = events.flatMap((event) => {
     const block = blocks.get(event);
     if (block !== undefined) return [`\n${block}\n`];
-    const id = isOfRun(event) && event.executionId !== undefined ? ` (execution ${event.executionId})` : "";
+    const id = isOfRun(event) && event.executionId !== undefined ? ` (run ${event.executionId})` : "";
     const line = cutTo(headline(event, briefing, style), lineMaxChars - id.length) + id;
     roomChars -= line.length + 1;
     return roomChars < 0 ? [] : [line];
@@ -75,7 +75,7 @@ function blockOf(event: StoredNewsEvent, run: FailedRun, briefing: Briefing, sty
   const url = linkTo(briefing, executionId);
   const head = [
     cutTo(headline(event, briefing, style), Math.floor(maxChars / 3)),
-    style.escape(`Execution ${executionId}${nodeId === undefined ? "" : ` on node ${nodeId}`}`),
+    style.escape(`Run ${executionId}${nodeId === undefined ? "" : ` on node ${nodeId}`}`),
   ];
   const foot = [`Full output: ${logsCommand(executionId)}`, ...(url === undefined ? [] : [`Dashboard: ${style.link(url)}`])];
   const around = (middle: readonly string[]): string => [...head, ...middle, ...foot].join("\n");

@@ -69,15 +69,15 @@ export function emailExecutor(options: EmailOptions): Executor {
 function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients, place: string, context: RunContext): RunOutcome {
   const named = refusals.slice(0, REFUSALS_NAMED).map(({ recipient, response = "" }) => `${recipient} (${quotedReply(response)})`);
   const others = refusals.length > named.length ? ` and ${refusals.length - named.length} more` : "";
-  const taken = `the message was taken for ${recipients.deliveredCount} of ${recipients.count}`;
-  const text = `${place}: ${taken}; the server refuses ${named.join(", ")}${others}`;
+  const taken = `the message was accepted for ${recipients.deliveredCount} of ${recipients.count} recipients`;
+  const text = `${place}: ${taken}; the server rejected ${named.join(", ")}${others}`;
   const { news, jobId, executionId, logger, output } = context;
   // A test is there to find a wrong address.
   const isRealAlert = news?.events.some(({ event }) => event !== "test") === true;
   if (!isRealAlert || refusals.some(({ responseCode = 0 }) => responseCode < 500)) return failedWith(text);
   output.write("log", `warn ${text}\n`);
   const refused = refusals.map(({ recipient }) => recipient);
-  logger.warn({ jobId, executionId, refused }, "the mail server refuses some recipients of an alert");
+  logger.warn({ jobId, executionId, refused }, "the mail server rejected some recipients of an alert");
   return succeeded;
 }
 

@@ -61,8 +61,8 @@ export async function buildExecutors(options: ExecutorOptions): Promise<Map<stri
   const table = processTable();
   const { killed, living } = journal === undefined ? { killed: [], living: [] } : killLeftovers(journal, table, system);
   const left = "a command left behind by an earlier process of this node";
-  for (const { jobId, executionId } of killed) logger.warn({ jobId, executionId }, `${left} was killed`);
-  for (const { jobId, executionId } of living) logger.error({ jobId, executionId }, `${left} cannot be killed`);
+  for (const { jobId, executionId } of killed) logger.warn({ jobId, executionId }, `killed ${left}`);
+  for (const { jobId, executionId } of living) logger.error({ jobId, executionId }, `failed to kill ${left}`);
   const handlers = Object.entries(options.handlers ?? {}).map(([type, run]) => handlerExecutor(type, run));
   const own = [...(await loadPlugins(options.plugins, options.baseDir)), ...handlers];
   const warning = options.shellEnabled || own.length > 0 ? inheritanceWarning(options.shellAccount !== undefined) : undefined;
@@ -78,7 +78,7 @@ export async function buildExecutors(options: ExecutorOptions): Promise<Map<stri
   const executors = new Map<string, Executor>();
   for (const executor of all) {
     if (executors.has(executor.type)) {
-      const text = `job_type "${executor.type}" is defined twice: give the plugin or handler another type`;
+      const text = `job_type "${executor.type}" is defined twice: give the plugin or handler a different type`;
       throw new PawlError("config", text, { field: "plugins" });
     }
     executors.set(executor.type, executor);
@@ -121,15 +121,15 @@ export function usageIn(executors: ReadonlyMap<string, Executor>, executionId: s
 function openShell({ system, dataDir, logger, shellAccount: account }: ExecutorOptions, journal: Journal, table: ProcessTable): Executor {
   if (account !== undefined) withholdCapabilities();
   const cgroups = Cgroups.tried();
-  const means = cgroups === undefined ? "session, parents and environment, as control groups cannot be made here" : "control groups";
-  logger.info({}, `what a shell job starts ends with it, known by ${means}`);
+  const means = cgroups === undefined ? "session, parent and environment, because cgroups can't be created here" : "cgroup";
+  logger.info({}, `a shell job's child processes are stopped with it; they are tracked by ${means}`);
   const pipes = new Pipes(path.join(dataDir ?? "", "pipes"), account);
   return shellExecutor({ system, journal, table, cgroups, account, pipes });
 }
 
 function requireGroups(journal: Journal): Journal {
   if (process.platform !== "win32") return journal;
-  const text = "shell.enabled: shell jobs need POSIX process groups, which Windows does not have";
+  const text = "shell.enabled: shell jobs need POSIX process groups, which Windows doesn't support";
   throw new PawlError("config", text, { field: "shell.enabled" });
 }
 
@@ -145,7 +145,7 @@ async function emailOf({ email, inbox, httpCa, system }: ExecutorOptions, own: r
 
 /** As for email, a type of that name that users wrote goes on working. */
 async function containerOf({ container, dataDir, system, logger }: ExecutorOptions, own: readonly Executor[]): Promise<Executor[]> {
-  const setting = "set container.enabled = true in the configuration of a node, or start a worker with --container";
+  const setting = "set container.enabled = true in a node's settings, or start a worker with --container";
   if (container === undefined || dataDir === undefined) {
     return own.some(({ type }) => type === "container") ? [] : [disabledContainer(`container jobs are off: ${setting}`)];
   }
@@ -165,11 +165,11 @@ function disabledContainer(why: string): Executor {
 const disabledShell: Executor = { type: "shell", isOff: true, validate: refuseShell, run: refuseShell };
 
 function refuseShell(): never {
-  throw unprocessable("job_type", "shell jobs are off: set shell.enabled = true in the configuration of every node that may run them");
+  throw unprocessable("job_type", "shell jobs are off: set shell.enabled = true on every node that should run them");
 }
 
 const disabledEmail: Executor = { type: "email", isOff: true, validate: refuseEmail, run: refuseEmail };
 
 function refuseEmail(): never {
-  throw unprocessable("job_type", "email jobs are off: set email.url and email.from in the configuration of every node that may run them");
+  throw unprocessable("job_type", "email jobs are off: set email.url and email.from on every node that should run them");
 }

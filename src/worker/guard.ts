@@ -142,7 +142,7 @@ export class Guard {
       callback(error ?? new Error("no connection"), null);
     };
     const startTimer = (): void => {
-      const late = `no connection to ${target.hostname} within ${limits.connectTimeoutMs / 1_000} s`;
+      const late = `couldn't connect to ${target.hostname} within ${limits.connectTimeoutMs / 1_000} s`;
       if (pending) timer = system.after(limits.connectTimeoutMs, () => end(new NoAnswerError(late)));
     };
     const secure = target.protocol === "https:";
@@ -197,7 +197,7 @@ function refusal(hostname: string, address: string): Error {
   if (address === "") return new PawlError("forbidden", `${hostname} has no address`);
   const isSpelled = hostname === address;
   const told = isSpelled ? `HTTP jobs may not reach ${address}` : `${hostname} has an address that HTTP jobs may not reach`;
-  const text = `${told}: add its range to http.allow_addresses to open it`;
+  const text = `${told}: to allow it, add its range to http.allow_addresses`;
   if (isSpelled) return new PawlError("forbidden", text);
-  return new PawlError("forbidden", `${text}; the log of the node names it`, { cause: new Error(`${hostname} is at ${address}`) });
+  return new PawlError("forbidden", `${text}; the address is in the node's log`, { cause: new Error(`${hostname} is at ${address}`) });
 }

@@ -70,7 +70,7 @@ export function httpExecutor(options: GuardOptions): Executor {
     },
     restingCount: () => circuits.openCount,
     close() {
-      kept.close(new Error("the node stops"));
+      kept.close(new Error("the node is stopping"));
       guard.close();
     },
   };
@@ -80,7 +80,7 @@ export function httpExecutor(options: GuardOptions): Executor {
 function givenBack({ host }: URL, restMs: number, system: System): RunOutcome {
   const until = new Date(system.wallMs() + restMs).toISOString();
   const waitMs = Math.ceil(restMs * (1 + system.random() / 2));
-  const why = `no connection came about ${limits.circuitFailures} times in a row`;
-  const error = `${host}: not tried, since ${why}; it is given a rest until ${until}`;
+  const why = `${limits.circuitFailures} connections in a row failed`;
+  const error = `${host}: not attempted because ${why}; requests are on hold until ${until}`;
   return { ok: false, error, waitMs, isGivenBack: true };
 }

@@ -12,9 +12,9 @@ export function succeededWith(value: unknown, context: Pick<RunContext, "output"
     if (result === undefined) return succeeded;
     const bytes = Buffer.byteLength(result);
     if (bytes <= limits.resultMaxBytes) return { ok: true, result };
-    return resultOmitted(`${bytes} bytes as JSON, and ${limits.resultMaxBytes} are kept`, context);
+    return resultOmitted(`${bytes} bytes as JSON, but the limit is ${limits.resultMaxBytes}`, context);
   } catch {
-    return resultOmitted("JSON has no BigInt, and nothing that holds itself", context);
+    return resultOmitted("JSON can't represent a BigInt or a circular reference", context);
   }
 }
 

@@ -74,20 +74,20 @@ export function counted(count: number): string {
 
 /** What happened, without the words of others. */
 function headOf({ event, jobId, text }: StoredNewsEvent): string {
-  if (event === "test") return "Test of an alert";
-  if (jobId === undefined) return event === "recovered" ? `Over: ${plain(text)}` : plain(text) || "The cluster needs a look";
+  if (event === "test") return "Test alert";
+  if (jobId === undefined) return event === "recovered" ? `Resolved: ${plain(text)}` : plain(text) || "The cluster needs attention";
   return `${jobId} ${VERBS[event]}`;
 }
 
 const VERBS = {
-  failed: "failed", recovered: "works again", missed: "missed a run", overdue: "is overdue", cluster: "",
+  failed: "failed", recovered: "recovered", missed: "missed a run", overdue: "is overdue", cluster: "",
   warned: "completed with a warning",
 } as const;
 
 export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => string = formatInstant): string {
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
   const error = plain(text);
-  if (event.event === "test") return `Test of an alert: ${error}`;
+  if (event.event === "test") return `Test alert: ${error}`;
   const isOfDue = event.event === "missed" || event.event === "overdue";
   const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
   const tries = event.event === "failed" && attempts > 1 ? ` after ${attempts} attempts` : "";

@@ -28,7 +28,7 @@ function parse(payload: unknown): NoopPayload {
     throw unprocessable("payload.duration_ms", `expected whole milliseconds from 0 to ${limits.timeoutMaxMs}`);
   }
   if (typeof fail !== "boolean" && !isCount(fail)) {
-    throw unprocessable("payload.fail", "expected true, false or the number of attempts that shall fail");
+    throw unprocessable("payload.fail", "expected true, false or the number of attempts that should fail");
   }
   return { durationMs: duration, failuresMax: fail === true ? Number.POSITIVE_INFINITY : Number(fail) };
 }

@@ -176,7 +176,7 @@ export class OutputFiles {
   private async evict(gone: readonly OutputSegment[]): Promise<void> {
     const bytes = gone.reduce((sum, segment) => sum + (segment.untilMs === 0 ? 0 : segment.bytes), 0);
     this.droppedBytes += bytes;
-    if (bytes > 0) this.options.logger.warn({ bytes }, "output was deleted before its keep_output was over; raise worker.output_mib");
+    if (bytes > 0) this.options.logger.warn({ bytes }, "output was deleted before its keep_output expired; raise worker.output_mib");
     await this.remove(gone);
   }
 
@@ -214,7 +214,7 @@ export class OutputFiles {
   }
 
   private warn(why: string): void {
-    if (!this.hasWarned) this.options.logger.warn({ why }, "what executions write is not kept on disk");
+    if (!this.hasWarned) this.options.logger.warn({ why }, "run output isn't being saved to disk");
     this.hasWarned = true;
   }
 
@@ -238,7 +238,7 @@ export function openOutputFiles(options: OutputFilesOptions): OutputFiles | unde
   try {
     return new OutputFiles(options);
   } catch (error) {
-    options.logger.warn({ why: messageOf(error) }, "what executions write is kept in memory alone");
+    options.logger.warn({ why: messageOf(error) }, "run output is kept in memory only");
     return undefined;
   }
 }
@@ -296,5 +296,5 @@ function* framesIn(bytes: Uint8Array, executionId: string): Generator<StoredOutp
 }
 
 function tooMany(): PawlError {
-  return new PawlError("overloaded", `${limits.outputReadersMax} others look for output on this node; ask again in a moment`);
+  return new PawlError("overloaded", `${limits.outputReadersMax} other requests are reading output on this node; try again in a moment`);
 }

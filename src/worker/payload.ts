@@ -19,7 +19,7 @@ export function payloadFields(payload: unknown, type: keyof typeof payloadForms)
     const near = nearest(name, known);
     return `${name}${near === undefined ? "" : ` (did you mean ${near}?)`}`;
   });
-  const message = `payload: there is no ${said.join(", no ")}; its fields are ${known.join(", ")}`;
+  const message = `payload: unknown ${said.length === 1 ? "field" : "fields"} ${said.join(", ")}; the fields are ${known.join(", ")}`;
   throw new PawlError("unprocessable", message, { field: `payload.${wrong[0]}` });
 }
 
@@ -29,6 +29,6 @@ export function recordOf(value: unknown, field: string): Readonly<Record<string,
 }
 
 export function textOf(value: unknown, field: string): string {
-  if (typeof value !== "string") throw unprocessable(field, "expected a text");
+  if (typeof value !== "string") throw unprocessable(field, "expected a string");
   return value;
 }

@@ -100,7 +100,7 @@ export function pluginExecutor(plugin: Plugin): Executor {
     try {
       plugin.validate?.(payload);
     } catch (error) {
-      throw unprocessable("payload", `${plugin.type} refuses it: ${messageOf(error)}`);
+      throw unprocessable("payload", `rejected by ${plugin.type}: ${messageOf(error)}`);
     }
   };
   return {

@@ -72,7 +72,7 @@ function parseUrl(value: unknown): URL {
     throw unprocessable("payload.url", "expected an absolute http or https URL");
   }
   if (url.username !== "" || url.password !== "") {
-    throw unprocessable("payload.url", "must not hold a user or password: send them in payload.headers as authorization");
+    throw unprocessable("payload.url", "must not contain a user or password: send them as an authorization header in payload.headers");
   }
   return url;
 }
@@ -80,7 +80,7 @@ function parseUrl(value: unknown): URL {
 function parseMethod(value: unknown): string {
   const method = textOf(value, "payload.method").toUpperCase();
   if (!TOKEN.test(method) || method === "CONNECT" || method === "TRACE") {
-    throw unprocessable("payload.method", "expected a method like GET or POST; CONNECT and TRACE are not sent");
+    throw unprocessable("payload.method", "expected a method like GET or POST; CONNECT and TRACE aren't allowed");
   }
   return method;
 }
@@ -95,11 +95,11 @@ function parseHeaders(value: unknown, secretOf: SecretOf): Record<string, string
     const field = `payload.headers.${spelled}`;
     if (!TOKEN.test(name)) throw unprocessable("payload.headers", `${JSON.stringify(spelled)} is not a header name`);
     if (OWN_HEADERS.has(name) || OWN_PREFIXES.some((prefix) => name.startsWith(prefix))) {
-      throw unprocessable(field, "is set by Pawl or belongs to the connection");
+      throw unprocessable(field, "can't be set: it is a connection header or one of Pawl's own");
     }
-    if (Object.hasOwn(headers, name)) throw unprocessable(field, "is given twice, in two spellings");
+    if (Object.hasOwn(headers, name)) throw unprocessable(field, "is given twice, with different capitalization");
     const text = textOf(revealed(content, field, secretOf), field);
-    if (!VALUE.test(text)) throw unprocessable(field, "holds a control character or one beyond Latin-1");
+    if (!VALUE.test(text)) throw unprocessable(field, "contains a control character or a character outside Latin-1");
     headers[name] = text;
   }
   return headers;

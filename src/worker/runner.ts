@@ -185,7 +185,7 @@ export class Runner {
   /** Ends what still runs, and gives it back (R7). */
   async giveBack(): Promise<void> {
     this.refusing = true;
-    for (const attempt of this.attempts.values()) this.abort(attempt, "given_back", "stopped: its node leaves");
+    for (const attempt of this.attempts.values()) this.abort(attempt, "given_back", "stopped: its node is leaving");
     if (this.running > 0) await this.untilNothingRuns(limits.killGraceMs);
     this.waitedMs = limits.killGraceMs;
     this.results.flush();
@@ -199,7 +199,7 @@ export class Runner {
     for (const attempt of this.attempts.values()) {
       attempt.timer?.cancel();
       attempt.reported = true;
-      attempt.controller.abort(new Error("the node stops"));
+      attempt.controller.abort(new Error("the node is stopping"));
     }
     this.attempts.clear();
     this.idle?.();
@@ -228,7 +228,7 @@ export class Runner {
     const token = batch.tokens[i] as number;
     if (this.running >= 2 * this.options.slots) {
       const { jobId, executionId } = runIdsOf(batch.details, i, sequence);
-      logger.warn({ jobId, executionId, sequence, running: this.running }, "no free slot: too much user code does not end after its abort");
+      logger.warn({ jobId, executionId, sequence, running: this.running }, "no free slot: too many aborted handlers are still running");
       this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       return;
     }
@@ -236,14 +236,14 @@ export class Runner {
     const deadlineMs = system.monotonicMs() + (batch.timeoutsMs[i] as number);
     if (executor === undefined) {
       const type = batch.typeNames[batch.types[i] as number];
-      const unknown = `no executor for job_type "${type}" on this node: add its plugin or place the job by tags`;
+      const unknown = `no handler for job_type "${type}" on this node: add its plugin, or use tags to run the job elsewhere`;
       this.add(sequence, token, failedWith(unknown), startAtMs);
       return;
     }
     const details = detailsOf(batch.details, i, sequence);
     if (details === undefined) {
       const { jobId, executionId } = runIdsOf(batch.details, i, sequence);
-      logger.error({ jobId, executionId, sequence }, "the definition that this execution is pinned to is not on this node");
+      logger.error({ jobId, executionId, sequence }, "this node doesn't have the job definition that this run uses");
       this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       return;
     }
@@ -381,8 +381,8 @@ export class Runner {
     if (verdict !== "given_back") attempt.timer = this.options.system.after(limits.abortMaxMs, () => {
       const { jobId, executionId, sequence } = attempt;
       const { logger } = this.options;
-      logger.warn({ jobId, executionId, sequence, verdict }, "the attempt does not end after its abort; its late result will be dropped");
-      this.finish(attempt, failedWith(`${reason}, and did not end within ${limits.abortMaxMs} ms`));
+      logger.warn({ jobId, executionId, sequence, verdict }, "the attempt is still running after its abort; its result will be dropped");
+      this.finish(attempt, failedWith(`${reason}, and didn't stop within ${limits.abortMaxMs} ms`));
     });
     attempt.controller.abort(new Error(reason));
   }
@@ -390,8 +390,8 @@ export class Runner {
   private supersede(sequence: number): void {
     const attempt = this.attempts.get(sequence);
     assert(attempt !== undefined, "only a held attempt is superseded");
-    this.abort(attempt, "cancelled", "stopped: a newer token was started");
-    this.finish(attempt, failedWith("stopped: a newer token was started"));
+    this.abort(attempt, "cancelled", "stopped: an attempt with a newer fencing token started");
+    this.finish(attempt, failedWith("stopped: an attempt with a newer fencing token started"));
   }
 
   private settle(attempt: Attempt, outcome: RunOutcome): void {
@@ -460,7 +460,7 @@ function silenceOf({ pulse }: Attempt): string {
 }
 
 /** For a moment after a node has joined. */
-const givenBack: RunOutcome = { ok: false, error: "this node does not have the cluster's key yet", waitMs: 1_000, isGivenBack: true };
+const givenBack: RunOutcome = { ok: false, error: "this node doesn't have the cluster key yet", waitMs: 1_000, isGivenBack: true };
 
 function called(executor: Executor, context: RunContext): Promise<RunOutcome> | RunOutcome {
   try {

@@ -99,7 +99,7 @@ class Commands {
     this.add(run);
     const outcome = await this.outcomeWithin(run, started.child, context);
     const hasEnded = await this.endings.end(run);
-    if (!hasEnded) context.logger.warn({ jobId, executionId }, "a process of a command was killed and does not end");
+    if (!hasEnded) context.logger.warn({ jobId, executionId }, "one of a command's processes was killed but hasn't exited");
     this.noteUsage(run, context);
     this.remove(run, hasEnded);
     saved.end(!outcome.ok);
@@ -178,7 +178,7 @@ class Commands {
     this.memory.hold(cgroup, memoryMib);
     const outcome = await this.outcomeOf(run, child, context);
     if (outcome.ok || !this.memory.usedMore(cgroup)) return outcome;
-    return failedWith(`used more than ${memoryMib} MB, which is what resources.memory_mb allows`);
+    return failedWith(`used more than ${memoryMib} MB, the limit set by resources.memory_mb`);
   }
 
   /** Notes the run, lets the command begin (S1), and waits for the end of its first process. */
@@ -201,7 +201,7 @@ class Commands {
       this.options.journal.add({ ...run, group: run.session });
     } catch (error) {
       signal(-run.session, "SIGKILL");
-      return `the journal of running commands cannot be written: ${messageOf(error)}`;
+      return `cannot write the journal of running commands: ${messageOf(error)}`;
     }
     enterCgroup(run.session, run.cgroup, this.options.account);
     const gate = child.stdio[3];
@@ -240,6 +240,6 @@ class Commands {
 function whyNotStarted(child: ChildProcess, { cwd }: ShellCommand): Promise<string> {
   return new Promise((resolve) => child.once("error", (error: NodeJS.ErrnoException) => {
     const isFolder = error.code === "ENOENT" || error.code === "ENOTDIR";
-    resolve(isFolder ? `cannot start in ${cwd}: no such folder` : `cannot start: ${error.message}`);
+    resolve(isFolder ? `cannot start in ${cwd}: no such directory` : `cannot start: ${error.message}`);
   }));
 }

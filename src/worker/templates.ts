@@ -40,6 +40,6 @@ export class Template {
 
   private take(word: string): string {
     if (++this.places <= limits.alertPlacesMax) return word;
-    throw unprocessable("payload", `at most ${limits.alertPlacesMax} places like {{text}} are filled`);
+    throw unprocessable("payload", `at most ${limits.alertPlacesMax} placeholders like {{text}} are allowed`);
   }
 }

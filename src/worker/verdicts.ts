@@ -28,7 +28,7 @@ export function statusOutcome({ status, isExpected, remarks, waitMs }: AnswerFac
 function outcomeOf(meaning: CodeMeaning, code: string, isUsuallySuccess: boolean): RunOutcome {
   if (meaning === "ok") return succeeded;
   if (meaning === "warn") return { ok: true, warning: code };
-  if (meaning === "give-up") return { ok: false, error: `${code}, on which this job gives up`, isFinal: true };
+  if (meaning === "give-up") return { ok: false, error: `${code}, which this job doesn't retry`, isFinal: true };
   return failedWith(isUsuallySuccess ? `${code}, which this job counts as a failure` : code);
 }
 

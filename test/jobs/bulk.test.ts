@@ -203,5 +203,5 @@ test("a job whose due time is no instant is refused alone", () => {
 test("what is no batch is refused, wherever it is cut or changed", () => {
   const batch = batchOf(named(20), dueOf);
   for (let cut = 0; cut < batch.length; cut += 7) assert.throws(() => new Bulk(batch.subarray(0, cut)), PawlError);
-  assert.throws(() => new Bulk(new Uint8Array([...batch, 0])), /longer than its jobs/u);
+  assert.throws(() => new Bulk(new Uint8Array([...batch, 0])), /has trailing data/u);
 });

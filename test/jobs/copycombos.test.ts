@@ -51,7 +51,7 @@ test("a parent's run is named by the schedule's time or by a copy's, and an undo
   const play = withJitter(["a", "b"]);
   assert.equal(skip(play, { window: minuteAt(NOON + HOUR) }), "changed");
   assert.equal(skip(play, { window: minuteAt(dueOf(play, "j@b") + HOUR) }), "changed");
-  assert.match(skip(play, { window: minuteAt(NOON + 1.5 * HOUR) }), /not due then; its first run after that is at .*T14:/);
+  assert.match(skip(play, { window: minuteAt(NOON + 1.5 * HOUR) }), /isn't due then; its first run after that is at .*T14:/);
   assert.equal(skip(play, { isUndo: true, window: minuteAt(NOON + 2 * HOUR) }), "changed");
   assert.equal(skip(play, { isUndo: true, jobId: "j@a" }), "changed");
   assert.equal(shown(play)?.nextRunAtMs, dueOf(play, "j@a"));

@@ -78,7 +78,7 @@ test("H14: growing isn't proposed before every member understands it", () => {
   const { state } = new Machine();
   const command = encodeCommand({ kind: "grow", key: undefined, jobs: 200 });
   state.raiseVersion(2);
-  assert.throws(() => checkProposable(state, command), /needs version 3/);
+  assert.throws(() => checkProposable(state, command), /requires version 3/);
   state.raiseVersion(3);
   checkProposable(state, command);
 });

@@ -151,5 +151,5 @@ test("H8: rows that were loaded otherwise than the checkpoint was made are refus
   const other = machine.restarted();
   other.state.jobs.dueAtMs[1] = NOON;
   other.state.restoreScalars(scalars, machine.state.appliedIndex);
-  assert.throws(() => allAtOnce(other.state.checkRows()), /jobs that were loaded are not those of the checkpoint/);
+  assert.throws(() => allAtOnce(other.state.checkRows()), /jobs that were loaded don't match the checkpoint/);
 });

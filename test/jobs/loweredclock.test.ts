@@ -69,11 +69,11 @@ test("while a job has a record of a later time nothing is set back; deleted and 
   leader.pass(HOUR);
   leader.settle();
   const before = machine.state.clockMs;
-  assert.match(lower(machine, NOON), /^conflict: 1 jobs have run .* later than 2026-11-21T12:00:00.000Z, 1 executions are live/);
+  assert.match(lower(machine, NOON), /^conflict: 1 jobs ran .* after 2026-11-21T12:00:00.000Z, and 1 runs are unfinished/);
   assert.deepEqual([machine.state.clockMs, machine.state.redueFrom, machine.wheel.count > 0], [before, 0, true]);
   const slot = machine.state.live.pool.nextUsed(0);
   machine.result(slot, "completed");
-  assert.match(lower(machine, NOON), /^conflict: 1 jobs .* 0 executions/);
+  assert.match(lower(machine, NOON), /^conflict: 1 jobs .* 0 runs/);
   machine.one({ kind: "cancel", key: undefined, ref: machine.ref("hourly"), jobId: "hourly", cancelRunning: false });
   assert.equal(lower(machine, NOON), "lowered");
   redue(leader);

@@ -39,7 +39,7 @@ test("H14: a kind of command or item is proposed only once the state has the ver
   const asked = (command: Command) => (): void => checkProposable(state, encodeCommand(command));
   for (const command of [trigger, start]) asked(command)();
   const tooEarly = (error: unknown): boolean =>
-    error instanceof PawlError && error.code === "conflict" && /needs version 2/.test(error.message);
+    error instanceof PawlError && error.code === "conflict" && /requires version 2/.test(error.message);
   for (const command of [pause, range]) assert.throws(asked(command), tooEarly);
   applyEntry(state, 1, entryOf([{ kind: "raiseVersion", to: 2 }], NOON));
   for (const command of [trigger, start, pause, range]) asked(command)();
@@ -122,7 +122,7 @@ test("H14: a change names the newest thing in it, also within a batch, and waits
     assert.equal(upgradePending(2, change), undefined);
   }
   const message = upgradePending(1, asked[1][0])?.message ?? "";
-  assert.ok(message.startsWith('schedule.cron: "0 12 * * *" needs every member on the same newer Pawl; `pawl cluster status` shows'));
+  assert.ok(message.startsWith('schedule.cron: "0 12 * * *" requires every member to run the same newer version of Pawl; `pawl'));
 });
 
 test("a container's entrypoint waits for the last member, which would fail each run", () => {

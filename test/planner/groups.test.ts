@@ -76,7 +76,7 @@ test("a change that was judged before its mapping was removed has no effect", ()
 test("groups and company users wait until every member knows them", () => {
   const making = (value: PrincipalFields): Change => ({ kind: "principal", name: value.name, number: 0, from: 0, value });
   for (const value of [group("ops", "viewer@*"), anna]) {
-    assert.match(upgradePending(2, making(value))?.message ?? "", /^company login needs every member on the same newer Pawl/);
+    assert.match(upgradePending(2, making(value))?.message ?? "", /^company login requires every member to run the same newer/);
     assert.equal(upgradePending(3, making(value)), undefined);
   }
   assert.equal(upgradePending(2, making({ kind: "user", name: "ben", grants: [] })), undefined);

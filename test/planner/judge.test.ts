@@ -157,7 +157,7 @@ test("nobody grants what he lacks", () => {
   const value = (grant: string) => ({ kind: "user", name: "new", grants: [grant] }) as const;
   const make = (grant: string): string => cluster.ask(boss, { kind: "principal", name: "new", number: 0, from: 0, value: value(grant) });
   for (const grant of ["viewer@b", "admin@*", "shell:write@a", "nonsense@a"]) {
-    assert.match(make(grant), /^forbidden: boss cannot grant/, grant);
+    assert.match(make(grant), /^forbidden: boss can't grant/, grant);
   }
   assert.equal(make("operator@a"), "changed");
   assert.match(cluster.revoke(cluster.grant("other", "viewer@b"), boss), /^forbidden/);
@@ -189,7 +189,7 @@ test("a start is told the secrets that its payload names, as they are now, of it
   assert.equal(reseal("sealed 2"), "changed");
   assert.match(startAbout(state, machine.only("x"), definitionOf(state, machine.job("x")), () => undefined), /sealed 3/);
   cluster.ask(0, { kind: "set", name: "key", value: { fingerprint: "abcdef0123" }, what: "secrets" });
-  assert.match(put("a", "1.abcdee.x"), /^unavailable: the cluster's key has just been replaced/);
+  assert.match(put("a", "1.abcdee.x"), /^unavailable: the cluster key was just replaced/);
   assert.equal(put("a", "1.abcdef.x"), "changed");
   assert.equal(put("a", undefined), "changed");
   assert.match(put("a", undefined), /^not_found/);

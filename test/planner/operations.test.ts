@@ -221,23 +221,23 @@ test("why a job did not run tells who paused it among others, for as long as his
     return `${code}: ${text}`;
   };
   await doing(10, { action: "pause", select: { labels: { team: "a" } } });
-  assert.match(why("job-1", 60), /^paused: It is paused since 12:10 by alice, together with other jobs\. Unless it is resumed/);
+  assert.match(why("job-1", 60), /^paused: It has been paused by alice since 12:10, along with other jobs\. It won't run then/);
   await doing(130, { action: "resume", select: { status: "paused" } });
   // It finds nothing to resume, and changes no answer.
   await doing(140, { action: "pause", select: { prefix: "job-5" } });
   await doing(150, { action: "resume", select: {} });
   for (const minutes of [60, 120]) {
-    assert.equal(why("job-1", minutes), "paused: It was paused from 12:10 to 14:10 by alice, together with other jobs.");
+    assert.equal(why("job-1", minutes), "paused: It was paused by alice from 12:10 until 14:10, along with other jobs.");
   }
   assert.match(why("job-1", 145), /^not_due: /);
   assert.match(why("job-5", 30), /^not_due: /);
-  assert.equal(why("job-5", 145), "paused: It was paused from 14:20 to 14:30 by alice.");
+  assert.equal(why("job-5", 145), "paused: It was paused by alice from 14:20 until 14:30.");
   // A day later they are shown no more, but known for as long as the history of then.
   machine.clockMs = NOON + 10 * limits.operationShownMs;
   cluster.begin({ action: "pause", select: {}, isDry: true });
-  assert.match(why("job-1", 60), /from 12:10 to 14:10 by alice/);
+  assert.match(why("job-1", 60), /by alice from 12:10 until 14:10/);
   machine.state.operations.rows.clear();
-  assert.match(why("job-1", 60), /^paused: It was paused then, by an operation on many jobs: who began that .* is not known any more/);
+  assert.match(why("job-1", 60), /^paused: It was paused then by a bulk operation\. Who started it .* are no longer known/);
 });
 
 test("labels, prefix, namespace, status, queue and type select together; a dry run changes nothing", async () => {
@@ -319,7 +319,7 @@ test("a backfill runs each due time once that has no completed or live execution
   assert.deepEqual(times, all.filter((each) => !ranAlready.has(each)));
   assert.ok(ranAlready.size > 0);
   const number = await cluster.backfill("job-1", NOON - 3 * HOUR, cluster.machine.clockMs);
-  await assert.rejects(cluster.backfill("job-1", NOON, cluster.machine.clockMs), /backfills job-1 already/);
+  await assert.rejects(cluster.backfill("job-1", NOON, cluster.machine.clockMs), /already backfilling job-1/);
   const ran: number[] = [];
   for (let turns = 0; cluster.of(number).endedAtMs === 0; turns++) {
     if (turns === 2) cluster.runner = cluster.elected();

@@ -36,7 +36,7 @@ test("each due time is told once when it should have completed, by whichever lea
   machine.clockMs += 2 * MINUTE;
   const [first, second] = [noticesOf(machine), noticesOf(machine)];
   machine.entry([...first, ...second]);
-  assert.deepEqual(waiting(machine).sort(), ["overdue etl-runs: still runs", "overdue etl-waits: has not started"]);
+  assert.deepEqual(waiting(machine).sort(), ["overdue etl-runs: still running", "overdue etl-waits: hasn't started"]);
   machine.clockMs += MINUTE;
   machine.entry(noticesOf(machine));
   assert.equal(waiting(machine).length, 2);

@@ -36,7 +36,7 @@ test("the next run is recorded as skipped, with who and why, also after a restar
 
 test("a time must be one of the job's and lie ahead; undo takes back the earliest skip or the named one", () => {
   const bench = new Bench().add("a", tenMinutes).add("b", { kind: "after", upstreams: [{ jobId: "a", on: "success" }] });
-  assert.match(bench.skip("a", 15), /^unprocessable: at: a is not due then; its first run after that is at 2026-11-21T12:20:00.000Z/);
+  assert.match(bench.skip("a", 15), /^unprocessable: at: a isn't due then; its first run after that is at 2026-11-21T12:20:00.000Z/);
   assert.match(bench.skip("a", -10), /that time has passed/);
   assert.match(bench.skip("a", undefined, { isUndo: true }), /^conflict: a has no skip to undo/);
   assert.match(bench.skip("b"), /^conflict: b has no schedule of its own/);

@@ -112,7 +112,7 @@ describe("a number of executions", () => {
     };
     played(leader, 10 * MINUTE);
     const schedule = { ...twice, runsMax: 1 };
-    assert.match(change({ kind: "update", jobId: "a", patch: { schedule } }), /has made 1 executions already; name 2 or more/);
+    assert.match(change({ kind: "update", jobId: "a", patch: { schedule } }), /already had 1 scheduled run; set it to 2 or more/);
     leader.pass(10 * MINUTE);
     leader.settle();
     const last = machine.only("a");

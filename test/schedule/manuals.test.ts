@@ -88,9 +88,9 @@ describe("Quartz, its CronTrigger tutorial", () => {
     ["0 15 10 ? * FRI#3", ["2026-03-20 10:15:00", "04-17 10:15:00"]],
   ]);
   checkRefusals([
-    ["0 15 10 ? * 6L", /"6L" beside a "\?" is FRIL to Quartz and SATL to others; write the days by name/],
-    ["0 15 10 ? * 6#3", /"6#3" beside a "\?" is FRI#3 to Quartz and SAT#3 to others/],
-    ["0 15 10 * * ? 2005", /ends with the year 2005; here that is "0 15 10 \* \* \*" with start_at 2005-01-01/],
+    ["0 15 10 ? * 6L", /"6L" with a "\?" means FRIL in Quartz but SATL elsewhere; write the days by name/],
+    ["0 15 10 ? * 6#3", /"6#3" with a "\?" means FRI#3 in Quartz but SAT#3 elsewhere/],
+    ["0 15 10 * * ? 2005", /ends with the year 2005; in Pawl, write "0 15 10 \* \* \*" with start_at 2005-01-01/],
     ["0 15 10 ? * 6L 2002-2005", /ends with the year 2002-2005/],
   ]);
 });

@@ -63,7 +63,7 @@ test("what saving a stored schedule again would change is said, with the way to 
   const told = (expression: string): string | undefined =>
     changedWhenSaved({ kind: "cron", expression, timezone: "UTC", gap: "skip", overlap: "first" });
   assert.match(told("0 0 */2 * MON") ?? "", /only when both day fields match; to keep its times, save it as "0 0 1-31\/2 \* MON"$/);
-  assert.match(told("0/15 * * * ? *") ?? "", /^saved again it would be refused: schedule\.cron: /);
+  assert.match(told("0/15 * * * ? *") ?? "", /^if saved again, it would be rejected: schedule\.cron: /);
   for (const same of ["0 9 * * 1-5", "0 0 */2 * *", "0 0 ? * MON", "@daily", "0 0 1 * MON"]) assert.equal(told(same), undefined, same);
   assert.equal(changedWhenSaved(parseCron("0 0 */2 * MON", "UTC", "skip", "first")), undefined, "it was saved again");
 });

@@ -31,6 +31,6 @@ test("runs of two minutes start five minutes after each other's end, and why kno
   });
   assert.deepEqual(run.ran("poll").map(({ scheduled_at: at }) => at.slice(11, 19)), ["00:05:00", "00:12:00", "00:19:00"]);
   assert.equal((await run.why("poll", "00:12")).code, "ran");
-  assert.match((await run.why("poll", "00:10")).text, /^It was not due then\. .* it runs 5 minutes after each run ends/);
-  assert.match((await run.why("poll", "00:30")).text, /^That isn't known yet\..* Its current run hasn't ended\.$/);
+  assert.match((await run.why("poll", "00:10")).text, /^It wasn't due then\. .* it runs 5 minutes after each run ends/);
+  assert.match((await run.why("poll", "00:30")).text, /^That isn't known yet\..* Its current run hasn't finished\.$/);
 });

@@ -47,7 +47,7 @@ test("while nodes are down due times are missed as the job says, and it is told 
   ]);
   const [once] = run.missed("fire_once");
   assert.equal(once?.why, (await run.why("fire_once", "2026-03-02T02:00:00Z")).text);
-  assert.match(once?.why ?? "", /^It was missed: nothing could start it in time \(.*\), and one run stands for all/);
+  assert.match(once?.why ?? "", /^It was missed: it couldn't start in time \(.*\)\. A single catch-up run covers all/);
   assert.equal(run.ran("fire_once").find((each) => each.lateness_ms !== 0)?.start_time, "2026-03-02T03:50:00.000Z");
 });
 
@@ -149,7 +149,7 @@ test("of a list no job is left out, in whatever order it is, and one that was ne
   const after = { job_id: "after", job_type: "noop", depends_on: [{ job_id: "job" }] };
   const run = await simulate({ ...day, handlers, jobs: [after, noop, noop, at("0 9 * * *"), at("0 9 31 * *", { job_id: "rare" })] });
   assert.deepEqual([run.jobs.length, run.ran().length, run.ran("after").length], [5, 6, 1]);
-  assert.match(String(run), /^rare did not run\. It is not due now, but next at 2026-03-31 09:00\.$/m);
+  assert.match(String(run), /^rare didn't run\. It isn't due now\. Its next run is at 2026-03-31 09:00\.$/m);
   const twice = [at("0 9 * * *"), at("0 8 * * *")];
   await assert.rejects(simulate({ ...day, handlers, jobs: twice }), refusal("exists", undefined, /job exists/));
 });
@@ -163,17 +163,17 @@ test("what is misspelt in a test, or can never end, is named with the seed", asy
     [{ failures: [{ job: "report", times: 0 }] }, "invalid", "failures[0].times", /1 or more/],
     [{ failures: [{ nodes: "down", from: "2026-03-02T01:00:00Z" }] }, "invalid", "failures[0].for", /duration/],
     [{ failures: [{}] }, "invalid", "failures[0]", /its id/],
-    [{ failure: [] }, "invalid", "failure", /there is no such option/],
+    [{ failure: [] }, "invalid", "failure", /unknown option/],
     [{ from: "2026-03-02" }, "invalid", "from", /a time of that day too/],
     [{ for: "P1M" }, "invalid", "for", /duration/],
-    [{ for: "PT0S" }, "invalid", "for", /some time/],
-    [{ takes: { report: ["PT2M", "PT1M"] } }, "invalid", "takes.report", /shorter time first/],
+    [{ for: "PT0S" }, "invalid", "for", /greater than zero/],
+    [{ takes: { report: ["PT2M", "PT1M"] } }, "invalid", "takes.report", /shorter duration first/],
     [{ takes: { report: 5 } }, "invalid", "takes.report", /duration/],
     [{ nodes: 0 }, "invalid", "nodes", /1 to 100/],
     [{ nodes: [{ slots: 0 }] }, "invalid", "nodes[0].slots", /expected 1 to/],
     [{ jobs: undefined }, "invalid", "jobs", /a list/],
     [{ handlers: { work: "x" } }, "invalid", "handlers.work", /a function/],
-    [{ handlers: { work: () => never }, patience: "PT0.01S" }, "timeout", undefined, /the handler of report has not ended/],
+    [{ handlers: { work: () => never }, patience: "PT0.01S" }, "timeout", undefined, /the handler of report didn't finish/],
   ];
   for (const [part, code, field, text] of wrong) {
     await assert.rejects(simulate({ ...day, seed: 3, handlers, jobs, ...part }), refusal(code, field, text));

@@ -35,13 +35,13 @@ test("an unexpected status is named for what it is, and shows nothing of a URL t
     [307, "//u:s3cret@c.example/", ": redirects are not followed (to https://c.example/)"],
     [301, "app://s3cret/", ": redirects are not followed"], [303, undefined, ": redirects are not followed"],
     [301, "http://[s3cret", ": redirects are not followed"],
-    [304, undefined, ": nothing has changed for the conditions in payload.headers"], [300, "/s3cret", ""], [500, "/s3cret", ""],
+    [304, undefined, ": not modified, according to the conditions in payload.headers"], [300, "/s3cret", ""], [500, "/s3cret", ""],
   ];
   for (const [status, location, text] of cases) {
     assert.equal(statusError(request, status, location === undefined ? {} : { location }, 0), `HTTP ${status}, expected 200-299${text}`);
   }
-  assert.equal(statusError(request, 429, {}, 1_500), "HTTP 429, expected 200-299: the target asks to wait 2 s");
-  assert.match(statusError(request, 302, {}, 1_500) ?? "", /: redirects are not followed; the target asks to wait 2 s$/);
+  assert.equal(statusError(request, 429, {}, 1_500), "HTTP 429, expected 200-299: the target asked to wait 2 s");
+  assert.match(statusError(request, 302, {}, 1_500) ?? "", /: redirects are not followed; the target asked to wait 2 s$/);
   assert.equal(statusError(request, 204, {}, 0), undefined);
 });
 

@@ -29,9 +29,9 @@ test("what is too large, cut off or no file is refused with its reason", (t) => 
   writeFileSync(join(folder, "huge"), "");
   truncateSync(join(folder, "huge"), 9 * 2 ** 30);
   const begin = execFileSync("sh", ["-c", 'tar -cf - --format=pax -C "$1" huge 2>&- | head -c 4096', "sh", folder]);
-  assert.deepEqual(firstFileIn(begin)?.written, { problem: "has 9663676416 bytes" });
+  assert.deepEqual(firstFileIn(begin)?.written, { problem: "is too large (9663676416 bytes)" });
   const whole = archiveOf([{ name: "a", mode: 0o600, text: "x".repeat(600) }]);
-  assert.deepEqual(firstFileIn(whole.subarray(0, 1_024))?.written, { problem: "cannot be read to its end" });
-  assert.deepEqual(firstFileIn(archiveOf([{ name: "a", mode: 0o700 }]))?.written, { problem: "is no file" });
+  assert.deepEqual(firstFileIn(whole.subarray(0, 1_024))?.written, { problem: "is truncated" });
+  assert.deepEqual(firstFileIn(archiveOf([{ name: "a", mode: 0o700 }]))?.written, { problem: "is not a regular file" });
   assert.equal(firstFileIn(archiveOf([])), undefined);
 });

@@ -71,10 +71,10 @@ test("a handler begins where the attempt before it got to, and hears at once tha
   const { context } = contextOf({}, { checkpoint: '{"row":41}', save: (text) => void saved.push(text) });
   const outcome = await handlerExecutor("h", run).run(context);
   assert.deepEqual(saved, ['{"row":42,"name":"Zo\\u00eb"}']);
-  const instead = "save where to go on, such as the number of a row or the name of a file, and keep the rest there";
-  assert.deepEqual(outcome, { ok: false, error: `checkpoint: 5122 bytes as JSON, and 4096 are kept; ${instead}` });
-  assert.throws(() => checkpointText(undefined), /expected a value that JSON has/);
-  assert.throws(() => checkpointText(1n), /expected a value that JSON has/);
+  const instead = "save only where to resume, such as a row number or a file name, and store the rest elsewhere";
+  assert.deepEqual(outcome, { ok: false, error: `checkpoint: 5122 bytes as JSON, but the limit is 4096; ${instead}` });
+  assert.throws(() => checkpointText(undefined), /expected a JSON-serializable value/);
+  assert.throws(() => checkpointText(1n), /expected a JSON-serializable value/);
   assert.equal(pawlHeaders(context)["pawl-checkpoint"], '{"row":41}');
 });
 
@@ -109,8 +109,8 @@ test("a command reads what the one before it wrote, and is looked at each second
   assert.deepEqual(await run(`cat ${file}; exit 1`, '"0042\\n"'), { saved: [], ok: false, stdout: "0042\n", log: "" });
   assert.deepEqual((await run(`echo 1 > ${file}`)).saved, []);
   const large = await run(`head -c 5120 /dev/zero | tr "\\0" x > ${file}; exit 1`);
-  assert.match(large.log, /^warn not saved: checkpoint: 5122 bytes as JSON, and 4096 are kept; save where to go on/);
-  assert.match((await run(`mkfifo ${file}; exit 1`)).log, /^warn not saved: \$PAWL_CHECKPOINT is no file\n$/);
+  assert.match(large.log, /^warn not saved: checkpoint: 5122 bytes as JSON, but the limit is 4096; save only where to resume/);
+  assert.match((await run(`mkfifo ${file}; exit 1`)).log, /^warn not saved: \$PAWL_CHECKPOINT is not a regular file\n$/);
   const release = path.join(folder, "release");
   const pending = run(`echo 5 > ${file}.new; mv ${file}.new ${file}; while [ ! -e ${release} ]; do sleep 0.02; done`);
   const isThere = (): boolean => fs.readdirSync(path.join(folder, "pipes")).some((name) => /^checkpoint-\d+$/.test(name));

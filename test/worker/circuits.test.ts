@@ -82,10 +82,10 @@ test("an http job is given back, unsent, with the reason and the time, until its
     executor.run(contextOf({ url: `http://127.0.0.1:${port}/secret` }, { mayGiveBack, deliverOnce }).context);
   for (let n = 0; n < circuitFailures; n++) {
     const outcome = await run(true, n % 2 === 1);
-    assert.deepEqual(outcome, { ok: false, error: `127.0.0.1:${port}: nothing listens there (ECONNREFUSED)` });
+    assert.deepEqual(outcome, { ok: false, error: `127.0.0.1:${port}: connection refused (ECONNREFUSED)` });
   }
   const until = new Date(system.wallMs() + circuitRestMinMs).toISOString();
-  const error = `127.0.0.1:${port}: not tried, since no connection came about 10 times in a row; it is given a rest until ${until}`;
+  const error = `127.0.0.1:${port}: not attempted because 10 connections in a row failed; requests are on hold until ${until}`;
   assert.deepEqual(await run(true), { ok: false, error, waitMs: 1.25 * circuitRestMinMs, isGivenBack: true });
   assert.equal(executor.restingCount?.(), 1);
   const second = http.createServer((_request, response) => void response.writeHead(++requests === 1 ? 500 : 200).end());

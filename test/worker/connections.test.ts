@@ -84,7 +84,7 @@ test("closing ends the requests under way and those that wait, and opens nothing
   const waiting = run("/");
   close();
   system.turn();
-  assert.deepEqual(new Set((await sent).map((outcome) => outcome.ok || outcome.error)), new Set(["the node stops"]));
+  assert.deepEqual(new Set((await sent).map((outcome) => outcome.ok || outcome.error)), new Set(["the node is stopping"]));
   assert.equal((await waiting).ok, false);
   assert.equal(sockets.length, connectionsAtOnce);
 });

@@ -84,11 +84,11 @@ test("its exit code decides, and the memory that it may use", async () => {
   assert.equal(await errorOf({ command: ["exit", "3"] }), "exit code 3");
   assert.equal(await errorOf({ command: ["hog"], memory_mb: 512 }), "used more than 512 MB");
   assert.equal(await errorOf({ command: ["hog"], memory_mb: 512 }, { memoryMib: 1_024 }), "used more than 1024 MB", "resources come first");
-  const unsure = "exit code 137: it was killed, most likely since it used more than 512 MB";
+  const unsure = "exit code 137: it was killed, most likely because it used more than 512 MB";
   assert.equal(await errorOf({ command: ["exit", "137"], memory_mb: 512 }), unsure);
-  assert.equal(await errorOf({ command: ["lacking"] }), 'cannot start tool:1: there is no program "lacking" in it');
+  assert.equal(await errorOf({ command: ["lacking"] }), 'cannot start tool:1: program "lacking" not found in the image');
   engine.network = "host";
-  assert.match(await errorOf({ command: ["exit", "0"] }), /^containers have the network of their machine here/);
+  assert.match(await errorOf({ command: ["exit", "0"] }), /^containers default to the host network on this node/);
   assert.equal(engine.containers.size, 0);
 });
 
@@ -120,12 +120,12 @@ test("what a program writes into its files is kept, as of a command", async () =
   assert.deepEqual(await doneWith(give('{"rows": 3}\n'), { keepsResult }), [{ ok: true, result: '{"rows":3}' }, ""]);
   assert.deepEqual(await doneWith(give("three"), { keepsResult }), [{ ok: true, result: '"three"' }, ""]);
   assert.deepEqual(await doneWith(() => undefined, { keepsResult }), [{ ok: true }, ""]);
-  const tooLong = "warn result omitted: 4099 bytes as JSON, and 4096 are kept\n";
+  const tooLong = "warn result omitted: 4099 bytes as JSON, but the limit is 4096\n";
   assert.deepEqual(await doneWith(give("x".repeat(4_097)), { keepsResult }), [{ ok: true }, tooLong]);
-  const huge = "warn result omitted: $PAWL_RESULT has 1000000 bytes\n";
+  const huge = "warn result omitted: $PAWL_RESULT is too large (1000000 bytes)\n";
   assert.deepEqual(await doneWith(give("x".repeat(1_000_000)), { keepsResult }), [{ ok: true }, huge]);
   const folder = (container: FakeContainer): void => void mkdirSync(container.fileOf("PAWL_RESULT"));
-  assert.deepEqual(await doneWith(folder, { keepsResult }), [{ ok: true }, "warn result omitted: $PAWL_RESULT is no file\n"]);
+  assert.deepEqual(await doneWith(folder, { keepsResult }), [{ ok: true }, "warn result omitted: $PAWL_RESULT is not a regular file\n"]);
   await doneWith((container) => assert.throws(() => container.fileOf("PAWL_RESULT"), /it has no/));
 });
 
@@ -151,7 +151,7 @@ test("an attempt goes on from where the one before it says that it got", async (
   long.container.end(3);
   assert.equal(await long.answer, "exit code 3");
   assert.deepEqual(long.saved, ['{"row":8}', '{"row":9}']);
-  assert.match(long.text("log"), /^warn not saved: checkpoint: 5002 bytes as JSON, and 4096 are kept; [^\n]+\n$/);
+  assert.match(long.text("log"), /^warn not saved: checkpoint: 5002 bytes as JSON, but the limit is 4096; [^\n]+\n$/);
   // What it began with, and a file that is just being written.
   for (const write of [() => undefined, (file: string) => writeFileSync(file, "")]) {
     const { container, answer, saved, text, file } = await begin();
@@ -190,7 +190,7 @@ test("an image that is missing is pulled with the login of its job, and a failur
   const image = "ghcr.io/acme/resize:3";
   const secretOf = () => "ann:right:one";
   const registry = { $secret: "ghcr" };
-  assert.match(await errorOf({ image }), /^cannot pull ghcr\.io\/acme\/resize:3: .*, or its registry wants another login/);
+  assert.match(await errorOf({ image }), /^cannot pull ghcr\.io\/acme\/resize:3: .*, or its registry requires different credentials/);
   assert.match(await errorOf({ image, registry }, { secretOf: () => "no-colon" }), /^refused: payload\.registry: .* user:password$/);
   const { answer, text } = await run({ image, registry }, { secretOf });
   let body: unknown;
@@ -198,7 +198,7 @@ test("an image that is missing is pulled with the login of its job, and a failur
   assert.deepEqual([await answer, text("log")], ["done", `info pulling ${image}\n`]);
   assert.deepEqual(engine.pulls.at(-1), { image, login: { username: "ann", password: "right:one", serveraddress: "ghcr.io" } });
   assert.doesNotMatch(JSON.stringify(body), /right:one/);
-  assert.equal(await errorOf({ image: "tool:9" }), "cannot pull tool:9: there is no such image");
+  assert.equal(await errorOf({ image: "tool:9" }), "cannot pull tool:9: image not found");
   const slow = await run({ image: "slow:1" });
   while (engine.pulls.at(-1)?.image !== "slow:1") await settled();
   slow.controller.abort(new Error("stopped: cancelled"));
@@ -227,9 +227,9 @@ test("volumes are mounted by name, folders only where the settings open them, be
     assert.deepEqual(body, [{ Type: type, Source: source, Target: "/work", ReadOnly: true }]);
   }
   for (const name of ["closed", "open/way", "open/../closed", "", "opened"]) {
-    assert.match(await errorOf(mountsOf(join(folder, name))), /is in no folder that container\.mounts of this node names$/);
+    assert.match(await errorOf(mountsOf(join(folder, name))), /is outside the directories that container\.mounts allows on this node$/);
   }
-  assert.match(await errorOf(mountsOf(join(folder, "open/none"))), /^refused: payload\.mounts\.0\.source: there is no/);
+  assert.match(await errorOf(mountsOf(join(folder, "open/none"))), /^refused: payload\.mounts\.0\.source: \S+ doesn't exist/);
 });
 
 test("what an earlier process of the same node left is removed at the next start, and nobody else's", async () => {
@@ -294,8 +294,8 @@ test("only what a registry can have caused is blamed on it", () => {
   for (const words of unrelated) assert.equal(reasonOf(new EngineError(500, words)), words);
   const local = "mkdir /var/lib/docker/tmp: permission denied";
   assert.equal(pullReasonOf(new EngineError(500, local)), local);
-  assert.match(pullReasonOf(new EngineError(500, "denied: Permission denied on resource")), /its registry wants another login/);
-  assert.equal(pullReasonOf(new EngineError(500, "dial tcp: connection refused")), "its registry does not answer");
+  assert.match(pullReasonOf(new EngineError(500, "denied: Permission denied on resource")), /its registry requires different credentials/);
+  assert.equal(pullReasonOf(new EngineError(500, "dial tcp: connection refused")), "can't reach its registry");
 });
 
 test("a payload that can never run is refused by field", async () => {
@@ -311,13 +311,13 @@ test("a payload that can never run is refused by field", async () => {
     assert.throws(() => executor.validate(payload), { code: "unprocessable", field: `payload.${field}` }, JSON.stringify(payload));
   }
   executor.validate({ image: "x", registry: { $secret: "ghcr" } });
-  assert.throws(() => executor.validate({ image: "x", env: { A: "{{text}}" } }, true), /read the variable PAWL_TEXT/);
+  assert.throws(() => executor.validate({ image: "x", env: { A: "{{text}}" } }, true), /read \$PAWL_TEXT/);
 });
 
 test("where nobody answers that is said, and the socket is looked for in the usual places", async () => {
   const socket = join(folderOf(), "none.sock");
   const answer = await openEngine({ socket, mounts: [] }, folderOf(), new ProcessSystem(), silent);
-  assert.equal(answer, `no Docker or Podman answers at ${socket}`);
+  assert.equal(answer, `can't reach Docker or Podman at ${socket}`);
   const own = "/run/user/7/podman/podman.sock";
   assert.equal(usualSocket({ XDG_RUNTIME_DIR: "/run/user/7" }, (path) => path === own), own);
   assert.equal(usualSocket({}, () => false), "/var/run/docker.sock");

@@ -31,14 +31,14 @@ function numbered(word: string, from: number, to: number): string[] {
 test("a failure is described with its time, node, output and next step", () => {
   assert.deepEqual(detailedText({ ...briefing, events: [failed, { ...failed, executionId: "x-2" }], more: 5 }).split("\n"), [
     "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3",
-    "Execution x-1 on node b",
+    "Run x-1 on node b",
     "Last lines of output:",
     "| reading",
     "| disk full",
     "Full output: pawl execution logs x-1",
     "Dashboard: https://pawl.example.com/executions/x-1",
     "",
-    "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3 (execution x-2)",
+    "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3 (run x-2)",
     "and 5 more",
   ]);
   assert.match(detailedText({ ...briefing, timeZone: "Mars/Olympus" }), /^load failed at 02:10:00 UTC on Sun /);
@@ -73,7 +73,7 @@ test("the longest message fits every service, keeps the last line of output, and
         assert.ok(shown.length <= style.maxChars && shown.isWellFormed(), `${shown.length} of ${style.maxChars}`);
         assert.match(shown, /the end/);
         const counted = Number(/and ([\d,]+) more$/.exec(shown)?.[1]?.replace(",", ""));
-        assert.equal(counted + (shown.match(/xecution x-/g)?.length ?? 0), 1_000 + count);
+        assert.equal(counted + (shown.match(/[Rr]un x-/g)?.length ?? 0), 1_000 + count);
       }
     }
   }

@@ -105,12 +105,12 @@ test("TLS comes first or is offered, by an authority that is known", async () =>
   const login = { user: "pawl", password: "right" };
   assert.equal((await send(mailer(offering.port, { tls: "required", login }, cert), to)).error, undefined);
   const unknown = await send(mailer(offering.port, { tls: "offered" }), to);
-  assert.match(unknown.error ?? "", new RegExp(`^127\\.0\\.0\\.1:${offering.port}: the certificate .* name it in http\\.ca_file`));
+  assert.match(unknown.error ?? "", new RegExp(`^127\\.0\\.0\\.1:${offering.port}: the target's certificate .* set http\\.ca_file`));
   const early = await send(mailer(offering.port, { isSecure: true, tls: "offered" }), to);
-  assert.match(early.error ?? "", /no TLS connection came about; smtps:\/\/ is for servers that begin with TLS/);
+  assert.match(early.error ?? "", /TLS handshake failed; smtps:\/\/ is for servers that use implicit TLS/);
   const plain = await mailServer({ disabledCommands: ["STARTTLS"] });
   const none = await send(mailer(plain.port, { tls: "required" }), to);
-  assert.match(none.error ?? "", /no TLS connection came about; if the server has no TLS/);
+  assert.match(none.error ?? "", /TLS handshake failed; if the server doesn't support TLS/);
 });
 
 test("what was not taken says why, in words that name the setting or the field", async () => {
@@ -118,20 +118,21 @@ test("what was not taken says why, in words that name the setting or the field",
   const to = "ops@example.com";
   const place = `${host}:${port}`;
   const wrong = await send(mailer(port, { login: { user: "pawl", password: "wrong" } }), { to });
-  assert.equal(wrong.error, `${place}: the server refuses the login: check user and password in email.url ("535 no such login")`);
+  assert.equal(wrong.error, `${place}: the server rejected the login: check the user and password in email.url ("535 no such login")`);
   const all = await send(mailer(port), { to: "gone@example.com" });
-  assert.equal(all.error, `${place}: the server refuses the recipients in payload.to ("550 nobody here")`);
+  assert.equal(all.error, `${place}: the server rejected the recipients in payload.to ("550 nobody here")`);
   const some = await send(mailer(port), { to: `${to}, gone@example.com` });
-  assert.equal(some.error, `${place}: the message was taken for 1 of 2; the server refuses gone@example.com ("550 nobody here")`);
+  const partly = "the message was accepted for 1 of 2 recipients";
+  assert.equal(some.error, `${place}: ${partly}; the server rejected gone@example.com ("550 nobody here")`);
   assert.match(some.response, /^250 .*\ngone@example\.com: 550 nobody here\n$/);
   assert.deepEqual(arrived.map((each) => each.to), [[to]]);
   const strict = await mailServer({ onMailFrom: (_, __, done) => done(new Error("not you")) });
-  assert.match((await send(mailer(strict.port), { to })).error ?? "", /refuses the sender: check email\.from \("550 not you"\)$/);
+  assert.match((await send(mailer(strict.port), { to })).error ?? "", /rejected the sender: check email\.from \("550 not you"\)$/);
   const free = net.createServer().listen(0, host);
   await new Promise((resolve) => free.once("listening", resolve));
   const gone = (free.address() as AddressInfo).port;
   await new Promise((resolve) => free.close(resolve));
-  assert.equal((await send(mailer(gone), { to })).error, `${host}:${gone}: nothing listens there (ECONNREFUSED)`);
+  assert.equal((await send(mailer(gone), { to })).error, `${host}:${gone}: connection refused (ECONNREFUSED)`);
 });
 
 test("a refusal is blamed on its true cause, whichever command it answers", async () => {
@@ -139,10 +140,10 @@ test("a refusal is blamed on its true cause, whichever command it answers", asyn
   const refuse = (_address: unknown, _session: unknown, done: (error: Error) => void): void => done(refusal);
   const [atSender, atRecipient] = await Promise.all([mailServer({ onMailFrom: refuse }), mailServer({ onRcptTo: refuse })]);
   const cases: readonly (readonly [code: number, reply: string, words: RegExp])[] = [
-    [530, "5.7.0 Authentication required", /wants a login: put user and password into email\.url/],
-    [530, "5.7.0 Must issue a STARTTLS command first", /wants TLS/],
-    [554, "5.7.1 Relay access denied", /doesn't relay mail for this node/],
-    [451, "4.3.0 Try again later", /can't take the message right now/],
+    [530, "5.7.0 Authentication required", /requires a login: add a user and password to email\.url/],
+    [530, "5.7.0 Must issue a STARTTLS command first", /requires TLS/],
+    [554, "5.7.1 Relay access denied", /doesn't relay email for this node/],
+    [451, "4.3.0 Try again later", /can't accept the message right now/],
   ];
   for (const [responseCode, reply, words] of cases) {
     refusal = Object.assign(new Error(reply), { responseCode });
@@ -164,10 +165,12 @@ test("each recipient gets a message once, however often others are refused", asy
     onRcptTo: ({ address }, _, done) => done(address.startsWith("gone") ? nobody : isBusy && address.startsWith("slow") ? busy : null),
   });
   const attempt = attemptsOf(port, "Ops@Bücher.example, dba@example.com, gone@example.com, slow@example.com");
-  assert.match((await attempt()).error ?? "", /taken for 2 of 4; the server refuses gone@example\.com \(.*\), slow@example\.com \("450 /);
+  const rejected = /accepted for 2 of 4 recipients; the server rejected gone@example\.com \(.*\), slow@example\.com \("450 /;
+  assert.match((await attempt()).error ?? "", rejected);
   isBusy = false;
   for (const { error } of [await attempt(), await attempt()]) {
-    assert.equal(error, `${host}:${port}: the message was taken for 3 of 4; the server refuses gone@example.com ("550 nobody here")`);
+    const partly = "the message was accepted for 3 of 4 recipients";
+    assert.equal(error, `${host}:${port}: ${partly}; the server rejected gone@example.com ("550 nobody here")`);
   }
   assert.deepEqual(arrived.map(({ to }) => to.length), [2, 1]);
   assert.deepEqual(arrived[1]?.to, ["slow@example.com"]);
@@ -181,8 +184,8 @@ test("an alert is delivered once everybody has it who can ever get it, but its t
   const { error, response } = await attemptsOf(port, to, { news: newsOf("failed") })();
   assert.deepEqual([error, arrived.length], [undefined, 1]);
   assert.match(response, /^gone@example\.com: 550 nobody here$/m);
-  assert.match((await attemptsOf(port, to, { news: newsOf("test") })()).error ?? "", /refuses gone@example\.com/);
-  assert.match((await attemptsOf(port, "gone@example.com", { news: newsOf("failed") })()).error ?? "", /refuses the recipients/);
+  assert.match((await attemptsOf(port, to, { news: newsOf("test") })()).error ?? "", /rejected gone@example\.com/);
+  assert.match((await attemptsOf(port, "gone@example.com", { news: newsOf("failed") })()).error ?? "", /rejected the recipients/);
 });
 
 test("a server that says nothing holds an attempt no longer than its timeout", async () => {
@@ -205,7 +208,7 @@ test("the server's name is resolved by the system, so /etc/hosts comes before DN
   const missing = Object.assign(new Error("not found"), { code: "ENOTFOUND" });
   t.mock.method(dns, "lookup", (_name: string, _options: object, done: (error: Error) => void) => setImmediate(done, missing));
   const { error } = await send(mailer(port, { host: "mail.invalid" }), { to: "ops@example.com" });
-  assert.equal(error, `mail.invalid:${port}: there is no such name (ENOTFOUND)`);
+  assert.equal(error, `mail.invalid:${port}: host not found (ENOTFOUND)`);
 });
 
 test("what is no message is refused with its field", () => {

@@ -20,17 +20,17 @@ test("each failure names host and code, and never its library's words", () => {
 
 test("several addresses that fail in the same way are told once", () => {
   const both = (...of: readonly string[]): Error => Object.assign(new AggregateError(of.map((code) => coded(code)), ""), { code: of[0] });
-  assert.equal(failureText(both("ECONNREFUSED", "ECONNREFUSED"), url), "a.example:8443: nothing listens there (ECONNREFUSED)");
-  const text = "a.example:8443: no way leads there from this node (ENETUNREACH); nothing answers there (ETIMEDOUT)";
+  assert.equal(failureText(both("ECONNREFUSED", "ECONNREFUSED"), url), "a.example:8443: connection refused (ECONNREFUSED)");
+  const text = "a.example:8443: network unreachable from this node (ENETUNREACH); connection timed out (ETIMEDOUT)";
   assert.equal(failureText(both("ENETUNREACH", "ETIMEDOUT"), url), text);
 });
 
 test("certificates: whose names they are for, and how to believe an authority; Pawl's own words stay as they are", () => {
   const cert = { subjectaltname: "DNS:b.example, DNS:*.c.example, IP Address:10.0.0.1, DNS:d.example" };
-  const other = "a.example:8443: the certificate of the target is for other names: b.example, *.c.example, 10.0.0.1";
+  const other = "a.example:8443: the target's certificate is for other hostnames: b.example, *.c.example, 10.0.0.1";
   assert.equal(failureText(coded("ERR_TLS_CERT_ALTNAME_INVALID", { cert }), url), `${other} (ERR_TLS_CERT_ALTNAME_INVALID)`);
-  assert.match(failureText(coded("SELF_SIGNED_CERT_IN_CHAIN"), url), /put .* into a file and name it in http\.ca_file \(SELF/);
-  assert.match(failureText(coded("UNABLE_TO_VERIFY_LEAF_SIGNATURE"), url), /http\.ca_file; if it is a public one, .* whole chain/);
+  assert.match(failureText(coded("SELF_SIGNED_CERT_IN_CHAIN"), url), /save .* in a file and set http\.ca_file to its path \(SELF/);
+  assert.match(failureText(coded("UNABLE_TO_VERIFY_LEAF_SIGNATURE"), url), /http\.ca_file to its path; if it is a public CA, .* full cert/);
   assert.equal(failureText(new PawlError("forbidden", "as it is"), url), "as it is");
   assert.equal(failureText(new Error("the name x was not resolved within 5 s"), url), "the name x was not resolved within 5 s");
 });

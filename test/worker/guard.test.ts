@@ -67,7 +67,7 @@ test(`${SPELLINGS.length} spellings of refused addresses reach nothing`, async (
       const { context } = contextOf({ url: `http://${host}:${port()}/` }, { deliverOnce });
       const outcome = await http.run(context);
       const error = outcome.ok ? "it ran" : outcome.error;
-      assert.match(error, /HTTP jobs may not reach( \S+)?: add its range|none\.example has no address/, host);
+      assert.match(error, /HTTP jobs may not reach( \S+)?: to allow it|none\.example has no address/, host);
       assert.ok(!(names[host] ?? []).some((address) => error.includes(` ${address}`)), "where a name leads is for the node's log");
     }
   }
@@ -106,7 +106,7 @@ test("the address that the socket is connected to has the last word, over http a
   const http = httpExecutor({ system: new TestSystem(), allowAddresses: [], dial, resolve: publicly });
   for (const url of ["http://rebound.example/", "https://rebound.example/", "http://8.8.8.8/"]) {
     const outcome = await http.run(contextOf({ url }).context);
-    const told = /^\S+ has an address that HTTP jobs may not reach: add its range to http\.allow_addresses to open it; the log of/;
+    const told = /^\S+ has an address that HTTP jobs may not reach: to allow it, add its range to http\.allow_addresses; the address is/;
     assert.match(outcome.ok ? "it ran" : outcome.error, told, url);
   }
   await Promise.all(ended);

@@ -45,9 +45,9 @@ test("a command reads whom it follows, and writes what it gives back", async () 
   assert.deepEqual(await run("true"), { outcome: { ok: true }, log: "", stdout: "" });
   assert.deepEqual((await run('echo 1 > "$PAWL_RESULT"; exit 3')).outcome, { ok: false, error: "exit code 3" });
   const large = await run('head -c 5000 /dev/zero | tr "\\0" x > "$PAWL_RESULT"');
-  assert.deepEqual([large.outcome, large.log], [{ ok: true }, "warn result omitted: 5002 bytes as JSON, and 4096 are kept\n"]);
+  assert.deepEqual([large.outcome, large.log], [{ ok: true }, "warn result omitted: 5002 bytes as JSON, but the limit is 4096\n"]);
   const odd = await run('mkfifo "$PAWL_RESULT"');
-  assert.deepEqual([odd.outcome, odd.log], [{ ok: true }, "warn result omitted: $PAWL_RESULT is no file\n"]);
+  assert.deepEqual([odd.outcome, odd.log], [{ ok: true }, "warn result omitted: $PAWL_RESULT is not a regular file\n"]);
   assert.deepEqual(fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("result")), []);
   assert.equal((await run('echo "${PAWL_RESULT-none}${PAWL_UPSTREAM-none}"', { keepsResult: false })).stdout, "nonenone\n");
 });
@@ -61,7 +61,7 @@ test("an alert's text reaches a command through variables and input alone", asyn
   assert.deepEqual(JSON.parse(events.stdout), {
     events: [{ event: "failed", at: "1970-01-01T00:00:00.000Z", job_id: "load", text: news.events[0]?.text }], more: 2,
   });
-  const refused = { code: "unprocessable", field: "payload.command", message: /could be run: write "\$PAWL_TEXT" instead/ };
+  const refused = { code: "unprocessable", field: "payload.command", message: /could be executed: write "\$PAWL_TEXT" instead/ };
   await assert.rejects(async () => shell.run(commandContext({ command: "echo '{{text}}'" }, { news }).context), refused);
   assert.throws(() => shell.validate({ command: "echo '{{text}}'" }, true), refused);
   shell.validate({ command: "echo '{{text}}'" });
@@ -83,7 +83,7 @@ test("a handler gets them as values, and what it returns is kept", async () => {
   const circular: unknown[] = [];
   circular.push(circular);
   const omitted = await outcomeOf(returning(circular), null, { keepsResult: true });
-  const why = "warn result omitted: JSON has no BigInt, and nothing that holds itself\n";
+  const why = "warn result omitted: JSON can't represent a BigInt or a circular reference\n";
   assert.deepEqual([omitted.outcome, omitted.log], [{ ok: true }, why]);
 });
 
@@ -109,7 +109,8 @@ test("a request names them, and its answer is kept", async (t) => {
   assert.equal(asked[0]?.headers["pawl-upstream"], "x-1");
   assert.deepEqual(await run("/text"), [{ ok: true, result: '"fine ☃"' }, ""]);
   assert.deepEqual(await run("/empty"), [{ ok: true }, ""]);
-  assert.deepEqual(await run("/large"), [{ ok: true }, `warn result omitted: the answer has ${limits.responseMaxBytes + 2} bytes\n`]);
+  const omitted = `warn result omitted: the response is too large (${limits.responseMaxBytes + 2} bytes)\n`;
+  assert.deepEqual(await run("/large"), [{ ok: true }, omitted]);
   assert.deepEqual(await run("/json", { keepsResult: false }), [{ ok: true }, ""]);
   assert.equal(asked.at(-1)?.headers["pawl-upstream"], undefined);
 });

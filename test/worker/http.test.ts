@@ -70,7 +70,7 @@ test("a request carries the execution's id, token, attempt, job, time and trace"
 test("Retry-After is heeded with any status that fails the attempt", async () => {
   for (const status of [413, 500, 200]) {
     const { url } = await rawServer(`HTTP/1.1 ${status} X\r\nretry-after: 120\r\ncontent-length: 0\r\n\r\n`);
-    const failure = { ok: false, error: `HTTP ${status}, expected 200-299: the target asks to wait 120 s`, waitMs: 120_000 };
+    const failure = { ok: false, error: `HTTP ${status}, expected 200-299: the target asked to wait 120 s`, waitMs: 120_000 };
     assert.deepEqual(await executor.run(contextOf({ url }).context), status === 200 ? { ok: true } : failure);
   }
 });
@@ -207,7 +207,7 @@ test("the signal ends dialling, waiting for a head and reading a body (H4)", asy
   const slow = dialling.run(contextOf({ url: "http://9.9.9.10/" }).context);
   await settled();
   system.advance(limits.connectTimeoutMs);
-  assert.deepEqual(await slow, { ok: false, error: "no connection to 9.9.9.10 within 5 s" });
+  assert.deepEqual(await slow, { ok: false, error: "couldn't connect to 9.9.9.10 within 5 s" });
   dialling.close?.();
 });
 
@@ -233,7 +233,7 @@ test("a connection for one request that is lost before the request left is not d
     if (++dialled > 3) return callback(new Error("dialled again and again"), null);
     queueMicrotask(() => callback(null, new net.Socket().destroy()));
   });
-  await assert.rejects(client.request({ path: "/", method: "POST", body: "x" }), /not sent again/);
+  await assert.rejects(client.request({ path: "/", method: "POST", body: "x" }), /won't be resent/);
   assert.equal(dialled, 1);
   await client.destroy();
 });
@@ -303,7 +303,7 @@ test("https is verified against the trusted certificates, with the name of the U
   const once = contextOf({ url: `https://localhost:${port}/` }, { deliverOnce: true });
   assert.deepEqual(await trusting.run(once.context), { ok: true });
   const other = await trusting.run(contextOf({ url: `https://other.example:${port}/` }).context);
-  assert.match(other.ok ? "it ran" : other.error, /is for other names/);
+  assert.match(other.ok ? "it ran" : other.error, /is for other hostnames/);
   // The target closes the kept connection in good order, which over TLS is a message of its own.
   await settled();
   closesNext = true;
@@ -311,7 +311,7 @@ test("https is verified against the trusted certificates, with the name of the U
   assert.equal(requests, 4);
   const strict = httpExecutor(opened);
   const untrusted = await strict.run(contextOf({ url: `https://localhost:${port}/` }).context);
-  assert.match(untrusted.ok ? "it ran" : untrusted.error, /an authority that this node does not know: .* http\.ca_file/);
+  assert.match(untrusted.ok ? "it ran" : untrusted.error, /a CA that this node doesn't trust: .* http\.ca_file/);
   trusting.close?.();
   strict.close?.();
 });
@@ -320,10 +320,10 @@ const toLoopback: Resolver = (_host, _options, done) => done(null, [{ address: "
 
 test("a head without end and a refused connection are failures with a text", async () => {
   const { url } = await rawServer((socket) => void socket.write(`HTTP/1.1 200 OK\r\nx: ${"y".repeat(70_000)}\r\n\r\n`));
-  assert.match((await run({ url })).error ?? "it ran", /^127\.0\.0\.1:\d+: the headers of the answer are too large/);
+  assert.match((await run({ url })).error ?? "it ran", /^127\.0\.0\.1:\d+: the response headers are too large/);
   const server = http.createServer();
   const port = await listening(server);
   await new Promise((resolve) => void server.close(resolve));
   const { error } = await run({ url: `http://127.0.0.1:${port}/secret?token=1` });
-  assert.equal(error, `127.0.0.1:${port}: nothing listens there (ECONNREFUSED)`);
+  assert.equal(error, `127.0.0.1:${port}: connection refused (ECONNREFUSED)`);
 });

@@ -29,9 +29,9 @@ test("the runner names job and execution of a run that it can't start or can't e
   system.advance(10 + limits.abortMaxMs);
   assert.deepEqual(lines, [
     // The job's id is part of what is missing.
-    "undefined x-1 the definition that this execution is pinned to is not on this node",
+    "undefined x-1 this node doesn't have the job definition that this run uses",
     "job-40 x-14 no free slot",
-    "job-2 x-2 the attempt does not end after its abort",
+    "job-2 x-2 the attempt is still running after its abort",
   ]);
 });
 
@@ -43,7 +43,7 @@ test("each container that was left behind gets a line of its own", async (t) => 
   for (const n of [1, 2]) engine.add(`left-${n}`, labelsOf(owner, { jobId: `job-${n}`, executionId: `x-${n}` }));
   const { logger, lines } = recorder();
   await openEngine({ socket: engine.socket, mounts: [] }, dataDir, realSystem, logger);
-  assert.deepEqual(lines, [1, 2].map((n) => `job-${n} x-${n} a container left behind by an earlier process was removed`));
+  assert.deepEqual(lines, [1, 2].map((n) => `job-${n} x-${n} removed a container left behind by an earlier process`));
 });
 
 test("no log call in the sources names a run without both ids", () => {

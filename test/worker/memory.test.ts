@@ -34,7 +34,7 @@ test("a command that uses more than its job says is killed, and fails with the n
   const stopped = shell.run({ ...sharing.context, output: { write: () => ready.resolve() } });
   await ready.promise;
   const outcome = await shell.run(commandContext({ command: HOG }, { executionId: "space-hog", memoryMib: 32 }).context);
-  assert.deepEqual(outcome, { ok: false, error: "used more than 32 MB, which is what resources.memory_mb allows" });
+  assert.deepEqual(outcome, { ok: false, error: "used more than 32 MB, the limit set by resources.memory_mb" });
   const { cpuMs = -1, memoryMib = 0 } = shell.usageOf?.("space-hog", 2) ?? {};
   assert.ok(cpuMs >= 0 && memoryMib > 32, `${cpuMs} ms, ${memoryMib} MB`);
   assert.equal(shell.usageOf?.("space-hog", 1), undefined);

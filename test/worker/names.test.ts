@@ -125,7 +125,7 @@ test("more names than limits.namesMax are refused by name", async () => {
   const stage = new Stage();
   stage.ask(...Array.from({ length: limits.namesMax }, (_, n) => `n${n}`), "n1", "one more");
   await Promise.resolve();
-  assert.deepEqual(stage.take(), [`one more was not looked up: ${limits.namesMax} other names are being looked up`]);
+  assert.deepEqual(stage.take(), [`one more was not looked up: ${limits.namesMax} other DNS lookups are in progress`]);
 });
 
 test("the process apart gives the system's own answers, errors too, and ends when it is closed", async () => {

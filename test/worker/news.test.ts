@@ -23,12 +23,12 @@ test("each event reads as a sentence", () => {
   const cases: [Partial<StoredNewsEvent>, string, string][] = [
     [{}, "load failed", "load failed at 2026-12-20T02:10:00.000Z after 3 attempts: exit code 1"],
     [{ attempts: 1, text: "" }, "load failed", "load failed at 2026-12-20T02:10:00.000Z"],
-    [{ event: "recovered", text: "" }, "load works again", "load works again at 2026-12-20T02:10:00.000Z"],
+    [{ event: "recovered", text: "" }, "load recovered", "load recovered at 2026-12-20T02:10:00.000Z"],
     [{ event: "missed", text: "downtime" }, "load missed a run", "load missed a run, due at 2026-12-20T02:09:00.000Z: downtime"],
-    [{ event: "overdue", text: "still runs" }, "load is overdue", "load is overdue, due at 2026-12-20T02:09:00.000Z: still runs"],
+    [{ event: "overdue", text: "still running" }, "load is overdue", "load is overdue, due at 2026-12-20T02:09:00.000Z: still running"],
     [{ ...cluster, event: "cluster", text: "b is away" }, "b is away", "b is away at 2026-12-20T02:10:00.000Z"],
-    [{ ...cluster, event: "recovered", text: "b is away" }, "Over: b is away", "Over: b is away at 2026-12-20T02:10:00.000Z"],
-    [{ ...cluster, event: "test", text: "page-me works" }, "Test of an alert", "Test of an alert: page-me works"],
+    [{ ...cluster, event: "recovered", text: "b is away" }, "Resolved: b is away", "Resolved: b is away at 2026-12-20T02:10:00.000Z"],
+    [{ ...cluster, event: "test", text: "page-me works" }, "Test alert", "Test alert: page-me works"],
   ];
   for (const [event, title, text] of cases) assert.deepEqual([titleOf(newsOf(event)), textOf(newsOf(event))], [title, text]);
 });
@@ -57,7 +57,7 @@ test("what an event says is never read as a place, and has no line breaks", () =
   const text = "load failed at 2026-12-20T02:10:00.000Z after 3 attempts: {{title}} $& [31mred\ufffd {{text}}";
   assert.deepEqual(filled, { a: [`${text} of x-9`, 1, null], "{{text}}": "{{other}}" });
   const many = "{{text}}".repeat(limits.alertPlacesMax + 1);
-  assert.throws(() => new Template(words).fill(many), { code: "unprocessable", message: /^payload: at most 32 places/ });
+  assert.throws(() => new Template(words).fill(many), { code: "unprocessable", message: /^payload: at most 32 placeholders/ });
 });
 
 test("a request keeps its form whatever the news says", () => {

@@ -62,8 +62,8 @@ test("a plugin's validation refuses at submission and again at the start", async
   };
   const executor = pluginExecutor(definePlugin({ type: "mail", validate, run: () => runs++ }));
   executor.validate({ to: "x" });
-  assert.throws(() => executor.validate({}), { code: "unprocessable", field: "payload", message: "payload: mail refuses it: needs to" });
-  assert.deepEqual(await executor.run(contextOf({}).context), { ok: false, error: "payload: mail refuses it: needs to" });
+  assert.throws(() => executor.validate({}), { code: "unprocessable", field: "payload", message: "payload: rejected by mail: needs to" });
+  assert.deepEqual(await executor.run(contextOf({}).context), { ok: false, error: "payload: rejected by mail: needs to" });
   assert.deepEqual([await executor.run(contextOf({ to: "x" }).context), runs], [{ ok: true }, 1]);
 });
 

@@ -173,7 +173,7 @@ test("an unknown type fails with what to do, a throwing executor fails its attem
   const { runner, rows } = runnerWith([throwing]);
   runner.start(startBatch([{ ...hand(1, 1), type: "mail" }, { ...hand(2, 2), type: "throwing" }]));
   assert.deepEqual(rows().map(brief), ["1/1 failed", "2/2 failed"]);
-  assert.match(rows()[0]?.error ?? "", /no executor for job_type "mail" on this node: add its plugin/);
+  assert.match(rows()[0]?.error ?? "", /no handler for job_type "mail" on this node: add its plugin/);
   assert.equal(rows()[1]?.error, "at once");
 });
 

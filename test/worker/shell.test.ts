@@ -57,7 +57,7 @@ test("payloads that can never run are refused with the field", () => {
     [{ command: "a", env: { PAWL_ATTEMPT: "9" } }, "payload.env.PAWL_ATTEMPT"], [{ command: "a", shell: "zsh" }, "payload.shell"],
   ];
   assert.throws(() => shell.validate({ comand: "a", enviroment: {}, zz: 1 }), {
-    message: /^payload: there is no comand \(did you mean command\?\), no enviroment, no zz; its fields are argv, command, env, cwd/,
+    message: /^payload: unknown fields comand \(did you mean command\?\), enviroment, zz; the fields are argv, command, env, cwd/,
   });
   for (const [payload, field] of refused) {
     assert.throws(() => shell.validate(payload), { code: "unprocessable", field }, JSON.stringify(payload));
@@ -79,7 +79,7 @@ test("the longest argument and variable run; what is longer comes by standard in
   const longest = "x".repeat(LONGEST);
   assert.equal((await run({ argv: ["printf", "%s", longest] })).stdout.length, LONGEST);
   assert.equal((await run({ argv: ["printenv", "AB"], env: { AB: longest.slice(3) } })).stdout.length, LONGEST - 2);
-  assert.throws(() => shell.validate({ command: `${longest}x` }), /131072 bytes, .* at most 131071 .* payload\.stdin, or into a file/);
+  assert.throws(() => shell.validate({ command: `${longest}x` }), /131072 bytes, .* is 131071: .* payload\.stdin, or in a file/);
   const stdin = `ü\n${longest}${longest}\0`;
   assert.equal((await run({ argv: ["cat"], stdin })).stdout, stdin);
   assert.equal((await run({ command: "read -r a; cat /dev/stdin | head -c 1; test -s /dev/stdin", stdin: "a\nb\n" })).error, undefined);
@@ -106,7 +106,7 @@ test("a command is a shell line; its exit code or signal is the error", async ()
   const missing = await run({ argv: ["no-such-program-here"] });
   assert.equal(missing.error, "exit code 127");
   assert.match(missing.stderr, /not found/);
-  assert.equal((await run({ command: "true", cwd: "/no/such/folder" })).error, "cannot start in /no/such/folder: no such folder");
+  assert.equal((await run({ command: "true", cwd: "/no/such/folder" })).error, "cannot start in /no/such/folder: no such directory");
   assert.deepEqual(journalled(), []);
 });
 
@@ -187,6 +187,6 @@ test("a command whose group cannot be journalled does not run (S2)", async () =>
   fs.rmSync(path.join(broken, "journal"), { recursive: true });
   const marker = path.join(folder, "ran");
   const outcome = await refusing.run(commandContext({ argv: ["touch", marker] }).context);
-  assert.match(outcome.ok ? "it ran" : outcome.error, /journal of running commands cannot be written/);
+  assert.match(outcome.ok ? "it ran" : outcome.error, /cannot write the journal of running commands/);
   assert.equal(fs.existsSync(marker), false);
 });

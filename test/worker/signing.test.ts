@@ -50,7 +50,7 @@ test("the fencing token has a signature of its own, which is none of a request",
 test("a secret that cannot sign is refused by its form, and without a word of it", () => {
   const request = parseRequest({ url, sign: { $secret: "hook" } }, () => "whsec_c2hvcnQ=");
   assert.throws(() => signatureHeaders(request, { executionId: "a-1", token: "1" }, 0), (error: Error) => {
-    return error.message.includes("whsec_ and base64 of 24 to 64 bytes") && !error.message.includes("c2hvcnQ");
+    return error.message.includes("whsec_ followed by 24 to 64 bytes in base64") && !error.message.includes("c2hvcnQ");
   });
 });
 

@@ -49,9 +49,9 @@ test("an attempt without its secret fails by name, before anything is done", asy
   const other = new Vault();
   other.take(["o".repeat(43)]);
   const table = [
-    [undefined, vault, /the secret stripe is not there/],
-    [{ another: sealed }, vault, /the secret stripe of default is not there/],
-    [{ stripe: sealed }, other, /the secret stripe of default was set with another cluster key and cannot be read: set it again/],
+    [undefined, vault, /the secret stripe doesn't exist/],
+    [{ another: sealed }, vault, /the secret stripe in default doesn't exist/],
+    [{ stripe: sealed }, other, /the secret stripe in default was encrypted with a different cluster key: set it again/],
   ] as const;
   for (const [secrets, own, message] of table) {
     const [outcome, error] = await outcomeOf(never, "stripe", secrets, own);

@@ -22,7 +22,7 @@ const codes = "75=retry 100=ok 3=give-up 1=warn 0=retry";
 const byExitCode = [
   [100, { ok: true }],
   [1, { ok: true, warning: "exit code 1" }],
-  [3, { ok: false, error: "exit code 3, on which this job gives up", isFinal: true }],
+  [3, { ok: false, error: "exit code 3, which this job doesn't retry", isFinal: true }],
   [75, { ok: false, error: "exit code 75" }],
   [9, { ok: false, error: "exit code 9" }],
   [0, { ok: false, error: "exit code 0, which this job counts as a failure" }],
@@ -67,11 +67,11 @@ test("a request", async (t) => {
     return executor.run(contextOf({ url, ...more }, { codes: rules, keepsResult }).context);
   };
   const rules = "404=ok 207=warn 4xx=give-up 429=retry";
-  const asks = "the target asks to wait 7 s";
+  const asks = "the target asked to wait 7 s";
   assert.deepEqual([await run("200", rules), await run("404", rules)], [{ ok: true }, { ok: true }]);
   assert.deepEqual(await run("207", rules, {}, true), { ok: true, result: "42", warning: "HTTP 207" });
   assert.deepEqual(await run("429", rules), { ok: false, error: `HTTP 429: ${asks}`, waitMs: 7_000 });
-  const gaveUp = { ok: false, error: `HTTP 410, on which this job gives up: ${asks}`, isFinal: true };
+  const gaveUp = { ok: false, error: `HTTP 410, which this job doesn't retry: ${asks}`, isFinal: true };
   assert.deepEqual([await run("410", rules), await run("410cut", rules)], [gaveUp, gaveUp]);
   assert.equal((await run("404cut", rules)).ok, false);
   const expecting = { expected_status: [201, 410] };
@@ -102,7 +102,7 @@ test("an older worker gets only the starts that it understands, and the others a
   const { starts, givenBack } = siftForOlder(batch, "w1", 5_000);
   assert.deepEqual([[...starts.tokens], [0, 1].map((at) => detailsOf(starts.details, at, 1)?.jobId)], [[12, 14], ["job-1", "job-3"]]);
   assert.deepEqual([givenBack?.tokens, givenBack?.outcomes[0]], [Float64Array.of(11, 13), resultOutcome.notStarted]);
-  assert.match(givenBack?.texts?.join() ?? "", /w1 runs an older Pawl, which doesn't know exit_codes.*keep_output/);
+  assert.match(givenBack?.texts?.join() ?? "", /w1 runs an older version of Pawl that doesn't support exit_codes.*keep_output/);
   assert.equal(siftForOlder(starts, "w1", 5_000).givenBack, undefined);
 });
 
@@ -111,7 +111,7 @@ test("an older worker gets no inputs, no entrypoint and no message about a warni
     const writer = new DetailsWriter(1);
     writer.add({ jobId: "report", specJson: specBytes(spec(hourly, {}, fields)) }, about);
     const batch = { ...startBatch([{ sequence: 1, token: 11, type }]), details: writer.take("x") };
-    return /doesn't know (.*);/.exec(siftForOlder(batch, "w1", 5_000).givenBack?.texts?.join() ?? "")?.[1];
+    return /doesn't support (.*);/.exec(siftForOlder(batch, "w1", 5_000).givenBack?.texts?.join() ?? "")?.[1];
   };
   const payload = { image: "alpine", entrypoint: ["sh"] };
   const newsOf = (event: string): string => JSON.stringify({ news: { events: [{ event, atMs: 1 }], more: 0 } });

@@ -58,10 +58,10 @@ export function applySecret(state: State, body: ByteReader, index: number): Repl
   const key = coldKeys.secret(namespace, name);
   const stored = cold.get(key);
   const done = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index } as const;
-  if (!isByKeyInForce(state, sealed)) return refused("unavailable", "the cluster's key has just been replaced; ask again in a moment");
+  if (!isByKeyInForce(state, sealed)) return refused("unavailable", "the cluster key was just replaced; try again in a moment");
   if (from !== "") {
     const present = stored && (JSON.parse(utf8Text(stored)) as StoredSecret);
-    if (present?.sealed !== from) return refused("conflict", `the secret ${name} in ${namespace} has changed meanwhile`);
+    if (present?.sealed !== from) return refused("conflict", `the secret ${name} in ${namespace} was changed by another request`);
     cold.put(key, utf8Bytes(JSON.stringify({ ...present, sealed })));
     return done;
   }
@@ -72,7 +72,7 @@ export function applySecret(state: State, body: ByteReader, index: number): Repl
     return done;
   }
   if (stored === undefined && state.secrets >= limits.secretsMax) {
-    return refused("capacity", `all ${limits.secretsMax} secrets are in use; delete some`);
+    return refused("capacity", `the limit of ${limits.secretsMax} secrets has been reached; delete some`);
   }
   if (stored === undefined) state.secrets++;
   const revision = stored === undefined ? 1 : (JSON.parse(utf8Text(stored)) as StoredSecret).revision + 1;
@@ -89,7 +89,7 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   const { principals, clockMs } = state;
   const present = principals.rows.get(number);
   const done = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index } as const;
-  if (number !== 0 && present?.index !== from) return refused("conflict", "it has changed meanwhile; look at it again");
+  if (number !== 0 && present?.index !== from) return refused("conflict", "another request changed it; check it and try again");
   if (text === "") {
     principals.remove(number);
     if (present?.kind === "group") regrant(state, index);
@@ -97,9 +97,9 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   }
   const fields = JSON.parse(text) as PrincipalFields;
   const taken = principals.named(fields.name);
-  if (taken !== undefined && taken.number !== number) return refused("exists", `there is a ${taken.kind} ${fields.name} already`);
+  if (taken !== undefined && taken.number !== number) return refused("exists", `${taken.kind} ${fields.name} already exists`);
   if (present === undefined && principals.rows.size >= limits.principalsMax) {
-    return refused("capacity", `all ${limits.principalsMax} users and tokens are in use; delete some`);
+    return refused("capacity", `the limit of ${limits.principalsMax} users and tokens has been reached; delete some`);
   }
   const made = present ?? { number: principals.last + 1, madeAtMs: clockMs, madeBy: by };
   principals.put({ ...fields, number: made.number, index, madeAtMs: made.madeAtMs, madeBy: made.madeBy });

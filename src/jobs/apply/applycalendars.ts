@@ -21,11 +21,11 @@ export function applyCalendar(state: State, body: ByteReader, index: number): Re
   const isUsed = isThere && calendars.schedulesWith(name).size > 0;
   if (text === "") {
     if (!isThere) return refused("not_found", `there is no calendar ${name}`);
-    if (isUsed) return refused("in_use", `jobs name the calendar ${name}; give them another one first, or none`);
+    if (isUsed) return refused("in_use", `the calendar ${name} is in use; remove it from the jobs that use it first`);
     calendars.remove(name);
   } else {
     if (!isThere && calendars.rows.size >= limits.calendarsMax) {
-      return refused("capacity", `all ${limits.calendarsMax} calendars are in use; delete some`);
+      return refused("capacity", `the limit of ${limits.calendarsMax} calendars has been reached; delete some`);
     }
     calendars.put({ ...(JSON.parse(text) as CalendarFields), name, index, atMs: clockMs, by });
     if (isUsed) calendars.refresh({ name, index, atMs: calendars.refreshes.get(name)?.atMs ?? clockMs, from: 1 });

@@ -113,7 +113,7 @@ export function notAnInstant(dueMs: number): Reply | undefined {
 
 const tooEarly: Reply = refused(
   "unprocessable",
-  "schedule_time must be later than the job's last scheduled time; make a new job to run at an earlier one",
+  "schedule_time must be later than the job's last scheduled time; to use an earlier time, create a new job",
 );
 
 /** The row that a change names, if it still is what the change was computed from and owes no record for a passed due time (A3). */
@@ -181,8 +181,8 @@ function recallMessages(state: State, job: number): void {
 function tooFewRuns(state: State, job: number, runsMax: number | undefined): Reply | undefined {
   const { made = 0 } = runCountOf(state, job) ?? {};
   if (runsMax === undefined || runsMax > made) return undefined;
-  const way = `name ${made + 1} or more for further ones, or DELETE the job`;
-  return refusedField("schedule.max_executions", `the schedule has made ${made} executions already; ${way}`);
+  const way = `set it to ${made + 1} or more, or delete the job`;
+  return refusedField("schedule.max_executions", `the job has already had ${made} scheduled ${made === 1 ? "run" : "runs"}; ${way}`);
 }
 
 /** It ran after others and runs for the last time: it is a one-shot now. */
@@ -195,7 +195,7 @@ function otherKind(state: State, job: number, when: ReturnType<typeof untimedIn>
   if (isLastRun(state, job, when)) return undefined;
   const is = !state.jobs.has(job, jobFlags.follows) ? undefined : state.alerts.rows.has(job) ? "alert" : "after";
   if (is === when?.kind) return undefined;
-  return refused("unprocessable", "depends_on, alert and schedule cannot take each other's place; make the job anew");
+  return refused("unprocessable", "a job can't switch between depends_on, alert and schedule; delete it and create it again");
 }
 
 /** What runs of the job counts for its new queue and key from now on. */
@@ -421,7 +421,7 @@ export function applyCancelExecution(state: State, body: ByteReader, index: numb
   const slot = state.live.find(sequence);
   if (slot === 0) {
     const known = sequence > 0 && sequence <= state.lastSequence;
-    return known ? refused("conflict", "the execution has ended already") : refused("not_found", "no such execution");
+    return known ? refused("conflict", "the run has already finished") : refused("not_found", "no such execution");
   }
   const job = state.live.job[slot] as number;
   const { jobId } = definitionOf(state, job);

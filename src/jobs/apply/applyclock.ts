@@ -18,8 +18,8 @@ export function applyLowerClock(state: State, index: number, toMs: number): Repl
   const jobs = jobsAhead(state, toMs);
   const executions = executionsAhead(state, toMs);
   if (jobs + executions > 0) {
-    const what = `${jobs} jobs have run or missed due times later than ${new Date(toMs).toISOString()}, ${executions} executions are live`;
-    return refused("conflict", `${what}: delete these jobs, cancel the executions, then ask again; the jobs may be made anew after that`);
+    const what = `${jobs} jobs ran or missed a run after ${new Date(toMs).toISOString()}, and ${executions} runs are unfinished`;
+    return refused("conflict", `${what}: delete those jobs, cancel those runs and try again; you can create the jobs again afterward`);
   }
   setBack(state, toMs);
   state.redueFrom = 1;

@@ -78,7 +78,7 @@ export function applyManageBegin(state: State, body: ByteReader, index: number):
   const before = findSet(state, set);
   if ((before?.version ?? 0) !== plannedOn) return refused("superseded", `another apply changed ${set} after this plan; plan again`);
   if (before === undefined && setCount(state) >= limits.applyNamesMax) {
-    return refused("capacity", `all ${limits.applyNamesMax} names for applies are in use; reuse one`);
+    return refused("capacity", `the limit of ${limits.applyNamesMax} apply names has been reached; reuse one`);
   }
   const by = state.changedBy ?? "";
   const row = { apply: index, version: index, atMs: state.clockMs, by, commit: commit ?? before?.commit, counts: before?.counts ?? [] };
@@ -92,7 +92,7 @@ type ApplyInner = (kind: number, body: ByteReader, length: number) => Reply | un
 export function applyManageStep(state: State, body: ByteReader, index: number, applyInner: ApplyInner): Reply {
   const step = JSON.parse(body.string()) as ApplyStep;
   const set = findSet(state, step.set);
-  if (set?.apply !== step.apply) return refused("superseded", `a newer apply of ${step.set} has begun; plan again`);
+  if (set?.apply !== step.apply) return refused("superseded", `a newer apply of ${step.set} has started; plan again`);
   const standing = standingOf(state, step);
   const counts = countsAfter(set, standing.row, step);
   const hasCommand = body.left > 0;

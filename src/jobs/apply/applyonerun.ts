@@ -52,7 +52,7 @@ function changeSkips(state: State, job: number, order: SkipOrder): Reply | undef
   } else if (others.length >= limits.skipsPerJobMax) {
     return refused("conflict", `a job can have ${limits.skipsPerJobMax} skips at a time; pause it, or give it a calendar`);
   } else if (!skips.has(job) && skips.rows.size >= limits.jobsWithSkipsMax) {
-    return refused("capacity", `${limits.jobsWithSkipsMax} jobs have skips already; pause this one instead`);
+    return refused("capacity", `${limits.jobsWithSkipsMax} jobs already have skips; pause this one instead`);
   }
   skips.set(job, skip === undefined ? others : [...others, skip]);
   if (everyNode.isParent(job)) passSkipOn(state, job, atMs, skip);

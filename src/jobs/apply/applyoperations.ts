@@ -32,7 +32,7 @@ export function applyBegin(state: State, body: ByteReader, index: number): Reply
   const { operations, clockMs, cold } = state;
   operations.forget(clockMs, state.historyFromDay * DAY_MS);
   if (operations.running >= limits.operationsMax) {
-    return refused("overloaded", `${limits.operationsMax} operations go on already; wait for the end of one, or cancel one`);
+    return refused("overloaded", `${limits.operationsMax} operations are already running; wait for one to finish, or cancel one`);
   }
   const problem = fields.backfill && backfillProblem(state, fields.backfill);
   if (problem) return problem;
@@ -50,7 +50,7 @@ function backfillProblem(state: State, { jobId, job, generation }: BackfillOf): 
   if (!isThere(state, job, generation)) return refused("not_found", "no such job");
   for (const { backfill, endedAtMs, number } of state.operations.rows.values()) {
     const isSame = backfill?.job === job && backfill.generation === generation && endedAtMs === 0;
-    if (isSame) return refused("conflict", `operation ${number} backfills ${jobId} already; wait for its end, or cancel it`);
+    if (isSame) return refused("conflict", `operation ${number} is already backfilling ${jobId}; wait for it to finish, or cancel it`);
   }
   return undefined;
 }
@@ -63,7 +63,7 @@ export function applyFinish(state: State, body: ByteReader, index: number): Repl
   const number = body.f64();
   const operation = state.operations.rows.get(number);
   if (operation === undefined) return refused("not_found", `there is no operation ${number}`);
-  if (operation.endedAtMs !== 0) return refused("conflict", `operation ${number} has ended already`);
+  if (operation.endedAtMs !== 0) return refused("conflict", `operation ${number} has already finished`);
   end(state, { ...operation, reason: body.string() });
   return { kind: "done", status: "cancelled", jobId: String(number), sequence: undefined, index };
 }

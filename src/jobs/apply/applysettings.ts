@@ -21,10 +21,10 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
   const text = body.string();
   const isMerged = body.u8() === 1;
   const from = body.string();
-  if (isMerged && state.settings.get(name) !== from) return refused("conflict", "others have changed it meanwhile; look at it again");
+  if (isMerged && state.settings.get(name) !== from) return refused("conflict", "another request changed it; check it and try again");
   const { settings } = state;
   if (text !== "" && !settings.makeRoom(name)) {
-    return refused("capacity", "too many queues and nodes have settings; delete some that are not needed");
+    return refused("capacity", "too many queues and nodes have settings; delete the settings you no longer need");
   }
   if (name === settingNames.trouble) tellTroubles(state, settings.get(name), text);
   const before = settings.get(name);

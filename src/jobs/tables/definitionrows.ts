@@ -84,7 +84,7 @@ function findBlock(state: Definitions, job: number): Block | undefined {
 /** The newest definition of a job in the table. */
 export function definitionOf(state: Definitions, job: number): Definition {
   const definition = findDefinition(state, job, state.jobs.revision[job] as number);
-  if (!definition) throw new PawlError("quarantined", `definition of job ${job} is missing; resynchronise this node`);
+  if (!definition) throw new PawlError("quarantined", `definition of job ${job} is missing; resynchronize this node`);
   return definition;
 }
 

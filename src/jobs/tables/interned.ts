@@ -119,7 +119,7 @@ export class Interned<T> {
   /** Load: one row that holds the reference. */
   recount(ref: number): void {
     if (this.values[ref] === undefined)
-      throw new PawlError("quarantined", `${this.prefix}: reference ${ref} of a row is missing; resynchronise this node`);
+      throw new PawlError("quarantined", `${this.prefix}: reference ${ref} of a row is missing; resynchronize this node`);
     this.counts[ref] = (this.counts[ref] ?? 0) + 1;
     this.held(this.values[ref] as T, 1);
   }

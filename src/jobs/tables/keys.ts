@@ -51,7 +51,7 @@ function seenIn(state: State, scope: string, key: KeyUse): Reply | undefined {
   input.u8();
   if (input.u32() + limits.keyGenerations <= state.keyGeneration) return undefined;
   if (input.string() !== key.bodyHash) {
-    return { kind: "refused", code: "key_reused", message: "this Idempotency-Key was used with another body; use a new key" };
+    return { kind: "refused", code: "key_reused", message: "this Idempotency-Key was already used for a different request; use a new key" };
   }
   const status = doneWords[input.u8()] as (typeof doneWords)[number];
   const jobId = input.string();

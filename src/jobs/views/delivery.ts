@@ -58,7 +58,7 @@ function obstacle(state: State, job: number, messages: readonly Message[]): stri
   const oldest = messages.at(-1)?.slot;
   const dueMs = (oldest === undefined ? state.jobs.dueAtMs[job] : state.live.scheduledAtMs[oldest]) as number;
   if (dueMs === 0 || (oldest !== undefined && state.occupies(oldest))) return undefined;
-  if (rightNodes(state, state.classOf(job).spec).length === 0) return "no node that is up can send it";
+  if (rightNodes(state, state.classOf(job).spec).length === 0) return "no available node can send it";
   if (state.clockMs - dueMs < limits.alertLateMs) return undefined;
   return (oldest === undefined ? jobWaitsFor(state, job) : executionWaitsFor(state, oldest))?.text;
 }

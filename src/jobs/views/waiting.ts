@@ -61,8 +61,8 @@ export function blockersOf(state: State, job: number): Blocker[] {
 }
 
 function waitsForOwn(has: number, most: number): WaitingFor {
-  if (most === 1) return { reason: "self", text: "waits for its own execution before it to end" };
-  return { reason: "self", text: `waits for its own executions: ${has} of ${most} have not ended` };
+  if (most === 1) return { reason: "self", text: "waits for its previous run to finish" };
+  return { reason: "self", text: `waits for its earlier runs: ${has} are unfinished, and the limit is ${most}` };
 }
 
 function sharedWait(state: State, shared: ShardClass, pinned: ClassSpec): WaitingFor | undefined {
@@ -73,8 +73,8 @@ function sharedWait(state: State, shared: ShardClass, pinned: ClassSpec): Waitin
   const right = rightNodes(state, pinned);
   if (right.length === 0) return { reason: "placement", text: nowhereText(state, pinned) };
   const [running, slots] = [sumOf(right, ({ running: count }) => count), sumOf(right, (node) => node.slots)];
-  if (running >= slots) return { reason: "slot", text: `no free slot: ${running} of ${slots} are taken` };
-  return { reason: "slot", text: `no node has ${needText(pinned.resources)} left now` };
+  if (running >= slots) return { reason: "slot", text: `no free slot: ${running} of ${slots} are in use` };
+  return { reason: "slot", text: `no node has ${needText(pinned.resources)} free right now` };
 }
 
 function obstacleText({ settings: { halt } }: State, { queue, key, spec }: ShardClass, obstacle: Obstacle): string {
@@ -86,9 +86,9 @@ function obstacleText({ settings: { halt } }: State, { queue, key, spec }: Shard
     case "queue_paused":
       return `its queue ${queue.name} is ${haltText("paused", queue.halt)}`;
     case "queue":
-      return `its queue ${queue.name} is full: ${queue.running} of ${maxConcurrent} run`;
+      return `its queue ${queue.name} is full: ${queue.running} of ${maxConcurrent} running`;
     case "rate":
-      return `its queue ${queue.name} starts ${rate?.count} in ${(rate?.perMs ?? 0) / 1_000} s: the next at ${opening}`;
+      return `its queue ${queue.name} is rate limited to ${rate?.count} per ${(rate?.perMs ?? 0) / 1_000} s: next start at ${opening}`;
     default: {
       const name = key?.name.slice(key.name.indexOf("/") + 1);
       const { maxConcurrent: most = 1 } = spec;
@@ -122,13 +122,14 @@ function nowhereText(state: State, spec: ClassSpec): string {
   const tagged = up.filter((node) => hasTags(node, placement));
   const unfit = tagged.length === 0 && placement.tags.length > 0 ? unfitText(state, spec) : undefined;
   if (unfit !== undefined) return `no available node has ${tagText(placement)} (${unfit})`;
-  if (up.length === 0) return `no node that is up runs jobs of type ${jobType} here`;
+  if (up.length === 0) return `no available node runs ${jobType} jobs for this namespace`;
   if (tagged.length === 0) return `no node has ${tagText(placement)}`;
   const able = tagged.filter((node) => offers(node, resources));
-  if (able.length > 0) return `${able.map(({ id }) => id).join(", ")} could run it, and takes no new work: \`pawl node resume\` ends that`;
+  const drained = `${able.map(({ id }) => id).join(", ")} could run it, but ${able.length === 1 ? "is" : "are"} drained`;
+  if (able.length > 0) return `${drained}: \`pawl node resume\` undoes that`;
   const most = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...tagged.map(({ offer }) => (offer ? of(offer) : 0)));
   const largest = needText({ cpuMilli: most(({ cpuMilli }) => cpuMilli), memoryMib: most(({ memoryMib }) => memoryMib) });
-  return `no node has ${needText(resources)}; ${largest} is the most that there is`;
+  return `no node has ${needText(resources)}; the most any node has is ${largest}`;
 }
 
 function hasTags(node: NodeRow, placement: PlacementSpec): boolean {
@@ -148,7 +149,7 @@ function unfitText(state: State, spec: ClassSpec): string | undefined {
 function lackOf(node: NodeRow, spec: ClassSpec): string {
   if (node.session === 0) return "is down";
   if (!takes({ ...node, worker: undefined }, spec)) return `doesn't run ${spec.jobType} jobs`;
-  return `doesn't run jobs of the namespace ${spec.namespace ?? "default"}`;
+  return `doesn't run jobs in the namespace ${spec.namespace ?? "default"}`;
 }
 
 function tagText({ tags, mode }: PlacementSpec): string {
@@ -156,8 +157,8 @@ function tagText({ tags, mode }: PlacementSpec): string {
 }
 
 function needText({ cpuMilli, memoryMib }: ResourcesSpec = { cpuMilli: 0, memoryMib: 0 }): string {
-  const cpu = cpuMilli === 0 ? [] : [`${cpuMilli / 1_000} processors`];
-  return [...cpu, ...(memoryMib === 0 ? [] : [`${memoryMib} MiB`])].join(" and ") || "as much as it needs";
+  const cpu = cpuMilli === 0 ? [] : [`${cpuMilli / 1_000} ${cpuMilli === 1_000 ? "CPU" : "CPUs"}`];
+  return [...cpu, ...(memoryMib === 0 ? [] : [`${memoryMib} MiB`])].join(" and ") || "enough resources";
 }
 
 function sumOf(nodes: readonly NodeRow[], of: (node: NodeRow) => number): number {

@@ -128,7 +128,7 @@ function secondsOf({ everyMs = MINUTE_MS, seconds }: Clauses): readonly number[]
 function minutesOfDay({ everyMs = MINUTE_MS, window, minutes, hours, dates, weekdays, months }: Clauses): number[] {
   const step = Math.max(1, everyMs / MINUTE_MS);
   if (window === undefined ? DAY_MINUTES % step !== 0 : step >= DAY_MINUTES) throw unevenInterval();
-  if (window?.some((second) => second % 60 !== 0)) throw unreadable("a range of times begins and ends with whole minutes");
+  if (window?.some((second) => second % 60 !== 0)) throw unreadable("a time range must start and end on whole minutes");
   const [from = 0, to = DAY_MINUTES - 1] = window?.map((second) => second / 60) ?? [];
   if (to < from && (dates ?? weekdays ?? months) !== undefined) {
     throw unreadable("the times pass midnight, so it's unclear which days are meant. Write two schedules, separated by a semicolon");

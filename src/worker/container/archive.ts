@@ -74,8 +74,8 @@ export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
 
 /** (A1) */
 function textAt(archive: Buffer, at: number, type: string, size: number): WrittenText {
-  if (type !== FILE) return { problem: "is no file" };
-  if (!(size <= limits.responseMaxBytes)) return { problem: `has ${size} bytes` };
-  if (at + size > archive.length) return { problem: "cannot be read to its end" };
+  if (type !== FILE) return { problem: "is not a regular file" };
+  if (!(size <= limits.responseMaxBytes)) return { problem: `is too large (${size} bytes)` };
+  if (at + size > archive.length) return { problem: "is truncated" };
   return { text: archive.toString("utf8", at, at + size) };
 }

@@ -111,7 +111,7 @@ export class Engine {
   /** (N2) */
   private async bounded<T>(timeoutMs: number, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const controller = new AbortController();
-    const timer = this.system.after(timeoutMs, () => controller.abort(new EngineError(504, `no answer within ${timeoutMs / 1_000} s`)));
+    const timer = this.system.after(timeoutMs, () => controller.abort(new EngineError(504, `no response within ${timeoutMs / 1_000} s`)));
     try {
       return await act(controller.signal);
     } finally {
@@ -136,7 +136,7 @@ export async function* linesOf(answer: AsyncIterable<Uint8Array>): AsyncIterable
   for await (const piece of answer) {
     const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
-    if (rest.length > limits.engineAnswerMaxBytes) throw new EngineError(502, "its answer is too long");
+    if (rest.length > limits.engineAnswerMaxBytes) throw new EngineError(502, "the response is too large");
     yield* lines;
   }
   yield rest;
@@ -147,7 +147,7 @@ async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   let bytes = 0;
   for await (const piece of body) {
     bytes += piece.length;
-    if (bytes > limits.engineAnswerMaxBytes) throw new EngineError(502, "its answer is too long");
+    if (bytes > limits.engineAnswerMaxBytes) throw new EngineError(502, "the response is too large");
     pieces.push(piece);
   }
   return Buffer.concat(pieces).toString();

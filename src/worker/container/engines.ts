@@ -22,17 +22,17 @@ export async function openEngine(
   const engine = new Engine(socket, system);
   if (!(await engine.answers())) {
     engine.close();
-    const text = `no Docker or Podman answers at ${socket}`;
-    logger.warn({}, `${text}: this node takes no container jobs until it is started again`);
+    const text = `can't reach Docker or Podman at ${socket}`;
+    logger.warn({}, `${text}: this node won't run container jobs until it is restarted`);
     return text;
   }
   const owner = ownerIn(dataDir, system);
   try {
     for (const { jobId, executionId } of await removeLeft(engine, owner, true)) {
-      logger.warn({ jobId, executionId }, "a container left behind by an earlier process was removed");
+      logger.warn({ jobId, executionId }, "removed a container left behind by an earlier process");
     }
   } catch (error) {
-    logger.error({ reason: messageOf(error) }, "containers left behind by an earlier process cannot be looked for, or not be removed");
+    logger.error({ reason: messageOf(error) }, "failed to list or remove containers left behind by an earlier process");
   }
   return containerExecutor({ system, engine, owner, folders: mounts, logger });
 }

@@ -17,14 +17,14 @@ export async function step<T>(what: string, act: Promise<T>, explain = reasonOf)
 
 /** In Pawl's words, where they are known. */
 export function reasonOf(error: unknown): string {
-  if (!(error instanceof EngineError)) return "Docker or Podman did not answer to the end";
+  if (!(error instanceof EngineError)) return "Docker or Podman didn't send a complete response";
   const words = error.message.replaceAll(/[\p{Cc}\s]+/gu, " ").trim();
-  if (/manifest unknown|not found: manifest|No such image/i.test(words)) return "there is no such image";
+  if (/manifest unknown|not found: manifest|No such image/i.test(words)) return "image not found";
   const [, program] = /exec: "([^"]{1,200})": (?:executable file not found|stat .*no such file)/.exec(words) ?? [];
-  if (program !== undefined) return `there is no program ${JSON.stringify(program)} in it`;
+  if (program !== undefined) return `program ${JSON.stringify(program)} not found in the image`;
   const [, denied] = /exec: "([^"]{1,200})": (?:stat .*)?permission denied/.exec(words) ?? [];
   if (denied !== undefined) return `its program ${JSON.stringify(denied)} can't be executed: permission denied`;
-  return words.slice(0, limits.engineWordsMaxChars) || `Docker or Podman answered with status ${error.status}`;
+  return words.slice(0, limits.engineWordsMaxChars) || `Docker or Podman returned status ${error.status}`;
 }
 
 /** As reasonOf(), for a pull: the only step that a registry takes part in. */
@@ -32,8 +32,8 @@ export function pullReasonOf(error: unknown): string {
   const words = error instanceof EngineError ? error.message : "";
   // "permission denied" on its own comes from this machine's kernel.
   if (/(?<!permission )denied|unauthorized|authentication required/i.test(words)) {
-    return "there is no such image, or its registry wants another login than payload.registry has";
+    return "image not found, or its registry requires different credentials in payload.registry";
   }
-  if (/connection refused|no such host|i\/o timeout|Client\.Timeout|server misbehaving/i.test(words)) return "its registry does not answer";
+  if (/connection refused|no such host|i\/o timeout|Client\.Timeout|server misbehaving/i.test(words)) return "can't reach its registry";
   return reasonOf(error);
 }

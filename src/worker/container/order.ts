@@ -41,7 +41,7 @@ export function checkOrder(payload: unknown, isAlert = false): void {
 
 export function parseOrder(payload: unknown, secretOf?: SecretOf): ContainerOrder {
   const { image, entrypoint, command, env = {}, mounts = [], memory_mb, cpu, registry } = payloadFields(payload, "container");
-  if (image === undefined) throw unprocessable("payload.image", "name the image to run, like ghcr.io/acme/resize:3");
+  if (image === undefined) throw unprocessable("payload.image", "is required: an image like ghcr.io/acme/resize:3");
   return {
     image: parseImage(image),
     command: command === undefined ? undefined : parseWords(command, "payload.command"),
@@ -58,19 +58,19 @@ export function parseOrder(payload: unknown, secretOf?: SecretOf): ContainerOrde
 function refuseTold(payload: unknown): void {
   const place = placeIn(JSON.stringify(payload) ?? "");
   if (place === undefined) return;
-  throw unprocessable("payload", `{{${place}}} is not filled in here: read the variable PAWL_${place.toUpperCase()} in the container`);
+  throw unprocessable("payload", `{{${place}}} isn't substituted here: read $PAWL_${place.toUpperCase()} in the container`);
 }
 
 function parseImage(value: unknown): string {
   const image = textOf(value, "payload.image");
   if (image.length <= limits.imageMaxChars && IMAGE.test(image)) return image;
   const got = JSON.stringify(image.slice(0, 80));
-  throw unprocessable("payload.image", `expected the name of an image, like ghcr.io/acme/resize:3, got ${got}`);
+  throw unprocessable("payload.image", `expected an image name, like ghcr.io/acme/resize:3, got ${got}`);
 }
 
 function parseWords(value: unknown, field: string): string[] {
   if (!Array.isArray(value) || value.length === 0 || value.length > limits.argvMax) {
-    throw unprocessable(field, `expected a list of 1 to ${limits.argvMax} texts, like ["resize", "--all"]`);
+    throw unprocessable(field, `expected a list of 1 to ${limits.argvMax} strings, like ["resize", "--all"]`);
   }
   return value.map((word: unknown, at) => passedText(word, `${field}.${at}`));
 }
@@ -78,13 +78,13 @@ function parseWords(value: unknown, field: string): string[] {
 function parseMounts(value: unknown): Mount[] {
   if (!Array.isArray(value) || value.length > limits.containerMountsMax) {
     const example = '[{"source": "cache", "target": "/cache"}]';
-    throw unprocessable("payload.mounts", `expected a list of at most ${limits.containerMountsMax}, like ${example}`);
+    throw unprocessable("payload.mounts", `expected a list of at most ${limits.containerMountsMax} mounts, like ${example}`);
   }
   return value.map((each: unknown, at) => {
     const field = `payload.mounts.${at}`;
     const { source, target, read_only: isReadOnly = false, ...others } = recordOf(each, field);
     const [wrong] = Object.keys(others);
-    if (wrong !== undefined) throw unprocessable(`${field}.${wrong}`, "there is no such field; there are source, target, read_only");
+    if (wrong !== undefined) throw unprocessable(`${field}.${wrong}`, "unknown field; the fields are source, target, read_only");
     if (typeof isReadOnly !== "boolean") throw unprocessable(`${field}.read_only`, "expected true or false");
     return { source: parseSource(source, `${field}.source`), target: parseTarget(target, `${field}.target`), isReadOnly };
   });
@@ -93,7 +93,7 @@ function parseMounts(value: unknown): Mount[] {
 function parseSource(value: unknown, field: string): string {
   const source = passedText(value, field);
   if (VOLUME.test(source) || isAbsolute(source)) return source;
-  throw unprocessable(field, "expected the name of a volume, or the absolute path of a folder");
+  throw unprocessable(field, "expected a volume name or the absolute path of a directory");
 }
 
 function parseTarget(value: unknown, field: string): string {
@@ -116,7 +116,7 @@ function parseLogin(value: unknown, secretOf: SecretOf | undefined): RegistryLog
   const text = textOf(revealed(value, field, secretOf ?? uncheckedSecret), field);
   if (secretOf === undefined) return undefined;
   const at = text.indexOf(":");
-  if (at < 1) throw unprocessable(field, "the secret is not of the form user:password");
+  if (at < 1) throw unprocessable(field, "the secret must have the form user:password");
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
@@ -131,9 +131,9 @@ export function openedMounts(mounts: readonly Mount[], folders: readonly string[
     // Whether it exists is told of open folders alone.
     const name = normalize(mount.source);
     if (source === undefined && folders.some((folder) => isWithin(name, normalize(folder)))) {
-      throw unprocessable(field, `there is no ${mount.source} on this node`);
+      throw unprocessable(field, `${mount.source} doesn't exist on this node`);
     }
-    throw unprocessable(field, `${mount.source} is in no folder that container.mounts of this node names`);
+    throw unprocessable(field, `${mount.source} is outside the directories that container.mounts allows on this node`);
   });
 }
 

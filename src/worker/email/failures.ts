@@ -17,12 +17,12 @@ export type MailFailure = Error & {
 const REPLY_SHOWN_CHARS = 200;
 
 const WORDS: Readonly<Record<string, string>> = {
-  ETIMEDOUT: "no answer came in time",
-  ECONNECTION: "the server closed the connection before it had taken the message",
-  ETLS: "no TLS connection came about; if the server has no TLS, write smtp:// and ?tls=never in email.url",
-  EAUTH: "the server refuses the login: check user and password in email.url",
-  ENOAUTH: "the server wants a login: put user and password into email.url",
-  EMESSAGE: "the server refuses the message",
+  ETIMEDOUT: "the server didn't respond in time",
+  ECONNECTION: "the server closed the connection before accepting the message",
+  ETLS: "TLS handshake failed; if the server doesn't support TLS, use smtp:// and ?tls=never in email.url",
+  EAUTH: "the server rejected the login: check the user and password in email.url",
+  ENOAUTH: "the server requires a login: add a user and password to email.url",
+  EMESSAGE: "the server rejected the message",
 };
 
 /** `place`: host and port. */
@@ -36,25 +36,25 @@ export function mailFailureText(error: unknown, place: string): string {
 /** What a reply says regardless of the command that it answers: a server may bring these up at the sender or at a recipient. */
 function causeIn({ responseCode = 0, response = "", command = "" }: MailFailure): string | undefined {
   if (responseCode === 538 || (responseCode === 530 && /TLS|encrypt/i.test(response))) {
-    return "the server wants TLS: remove ?tls=never from email.url, or use smtps://";
+    return "the server requires TLS: remove ?tls=never from email.url, or use smtps://";
   }
   if (responseCode === 530) return WORDS["ENOAUTH"];
   if (command === "STARTTLS") return undefined;
-  if (responseCode >= 400 && responseCode < 500) return "the server can't take the message right now";
+  if (responseCode >= 400 && responseCode < 500) return "the server can't accept the message right now";
   if (command !== "MAIL FROM" && command !== "RCPT TO") return undefined;
   if (/authentication (?:is )?required|not authenticated/i.test(response)) return WORDS["ENOAUTH"];
   if (/\brelay(?:ing)? (?:access )?(?:denied|not permitted)|unable to relay/i.test(response)) {
-    return "the server doesn't relay mail for this node; it may want a user and password in email.url";
+    return "the server doesn't relay email for this node; it may require a user and password in email.url";
   }
   return responseCode === 552 && command === "MAIL FROM" ? "the message is too large for the server" : undefined;
 }
 
 function wordsFor(code: string, originalCode: string, command: string, error: Error): string {
-  if (command === "MAIL FROM") return "the server refuses the sender: check email.from";
-  if (command === "RCPT TO") return "the server refuses the recipients in payload.to";
+  if (command === "MAIL FROM") return "the server rejected the sender: check email.from";
+  if (command === "RCPT TO") return "the server rejected the recipients in payload.to";
   if (code === "ESOCKET" || originalCode !== code) {
     const isTls = originalCode === "EPROTO" || originalCode.startsWith("ERR_SSL_");
-    if (isTls) return `no TLS connection came about; smtps:// is for servers that begin with TLS, mostly at port 465 (${originalCode})`;
+    if (isTls) return `TLS handshake failed; smtps:// is for servers that use implicit TLS, usually on port 465 (${originalCode})`;
     return failureWords(Object.assign(error, { code: originalCode }));
   }
   return WORDS[code] ?? "the message could not be sent";

@@ -92,7 +92,7 @@ export function inboxExecutor({ folder, from }: InboxSettings, system: Pick<Syst
           from: addressText(from), to: to.map(addressText), subject: cut(subject, limits.emailSubjectMaxChars),
           text: cut(text, limits.inboxTextMaxChars), truncated: text.length > limits.inboxTextMaxChars,
         });
-        context.output.write("response", `not sent, but kept in the inbox as mail ${id}\n`);
+        context.output.write("response", `not sent, but kept in the inbox as email ${id}\n`);
         return succeeded;
       } catch (error) {
         return failedWith(`can't write to the inbox: ${reasonOf(error)}`);

@@ -40,7 +40,7 @@ function recipients(value: unknown): MailAddress[] {
 }
 
 function refuseAddress(text: string): never {
-  throw unprocessable("payload.to", `${JSON.stringify(text)} is no address; write it like "ops@example.com" or "Ops <ops@example.com>"`);
+  throw unprocessable("payload.to", `${JSON.stringify(text)} isn't an address like "ops@example.com" or "Ops <ops@example.com>"`);
 }
 
 /** The message of one execution. `from`: whose domain its id has. */

@@ -43,12 +43,12 @@ function isExpected({ expected }: HttpRequest, status: number): boolean {
 }
 
 function remarksOn(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number): string {
-  const wait = waitMs > 0 ? `the target asks to wait ${Math.ceil(waitMs / 1_000)} s` : "";
+  const wait = waitMs > 0 ? `the target asked to wait ${Math.ceil(waitMs / 1_000)} s` : "";
   return [remarkOn(request, status, headers), wait].filter((remark) => remark !== "").join("; ");
 }
 
 function remarkOn(request: HttpRequest, status: number, headers: AnswerHeaders): string {
-  if (status === 304) return "nothing has changed for the conditions in payload.headers";
+  if (status === 304) return "not modified, according to the conditions in payload.headers";
   if (!REDIRECTS.includes(status)) return "";
   const place = placeOf(valueOf(headers, "location"), request.url);
   return `redirects are not followed${place === undefined ? "" : ` (to ${place})`}`;
@@ -122,7 +122,7 @@ export class BodyValue {
   }
 
   outcome(context: { readonly output: OutputSink }): RunOutcome {
-    if (this.bytes > limits.responseMaxBytes) return resultOmitted(`the answer has ${this.bytes} bytes`, context);
+    if (this.bytes > limits.responseMaxBytes) return resultOmitted(`the response is too large (${this.bytes} bytes)`, context);
     return succeededWith(jsonOrText(this.text + this.decoder.decode()), context);
   }
 }

@@ -159,7 +159,7 @@ export function singleConnection(origin: string, connect: buildConnector.connect
     ...common,
     pipelining: 0,
     connect(target: buildConnector.Options, callback: buildConnector.Callback) {
-      const lost = new Error("the connection was lost, and this request is not sent again");
+      const lost = new Error("the connection was lost, and this request won't be resent");
       if (dialled) return queueMicrotask(() => callback(lost, null));
       dialled = true;
       connect(target, callback);

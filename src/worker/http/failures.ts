@@ -6,28 +6,28 @@ import { PawlError, messageOf } from "../../base/errors.ts";
 import { isUnknownAuthority } from "./authorities.ts";
 
 const WORDS: Readonly<Record<string, string>> = {
-  ENOTFOUND: "there is no such name",
-  ENODATA: "this name has no address",
-  EAI_AGAIN: "no name server answers",
-  ECONNREFUSED: "nothing listens there",
-  ETIMEDOUT: "nothing answers there",
-  EHOSTUNREACH: "no way leads there from this node",
-  ENETUNREACH: "no way leads there from this node",
-  EACCES: "this machine's own rules forbid it",
-  EPERM: "this machine's own rules forbid it",
-  EMFILE: "this node has too many files and connections open",
-  ENFILE: "this machine has too many files and connections open",
-  ECONNRESET: "the target broke the connection off",
-  EPIPE: "the target broke the connection off",
-  UND_ERR_SOCKET: "the target closed the connection before its answer was complete",
-  UND_ERR_HEADERS_OVERFLOW: "the headers of the answer are too large",
-  CERT_HAS_EXPIRED: "the certificate of the target has expired",
-  CERT_NOT_YET_VALID: "the certificate of the target is not valid yet, or this machine's clock is behind",
-  ERR_TLS_CERT_ALTNAME_INVALID: "the certificate of the target is for other names",
+  ENOTFOUND: "host not found",
+  ENODATA: "the host has no address",
+  EAI_AGAIN: "no DNS server responded",
+  ECONNREFUSED: "connection refused",
+  ETIMEDOUT: "connection timed out",
+  EHOSTUNREACH: "host unreachable from this node",
+  ENETUNREACH: "network unreachable from this node",
+  EACCES: "blocked by this machine's firewall or security policy",
+  EPERM: "blocked by this machine's firewall or security policy",
+  EMFILE: "this node has too many open files and connections",
+  ENFILE: "this machine has too many open files and connections",
+  ECONNRESET: "the target reset the connection",
+  EPIPE: "the target reset the connection",
+  UND_ERR_SOCKET: "the target closed the connection before the response was complete",
+  UND_ERR_HEADERS_OVERFLOW: "the response headers are too large",
+  CERT_HAS_EXPIRED: "the target's certificate has expired",
+  CERT_NOT_YET_VALID: "the target's certificate is not valid yet, or this machine's clock is behind",
+  ERR_TLS_CERT_ALTNAME_INVALID: "the target's certificate is for other hostnames",
 };
 const UNKNOWN_AUTHORITY =
-  "the certificate of the target is from an authority that this node does not know: put that authority's certificate (PEM) into a file " +
-  "and name it in http.ca_file";
+  "the target's certificate is signed by a CA that this node doesn't trust: save the CA's certificate (PEM) in a file " +
+  "and set http.ca_file to its path";
 const CERTIFICATE_NAMES_SHOWN = 3;
 
 export function failureText(error: unknown, url: URL): string {
@@ -46,7 +46,7 @@ export function failureWords(error: Error): string {
 
 function detailOf(code: string, error: Error): string {
   // The same code for two things that only people can tell apart.
-  if (code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE") return "; if it is a public one, the target does not send its whole chain";
+  if (code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE") return "; if it is a public CA, the target isn't sending its full certificate chain";
   if (code !== "ERR_TLS_CERT_ALTNAME_INVALID" || !("cert" in error)) return "";
   const { subjectaltname = "" } = error.cert as { readonly subjectaltname?: string };
   const names = [...subjectaltname.matchAll(/(?:DNS|IP Address):([\w.:*-]+)/g)].map(([, name]) => name);
@@ -54,7 +54,7 @@ function detailOf(code: string, error: Error): string {
 }
 
 function familyOf(code: string): string {
-  if (code.startsWith("HPE_")) return "the answer is not HTTP/1.1";
+  if (code.startsWith("HPE_")) return "the response is not HTTP/1.1";
   const isTls = code === "EPROTO" || code.startsWith("ERR_SSL_");
-  return isTls ? "no TLS connection came about; if the target has no TLS, write http:// in the URL" : "the request failed";
+  return isTls ? "TLS handshake failed; if the target doesn't support TLS, use http:// in the URL" : "the request failed";
 }

@@ -61,7 +61,7 @@ export class NameResolver {
     const same = this.pending.get(hostname);
     if (same !== undefined) return void same.waiting.push(done);
     if (this.pending.size >= limits.namesMax) {
-      const full = new Error(`${hostname} was not looked up: ${limits.namesMax} other names are being looked up`);
+      const full = new Error(`${hostname} was not looked up: ${limits.namesMax} other DNS lookups are in progress`);
       return queueMicrotask(() => done(full, []));
     }
     this.idle?.cancel();
@@ -77,7 +77,7 @@ export class NameResolver {
     this.idle?.cancel();
     this.apart?.names?.close();
     this.apart = undefined;
-    for (const lookup of this.pending.values()) this.end(lookup, new Error("the node stops"), []);
+    for (const lookup of this.pending.values()) this.end(lookup, new Error("the node is stopping"), []);
   }
 
   private handOut(): void {

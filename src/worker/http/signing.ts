@@ -35,6 +35,6 @@ export function signatureHeaders(
 function keyOf(secret: string): Buffer {
   const key = Buffer.from(SECRET.exec(secret)?.[1] ?? "", "base64");
   if (key.length >= KEY_BYTES.min && key.length <= KEY_BYTES.max) return key;
-  const form = `whsec_ and base64 of ${KEY_BYTES.min} to ${KEY_BYTES.max} bytes`;
-  throw unprocessable("payload.sign", `its secret must be ${form}: \`pawl secret set NAME --generate\` makes one`);
+  const form = `whsec_ followed by ${KEY_BYTES.min} to ${KEY_BYTES.max} bytes in base64`;
+  throw unprocessable("payload.sign", `its secret must be ${form}: \`pawl secret set NAME --generate\` creates one`);
 }

@@ -109,7 +109,7 @@ export class MemberLine {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
       response.on("end", () => this.answered(server, response.statusCode ?? 0, Buffer.concat(chunks).toString()));
-      response.on("error", () => this.lost(socket, server, "the answer broke off"));
+      response.on("error", () => this.lost(socket, server, "the response was cut off"));
     });
     socket.on("error", (error) => this.lost(socket, server, error.message));
     socket.on("close", () => this.lost(socket, server, ""));
@@ -135,7 +135,7 @@ export class MemberLine {
     this.socket = undefined;
     if (this.isClosed) return;
     const isNew = why !== "" && !this.warned.has(why) && this.warned.size < WARNINGS_MAX;
-    if (isNew) this.user.warn(`${server}: ${why}; trying on`);
+    if (isNew) this.user.warn(`${server}: ${why}; retrying`);
     if (isNew) this.warned.add(why);
     this.timer?.cancel();
     this.timer = this.options.system.after(this.delayMs * (0.5 + this.options.system.random()), () => this.connect());
@@ -157,7 +157,7 @@ export class MemberLine {
   }
 
   /** To another member, now. */
-  leaveMember(why = "it says nothing any more"): void {
+  leaveMember(why = "it stopped responding"): void {
     const { socket } = this;
     this.socket = undefined;
     socket?.terminate();

@@ -25,7 +25,7 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
   for (let i = 0; i < batch.count; i++) {
     const unknown = newIn(batch, i);
     (unknown === undefined ? taken : refused).push(i);
-    if (unknown !== undefined) texts.push(`the worker ${worker} runs an older Pawl, which doesn't know ${unknown}; upgrade it`);
+    if (unknown !== undefined) texts.push(`the worker ${worker} runs an older version of Pawl that doesn't support ${unknown}; upgrade it`);
   }
   if (refused.length === 0) return { starts: batch, givenBack: undefined };
   const count = refused.length;

@@ -105,7 +105,7 @@ export function decodeMemberFrame(data: Uint8Array): MemberFrame {
 }
 
 function unreadable(): PawlError {
-  return new PawlError("invalid", "what came over the connection is nothing that this Pawl knows; the other end may run another version");
+  return new PawlError("invalid", "received an unrecognized message; the other end may be running a different version of Pawl");
 }
 
 /** (R1) */

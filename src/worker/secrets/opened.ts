@@ -30,8 +30,8 @@ export class OpenedSecrets {
     const value = this.values.get(name);
     if (value !== undefined) return value;
     const isThere = this.unreadable.has(name);
-    const why = isThere ? "was set with another cluster key and cannot be read: set it again" : "is not there: `pawl secret set` makes it";
-    throw unprocessable("payload", `the secret ${name} of ${this.namespace} ${why}`);
+    const why = isThere ? "was encrypted with a different cluster key: set it again" : "doesn't exist: create it with `pawl secret set`";
+    throw unprocessable("payload", `the secret ${name} in ${this.namespace} ${why}`);
   };
 
   masked(outcome: RunOutcome): RunOutcome {

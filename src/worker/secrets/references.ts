@@ -11,7 +11,7 @@ export const uncheckedSecret: SecretOf = () => "";
 
 /** For one that refers to nothing that is there. */
 export const missingSecret: SecretOf = (name) => {
-  throw unprocessable("payload", `the secret ${name} is not there: \`pawl secret set\` makes it`);
+  throw unprocessable("payload", `the secret ${name} doesn't exist: create it with \`pawl secret set\``);
 };
 
 export const SECRET_NAME = "^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$";
@@ -26,7 +26,7 @@ type Reference = { readonly $secret: string; readonly prefix: string };
 function referenceIn(value: object, field: string): Reference {
   const { $secret, prefix = "", ...others } = value as Readonly<Record<string, unknown>>;
   const isWhole = typeof $secret === "string" && isSecretName($secret) && typeof prefix === "string" && Object.keys(others).length === 0;
-  if (!isWhole) throw unprocessable(field, 'expected a text, or a secret like {"$secret": "stripe", "prefix": "Bearer "}');
+  if (!isWhole) throw unprocessable(field, 'expected a string, or a secret like {"$secret": "stripe", "prefix": "Bearer "}');
   return { $secret, prefix };
 }
 
@@ -59,7 +59,7 @@ const whereAllowed = "headers and sign of an http job, env of a shell job, and e
 function refuseReferences(value: unknown, field: string): void {
   if (typeof value !== "object" || value === null) return;
   if (Object.hasOwn(value, "$secret")) {
-    throw unprocessable(field, `no secret may stand here: only in ${whereAllowed}`);
+    throw unprocessable(field, `secrets are only allowed in ${whereAllowed}`);
   }
   for (const [name, part] of Object.entries(value)) refuseReferences(part, `${field}.${name}`);
 }
@@ -72,7 +72,7 @@ export function signersIn(value: unknown): readonly string[] {
   if (all.length === 0 || all.length > limits.signersMax) throw unprocessable(field, `expected 1 to ${limits.signersMax} secrets`);
   return all.map((each) => {
     const { $secret, prefix } = referenceIn(typeof each === "object" && each !== null ? each : {}, field);
-    if (prefix !== "") throw unprocessable(field, "a secret that signs has no prefix");
+    if (prefix !== "") throw unprocessable(field, "a signing secret can't have a prefix");
     return $secret;
   });
 }

@@ -36,8 +36,8 @@ export class Vault {
   needKey(): Key {
     const [key] = this.keys;
     if (key !== undefined) return key;
-    const why = "not every member has the cluster's key yet: all of them must be reachable and run the same newer Pawl";
-    throw new PawlError("upgrade_pending", `${why}; \`pawl cluster status\` shows who is missing`);
+    const why = "not every member has the cluster key yet: all members must be reachable and run the same newer version of Pawl";
+    throw new PawlError("upgrade_pending", `${why}; \`pawl cluster status\` shows which are missing`);
   }
 
   /** `nonce`: random, and never used before. */

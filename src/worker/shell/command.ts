@@ -23,7 +23,7 @@ export type ShellCommand = {
 /** `home`: that of the user as whom it will run; that of this process when undefined. */
 export function parseCommand(payload: unknown, secretOf: SecretOf = uncheckedSecret, home?: string): ShellCommand {
   const { argv, command, env = {}, cwd = os.tmpdir(), stdin } = payloadFields(payload, "shell");
-  if ((argv === undefined) === (command === undefined)) throw unprocessable("payload.argv", "give either argv or command");
+  if ((argv === undefined) === (command === undefined)) throw unprocessable("payload.argv", "set either argv or command");
   const variables = parseEnvironment(env, secretOf);
   return {
     argv: command === undefined ? parseArgv(argv) : ["/bin/sh", "-c", passedText(command, "payload.command")],
@@ -52,8 +52,9 @@ export function refusePlaces(payload: unknown): void {
   for (const [field, value] of Object.entries({ command, argv, cwd })) {
     const place = placeIn(JSON.stringify(value) ?? "");
     if (place === undefined) continue;
-    const instead = field === "command" ? `write "$PAWL_${place.toUpperCase()}"` : `read the variable PAWL_${place.toUpperCase()}`;
-    throw unprocessable(`payload.${field}`, `{{${place}}} is not filled in here, since it could be run: ${instead} instead`);
+    const variable = `PAWL_${place.toUpperCase()}`;
+    const instead = field === "command" ? `write "$${variable}"` : `read the environment variable ${variable}`;
+    throw unprocessable(`payload.${field}`, `{{${place}}} isn't substituted here, because its value could be executed: ${instead} instead`);
   }
 }
 
@@ -64,10 +65,10 @@ function folderOf(cwd: string, home: string | undefined): string {
 
 function parseArgv(value: unknown): string[] {
   if (!Array.isArray(value) || value.length === 0 || value.length > limits.argvMax) {
-    throw unprocessable("payload.argv", `expected a list of 1 to ${limits.argvMax} texts`);
+    throw unprocessable("payload.argv", `expected a list of 1 to ${limits.argvMax} strings`);
   }
   const argv = value.map((part: unknown, at) => passedText(part, `payload.argv.${at}`));
-  if (argv[0] === "" || argv[0]?.startsWith("-")) throw unprocessable("payload.argv.0", "is not the name of a program");
+  if (argv[0] === "" || argv[0]?.startsWith("-")) throw unprocessable("payload.argv.0", "isn't a program name");
   return argv;
 }
 
@@ -76,8 +77,8 @@ export function parseEnvironment(value: unknown, secretOf: SecretOf): Record<str
   const entries = Object.entries(recordOf(value, "payload.env"));
   if (entries.length > limits.environmentMax) throw unprocessable("payload.env", `at most ${limits.environmentMax} are allowed`);
   return Object.fromEntries(entries.map(([name, content]) => {
-    if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) throw unprocessable("payload.env", `${JSON.stringify(name)} is not a variable's name`);
-    if (name.startsWith("PAWL_")) throw unprocessable(`payload.env.${name}`, "names that begin with PAWL_ are set by Pawl");
+    if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) throw unprocessable("payload.env", `${JSON.stringify(name)} isn't a valid variable name`);
+    if (name.startsWith("PAWL_")) throw unprocessable(`payload.env.${name}`, "names starting with PAWL_ are reserved");
     const field = `payload.env.${name}`;
     return [name, passedText(revealed(content, field, secretOf), field, `${name}=`)];
   }));
@@ -86,9 +87,9 @@ export function parseEnvironment(value: unknown, secretOf: SecretOf): Record<str
 /** A text that the system passes on to a program, behind `prefix` (C2). */
 export function passedText(value: unknown, field: string, prefix = ""): string {
   const text = textOf(value, field);
-  if (text.includes("\0")) throw unprocessable(field, "holds a NUL character");
+  if (text.includes("\0")) throw unprocessable(field, "contains a NUL character");
   const bytes = Buffer.byteLength(prefix + text);
   if (bytes <= limits.argumentMaxBytes) return text;
-  const instead = "put it into payload.stdin, or into a file that the command reads";
-  throw unprocessable(field, `${bytes} bytes, and a program is passed at most ${limits.argumentMaxBytes} in one piece: ${instead}`);
+  const instead = "put it in payload.stdin, or in a file that the command reads";
+  throw unprocessable(field, `is ${bytes} bytes, but the limit for one argument or variable is ${limits.argumentMaxBytes}: ${instead}`);
 }

@@ -13,9 +13,9 @@ export function readOwnFile(file: string, owner: number | undefined): WrittenTex
   const fd = fs.openSync(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
     const stat = fs.fstatSync(fd);
-    if (owner !== undefined && (stat.uid !== owner || stat.nlink !== 1)) return { problem: "is not the command's own" };
-    if (!stat.isFile()) return { problem: "is no file" };
-    if (stat.size > limits.responseMaxBytes) return { problem: `has ${stat.size} bytes` };
+    if (owner !== undefined && (stat.uid !== owner || stat.nlink !== 1)) return { problem: "doesn't belong to the command" };
+    if (!stat.isFile()) return { problem: "is not a regular file" };
+    if (stat.size > limits.responseMaxBytes) return { problem: `is too large (${stat.size} bytes)` };
     return { text: fs.readFileSync(fd, "utf8") };
   } finally {
     fs.closeSync(fd);

@@ -99,7 +99,7 @@ function folderFor({ name, gid }: Account): string {
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
   // A child that has the group needs no CAP_CHOWN for this.
   if (spawnSync("chgrp", [String(gid), folder], { gid, stdio: "ignore" }).status !== 0) {
-    throw new PawlError("config", `shell.user: chgrp could not give ${folder} to the group of ${name}`, { field: "shell.user" });
+    throw new PawlError("config", `shell.user: chgrp couldn't change the group of ${folder} to that of ${name}`, { field: "shell.user" });
   }
   fs.chmodSync(folder, OTHERS_MODE);
   return folder;
