@@ -129,7 +129,7 @@ test("while a member is older, only the lines that it does not know are refused,
   for (let round = 0; round < 2; round++) {
     const answer = await send(api, list, "?results=errors", { "idempotency-key": "k" });
     assert.deepEqual(answer.slice(0, 2).map(({ line, error }) => [line, error?.code]), [[2, "upgrade_pending"], [3, "invalid"]]);
-    assert.match(answer[0]?.error?.message ?? "", /^payload\.stdin needs every member on the same newer Pawl/);
+    assert.match(answer[0]?.error?.message ?? "", /^payload\.stdin requires every member to run the same newer version/);
     assert.deepEqual(answer.at(-1), { done: true, cursor: "4", submitted: 2, refused: 2 });
     assert.deepEqual([...backend.jobs.keys()], ["job-0", "job-1"]);
   }

@@ -38,7 +38,7 @@ test("the parent sums up its copies in get, ls and why, and an alert that names 
   assert.deepEqual(copies?.nodes?.[1], { node_id: "node-2", job_id: "rotate@node-2", status: "failed" });
   const listed = await all(client.jobs.list({ prefix: "rotate" }));
   assert.deepEqual(listed.map((job) => job.copies?.text ?? job.copy_of), [copies?.text, "rotate", "rotate", "rotate"]);
-  assert.match((await client.jobs.why("rotate")).text, /next at 03:00.* On its nodes: 2 of 3, node-2 failed\.$/);
+  assert.match((await client.jobs.why("rotate")).text, /next run is at 03:00.* On its nodes: 2 of 3, node-2 failed\.$/);
   const then = await client.jobs.why("rotate", { at: "01:00" });
   assert.match(then.text, /^It completed on 2 of 3 nodes\. node-2: It ran.* failed: .*disk full/);
   assert.equal((await client.jobs.why("rotate", { at: "01:30" })).code, "not_due");
@@ -113,7 +113,7 @@ test("--node is short for a tag, and --at-boot is a schedule", async () => {
 
 test("why doesn't count completed runs for a time that is still ahead", async () => {
   const { client } = await play([{ ...rotate, schedule: { cron: "0 * * * *", jitter: "PT20M" } }]);
-  assert.match((await client.jobs.why("rotate", { at: "2026-03-02T09:00" })).text, /^node-1: It will /);
+  assert.match((await client.jobs.why("rotate", { at: "2026-03-02T09:00" })).text, /^node-1: It won't be due /);
 });
 
 test("a job that no longer runs at boot stays on every node, unless the change says otherwise", async () => {

@@ -20,7 +20,7 @@ test("a checkpoint of 5 KiB, or without its token, is refused with the way out",
   const { api, backend } = await face();
   const large = await ask(api, "POST", path, { checkpoint: "x".repeat(5_120), fencing_token: "448" });
   assert.deepEqual([large.statusCode, large.json().code, large.json().field], [413, "too_large", "checkpoint"]);
-  assert.match(large.json().detail, /5122 bytes as JSON, and 4096 are kept; save where to go on/);
+  assert.match(large.json().detail, /5122 bytes as JSON, but the limit is 4096; save only where to resume/);
   const alone = await ask(api, "POST", path, { checkpoint: 1 });
   assert.deepEqual([alone.statusCode, alone.json().field], [400, "fencing_token"]);
   assert.match(alone.json().detail, /send the header Pawl-Fencing-Token/);

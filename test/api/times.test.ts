@@ -80,7 +80,7 @@ test("the id of a job decides what an H stands for, and how much later it is due
   assert.deepEqual([dueAt.getUTCMinutes(), dueAt.getUTCHours(), dueAt.getUTCSeconds()], [Number(minute), Number(hour), 0]);
   const example = await ask(api, "POST", "/api/v1/schedules/preview", { schedules: [{ ...schedule, job_id: "example" }] });
   assert.deepEqual(anybody.next, example.json().results[0].next);
-  assert.match(anybody.notes[0], /the job's id decides; these are the times of a job "example"; name yours/);
+  assert.match(anybody.notes[0], /the job's ID; these times are for a job named "example"; set job_id/);
   assert.equal("notes" in own, false);
 });
 
@@ -163,12 +163,12 @@ test("a preview knows the days of calendars, and tells what they left out or mov
     return [next?.map((at) => at.slice(0, 10)), notes?.join() ?? error?.detail];
   });
   const saturdays = ["2026-12-26", "2027-01-02", "2027-01-09", "2027-01-16", "2027-01-23"].map((day) => `Sat ${day}`);
-  const off = "as they are days off of de-by:";
+  const off = "because of days off in de-by:";
   assert.deepEqual(told, [
-    [["2026-12-24", "2026-12-28"], `left out, ${off} Fri 2026-12-25 (Christmas), Sat 2026-12-26, Sun 2026-12-27`],
-    [["2026-12-24", "2027-01-25"], `moved, ${off} Fri 2026-12-25 (Christmas) to Thu 2026-12-24`],
-    [["2026-12-28"], `moved, ${off} Fri 2026-12-25 (Christmas) to Mon 2026-12-28`],
-    [[], `left out, ${off} ${saturdays.join(", ")} and others`],
+    [["2026-12-24", "2026-12-28"], `skipped ${off} Fri 2026-12-25 (Christmas), Sat 2026-12-26, Sun 2026-12-27`],
+    [["2026-12-24", "2027-01-25"], `moved ${off} Fri 2026-12-25 (Christmas) to Thu 2026-12-24`],
+    [["2026-12-28"], `moved ${off} Fri 2026-12-25 (Christmas) to Mon 2026-12-28`],
+    [[], `skipped ${off} ${saturdays.join(", ")} and others`],
     [["2026-12-28", "2027-01-04"], undefined],
     [undefined, "schedule.calendar: there is no calendar de-bx"],
   ]);

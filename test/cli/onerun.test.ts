@@ -101,7 +101,7 @@ async function refusals({ pawl }: Place): Promise<void> {
     [`${add} --after-end`, /--after-end needs --every/],
     [`${add} --after-end --in 1h`, /--after-end needs --every/],
     [`${add} --every 1h --after-end --jitter 1m`, /--jitter: needs fixed times, so it can't be combined with --after-end/],
-    ["job skip report --at 2099-01-01T04:00", /--at: report is not due then; its first run after that is at 2100-01-01/],
+    ["job skip report --at 2099-01-01T04:00", /--at: report isn't due then; its first run after that is at 2100-01-01/],
     ["job skip report --undo", /report has no skip to undo/],
     ["job skip nobody", /there is no job nobody/],
   ];

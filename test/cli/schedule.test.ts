@@ -65,13 +65,13 @@ test("next asks for the days of a calendar, and tells what it left out; what is 
   const calendar = { name: "de-by", weekend: ["SAT", "SUN"], dates: [{ date: "2026-11-23", name: "Closed" }] };
   const { env } = await fakeServer(t, { "GET /api/v1/calendars/de-by": { body: calendar } });
   const argv = ["schedule", "next", "0 9 * * *", "--calendar", "de-by", "--count", "1"];
-  const told = "days off of de-by: Sun 2026-11-22";
+  const told = "days off in de-by: Sun 2026-11-22";
   assert.deepEqual(await ranWith(argv, { env }), {
-    code: 0, stdout: "2026-11-24T09:00:00.000Z\n", stderr: `left out, as they are ${told}, Mon 2026-11-23 (Closed)\n`,
+    code: 0, stdout: "2026-11-24T09:00:00.000Z\n", stderr: `skipped because of ${told}, Mon 2026-11-23 (Closed)\n`,
   });
   const moved = await ranWith([...argv, "--on-holiday", "next", "--json"], { env });
   assert.deepEqual(JSON.parse(moved.stdout), ["2026-11-24T09:00:00.000Z"]);
-  assert.match(moved.stderr, /^moved, .*Sun 2026-11-22 to Tue 2026-11-24, Mon 2026-11-23 \(Closed\) to Tue 2026-11-24\n$/);
+  assert.match(moved.stderr, /^moved .*Sun 2026-11-22 to Tue 2026-11-24, Mon 2026-11-23 \(Closed\) to Tue 2026-11-24\n$/);
   const alone = await ranWith(["schedule", "next", "@daily", "--on-holiday", "next"]);
   assert.deepEqual([alone.code, alone.stderr], [2, "pawl: --on-holiday needs --calendar\n"]);
 });
@@ -84,7 +84,7 @@ test("an H is that of the job that is named, else of an example", async () => {
   assert.equal(named.stderr, "");
   assert.notEqual(named.stdout, example.stdout);
   assert.equal(unnamed.stdout, example.stdout);
-  assert.match(unnamed.stderr, /^an H is a number that the job's id decides; these are the times of a job "example"/);
+  assert.match(unnamed.stderr, /^H depends on the job's ID; these times are for a job named "example"/);
 });
 
 test("a schedule in words prints its times, and on standard error how it was understood", async () => {

@@ -104,7 +104,7 @@ for (const ids of [["a"], ["a", "b", "c"]]) {
     assert.ok(early > 0);
     assert.equal(cluster.ran.length > early, isAlone, "the clock of several stands, and nothing runs any more; that of one goes on");
     const ahead = isAlone ? ["ran", "quiet"] : ["ran"];
-    assert.match(await cluster.ask({ kind: "lower_clock" }), new RegExp(`^conflict: ${ahead.length} jobs have run`));
+    assert.match(await cluster.ask({ kind: "lower_clock" }), new RegExp(`^conflict: ${ahead.length} jobs ran or missed`));
     for (const jobId of ahead) assert.equal(await cluster.ask({ kind: "cancel", jobId, running: "cancel" }), "cancelled");
     cluster.flood();
     assert.equal(await cluster.ask({ kind: "lower_clock" }), "lowered");

@@ -253,7 +253,7 @@ test("a search builds on earlier ones, until a definition is written", async () 
 
 test("an operation with a search is refused by name while a member could ignore the search", () => {
   const change = { kind: "operate", action: "cancel", select: { search: "report" } } as const;
-  for (const version of [1, 2]) assert.throws(() => assert.ifError(upgradePending(version, change)), /select\.search needs every member/);
+  for (const version of [1, 2]) assert.throws(() => assert.ifError(upgradePending(version, change)), /select\.search requires every/);
   assert.equal(upgradePending(3, change), undefined);
   assert.equal(upgradePending(2, { ...change, select: { prefix: "report" } }), undefined);
 });

@@ -94,7 +94,7 @@ type Wrong = readonly [label: string, text: string, error: RegExp];
 const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
   http: [
     ["Id", "my job", /without spaces/], ["Id", "taken", /already exists/], ["Namespace", "A B", /a-z/], ["URL", "", /can't be empty/],
-    ["URL", "report", /absolute http/], ["Headers", "Host: a", /^Host: is set by Pawl/], ["Inputs", "a".repeat(99), /name/],
+    ["URL", "report", /absolute http/], ["Headers", "Host: a", /^Host: can't be set/], ["Inputs", "a".repeat(99), /name/],
     ["Description", "a".repeat(1_025), /at most 1024/], ["Owner", "a".repeat(129), /at most 128/], ["Cron expression", "", /empty/],
     ["Cron expression", "0 0 30 2 *", /never/], ["Time zone", "Berlin", /Europe\/Berlin\?/], ["Number of runs", "0", /1 /],
     ["Not after, in Europe/Berlin", "2020-01-01T00:00", /no due time left/], ["Spread over", "900d", /1 s and 1 d, not 900 d/],

@@ -69,7 +69,7 @@ export async function edit(page: Page, client: Client): Promise<void> {
   await page.sees(/made-here has not run yet.*Weekdays at 07:00, Berlin/);
   await page.write("At", "2026-01-02T07:00");
   await page.press("Ask");
-  await page.sees(/There was no made-here yet: it was made at .*pawl job history made-here --earlier/);
+  await page.sees(/made-here didn't exist yet: it was created at .*pawl job history made-here --earlier/);
 
   await page.press("Edit");
   await page.sees(/Nothing changed/);

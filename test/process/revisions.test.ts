@@ -43,7 +43,7 @@ async function hiddenPayloads({ jobs, secrets, operations }: Client, writer: Cli
   await secrets.remove("stripe-key");
   await assert.rejects(jobs.rollback("hook", 1), /there is no secret stripe-key/);
   await assert.rejects(writer.jobs.rollback("hook", 1), { code: "unprocessable", field: "payload", message: /^(?![^]*stripe)/ });
-  await assert.rejects(jobs.update("hook", { job_type: "noop" }), /there is no url/);
+  await assert.rejects(jobs.update("hook", { job_type: "noop" }), /unknown field url/);
   await assert.rejects(writer.jobs.update("hook", { job_type: "noop" }), { field: "payload", message: /^(?![^]*url)/ });
   await operations.begin({ action: "pause", select: { namespace: "default", search: "1/hook" }, dry_run: true });
   const targets: unknown[] = [];

@@ -157,7 +157,7 @@ test("a dry run knows the days off of calendars, and that an id decides what an 
     { ...noop, schedule_time: undefined, schedule: { cron: "H 9 * * *" } },
   ];
   const { stdout, stderr } = await bring(JSON.stringify(list), "--dry-run");
-  assert.match(stdout, /a: new\n.*next Tue 2026-11-24 09:00.*\n {2}left out, .* de-by: Sun 2026-11-22, Mon 2026-11-23 \(Closed\)\n/);
+  assert.match(stdout, /a: new\n.*next Tue 2026-11-24 09:00.*\n {2}skipped .* de-by: Sun 2026-11-22, Mon 2026-11-23 \(Closed\)\n/);
   assert.match(stdout, /without an id: new\n.*\n {2}an H is a number that the job's id decides/);
   assert.match(stderr, /schedule\.calendar: no due time is left: all are on days off of de-by\n/);
   assert.match(stderr, /schedule\.calendar: there is no calendar de-bx; import it first\n/);

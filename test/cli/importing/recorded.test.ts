@@ -49,9 +49,9 @@ function timesIfTyped(cron: string, after: string): string | undefined {
     return nextTen({ cron }, after);
   } catch (error) {
     assert.ok(error instanceof PawlError);
-    const days = /is (\S+) to Quartz/.exec(error.message)?.[1];
+    const days = /means (\S+) in Quartz/.exec(error.message)?.[1];
     if (days !== undefined) return nextTen({ cron: cron.split(" ").with(5, days).join(" ") }, after);
-    const [here, start, end] = [/here that is "(.*?)"/, /start_at (\S+Z)/, /end_at (\S+Z)/].map((form) => form.exec(error.message)?.[1]);
+    const [here, start, end] = [/Pawl, write "(.*?)"/, /start_at (\S+Z)/, /end_at (\S+Z)/].map((form) => form.exec(error.message)?.[1]);
     return here && nextTen({ cron: here, ...(start && { start_at: start }), ...(end && { end_at: end }) }, after);
   }
 }
