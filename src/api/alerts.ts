@@ -20,7 +20,7 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
   return [
     route({
       method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
-      summary: "All alerts: what each reports, when it last did, and whether its messages are undelivered or were late",
+      summary: "Lists alerts: what each reports, when it last did, and whether its messages are undelivered or were late",
       query: readQuery, answers: { 200: answers.alerts },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "alerts" }, query.consistency);
@@ -29,7 +29,7 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
     }),
     route({
       method: "POST", path: `${path}/{job_id}/mute`, permission: "settings:write", reach: "job", change: true, audit: "command",
-      summary: "An alert forgets what happens for a while",
+      summary: "Mutes an alert for a while. Events during that time are dropped",
       body: muting, query: noQuery, answers: { 200: answers.muted },
       handle: async ({ param, body, origin }) => {
         const jobId = param("job_id");
@@ -42,14 +42,14 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
     }),
     route({
       method: "POST", path: `${path}/{job_id}/test`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
-      summary: "Sends a message that says that it is a test; what becomes of it is told by its execution",
+      summary: "Sends a test message. Its execution shows whether it was delivered",
       query: noQuery, answers: { 200: answers.triggered },
       handle: async ({ param, origin }) => {
         const jobId = param("job_id");
         const { answer } = await read(backend, origin, { kind: "job", jobId });
         if (answer.job !== undefined && answer.job.spec.schedule.kind !== "alert") {
-          const way = `\`pawl job trigger ${jobId}\` runs it, \`pawl alert ls\` shows the alerts`;
-          throw new PawlError("conflict", `${jobId} is no alert; ${way}`, { field: "job_id" });
+          const way = `run it with \`pawl job trigger ${jobId}\`, or list the alerts with \`pawl alert ls\``;
+          throw new PawlError("conflict", `${jobId} is not an alert; ${way}`, { field: "job_id" });
         }
         return changedJob(backend, { kind: "trigger", jobId }, origin);
       },
@@ -61,7 +61,7 @@ function mutedFor(text: string | null): number {
   const ms = text === null ? 0 : parseDuration(text, "for");
   if (ms <= limits.timeoutMaxMs) return ms;
   const most = formatDuration(limits.timeoutMaxMs);
-  throw new PawlError("unprocessable", `for: at most ${most}; an alert that is not needed for longer can be paused`, { field: "for" });
+  throw new PawlError("unprocessable", `for: must be at most ${most}; to silence an alert for longer, pause it`, { field: "for" });
 }
 
 function presentAlert({ jobId, spec, pending, nextAtMs, toldAtMs, mutedUntilMs, error, undelivered, late, dropped }: AlertView): Json {

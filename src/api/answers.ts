@@ -41,8 +41,8 @@ export const bulk = Type.Union(
   ],
   {
     description:
-      "On each line one of these. Up to a cursor, which is the number of a line, everything is done or refused. The last line says " +
-      "done, limit or error; after the latter two go on from the cursor, under the same Idempotency-Key",
+      "One of these per line. A cursor is a line number: every line up to it was submitted or refused. The last line is " +
+      "done, limit or error. After limit or error, resume from the cursor with the same Idempotency-Key",
   },
 );
 export const updated = done("updated");
@@ -71,8 +71,8 @@ export const queue = Type.Object({
   rate_limit: orNull(Type.Object({ count, per: text, burst: count })),
   paused: halt,
   running: count,
-  waiting: orNull(Type.Integer({ minimum: 0, description: "Null while the leader is not heard" })),
-  waiting_by_reason: orNull(Type.Record(text, count, { description: "How many of them wait for what, like {\"rate\": 12}" })),
+  waiting: orNull(Type.Integer({ minimum: 0, description: "Null while the leader is unreachable" })),
+  waiting_by_reason: orNull(Type.Record(text, count, { description: "Waiting executions by reason, like {\"rate\": 12}" })),
   oldest_due_at: orNull(instant),
 });
 export const queues = Type.Array(queue);
@@ -94,7 +94,7 @@ export const secrets = Type.Array(secret);
 export const secretDeleted = Type.Object({ status: Type.Literal("deleted"), name: text, namespace: text });
 const stoppedJobs = Type.Object(
   { count, job_ids: Type.Array(text) },
-  { description: "Jobs that are never due any more, as all their times are on its days off; the first of them by id" },
+  { description: "Jobs that will never run because all their scheduled times fall on its days off (the first few by id)" },
 );
 const ofCalendar = {
   name: text, weekend: Type.Array(text), updated_at: instant, updated_by: text, never_due: Type.Optional(stoppedJobs),
@@ -116,13 +116,13 @@ const status = Type.Enum([...statuses]);
 /** "waiting": nothing has made it due. */
 const jobStatus = Type.Enum([...statuses, "waiting"]);
 const detail = Type.Optional(Type.Enum(["retrying", "cancelling", "warned"]));
-const warning = Type.Optional(Type.String({ description: "Of a run that completed with a warning, like exit code 1" }));
+const warning = Type.Optional(Type.String({ description: "The warning that the run completed with, like exit code 1" }));
 
 const attempt = Type.Object({
   attempt: count, fencing_token: text, node_id: orNull(text), start_time: instant, end_time: orNull(instant), error: orNull(text),
   status: Type.Enum(["running", "retried", "completed", "failed", "cancelled", "unknown"]),
-  cpu_ms: Type.Optional(Type.Integer({ minimum: 0, description: "Processor time of a command or container, if the node asked ran it" })),
-  memory_mb: Type.Optional(Type.Integer({ minimum: 0, description: "Highest memory seen, of a command only where its job has resources" })),
+  cpu_ms: Type.Optional(Type.Integer({ minimum: 0, description: "CPU time of a command or container, if this node ran it" })),
+  memory_mb: Type.Optional(Type.Integer({ minimum: 0, description: "Peak memory. For a command, only if its job sets resources" })),
 });
 
 const newsEvent = Type.Object({
@@ -133,7 +133,7 @@ const undeliveredBefore = Type.Object(
   { count, error: text }, { description: "How many of these events an earlier message failed to deliver, and why" },
 );
 const news = Type.Object(
-  { events: Type.Array(newsEvent), more: count, undelivered: Type.Optional(undeliveredBefore) }, { description: "What an alert tells" },
+  { events: Type.Array(newsEvent), more: count, undelivered: Type.Optional(undeliveredBefore) }, { description: "What an alert reports" },
 );
 const upstreamRun = Type.Object({ job_id: text, execution_id: orNull(text), status: text, result: Type.Optional(Type.Unknown()) });
 const countingEnd = Type.Enum([...countingEnds]);
@@ -160,13 +160,13 @@ export const execution = Type.Object({
   next_attempt_at: Type.Optional(instant),
   range_to: Type.Optional(instant),
   range_count: Type.Optional(count),
-  attempts: Type.Optional(Type.Array(attempt, { description: "Not in lists; those that the node that is asked remembers" })),
-  redrive_of: Type.Optional(Type.String({ description: "The execution that failed and is run once more. From here on: not in lists" })),
-  upstream: Type.Optional(Type.Array(upstreamRun, { description: "The executions of other jobs that it follows, with their results" })),
-  for_run: Type.Optional(Type.String({ description: "The execution of its chain's first job that it is for" })),
+  attempts: Type.Optional(Type.Array(attempt, { description: "The attempts that this node remembers. Not in lists" })),
+  redrive_of: Type.Optional(Type.String({ description: "The failed execution that it redrives. Lists omit the fields from here on" })),
+  upstream: Type.Optional(Type.Array(upstreamRun, { description: "The upstream executions that it follows, with their results" })),
+  for_run: Type.Optional(Type.String({ description: "The execution of the chain's first job that it belongs to" })),
   news: Type.Optional(news),
-  result: Type.Optional(Type.Unknown({ description: "What it gave back, where the job keeps that" })),
-  checkpoint: Type.Optional(Type.Unknown({ description: "How far it has got: what a next attempt begins with" })),
+  result: Type.Optional(Type.Unknown({ description: "Its result, if the job has keep_result" })),
+  checkpoint: Type.Optional(Type.Unknown({ description: "Saved progress, which the next attempt starts from" })),
   checkpoint_at: Type.Optional(instant),
   inputs: Type.Optional(Type.Record(text, text, { description: "Its inputs, defaults included, if its trigger set any" })),
   put_aside: Type.Optional(Type.Object({ by: text, at: instant, reason: text })),
@@ -182,16 +182,16 @@ export const occurrences = Type.Object({
 });
 export const why = Type.Object({
   job_id: text,
-  at: Type.String({ format: "date-time", description: "The time that was asked for" }),
+  at: Type.String({ format: "date-time", description: "The requested time" }),
   timezone: text,
   code: Type.Enum([...causeCodes]),
   text: Type.String({ description: "The cause, in a sentence or two" }),
-  next_step: Type.String({ description: "What to type, and what that does" }),
-  due_at: Type.Union([instant, Type.Null()], { description: "The due time that it is about" }),
-  execution: Type.Union([execution, Type.Null()], { description: "What is recorded of it" }),
+  next_step: Type.String({ description: "A command to run next, and what it does" }),
+  due_at: Type.Union([instant, Type.Null()], { description: "The scheduled time in question" }),
+  execution: Type.Union([execution, Type.Null()], { description: "The recorded execution" }),
   waiting_for: waitingFor,
   blocked_by: Type.Optional(Type.Array(Type.Object({ reason: Type.Enum(["paused", "placement"]), text, next_step: text }), {
-    description: "What keeps every run of the job from starting now: a pause of the cluster or its queue, or that no node can run it",
+    description: "What blocks every run of the job now: the cluster or its queue is paused, or no node can run it",
   })),
 });
 const recentRun = Type.Object({ execution_id: orNull(text), scheduled_at: instant, status, detail, took_ms: orNull(count) });
@@ -204,8 +204,8 @@ const jobFields = {
   schedule: orNull(schedule),
   depends_on: Type.Optional(dependsOn),
   alert: Type.Optional(alert),
-  executions_made: Type.Optional(Type.Integer({ description: "By its schedule, where that has max_executions" })),
-  schedule_warning: Type.Optional(Type.String({ description: "What becomes of a schedule of an earlier version when it is saved again" })),
+  executions_made: Type.Optional(Type.Integer({ description: "Executions created so far by a schedule with max_executions" })),
+  schedule_warning: Type.Optional(Type.String({ description: "How a schedule from an earlier version changes when it is saved again" })),
   next_run: orNull(instant),
   skips: Type.Optional(skips),
   last_run: orNull(instant),
@@ -223,19 +223,19 @@ const jobFields = {
   priority: shapeOf("priority"),
   queue: text,
   waiting_for: waitingFor,
-  recent: Type.Optional(Type.Array(recentRun, { description: "In lists that were asked for them" })),
+  recent: Type.Optional(Type.Array(recentRun, { description: "Only in lists, on request" })),
 };
 
 const upstreams = Type.Array(Type.Object({ job_id: text, on: countingEnd, met: Type.Boolean(), last_status: orNull(text) }), {
-  description: "Of a job with depends_on: whose ends it has, and whom it waits for",
+  description: "For a job with depends_on: which upstream jobs have finished, and which it is waiting for",
 });
 const awaitedRun = Type.Optional(Type.Object({ execution_id: text, job_id: orNull(text) }, {
-  description: "The run of the chain's first job that some upstream jobs have ended for, while others haven't",
+  description: "The run of the chain's first job for which some upstream jobs have finished, but not all",
 }));
 export const job = Type.Object({
   ...jobFields, upstreams: Type.Optional(upstreams), awaited_run: awaitedRun, schedule_text: text, payload: Type.Unknown(),
 });
-export const jobs = Type.Array(Type.Object(jobFields), { description: "Without payloads unless asked for, so that a page stays small" });
+export const jobs = Type.Array(Type.Object(jobFields), { description: "Payloads are omitted unless requested" });
 export const executions = Type.Array(execution);
 
 export const graph = Type.Object({
@@ -243,18 +243,18 @@ export const graph = Type.Object({
     job_id: text, status: jobStatus, detail, last_status: orNull(text), running: count, awaited_run: awaitedRun,
   })),
   edges: Type.Array(Type.Object({ from: text, to: text, on: countingEnd, met: Type.Boolean() })),
-  more: Type.Integer({ minimum: 0, description: "Jobs that belong to it and are left out, the farthest first" }),
+  more: Type.Integer({ minimum: 0, description: "Jobs left out of the graph; the most distant go first" }),
 });
 
 const deadLetter = Type.Object({
   job_id: text, execution_id: orNull(text), job_type: text, namespace: text, status: Type.Enum(["failed", "unknown"]), error: text,
   attempts: count, scheduled_at: instant, ended_at: instant,
-  failures: Type.Integer({ minimum: 0, description: "Executions that failed one after the other" }), failing_since: instant,
+  failures: Type.Integer({ minimum: 0, description: "Consecutive failed executions" }), failing_since: instant,
 });
 export const deadLetters = Type.Array(deadLetter);
 export const errors = Type.Object({
   count,
-  errors: Type.Array(Type.Object({ error: text, count, newest_at: instant, jobs: Type.Array(text, { description: "Some of them" }) })),
+  errors: Type.Array(Type.Object({ error: text, count, newest_at: instant, jobs: Type.Array(text, { description: "A sample" }) })),
 });
 export const redriven = Type.Object({ status: Type.Literal("redriven"), job_id: text, execution_id: text });
 export const allRedriven = Type.Object({
@@ -266,14 +266,14 @@ export const putAside = done("put_aside");
 const alertRow = Type.Object({
   job_id: text, job_type: text, on: Type.Array(Type.Enum([...alertEvents])), match: alert.properties.match, after: orNull(text),
   at_most_every: text, paused: Type.Boolean(), pending: count, next_at: orNull(instant), told_at: orNull(instant),
-  muted_until: orNull(instant), error: orNull(Type.String({ description: "Why its messages don't get through" })),
+  muted_until: orNull(instant), error: orNull(Type.String({ description: "Why its messages can't be delivered" })),
   undelivered: Type.Optional(Type.Object(
     { count, since: instant, next_attempt_at: instant },
     { description: "The events that the error holds up, pending ones included; since is the time of the oldest" },
   )),
   late: Type.Optional(Type.Object(
     { delivered_at: instant, waited_ms: Type.Number(), error: orNull(text) },
-    { description: "A message that got through late in the last 24 hours, and how long its oldest event had waited" },
+    { description: "A message delivered late in the last 24 hours, and how long its oldest event had waited" },
   )),
   dropped: Type.Optional(Type.Integer({ minimum: 1, description: "Events dropped so far because the alert was muted or paused" })),
 });
@@ -284,11 +284,11 @@ export const operation = Type.Object({
   operation_id: text, action: Type.Enum([...bulkActions, "backfill"]),
   select: Type.Record(text, Type.Unknown()), dry_run: Type.Boolean(), rate: orNull(count),
   status: Type.Enum(["running", "done", "cancelled"]),
-  reason: orNull(Type.String({ description: "Why it ended before its end" })),
+  reason: orNull(Type.String({ description: "Why it stopped early" })),
   began_by: text, began_at: instant, ended_at: orNull(instant),
-  done: Type.Integer({ minimum: 0, description: "Jobs that were changed; of a dry run those that would be" }),
+  done: Type.Integer({ minimum: 0, description: "Jobs changed, or in a dry run, jobs that would be" }),
   refused: count,
-  left: Type.Integer({ minimum: 0, description: "Jobs that it has yet to look at, selected or not; no more than the caller can see" }),
+  left: Type.Integer({ minimum: 0, description: "Jobs still to examine, selected or not; at most as many as the caller can see" }),
   refusals: Type.Array(Type.Object({ job_id: text, code: text, message: text }), { description: "The first ten" }),
   backfill: Type.Optional(Type.Object({ job_id: text, from: instant, to: instant, due_times: count, max_concurrent: count })),
 });
@@ -305,12 +305,12 @@ export const nodes = Type.Array(
 
 export const demand = Type.Object({
   tags: Type.Array(text), types: orNull(Type.Array(text)), ahead: text, within: text,
-  wanted: Type.Integer({ minimum: 0, description: "Slots of workers" }),
+  wanted: Type.Integer({ minimum: 0, description: "Worker slots needed" }),
   running: count, waiting: count,
-  coming: Type.Integer({ minimum: 0, description: "The most that are due in as long as a run takes, or in `within` if that is longer" }),
-  members: Type.Integer({ minimum: 0, description: "Slots of members that may run such jobs: these are not wanted of workers" }),
-  workers: Type.Integer({ minimum: 0, description: "How many workers may run such jobs now" }),
-  run_time_ms: Type.Integer({ minimum: 0, description: "Of those that ended lately, about" }),
+  coming: Type.Integer({ minimum: 0, description: "The most runs due within one run time, or within `within` if that is longer" }),
+  members: Type.Integer({ minimum: 0, description: "Slots on members that can run these jobs; not included in `wanted`" }),
+  workers: Type.Integer({ minimum: 0, description: "Workers that can run these jobs now" }),
+  run_time_ms: Type.Integer({ minimum: 0, description: "Approximate duration of recent runs" }),
 });
 
 export const cluster = Type.Object({
@@ -319,8 +319,8 @@ export const cluster = Type.Object({
   term: count,
   leader_id: orNull(text),
   commit_index: count,
-  jobs: Type.Integer({ minimum: 0, description: "Jobs that have not ended, of those that the caller may see" }),
-  jobs_max: Type.Integer({ minimum: 0, description: "How many jobs the cluster may have" }),
+  jobs: Type.Integer({ minimum: 0, description: "Unfinished jobs that the caller can see" }),
+  jobs_max: Type.Integer({ minimum: 0, description: "The cluster's job limit" }),
   paused: halt,
   members: Type.Array(
     Type.Object({
@@ -336,20 +336,20 @@ export const cluster = Type.Object({
 });
 
 export const signedIn = Type.Object({
-  name: text, expires_at: instant, token: Type.Optional(Type.String({ description: "Of the command line, in place of a cookie" })),
+  name: text, expires_at: instant, token: Type.Optional(Type.String({ description: "For the command line, instead of a cookie" })),
 });
 export const signedOut = Type.Object({ status: Type.Literal("signed_out") });
 export const madeCode = Type.Object({ code: text, expires_at: instant });
 export const me = Type.Object({
   name: text,
-  may: Type.Array(text, { description: "Permissions, each in one namespace at least; `grants` says in which" }),
-  may_everywhere: Type.Array(text, { description: "Those of them that count in all namespaces" }),
+  may: Type.Array(text, { description: "Permissions held in at least one namespace; see `grants` for which" }),
+  may_everywhere: Type.Array(text, { description: "Permissions held in all namespaces" }),
   grants: Type.Array(text),
   via: orNull(Type.String({ description: 'Like "login" or "token ci"; null for the admin' })),
   expires_at: orNull(instant),
   node_id: text, version: text, cluster: Type.Object({ id: text, name: text }),
   company: Type.Optional(Type.Literal(true, { description: "Present if the caller logged in with a company account" })),
-  inbox: Type.Optional(Type.Literal(true, { description: "Present if this node catches mail in an inbox" })),
+  inbox: Type.Optional(Type.Literal(true, { description: "Present if this node catches emails in an inbox" })),
 });
 
 export const activity = Type.Object({
@@ -363,7 +363,7 @@ export const activity = Type.Object({
 
 const spread = Type.Object(
   { jitter: text, count, commands: Type.Array(text) },
-  { description: "Where far more are due than around it: a jitter that spreads them, about how many would be left, and what to type" },
+  { description: "For a spike: a jitter that would spread it, roughly how many runs would remain, and the commands to set it" },
 );
 const followers = Type.Optional(Type.Integer({ minimum: 1, description: "Jobs that run after these, and are counted in the same minute" }));
 export const forecast = Type.Object({
@@ -375,17 +375,17 @@ export const forecast = Type.Object({
 });
 
 const clockChange = Type.Object(
-  { at: instant, minutes: Type.Integer({ description: "By how many the clocks go forward; less than 0: back" }), next: instant, text },
-  { description: "The next change of the clocks that the schedule meets; `next`: when it is due first from then on" },
+  { at: instant, minutes: Type.Integer({ description: "How far the clocks go forward; negative if they go back" }), next: instant, text },
+  { description: "The next DST change that affects the schedule; `next` is its first scheduled time from then on" },
 );
 
 export const previews = Type.Object({
   results: Type.Array(
     Type.Union([
       Type.Object({
-        text: Type.String({ description: "The schedule in a line of words" }),
+        text: Type.String({ description: "The schedule in words" }),
         next: Type.Array(instant),
-        notes: Type.Optional(Type.Array(text, { description: "Days off that left out or moved some; whether the id decides them" })),
+        notes: Type.Optional(Type.Array(text, { description: "Days off that skip or move runs, and whether times depend on the id" })),
         clock_change: Type.Optional(clockChange),
       }),
       Type.Object({ error: Type.Object({ code: text, detail: text, field: Type.Optional(text) }) }),
@@ -396,13 +396,13 @@ export const previews = Type.Object({
 export const outputs = Type.Array(
   Type.Object({
     attempt: count, stream: Type.Enum(["stdout", "stderr", "response", "log"]), text, truncated: Type.Boolean(),
-    away: Type.Optional(Type.String({ description: "The node that has this and cannot be reached; the text says so" })),
+    away: Type.Optional(Type.String({ description: "The unreachable node that holds this output; `text` explains" })),
   }),
 );
 
 export const health = Type.Object({
   status: Type.Literal("ok"),
-  note: Type.Optional(Type.String({ description: "What else is to be known, like that the cluster is paused" })),
+  note: Type.Optional(Type.String({ description: "Additional information, such as that the cluster is paused" })),
 });
 
 export const problem = Type.Object(
@@ -416,5 +416,5 @@ export const problem = Type.Object(
     errors: Type.Optional(Type.Array(Type.Object({ field: text, detail: text }))),
     outcome: Type.Optional(outcome),
   },
-  { description: "RFC 9457; outcome is present on changes: rejected means that nothing happened, unknown that nobody can tell" },
+  { description: "RFC 9457. Changes include `outcome`: rejected means that nothing happened, unknown that it may have" },
 );

@@ -21,7 +21,7 @@ export function bearerOf(authorization: string | undefined): string | undefined 
 
 /** Throws config for what no caller could send. */
 export function checkToken(token: string): void {
-  if (token === "") throw new PawlError("config", "the API needs a token: set one, or let `pawl start` make one (A6)");
+  if (token === "") throw new PawlError("config", "the API needs a token: set one, or let `pawl start` create one");
   if (!IS_TOKEN.test(token)) throw new PawlError("config", `the API's token must be at most ${TOKEN_MAX_CHARS} visible ASCII characters`);
 }
 
@@ -57,7 +57,7 @@ function fieldOf(token: string, field: Buffer): Buffer {
 /** Throws config unless these settings are safe to listen with (A6). */
 export function checkListening(host: string, token: string, tls: boolean): void {
   if (isLoopback(host)) return;
-  if (!tls) throw new PawlError("config", `refusing to listen on ${host} without TLS: give a certificate and key, or listen on 127.0.0.1`);
+  if (!tls) throw new PawlError("config", `refusing to listen on ${host} without TLS: set a certificate and key, or listen on 127.0.0.1`);
   if (token.length < limits.tokenMinChars) {
     throw new PawlError("config", `refusing to listen on ${host} with a token shorter than ${limits.tokenMinChars} characters`);
   }
@@ -70,7 +70,7 @@ export function refuseCrossSite(headers: BrowserHeaders): void {
   const { site, origin, host } = headers;
   const foreignSite = site !== undefined && site !== "same-origin" && site !== "none";
   const foreignOrigin = origin !== undefined && !isOf(origin, host);
-  if (foreignSite || foreignOrigin) throw new PawlError("forbidden", "changes on behalf of another web site are refused");
+  if (foreignSite || foreignOrigin) throw new PawlError("forbidden", "cross-site requests can't make changes");
 }
 
 /** Whether an origin's host and port are those that the request was sent to; a port left out is the one of the origin's scheme. */

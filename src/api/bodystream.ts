@@ -44,7 +44,7 @@ export class BodyStream {
       if (this.isStopped) return undefined;
       const piece = this.source.read() as Buffer | null;
       if (piece !== null) return (this.lastPiece = piece);
-      if (this.hasBroken) throw new PawlError("unavailable", "the body broke off before its end");
+      if (this.hasBroken) throw new PawlError("unavailable", "the request body was cut off");
       if (this.isOver) return undefined;
       await this.more();
     }
@@ -60,7 +60,7 @@ export class BodyStream {
   private more(): Promise<void> {
     return new Promise((resolve, reject) => {
       const silence = this.system.after(limits.bulkSilenceMs, () => {
-        reject(new PawlError("timeout", `nothing came for ${limits.bulkSilenceMs / 1000} seconds`, { outcome: "rejected" }));
+        reject(new PawlError("timeout", `no data received for ${limits.bulkSilenceMs / 1000} seconds`, { outcome: "rejected" }));
       });
       this.wake = () => {
         silence.cancel();

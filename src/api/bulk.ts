@@ -39,10 +39,10 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     listRoute({
       method: "POST", path: `${PREFIX}/jobs/batch`, permission: "jobs:write", reach: "body", change: true, audit: "command",
-      summary: "Submits a list of jobs, and answers line by line while it comes",
+      summary: "Submits jobs in bulk, and streams a result for each line",
       body: newJob, query: bulkQuery, answers: { 200: answers.bulk }, contentType: NDJSON,
       handle: ({ body, query, origin, caller }) => {
-        if (open >= limits.bulkRequestsMax) throw new PawlError("overloaded", `${limits.bulkRequestsMax} lists are on their way already`);
+        if (open >= limits.bulkRequestsMax) throw new PawlError("overloaded", `${limits.bulkRequestsMax} bulk requests are already open`);
         open++;
         const list = new ListOfJobs({ backend, system, window, body, query, origin, caller });
         list.answer.once("close", () => open--);
@@ -63,7 +63,7 @@ type Parts = {
   readonly caller: Requester;
 };
 
-const LIMIT = `at most ${limits.bulkLinesMax} lines and ${limits.bulkBodyMaxBytes} bytes in one request; go on from the cursor`;
+const LIMIT = `a request is limited to ${limits.bulkLinesMax} lines and ${limits.bulkBodyMaxBytes} bytes; resume from the cursor`;
 /** Whose change a chunk is, and by which key and hash it is known. */
 type OriginOf = (read: ReadChunk) => ChangeOrigin;
 /** `read`: the chunk as the core got it. */
@@ -233,7 +233,7 @@ class ListOfJobs {
     await before;
     this.untold.shift();
     if ("error" in sent) return this.fail(sent.error);
-    if (this.failure !== undefined) return this.fail(new PawlError("unavailable", "done behind the cursor", { outcome: "unknown" }));
+    if (this.failure !== undefined) return this.fail(new PawlError("unavailable", "later lines were processed", { outcome: "unknown" }));
     const { results, dry_run: isTrial = false } = this.parts.query;
     const { text, submitted, refused } = resultsOf(sent.read, sent.reply, results !== "errors" && !isTrial);
     if (sent.read.batch !== undefined) release(sent.read.batch);

@@ -54,7 +54,7 @@ export function readChunk(
   writer.begin();
   for (let place = 0; place < lines.length; place++) {
     try {
-      if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line has more than ${limits.bodyMaxBytes} bytes`);
+      if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
       const body = checked(parseText(textOf(lines[place]), "the line"));
       const ownId = body.job_id ?? idOfLine(firstLine + place);
       const asked = jobSpecOf(placed(body, caller), backend, nowMs, ownId);
@@ -109,7 +109,7 @@ function decoded(bytes: Uint8Array): string | undefined {
 
 function textOf(line: string | undefined): string {
   if (line === undefined) throw new PawlError("invalid", "the line is not UTF-8");
-  if (line === "") throw new PawlError("invalid", "the line is empty; a job is a JSON object on a line of its own");
+  if (line === "") throw new PawlError("invalid", "the line is empty; expected one JSON object per line");
   return line;
 }
 

@@ -28,7 +28,7 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
   return [
     route({
       method: "GET", path, permission: "schedules:preview", reach: "any", change: false,
-      summary: "Calendars by name, each with its next holidays",
+      summary: "Lists calendars by name, each with its next holidays",
       query: readQuery, answers: { 200: answers.calendars },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "calendars" }, query.consistency);
@@ -36,7 +36,7 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "GET", path: one, permission: "schedules:preview", reach: "any", change: false, summary: "One calendar with all its dates",
+      method: "GET", path: one, permission: "schedules:preview", reach: "any", change: false, summary: "Returns a calendar and its dates",
       query: readQuery, answers: { 200: answers.calendar },
       handle: async ({ param, query, origin }) => {
         const name = param("calendar");
@@ -46,7 +46,7 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
     }),
     route({
       method: "PUT", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
-      summary: "Sets all days off of a calendar, and makes it if there is none; due times of the jobs that name it follow",
+      summary: "Creates a calendar or replaces its days off. Jobs that use it are rescheduled",
       body: newCalendar, query: noQuery, answers: { 200: answers.calendar },
       handle: async ({ param, body, origin }) => {
         const name = param("calendar");
@@ -56,7 +56,7 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
     }),
     route({
       method: "DELETE", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
-      summary: "Deletes a calendar that no job names",
+      summary: "Deletes a calendar that no job uses",
       query: noQuery, answers: { 200: answers.calendarDeleted },
       handle: async ({ param, origin }) => {
         const name = param("calendar");
@@ -88,7 +88,7 @@ export function fieldsOf({ dates = [], weekend = [] }: NewCalendarBody): Calenda
 function checkDate(date: string, field: string): void {
   const time = Date.parse(`${date}T00:00:00Z`);
   if (!Number.isNaN(time) && new Date(time).toISOString().startsWith(date)) return;
-  throw new PawlError("invalid", `${field}: there is no ${date}; write a date like 2026-12-25`, { field });
+  throw new PawlError("invalid", `${field}: ${date} is not a valid date; use a date like 2026-12-25`, { field });
 }
 
 async function known(backend: Backend, name: string, reader: Reader, consistency?: Consistency): Promise<CalendarView> {
@@ -99,7 +99,7 @@ async function known(backend: Backend, name: string, reader: Reader, consistency
 async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "calendars" }, "stale");
   const near = nearest(name, answer.calendars.map((each) => each.name));
-  const way = near === undefined ? `\`pawl calendar import ${name} FILE.ics\` makes it` : `did you mean ${near}?`;
+  const way = near === undefined ? `create it with \`pawl calendar import ${name} FILE.ics\`` : `did you mean ${near}?`;
   throw new PawlError("not_found", `there is no calendar ${name}; ${way}`, { field: "calendar" });
 }
 

@@ -48,7 +48,7 @@ export function notThere(jobId: string, job: JobView | undefined): PawlError {
   const at = formatInstant(job.endedAtMs);
   const text =
     job.status === "cancelled"
-      ? `${jobId} was cancelled or deleted; to run it again submit it anew`
-      : `${jobId} has run and ended (${job.status}), at ${at}; to run it again delete it and submit it anew, or submit it under another id`;
+      ? `${jobId} was cancelled or deleted; to run it again, submit it again`
+      : `${jobId} already finished (${job.status}) at ${at}; to run it again, delete and resubmit it, or submit it with another id`;
   return new PawlError("not_found", text, { field: "job_id" });
 }

@@ -28,7 +28,7 @@ export function clusterRoutes(
   return [
     route({
       method: "GET", path: `${PREFIX}/nodes`, permission: "cluster:read", reach: "any", change: false, isShared: true,
-      summary: "Nodes that run executions",
+      summary: "Lists the nodes that run executions",
       query: readQuery, answers: { 200: answers.nodes },
       handle: async ({ query }) => {
         const { answer, headers } = await read(backend, "itself", { kind: "nodes" }, query.consistency);
@@ -37,7 +37,7 @@ export function clusterRoutes(
     }),
     route({
       method: "GET", path: `${PREFIX}/cluster`, permission: "cluster:read", reach: "any", change: false, isShared: true,
-      summary: "Members, leader and log of the cluster",
+      summary: "Returns the cluster's members, leader and log status",
       query: readQuery, answers: { 200: answers.cluster },
       handle: async ({ query }) => {
         const { answer, headers } = await read(backend, "itself", { kind: "cluster" }, query.consistency);
@@ -47,7 +47,7 @@ export function clusterRoutes(
     route({
       method: "POST", path: `${PREFIX}/cluster/clock/confirm`, permission: "cluster:admin", reach: "cluster",
       change: true, audit: "command",
-      summary: "Says that the leader's clock is right, after a gap so long that it waits for that",
+      summary: "Confirms the leader's clock, when the leader is waiting for that after a long gap",
       query: noQuery, answers: { 200: answers.confirmed },
       handle: async ({ origin, caller }) => {
         // Even with an Idempotency-Key: a leader must trust its clock before it can judge any change.
@@ -58,7 +58,7 @@ export function clusterRoutes(
     route({
       method: "POST", path: `${PREFIX}/cluster/clock/lower`, permission: "cluster:admin", reach: "cluster",
       change: true, audit: "cluster.clock",
-      summary: "Sets the cluster's clock back to the wall clocks, after a wrong one had moved it ahead",
+      summary: "Resets the cluster's clock to the wall clocks, after a wrong clock moved it ahead",
       query: noQuery, answers: { 200: answers.lowered },
       handle: async ({ origin }) => changed(backend, { kind: "lower_clock" }, origin),
     }),
@@ -67,17 +67,17 @@ export function clusterRoutes(
     route({
       method: "GET", path: `${PREFIX}/cluster/backup`, permission: "cluster:admin", reach: "cluster",
       change: false, audit: "cluster.backup",
-      summary: "A backup of the state that the node which is asked has applied, without history",
-      query: noQuery, answers: { 200: Type.String({ description: "The file of the backup" }) }, contentType: BACKUP_TYPE,
+      summary: "Downloads a backup of this node's applied state, without history",
+      query: noQuery, answers: { 200: Type.String({ description: "The backup file" }) }, contentType: BACKUP_TYPE,
       handle: async () => ({ body: Readable.from(await backend.backup(), { objectMode: false }), contentType: BACKUP_TYPE }),
     }),
     route({
-      method: "GET", path: `${PREFIX}/openapi.json`, permission: "api:read", reach: "any", change: false, summary: "This document",
+      method: "GET", path: `${PREFIX}/openapi.json`, permission: "api:read", reach: "any", change: false, summary: "Returns this document",
       query: noQuery, answers: { 200: Type.Object({}) },
       handle: async ({ header }) => ({ body: await openApi(header("host") ?? header(":authority") ?? "") }),
     }),
     route({
-      method: "GET", path: "/metrics", permission: "metrics:read", reach: "cluster", change: false, summary: "Metrics for Prometheus",
+      method: "GET", path: "/metrics", permission: "metrics:read", reach: "cluster", change: false, summary: "Returns Prometheus metrics",
       query: noQuery, answers: { 200: Type.String() }, contentType: "text/plain",
       handle: async () => ({ body: (await backend.metrics()) + metrics(), contentType: METRICS_TYPE }),
     }),
@@ -88,7 +88,7 @@ export function clusterRoutes(
 function growRoute(backend: Backend): Route {
   return route({
     method: "POST", path: `${PREFIX}/cluster/grow`, permission: "cluster:admin", reach: "cluster", change: true, audit: "command",
-    summary: "Raises the limit of jobs, once every member has room for that many",
+    summary: "Raises the job limit, once every member has room for that many jobs",
     body: growth, query: noQuery, answers: { 200: answers.grown },
     handle: async ({ body: { jobs }, origin }) => {
       const done = await changed(backend, { kind: "grow", jobs }, origin);
@@ -106,7 +106,7 @@ function memberRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
       ...admin, method: "POST", path: members, audit: "member.add", body: newMember, query: noQuery,
-      summary: "Adds a member, at first as a learner",
+      summary: "Adds a member, initially as a learner",
       handle: async ({ body: { id, peer, api, role = "voter" } }) => {
         await backend.cluster.change({ kind: "add", member: { id, peer, api: hostPort(api) }, as: role });
         return seen(backend, system, (cluster) => (role === "voter" ? votes(cluster, id) : memberOf(cluster, id) !== undefined));
@@ -123,7 +123,7 @@ function memberRoutes(backend: Backend, system: System): readonly Route[] {
     }),
     route({
       ...admin, method: "POST", path: `${one}/promote`, audit: "member.promote",
-      summary: "Makes a learner that has caught up a voter", query: noQuery,
+      summary: "Promotes a learner that has caught up to voter", query: noQuery,
       handle: async ({ param }) => {
         const id = param("member_id");
         await backend.cluster.change({ kind: "promote", id });
@@ -132,7 +132,7 @@ function memberRoutes(backend: Backend, system: System): readonly Route[] {
     }),
     route({
       ...admin, method: "POST", path: `${one}/demote`, audit: "member.demote", query: demoteQuery,
-      summary: "Makes a voter a learner that is promoted again when it has caught up",
+      summary: "Demotes a voter to learner. It is promoted again once it has caught up",
       handle: async ({ param, query }) => {
         const id = param("member_id");
         await backend.cluster.change({ kind: "demote", id, force: query.force ?? false });
@@ -142,7 +142,7 @@ function memberRoutes(backend: Backend, system: System): readonly Route[] {
     route({
       ...admin, method: "POST", path: `${PREFIX}/cluster/transfer`, permission: "cluster:operate", audit: "cluster.transfer",
       body: transfer, query: noQuery,
-      summary: "Hands leadership to a member, or to the voter that is furthest",
+      summary: "Transfers leadership to a given member, or to the most up-to-date voter",
       handle: async ({ body: { to } }) => {
         await backend.cluster.transfer(to);
         return seen(backend, system, (cluster) => cluster.leaderId !== undefined && (to === undefined || cluster.leaderId === to));
@@ -175,13 +175,13 @@ function healthRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "GET", path: "/livez", permission: "public", reach: "any", change: false,
-      summary: "Whether this process should be left running",
+      summary: "Liveness check: whether this process should keep running",
       query: noQuery, answers: { 200: answers.health },
       handle: () => healthResult(backend.health().live, "This node is not alive", backend.health().reason, false),
     }),
     route({
       method: "GET", path: "/readyz", permission: "public", reach: "any", change: false,
-      summary: "Whether this node should be sent requests",
+      summary: "Readiness check: whether this node should receive requests",
       query: noQuery, answers: { 200: answers.health },
       handle: () => healthResult(backend.health().ready, "This node is not ready", backend.health().reason),
     }),

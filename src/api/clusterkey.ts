@@ -16,7 +16,7 @@ export function clusterKeyRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "POST", path: `${PREFIX}/cluster/key`, permission: "cluster:admin", reach: "cluster", change: true, audit: "cluster.key",
-      summary: "Replaces the key that protects secrets, and seals them anew; every member must be reachable",
+      summary: "Rotates the cluster key and re-encrypts all secrets. Every member must be reachable",
       query: noQuery, answers: { 200: answers.keyReplaced },
       handle: async ({ origin }) => {
         await backend.cluster.renewKey("replace");

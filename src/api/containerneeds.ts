@@ -20,7 +20,7 @@ export function containerNeeds(jobType: string, payload: unknown, resources: Res
     const [own, other] = [said[name], resources[name]];
     if (own === undefined || other === undefined || own === other) continue;
     const field = `resources.${name}`;
-    const text = `${field}: is ${other}, and payload.${name} is ${own}: say it in one place, or the same in both`;
+    const text = `${field}: is ${other}, but payload.${name} is ${own}; set only one, or use the same value for both`;
     throw new PawlError("unprocessable", text, { field });
   }
   return Object.keys(said).length === 0 ? undefined : { ...resources, ...said };

@@ -14,7 +14,7 @@ const copy = Type.Object({
 export const copyShapes = {
   copies: Type.Optional(Type.Object(
     { total: count, completed: count, text, nodes: Type.Optional(Type.Array(copy, { description: "Not in lists" })) },
-    { description: "Of a job that runs on every node: on how many its last run completed, and what happened on the others" },
+    { description: "For a job that runs on every node: on how many its last run completed, and what happened on the others" },
   )),
   copy_of: Type.Optional(Type.String({ description: "The job that this one is a copy of, for one node" })),
 };

@@ -26,7 +26,7 @@ function listRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "GET", path, permission: "executions:read", reach: "list", change: false, isShared: true,
-      summary: `Jobs whose newest execution failed for good, by id; the header Pawl-Total counts what the caller may see. ${pagesSummary}`,
+      summary: `Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. ${pagesSummary}`,
       query: deadLettersQuery, answers: { 200: answers.deadLetters },
       handle: async ({ query, url, origin }) => {
         const asked = { kind: "dead_letters", filter: filterOf(query), limit: pageLimit(query.limit), cursor: query.cursor } as const;
@@ -37,7 +37,7 @@ function listRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       method: "GET", path: `${path}/errors`, permission: "executions:read", reach: "list", change: false, isShared: true,
-      summary: "The same by error, the most frequent first; numbers in their texts do not tell errors apart",
+      summary: "Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together",
       query: errorsQuery, answers: { 200: answers.errors },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "failures", filter: filterOf(query) }, query.consistency);
@@ -52,13 +52,13 @@ function decisionRoutes(backend: Backend): readonly Route[] {
   const one = { method: "POST", permission: "jobs:trigger", reach: "job", change: true, audit: "command", query: noQuery } as const;
   return [
     route({
-      ...one, path: `${path}/redrive`, summary: "Runs many once more, each at most once; those that were refused are named",
+      ...one, path: `${path}/redrive`, summary: "Redrives many dead letters, each at most once, and lists those that were refused",
       body: redrives, answers: { 200: answers.allRedriven },
       handle: ({ body, origin }) => redriveAll(backend, body, origin),
     }),
     route({
       ...one, path: `${path}/{job_id}/redrive`, answers: { 200: answers.redriven },
-      summary: "Runs a job once more whose newest execution failed; with its id only if it still is that one",
+      summary: "Redrives a job whose last execution failed. With an execution id, only if that is still the last one",
       body: redrive, revised: (body) => body ?? {},
       handle: ({ param, body, origin }) => {
         return changedJob(backend, { kind: "redrive", jobId: param("job_id"), executionId: body.execution_id }, origin);
@@ -66,7 +66,7 @@ function decisionRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       ...one, path: `${PREFIX}/executions/{execution_id}/redrive`, answers: { 200: answers.redriven },
-      summary: "Runs an execution once more that failed, if it is the newest of its job",
+      summary: "Redrives a failed execution, if it is its job's latest",
       handle: async ({ param, origin }) => {
         const executionId = param("execution_id");
         const { answer } = await read(backend, origin, { kind: "execution", executionId });
@@ -77,7 +77,7 @@ function decisionRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       method: "DELETE", path: `${path}/{job_id}`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
-      summary: "Puts a failure aside, about which nothing more is to be done; the job itself goes on",
+      summary: "Sets a dead letter aside without running it again. The job itself continues",
       query: asideQuery, answers: { 200: answers.putAside },
       handle: ({ param, query: { reason = "", execution_id: executionId }, origin }) => {
         return changedJob(backend, { kind: "put_aside", jobId: param("job_id"), executionId, reason }, origin);

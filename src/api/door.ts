@@ -12,7 +12,7 @@ import { problemOf } from "./problem.ts";
 export type Door = { close(): void };
 
 export function starting(node: string): PawlError {
-  return new PawlError("unavailable", `${node} is starting and loads what it has stored: ask again in a moment, or another node`);
+  return new PawlError("unavailable", `${node} is starting and still loading its data; try again in a moment, or use another node`);
 }
 
 /** Without TLS alone: certificates are read with the rest. */

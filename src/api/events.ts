@@ -28,7 +28,7 @@ export function eventStreams(backend: Backend, system: System): Streams {
   const routes = [
     route({
       method: "GET", path: `${PREFIX}/events`, permission: "events:read", reach: "list", change: false,
-      summary: "Events as they happen; resumes after Last-Event-ID, or after the parameter",
+      summary: "Streams events. Resumes after Last-Event-ID, or after the `after` parameter",
       query: eventsQuery, answers: { 200: Type.String() }, contentType: "text/event-stream",
       handle: (call) => openStream(backend, system, open, call),
     }),
@@ -41,7 +41,7 @@ type EventsCall = Call<unknown, { after?: string }>;
 async function openStream(backend: Backend, system: System, open: Set<Readable>, call: EventsCall): Promise<Result> {
   const lastSeen = call.header("last-event-id");
   const after = await startingPoint(backend, call.origin, lastSeen === undefined || lastSeen === "" ? call.query.after : lastSeen);
-  if (open.size >= limits.streamsMax) throw new PawlError("overloaded", `${limits.streamsMax} event streams are open on this node already`);
+  if (open.size >= limits.streamsMax) throw new PawlError("overloaded", `this node already has ${limits.streamsMax} open event streams`);
   const stream = eventStream(backend, system, after, call.origin);
   open.add(stream);
   stream.once("close", () => open.delete(stream));
@@ -58,7 +58,7 @@ async function startingPoint(backend: Backend, origin: Reader, id: string | unde
 
 function parsePosition(id: string): EventPosition {
   const match = /^(\d{1,15})\.(\d{1,9})$/.exec(id);
-  if (match === null) throw new PawlError("invalid", "after: expected the id of an event, like 1042.0", { field: "after" });
+  if (match === null) throw new PawlError("invalid", "after: expected an event id like 1042.0", { field: "after" });
   return { index: Number(match[1]), at: Number(match[2]) };
 }
 

@@ -10,14 +10,14 @@ export function bootSpecOf(body: ScheduleBody): BootSpec {
   const [other] = Object.entries(body).find(([name, value]) => name !== "at_boot" && value !== undefined) ?? [];
   if (other === undefined) return { kind: "boot" };
   const field = `schedule.${other}`;
-  throw new PawlError("invalid", `${field}: a job that runs at boot has no other times; leave this out`, { field });
+  throw new PawlError("invalid", `${field}: a job that runs at boot can't have other times; remove this`, { field });
 }
 
 /** Whether a job with this schedule runs on every node. `asked`: what the request says; `present`: what the job has. */
 export function everyNodeOf(when: WhenSpec | undefined, asked: boolean | null | undefined, present?: boolean): boolean | undefined {
   const isAsked = asked === null ? false : asked;
   if (when?.kind === "boot") {
-    if (isAsked === false) throw refusal("a job that runs at boot runs on every node that its placement allows; narrow that instead");
+    if (isAsked === false) throw refusal("a job that runs at boot runs on every node that its placement allows; restrict the placement");
     return true;
   }
   if ((isAsked ?? present) !== true) return isAsked;

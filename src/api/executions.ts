@@ -20,19 +20,19 @@ export function executionRoutes(backend: Backend, followed: FollowedOutputs): re
   return [
     route({
       method: "GET", path: `${PREFIX}/jobs/{job_id}/executions`, permission: "executions:read", reach: "job", change: false, isShared: true,
-      summary: `Executions of one job, newest first. ${pagesSummary}`,
+      summary: `Lists a job's executions, newest first. ${pagesSummary}`,
       query: jobExecutionsQuery, answers: { 200: answers.executions },
       handle: (call) => list(backend, call, call.param("job_id")),
     }),
     route({
       method: "GET", path, permission: "executions:read", reach: "list", change: false, isShared: true,
-      summary: `Executions by page: live ones, then the others, newest first; with node_id what runs there now. ${pagesSummary}`,
+      summary: `Lists executions: live ones, then the rest, newest first. With node_id, those running on that node. ${pagesSummary}`,
       query: executionsQuery, answers: { 200: answers.executions },
       handle: (call) => list(backend, call, call.query.job_id),
     }),
     route({
       method: "GET", path: one, permission: "executions:read", reach: "execution", change: false,
-      summary: "One execution, with those of its attempts that the node that is asked remembers",
+      summary: "Returns an execution, with the attempts that this node remembers",
       query: readQuery, answers: { 200: answers.execution },
       handle: async ({ param, query, origin }) => {
         const executionId = param("execution_id");
@@ -58,7 +58,7 @@ export function executionRoutes(backend: Backend, followed: FollowedOutputs): re
     }),
     route({
       method: "POST", path: `${one}/verify`, permission: "executions:verify", reach: "execution", change: false,
-      summary: "Whether a fencing token is the newest of its execution, for targets that must not act for an attempt that was replaced",
+      summary: "Checks whether a fencing token is its execution's newest, so that a target can reject a superseded attempt",
       body: verifying, query: noQuery, answers: { 200: answers.verified },
       handle: async ({ param, body, origin }) => {
         const executionId = param("execution_id");
@@ -70,7 +70,7 @@ export function executionRoutes(backend: Backend, followed: FollowedOutputs): re
     }),
     route({
       method: "GET", path: `${one}/logs`, permission: "logs:read", reach: "execution", change: false,
-      summary: "Output of an execution: plain text, or JSON by attempt and stream with Accept: application/json; as it comes with follow",
+      summary: "Returns an execution's output as text, or by attempt and stream with Accept: application/json. `follow` streams it",
       query: logsQuery, answers: { 200: answers.outputs },
       handle: async ({ param, header, query, caller }) => {
         const executionId = param("execution_id");
@@ -139,7 +139,7 @@ function plainText(parts: readonly OutputPart[]): string {
 }
 
 function unknownOutput(executionId: string): PawlError {
-  return new PawlError("not_found", `no output is kept of execution ${executionId}`, { field: "execution_id" });
+  return new PawlError("not_found", `no output is stored for execution ${executionId}`, { field: "execution_id" });
 }
 
 function unknownExecution(executionId: string): PawlError {

@@ -16,7 +16,7 @@ const closed = { additionalProperties: false } as const;
 const text = Type.String();
 const tag = Type.String({ minLength: 1, maxLength: limits.tagMaxChars });
 
-export const duration = Type.String({ maxLength: 64, description: "ISO 8601 duration of weeks to seconds, like PT30S" });
+export const duration = Type.String({ maxLength: 64, description: "an ISO 8601 duration in weeks to seconds, like PT30S" });
 
 export function labelsUpTo(maxProperties: number): TUnsafe<Readonly<Record<string, string>>> {
   const value = Type.String({ maxLength: limits.labelValueMaxChars });
@@ -25,7 +25,7 @@ export function labelsUpTo(maxProperties: number): TUnsafe<Readonly<Record<strin
 
 const inputValues = Type.Record(text, Type.String({ maxLength: limits.inputValueMaxChars }), {
   maxProperties: limits.inputsMax, propertyNames: { maxLength: limits.inputNameMaxChars },
-  description: "Texts by name. In a job they are the defaults, and an empty one means that there is none",
+  description: "Strings by name. In a job, these are the defaults, and an empty string means no default",
 });
 
 type Shaper = (field: Field) => TSchema;

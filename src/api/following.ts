@@ -10,7 +10,7 @@ import type { AlertBody, DependsOnBody } from "./schemas.ts";
 export function afterOf(upstreams: DependsOnBody): AfterSpec {
   const seen = new Set<string>();
   for (const [at, { job_id: jobId }] of upstreams.entries()) {
-    if (seen.has(jobId)) throw refused(`depends_on.${at}.job_id`, `${jobId} is named twice`);
+    if (seen.has(jobId)) throw refused(`depends_on.${at}.job_id`, `${jobId} is listed twice`);
     seen.add(jobId);
   }
   return { kind: "after", upstreams: upstreams.map(({ job_id: jobId, on = "success" }) => ({ jobId, on })) };
@@ -18,8 +18,8 @@ export function afterOf(upstreams: DependsOnBody): AfterSpec {
 
 export function alertOf({ on, after, match = {}, at_most_every: every }: AlertBody): AlertSpec {
   const isOverdue = on.includes("overdue");
-  if (isOverdue && after === undefined) throw refused("alert.after", "with overdue say how long after its due time a job is, like PT30M");
-  if (!isOverdue && after !== undefined) throw refused("alert.after", "only an alert on overdue has one");
+  if (isOverdue && after === undefined) throw refused("alert.after", "an overdue alert needs to know how late a run can be, like PT30M");
+  if (!isOverdue && after !== undefined) throw refused("alert.after", "only applies to an alert on overdue");
   const { job_id: jobId, ...rest } = match;
   return {
     kind: "alert",
@@ -57,7 +57,7 @@ export function checkUnchanged(upstreams: DependsOnBody | null, present: WhenSpe
   const textOf = (each: AfterSpec): string => each.upstreams.map(({ jobId, on }) => `${jobId}:${on}`).sort().join(" ");
   const was = present?.kind === "after" ? textOf(present) : "";
   if ((upstreams === null ? "" : textOf(afterOf(upstreams))) === was) return;
-  throw refused("depends_on", "what a job runs after never changes; delete the job and make it anew");
+  throw refused("depends_on", "a job's upstream jobs can't be changed; delete the job and create it again");
 }
 
 function refused(field: string, why: string): PawlError {

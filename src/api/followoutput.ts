@@ -31,7 +31,7 @@ export class FollowedOutputs {
   /** `execution` as it was found at first. */
   follow(execution: ExecutionView): Readable {
     if (this.open.size >= limits.followersMax) {
-      throw new PawlError("overloaded", `the output of ${limits.followersMax} executions is followed on this node already`);
+      throw new PawlError("overloaded", `this node is already streaming the output of ${limits.followersMax} runs`);
     }
     const follower = new Follower(this.backend, this.system, execution);
     const frames = follower.frames();

@@ -34,8 +34,8 @@ export function submissionOf(value: unknown): unknown {
   const definition = definitionOf({ ...value });
   if (definition !== undefined) return definition;
   if (typeof value["copy_of"] === "string") {
-    throw new PawlError("unprocessable", `copy_of: Pawl makes this job from ${value["copy_of"]}; submit only that`, { field: "copy_of" });
+    throw new PawlError("unprocessable", `copy_of: this is a copy of ${value["copy_of"]}; submit that job instead`, { field: "copy_of" });
   }
-  const why = `it is ${String(value["status"])}: made again the job would run a second time; to want that, leave status and revision out`;
+  const why = `the job is ${String(value["status"])}, so submitting it would run it again; if you want that, remove status and revision`;
   throw new PawlError("unprocessable", `status: ${why}`, { field: "status" });
 }

@@ -24,7 +24,7 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
       ...admin, ...withReason, path: `${node}/drain`, answers: { 200: answers.nodeDrained },
-      summary: "Gives a node nothing new, until it is resumed; what runs there goes on, and leadership moves to another one",
+      summary: "Drains a node: it gets no new work until resumed. Running attempts continue, and leadership moves to another member",
       handle: async (call) => {
         const id = await knownNode(backend, call.param("node_id"));
         await backend.change(set(settingNames.nodeHalt(id), halt(call), "drain"), call.origin);
@@ -32,7 +32,7 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      ...admin, path: `${node}/resume`, answers: { 200: answers.nodeResumed }, summary: "Lets a node that drains take new work again",
+      ...admin, path: `${node}/resume`, answers: { 200: answers.nodeResumed }, summary: "Resumes a drained node",
       handle: async ({ param, origin }) => {
         const id = await knownNode(backend, param("node_id"));
         await backend.change(set(settingNames.nodeHalt(id), undefined, "drain"), origin);
@@ -41,14 +41,14 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
     }),
     route({
       ...admin, ...withReason, path: `${PREFIX}/cluster/pause`, answers: { 200: answers.clusterPaused },
-      summary: "Nothing starts anywhere, until it is resumed; what runs goes on, what is due waits",
+      summary: "Pauses the cluster: nothing starts until it is resumed. Running attempts continue, and due runs wait",
       handle: async (call) => {
         await backend.change(set(settingNames.halt, halt(call), "pause"), call.origin);
         return { body: { status: "paused" } };
       },
     }),
     route({
-      ...admin, path: `${PREFIX}/cluster/resume`, answers: { 200: answers.clusterResumed }, summary: "Ends the pause of the cluster",
+      ...admin, path: `${PREFIX}/cluster/resume`, answers: { 200: answers.clusterResumed }, summary: "Resumes the cluster",
       handle: async ({ origin }) => {
         await backend.change(set(settingNames.halt, undefined, "pause"), origin);
         return { body: { status: "resumed" } };
@@ -60,5 +60,5 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
 async function knownNode(backend: Backend, id: string): Promise<string> {
   const { answer } = await read(backend, "itself", { kind: "nodes" });
   if (answer.nodes.some(({ nodeId }) => nodeId === id)) return id;
-  throw new PawlError("not_found", `there is no node ${id}; \`pawl node ls\` lists them`, { field: "node_id" });
+  throw new PawlError("not_found", `there is no node ${id}; list the nodes with \`pawl node ls\``, { field: "node_id" });
 }

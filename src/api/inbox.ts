@@ -14,10 +14,10 @@ const heading = {
   from: text, to: Type.Array(text), subject: text,
 };
 export const listedMails = Type.Array(Type.Object(heading));
-export const wholeMail = Type.Object({ ...heading, text, truncated: Type.Boolean({ description: "Whether the text was cut" }) });
+export const wholeMail = Type.Object({ ...heading, text, truncated: Type.Boolean({ description: "Whether the text was truncated" }) });
 
 const listQuery = Type.Object(
-  { after: Type.Optional(Type.Integer({ minimum: 0, description: "Only mails with a higher mail_id" })) },
+  { after: Type.Optional(Type.Integer({ minimum: 0, description: "Only emails with a higher mail_id" })) },
   { additionalProperties: false },
 );
 
@@ -26,7 +26,7 @@ export function inboxRoutes(inbox: MailSource): readonly Route[] {
   const reading = { method: "GET", permission: "jobs:payload", reach: "cluster", change: false } as const;
   return [
     route({
-      ...reading, path: `${PREFIX}/inbox`, summary: "The mails that were caught instead of sent, newest first, without their texts",
+      ...reading, path: `${PREFIX}/inbox`, summary: "Lists the emails that were caught instead of sent, newest first, without text",
       query: listQuery, answers: { 200: listedMails },
       handle: async ({ query: { after = 0 } }) => {
         const mails = await Promise.all(inbox.ids().filter((id) => id > after).slice(0, limits.inboxMailsMax).map((id) => inbox.get(id)));
@@ -34,11 +34,11 @@ export function inboxRoutes(inbox: MailSource): readonly Route[] {
       },
     }),
     route({
-      ...reading, path: `${PREFIX}/inbox/{mail_id}`, summary: "One mail of the inbox, with its text",
+      ...reading, path: `${PREFIX}/inbox/{mail_id}`, summary: "Returns an email from the inbox, with its text",
       query: noQuery, answers: { 200: wholeMail },
       handle: async ({ param }) => {
         const mail = await inbox.get(Number(param("mail_id")));
-        if (mail === undefined) throw new PawlError("not_found", `there is no mail ${param("mail_id")} in the inbox`, { field: "mail_id" });
+        if (mail === undefined) throw new PawlError("not_found", `the inbox has no email ${param("mail_id")}`, { field: "mail_id" });
         return { body: mail };
       },
     }),

@@ -18,9 +18,9 @@ type Declaring = {
 export function checkInputs({ inputs, jobType, payload, when }: Declaring): void {
   if (Object.keys(inputs ?? {}).length === 0) return;
   refuse(declarationProblem(inputs ?? {}));
-  if (when?.kind === "alert") refuse("an alert takes none");
-  if (jobType === "email") refuse("an email job takes none");
-  if (!hasFields(payload)) refuse("they become fields of the payload, so the payload must be an object");
+  if (when?.kind === "alert") refuse("an alert can't have inputs");
+  if (jobType === "email") refuse("an email job can't have inputs");
+  if (!hasFields(payload)) refuse("inputs become fields of the payload, so the payload must be an object");
 }
 
 /** Undefined for a trigger without values, which stays what older members know. */

@@ -25,7 +25,7 @@ const HOUR_MS = 3_600_000;
 /** A frame stays small; all of the reason is told by the cluster's route. */
 const REASON_CHARS = 200;
 
-const ofSeen = "Counted is what is in the namespaces that the caller may see";
+const ofSeen = "Counts cover the namespaces that the caller can see";
 
 export type Insight = {
   readonly routes: readonly Route[];
@@ -38,7 +38,7 @@ export function insight(backend: Backend, system: System): Insight {
   const routes = [
     route({
       method: "GET", path: `${PREFIX}/live`, permission: "cluster:read", reach: "list", change: false,
-      summary: `How things stand, once a second, as server-sent events named live. ${ofSeen}; slots, members and pauses are the cluster's`,
+      summary: `Streams the status once a second, as server-sent events named live. ${ofSeen}; slots, members and pauses are cluster-wide`,
       query: noQuery, answers: { 200: Type.String() }, contentType: "text/event-stream",
       handle: ({ caller: { rights } }) => {
         const body = live.open(rights.where("cluster:read"));
@@ -47,20 +47,20 @@ export function insight(backend: Backend, system: System): Insight {
     }),
     route({
       method: "GET", path: `${PREFIX}/activity`, permission: "executions:read", reach: "list", change: false, isShared: true,
-      summary: `How many executions started and ended, by steps of whole minutes; steps in which nothing happened are left out. ${ofSeen}`,
+      summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${ofSeen}`,
       query: activityQuery, answers: { 200: answers.activity },
       handle: async ({ query, origin }) => {
         const { fromMs, toMs } = spanOf(query, system.wallMs() - 8 * HOUR_MS, system.wallMs());
         const stepMs = (query.step_minutes ?? 5) * MINUTE_MS;
         const startMs = Math.floor(fromMs / stepMs) * stepMs;
-        if ((toMs - startMs) / stepMs > limits.stepsMax) throw tooMany("step_minutes", "take longer steps, or a shorter time");
+        if ((toMs - startMs) / stepMs > limits.stepsMax) throw tooMany("step_minutes", "use longer steps or a shorter range");
         const found = await read(backend, origin, { kind: "activity", fromMs: startMs, toMs, stepMs }, "stale");
         return { body: presentActivity(found.answer.activity, startMs, toMs, stepMs), headers: found.headers };
       },
     }),
     route({
       method: "GET", path: `${PREFIX}/forecast`, permission: "jobs:read", reach: "list", change: false, isShared: true,
-      summary: `How many jobs are due in each coming minute, up to a week ahead; minutes in which none is are left out. ${ofSeen}`,
+      summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${ofSeen}`,
       query: forecastQuery, answers: { 200: answers.forecast },
       handle: async ({ query, origin }) => {
         const { fromMs, toMs } = spanOf(query, system.wallMs(), system.wallMs() + 24 * HOUR_MS);
@@ -79,7 +79,7 @@ function spanOf(query: { from?: string; to?: string }, otherwiseFromMs: number, 
 }
 
 function tooMany(field: string, next: string): PawlError {
-  return new PawlError("invalid", `${field}: an answer has at most ${limits.stepsMax} steps; ${next}`, { field });
+  return new PawlError("invalid", `${field}: the result is limited to ${limits.stepsMax} steps; ${next}`, { field });
 }
 
 function presentActivity({ sinceMs, steps }: ActivityView, fromMs: number, toMs: number, stepMs: number): object {
@@ -112,7 +112,7 @@ class Streams {
   /** `seen`: undefined for all namespaces. */
   open(seen: ReadonlySet<string> | undefined): Readable {
     const open = [...this.bySpaces.values()].reduce((sum, { readers }) => sum + readers.size, 0);
-    if (open >= limits.streamsMax) throw new PawlError("overloaded", `${limits.streamsMax} live streams are open on this node already`);
+    if (open >= limits.streamsMax) throw new PawlError("overloaded", `this node already has ${limits.streamsMax} open live streams`);
     const namespaces = seen && [...seen].sort();
     const key = namespaces?.join(" ") ?? "*";
     const live = this.bySpaces.get(key) ?? new LiveFigures(this.backend, this.system, namespaces, () => this.bySpaces.delete(key));

@@ -42,19 +42,19 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
       method: "POST", path, permission: "jobs:write", reach: "body", change: true, audit: "command",
-      summary: "Submits a job; one as GET shows it is taken too, without what only answers have",
+      summary: "Submits a job. Also accepts a job as GET returns it, and ignores the read-only fields",
       body: newJob, revised: submissionOf, query: noQuery, answers: { 201: answers.submitted },
       handle: (call) => submit(backend, system, call),
     }),
     route({
       method: "PUT", path: one, permission: "jobs:write", reach: "job", change: true, audit: "command",
-      summary: "Changes what is named, also inside of objects; null takes back what was set. A job as GET shows it is taken too",
+      summary: "Updates the given fields, including nested ones; null resets a field. Also accepts a job as GET returns it",
       body: jobChange, revised: changeIn, query: noQuery, answers: { 200: answers.updated },
       handle: (call) => updateJob(backend, system, call),
     }),
     route({
       method: "DELETE", path: one, permission: "jobs:write", reach: "job", change: true, audit: "command",
-      summary: "Cancels a job and what is queued of it; running executions end by themselves unless running=cancel",
+      summary: "Cancels a job and its queued executions. Running executions continue unless running=cancel",
       query: deleteQuery, answers: { 200: answers.cancelled },
       handle: ({ param, query: { running = "leave", dependants }, origin }) => {
         refuseCopy(param("job_id"), "delete");
@@ -64,7 +64,7 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
     }),
     route({
       method: "GET", path: one, permission: "jobs:read", reach: "job", change: false,
-      summary: "One job, a one-shot with its execution's status",
+      summary: "Returns a job. A one-off job has the status of its execution",
       query: readQuery, answers: { 200: answers.job },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
@@ -74,7 +74,7 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true, summary: `Jobs by page. ${pagesSummary}`,
+      method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true, summary: `Lists jobs. ${pagesSummary}`,
       query: jobsQuery, answers: { 200: answers.jobs },
       handle: (call) => list(backend, system, call),
     }),
@@ -86,7 +86,7 @@ function aroundRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "GET", path: `${one}/graph`, permission: "jobs:read", reach: "job", change: false, isShared: true,
-      summary: `Which jobs it runs after and which run after it, and so on; the nearest ${limits.graphNodesMax}`,
+      summary: `Returns the jobs upstream and downstream of a job, up to the nearest ${limits.graphNodesMax}`,
       query: readQuery, answers: { 200: answers.graph },
       handle: async ({ param, query, origin }) => {
         const jobId = param("job_id");
@@ -97,19 +97,19 @@ function aroundRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       method: "POST", path: `${one}/pause`, permission: "jobs:write", reach: "job", change: true, audit: "command",
-      summary: "Stops a job from becoming due",
+      summary: "Pauses a job, so that it no longer becomes due",
       query: noQuery, answers: { 200: answers.paused },
       handle: ({ param, origin }) => changedJob(backend, { kind: "pause", jobId: param("job_id") }, origin),
     }),
     route({
       method: "POST", path: `${one}/resume`, permission: "jobs:write", reach: "job", change: true, audit: "command",
-      summary: "Ends a pause",
+      summary: "Resumes a paused job",
       query: noQuery, answers: { 200: answers.resumed },
       handle: ({ param, origin }) => changedJob(backend, { kind: "resume", jobId: param("job_id") }, origin),
     }),
     route({
       method: "POST", path: `${one}/trigger`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
-      summary: "Runs a job now, beside its schedule; the body is optional and sets inputs for this run",
+      summary: "Runs a job now, in addition to its schedule. The optional body sets inputs for this run",
       body: triggering, revised: (body) => body ?? NO_BODY, query: noQuery, answers: { 200: answers.triggered },
       handle: ({ param, body, origin }) => {
         const inputs = givenInputs(body.inputs);

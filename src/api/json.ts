@@ -26,7 +26,7 @@ export function parseBody(body: Uint8Array, isSecret = false): unknown {
     return parseText(decode(body), "the body");
   } catch (error) {
     // What is wrong would be shown with what stands there.
-    if (isSecret && error instanceof PawlError) throw new PawlError("invalid", "the body is not well-formed JSON", { field: "body" });
+    if (isSecret && error instanceof PawlError) throw new PawlError("invalid", "the body is not valid JSON", { field: "body" });
     throw error;
   }
 }
@@ -55,7 +55,7 @@ function parse(text: string, what: string): unknown {
   try {
     return JSON.parse(withoutMark(text));
   } catch (error) {
-    throw new PawlError("invalid", `${what} is not well-formed JSON${mistakeIn(withoutMark(text))}`, { cause: error });
+    throw new PawlError("invalid", `${what} is not valid JSON${mistakeIn(withoutMark(text))}`, { cause: error });
   }
 }
 
@@ -107,8 +107,8 @@ function isSound(value: unknown, depth: number): boolean {
 
 /** What JSON allows but nobody downstream could keep unchanged is refused here: half surrogates and numbers beyond a double. */
 function checkValue(value: unknown, field: string, depth: number, what: string): void {
-  if (typeof value === "string" && !value.isWellFormed()) refuse(field, "text with half a surrogate pair");
-  if (typeof value === "number" && !Number.isFinite(value)) refuse(field, "a number out of range");
+  if (typeof value === "string" && !value.isWellFormed()) refuse(field, "has an unpaired Unicode surrogate");
+  if (typeof value === "number" && !Number.isFinite(value)) refuse(field, "is a number out of range");
   if (typeof value !== "object" || value === null) return;
   if (depth >= limits.jsonMaxDepth) refuseDepth(what);
   if (Array.isArray(value)) {
@@ -116,8 +116,8 @@ function checkValue(value: unknown, field: string, depth: number, what: string):
     return;
   }
   for (const [name, inner] of Object.entries(value)) {
-    if (forbiddenNames.has(name)) refuse(`${field}.${name}`, "a forbidden name");
-    if (!name.isWellFormed()) refuse(field, "a name with half a surrogate pair");
+    if (forbiddenNames.has(name)) refuse(`${field}.${name}`, "this name is not allowed");
+    if (!name.isWellFormed()) refuse(field, "has a name with an unpaired Unicode surrogate");
     checkValue(inner, `${field}.${name}`, depth + 1, what);
   }
 }
@@ -139,7 +139,7 @@ function checkDigits(text: string): void {
   JSON.parse(text, look);
   if (found === undefined) return;
   const { path, digits } = found;
-  refuse(path, `${shortened(digits)} has more digits than a JSON number keeps; send it as a text: ${shortened(`"${digits}"`)}`);
+  refuse(path, `${shortened(digits)} has too many digits for a JSON number; send it as a string: ${shortened(`"${digits}"`)}`);
 }
 
 function shortened(digits: string): string {

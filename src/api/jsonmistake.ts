@@ -7,14 +7,14 @@ const TOKEN = new RegExp(String.raw`${STRING}|${NUMBER}|(?:true|false|null)(?!\w
 
 /** What stands where nothing like it may, with what to write instead. */
 const usual: readonly (readonly [RegExp, string])[] = [
-  [/^'/, 'texts stand in double quotes: "..."'],
-  [/^[\u201c\u201d\u201e\u2018\u2019]/, 'a typographic quote, where a plain " must stand'],
-  [/^"/, "a text without its closing quote, or with a bare line break or backslash"],
+  [/^'/, 'strings need double quotes: "..."'],
+  [/^[\u201c\u201d\u201e\u2018\u2019]/, 'use a straight " instead of a curly quote'],
+  [/^"/, "this string has no closing quote, or an unescaped line break or backslash"],
   [/^(?:\/\/|\/\*|#)/, "JSON has no comments"],
   [/^(?:True|False|None)\b/, "write true, false or null"],
   [/^(?:[-+]?(?:NaN|Infinity)|undefined)\b/, "JSON has no such number; leave the field out"],
-  [/^[+.\d-]/, "a number like 0.5 or 12 is expected"],
-  [/^\p{L}/u, "names and texts stand in double quotes"],
+  [/^[+.\d-]/, "expected a number like 0.5 or 12"],
+  [/^\p{L}/u, "names and strings need double quotes"],
 ];
 
 /** " at character 17, ...: why", to stand behind what is refused; nothing for a text that is JSON. */
@@ -22,7 +22,7 @@ export function mistakeIn(text: string): string {
   const mistake = firstMistake(text);
   if (mistake === undefined) return "";
   const { at, why } = mistake;
-  if (at >= text.length) return ": it ends too early, a bracket is not closed";
+  if (at >= text.length) return ": it ends early, with an unclosed bracket";
   const shown = JSON.stringify(text.slice(at, at + SHOWN_CHARS));
   return ` at character ${at + 1}, ${shown}${why === undefined ? "" : `: ${why}`}`;
 }
@@ -64,15 +64,15 @@ class Grammar {
       due.pop();
       this.place = "next";
     } else if (place === "next") {
-      if (token !== "," || due.length === 0) return due.length === 0 ? "nothing may follow here" : "a comma is missing before it";
+      if (token !== "," || due.length === 0) return due.length === 0 ? "unexpected text after the end" : "a comma is missing before it";
       this.place = due.at(-1) === "}" ? "name" : "value";
     } else if (place === "colon") {
       if (token !== ":") return "a colon is missing before it";
       this.place = "value";
-    } else if (/^[}\]]/.test(token)) return "a comma before it has nothing behind it";
+    } else if (/^[}\]]/.test(token)) return "a trailing comma or a missing value comes before it";
     else if (/^[,:]/.test(token)) return "a value is missing before it";
     else if (place === "name") {
-      if (!token.startsWith('"')) return "a name in double quotes is expected";
+      if (!token.startsWith('"')) return "expected a name in double quotes";
       this.place = "colon";
     } else if (token === "{" || token === "[") {
       due.push(token === "{" ? "}" : "]");

@@ -52,7 +52,7 @@ export function mismatches(schema: TSchema, value: unknown, what: string): Field
     errors.push({ field, detail: field === "" ? `${what}: ${detail}` : detail });
     if (errors.length > limits.fieldErrorsShown) break;
   }
-  return errors.length > 0 ? errors : [{ field: "", detail: `${what} does not have the form that GET /openapi.json describes` }];
+  return errors.length > 0 ? errors : [{ field: "", detail: `${what} doesn't match the schema in GET /openapi.json` }];
 }
 
 function* mismatch(form: Form, value: unknown, place: Place): Found {
@@ -79,16 +79,16 @@ function* objectMismatch(form: Form, value: Fields, place: Place): Found {
   const patterns = Object.entries(patternProperties);
   const names = Object.keys(value);
   for (const name of required) if (!Object.hasOwn(value, name)) yield told(joined(place.path, name), "is required");
-  if (names.length > maxProperties) yield told(place.path, `has ${names.length} entries, at most ${maxProperties} are allowed`);
+  if (names.length > maxProperties) yield told(place.path, `has ${names.length} entries; the limit is ${maxProperties}`);
   const { maxLength: nameMax = Number.POSITIVE_INFINITY } = form.propertyNames ?? {};
   for (const name of names) {
-    if (name.length > nameMax) yield told(place.path, `the name ${shown(name)} has more than ${nameMax} characters`);
+    if (name.length > nameMax) yield told(place.path, `the name ${shown(name)} is longer than ${nameMax} characters`);
     const path = joined(place.path, name);
     const ofPattern = patterns.find(([pattern]) => new RegExp(pattern, "u").test(name))?.[1];
     const own = Object.hasOwn(properties, name) ? properties[name] : ofPattern;
     if (own !== undefined) yield* mismatch(own, value[name], { path, root: place.root });
-    else if (patterns.length > 0) yield told(path, `is no name: 1 to ${limits.labelKeyMaxChars} of letters, digits, . _ / -`);
-    else if (form.additionalProperties === false) yield told(path, `there is no such field${meant(name, form, place)}`);
+    else if (patterns.length > 0) yield told(path, `is not a valid name; use 1 to ${limits.labelKeyMaxChars} letters, digits, . _ / or -`);
+    else if (form.additionalProperties === false) yield told(path, `unknown field${meant(name, form, place)}`);
   }
 }
 
@@ -114,8 +114,8 @@ function placesIn({ properties = {} }: Form, path: string): string[] {
 
 function* listMismatch(form: Form, value: readonly unknown[], { path, root }: Place): Found {
   const { items = {}, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = form;
-  if (value.length < minItems) yield told(path, `needs ${minItems} at least`);
-  if (value.length > maxItems) yield told(path, `has ${value.length} entries, at most ${maxItems} are allowed`);
+  if (value.length < minItems) yield told(path, `needs at least ${minItems} ${minItems === 1 ? "entry" : "entries"}`);
+  if (value.length > maxItems) yield told(path, `has ${value.length} entries; the limit is ${maxItems}`);
   for (const [at, item] of value.entries()) yield* mismatch(items, item, { path: joined(path, String(at)), root });
 }
 
@@ -123,9 +123,9 @@ function* textMismatch(form: Form, value: string, path: string): Found {
   // Only the library counts characters as the check did.
   const fits: boolean = Value.Check(form as TSchema, value);
   if (fits) return;
-  const { minLength = 0, maxLength = Number.POSITIVE_INFINITY, description = "another form" } = form;
+  const { minLength = 0, maxLength = Number.POSITIVE_INFINITY, description = "another format" } = form;
   if (value.length < minLength) yield told(path, "is empty");
-  else if (value.length > maxLength) yield told(path, `has ${value.length} characters, at most ${maxLength} are allowed`);
+  else if (value.length > maxLength) yield told(path, `has ${value.length} characters; the limit is ${maxLength}`);
   else yield told(path, `expected ${description}, got ${shown(value)}`);
 }
 
@@ -143,7 +143,7 @@ function* wordMismatch(words: readonly unknown[], value: unknown, path: string):
 }
 
 const kinds: Readonly<Record<string, string>> = {
-  object: "an object", array: "a list", string: "a text", number: "a number", integer: "a whole number", boolean: "true or false",
+  object: "an object", array: "a list", string: "a string", number: "a number", integer: "a whole number", boolean: "true or false",
 };
 
 function wrongKind({ type = [], description, properties }: Form, value: unknown, path: string): FieldError {

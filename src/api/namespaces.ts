@@ -16,7 +16,7 @@ export function namespaceRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
-      summary: "Namespaces, by name, with how many jobs each has and may have",
+      summary: "Lists namespaces by name, with each one's job count and limit",
       query: readQuery, answers: { 200: answers.namespaces },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "namespaces" }, query.consistency);
@@ -25,7 +25,7 @@ export function namespaceRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       method: "PUT", path: `${path}/{namespace}`, permission: "access:admin", reach: "cluster", change: true, audit: "command",
-      summary: "Sets how many jobs a namespace may have; null takes that back. Jobs that are there stay",
+      summary: "Sets a namespace's job limit; null removes it. Existing jobs are kept",
       body: namespaceChange, query: noQuery, answers: { 200: answers.namespace },
       handle: async ({ param, body: { jobs_max: most }, origin }) => {
         const name = param("namespace");

@@ -28,7 +28,7 @@ export function occurrenceRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "GET", path: `${PREFIX}/jobs/{job_id}/occurrences`, permission: "executions:read", reach: "job", change: false,
-      summary: "Due times of a job, oldest first: past ones with what became of them, and the next ones; of each up to the limit",
+      summary: "Lists a job's past scheduled times with their outcomes, then its next ones, oldest first. The limit applies to each",
       query: occurrencesQuery, answers: { 200: answers.occurrences },
       handle: async ({ param, query, origin }) => {
         const jobId = param("job_id");

@@ -49,15 +49,15 @@ const named: Readonly<Record<string, TSchema>> = {
 const payloadName = (type: string): string => `${type.slice(0, 1).toUpperCase()}${type.slice(1)}Payload`;
 const payloads = Object.fromEntries(Object.entries(payloadForms).map(([type, form]) => [payloadName(type), form]));
 const payload = {
-  description: "What the job_type takes; a plugin says itself what that is",
+  description: "Depends on job_type. A plugin defines its own payload",
   anyOf: [...Object.keys(payloads).map((name) => ({ $ref: `#/components/schemas/${name}` })), {}],
 };
 
-const instantly = { schema: { type: "integer" }, description: "With consistency=stale: how old the answer is at most" };
-const next = { schema: { type: "string" }, description: 'The next page as <URL>; rel="next"; absent on the last one' };
-const key = "Makes a change safe to send again: it is done once, and its first answer is repeated for about a day";
-const age = "max-age=5 takes an answer that others got up to five seconds ago, for pages that ask again and again";
-const seen = "The id of the last event that was seen, to go on behind it";
+const instantly = { schema: { type: "integer" }, description: "With consistency=stale: the maximum age of the data" };
+const next = { schema: { type: "string" }, description: 'The next page as <URL>; rel="next". Absent on the last page' };
+const key = "Makes a change safe to retry: it is applied once, and the first response is replayed for about a day";
+const age = "max-age=5 accepts a shared response up to five seconds old. Useful for polling";
+const seen = "The id of the last event received. The stream resumes after it";
 
 /** `document`: as @fastify/swagger makes it of the routes. `url`: where the caller reached this API. */
 export function describedFor(document: object, routes: readonly Route[], url: string): object {
@@ -121,8 +121,8 @@ function inner(value: unknown, names: ReadonlyMap<string, string>): unknown {
 }
 
 const JOB = `${PREFIX}/jobs/{job_id}`;
-const made = "The ETag or the revision of the job that the change was made from: 412 when it has changed since";
-const version = { description: "Of the definition, for If-Match", schema: { type: "string" } };
+const made = "The ETag or revision that the change is based on. Returns 412 if the job has changed since";
+const version = { description: "The version of the definition, for If-Match", schema: { type: "string" } };
 
 function withHeaders(operation: Json, route: Route | undefined): Json {
   if (route === undefined) return operation;

@@ -23,13 +23,13 @@ export function operationRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "POST", path, permission: "jobs:trigger", reach: "any", change: true, audit: "command",
-      summary: "Begins to pause, resume, cancel, trigger or redrive all jobs that are selected; its answer says by which id to ask for it",
+      summary: "Starts an operation that pauses, resumes, cancels, triggers or redrives the selected jobs, and returns its id",
       body: newOperation, query: noQuery, answers: { 202: answers.operation },
       handle: (call) => begin(backend, call),
     }),
     route({
       method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
-      summary: "Operations that go on, or ended within a day, newest first; who may see some namespaces only gets his own",
+      summary: "Lists operations running or finished in the last day, newest first. Callers limited to some namespaces see only their own",
       query: readQuery, answers: { 200: answers.operations },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "operations" }, query.consistency);
@@ -37,7 +37,7 @@ export function operationRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET", path: one, permission: "jobs:read", reach: "list", change: false, summary: "How far an operation is",
+      method: "GET", path: one, permission: "jobs:read", reach: "list", change: false, summary: "Returns an operation's progress",
       query: readQuery, answers: { 200: answers.operation },
       handle: async ({ param, query, origin }) => {
         const id = param("operation_id");
@@ -47,7 +47,7 @@ export function operationRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       method: "POST", path: `${one}/cancel`, permission: "jobs:trigger", reach: "any", change: true, audit: "command",
-      summary: "Ends an operation where it is; what it has done stays",
+      summary: "Stops an operation. What it has already done is not undone",
       query: noQuery, answers: { 200: answers.operation },
       handle: async ({ param, origin }) => {
         const id = param("operation_id");
@@ -64,7 +64,7 @@ export function backfillRoutes(backend: Backend, system: System): readonly Route
   return [
     route({
       method: "POST", path: `${PREFIX}/jobs/{job_id}/backfill`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
-      summary: "Begins to run past due times by the present schedule, oldest first; its answer is an operation",
+      summary: "Starts a backfill of past scheduled times, oldest first, using the current schedule. Returns an operation",
       body: backfill, query: noQuery, answers: { 202: answers.operation },
       handle: (call) => beginBackfill(backend, system, call),
     }),
@@ -77,15 +77,15 @@ async function beginBackfill(backend: Backend, system: System, { body, param, or
   const nowMs = system.wallMs();
   const { fromMs = 0, toMs = nowMs } = span(body.from, body.to);
   if (toMs > nowMs) {
-    throw new PawlError("unprocessable", "to: must not be later than now; what is due later runs by itself", { field: "to" });
+    throw new PawlError("unprocessable", "to: can't be in the future; later runs start on schedule", { field: "to" });
   }
   const asked = { kind: "due_times", jobId, fromMs, toMs, isAll: only === "all" } as const;
   const { found } = (await read(backend, origin, asked)).answer;
-  if (found === undefined) throw new PawlError("not_found", `there is no job ${jobId} with due times`, { field: "job_id" });
+  if (found === undefined) throw new PawlError("not_found", `there is no job ${jobId} with a schedule`, { field: "job_id" });
   const { times, count, isMore, uid } = found;
   if (count > limits.backfillTimesMax) {
-    const there = `${isMore ? "more than " : ""}${count} due times are ${only === "all" ? "in this range" : "missing"}`;
-    const way = `one backfill runs ${limits.backfillTimesMax} at most; choose a shorter range`;
+    const there = `${isMore ? "more than " : ""}${count} runs are ${only === "all" ? "in this range" : "missing"}`;
+    const way = `but a backfill is limited to ${limits.backfillTimesMax}; choose a shorter range`;
     throw new PawlError("unprocessable", `from: ${there}, ${way}`, { field: "from" });
   }
   const change = { kind: "backfill", jobId, times, fromMs, toMs, most, isDry, uid } as const;
@@ -99,7 +99,7 @@ export async function known(backend: Backend, id: string, reader: Reader, namesp
 }
 
 function unknown(id: string): never {
-  throw new PawlError("not_found", `there is no operation ${id}; those that ended are shown for a day`, { field: "operation_id" });
+  throw new PawlError("not_found", `there is no operation ${id}; finished operations are kept for a day`, { field: "operation_id" });
 }
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
@@ -115,11 +115,11 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
   const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
   const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSaid(value)));
   if (Object.keys(select).length === 0 && all !== true) {
-    throw new PawlError("unprocessable", 'select: names nothing; say "all": true where all jobs are meant', { field: "select" });
+    throw new PawlError("unprocessable", 'select: is empty; to select all jobs, set "all": true', { field: "select" });
   }
   if (action !== "cancel" && (running ?? dependants) !== undefined) {
     const field = running === undefined ? "dependants" : "running";
-    throw new PawlError("unprocessable", `${field}: only a cancel has it`, { field });
+    throw new PawlError("unprocessable", `${field}: only applies to cancel`, { field });
   }
   const also = { ...(running === "cancel" ? { running } : {}), ...(dependants === undefined ? {} : { dependants }) };
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);

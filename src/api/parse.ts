@@ -77,7 +77,7 @@ function newClass(body: NewJobBody, kind: WhenSpec["kind"], hasPayload: boolean)
   const { job_type: jobType, namespace = "default" } = body;
   const { concurrencyKey: key, queue = usualQueue(namespace), everyNode, ...named } = policiesOf(body);
   if (named.resources !== undefined && named.resources.cpuMilli + named.resources.memoryMib === 0) {
-    throw refused("resources", 'name what it needs, like {"cpu": 0.5, "memory_mb": 512}');
+    throw refused("resources", 'needs a CPU or memory amount, like {"cpu": 0.5, "memory_mb": 512}');
   }
   const isDefault = usualQueue(namespace) === undefined;
   return {
@@ -101,8 +101,8 @@ function policiesOf(body: Pick<WholeChange, "retry">): Partial<ClassSpec> {
 /** Who limits a job that runs once means others too. */
 function checkOwnLimit(most: number | null | undefined, key: string | null | undefined): void {
   if (typeof most !== "number" || typeof key === "string") return;
-  const way = "to limit several jobs together give each the same concurrency_key, or put them into a queue with max_concurrent";
-  throw refused("max_concurrent", `a job that runs once has nothing beside it; ${way}`, "unprocessable");
+  const way = "to limit several jobs together, give them the same concurrency_key, or put them in a queue with max_concurrent";
+  throw refused("max_concurrent", `a one-off job has only one run to limit; ${way}`, "unprocessable");
 }
 
 /** What a change names, and of that null as in a new job. `present`: the job as it is, where that was read. */
@@ -115,9 +115,9 @@ export function jobPatchOf(
   checkEncoding(change.output_encoding);
   checkCodes(change, change.job_type ?? present?.class.jobType);
   if (change.depends_on !== undefined) checkUnchanged(change.depends_on, present?.schedule);
-  if (change.alert === null && present?.schedule.kind === "alert") throw refused("alert", "an alert needs one; DELETE ends the job");
+  if (change.alert === null && present?.schedule.kind === "alert") throw refused("alert", "can't be removed; DELETE ends the job");
   const schedule = whenOf({ ...change, depends_on: undefined }, jobId, nowMs);
-  if (schedule === undefined && change.schedule_time === null) throw refused("schedule", "a job needs one; DELETE ends the job");
+  if (schedule === undefined && change.schedule_time === null) throw refused("schedule", "can't be removed; DELETE ends the job");
   const when = schedule ?? present?.schedule;
   const isOneShot = when?.kind === "at";
   if (when !== undefined) checkMisfire(change.misfire, when);
@@ -148,14 +148,14 @@ function requireType(jobType: string, known: Known): void {
   if (types.includes(jobType)) return;
   const near = nearest(jobType, types);
   const meant = near === undefined ? "" : `; did you mean ${near}?`;
-  const hint = jobType === "shell" ? "; nodes run commands when their settings say so: [shell] enabled = true" : meant;
-  throw refused("job_type", `no executor for ${JSON.stringify(jobType)}; there are ${types.join(", ")}${hint}`, "unprocessable");
+  const hint = jobType === "shell" ? "; to run commands, set [shell] enabled = true on a node" : meant;
+  throw refused("job_type", `unknown job type ${JSON.stringify(jobType)} (available: ${types.join(", ")})${hint}`, "unprocessable");
 }
 
 function payloadOf(payload: unknown): unknown {
   if (roomLeft(payload, limits.payloadMaxBytes) >= 0) return payload;
   const bytes = Buffer.byteLength(JSON.stringify(payload));
-  if (bytes > limits.payloadMaxBytes) throw refused("payload", `${bytes} bytes, at most ${limits.payloadMaxBytes} are kept`, "too_large");
+  if (bytes > limits.payloadMaxBytes) throw refused("payload", `is ${bytes} bytes; the limit is ${limits.payloadMaxBytes}`, "too_large");
   return payload;
 }
 
@@ -195,7 +195,7 @@ function whenOf(body: Whenever, jobId: string, nowMs: number): WhenSpec | undefi
 function checkMisfire(misfire: object | undefined, when: WhenSpec): void {
   if (misfire === undefined || isTimed(when) || when.kind === "boot") return;
   const field = when.kind === "after" ? "depends_on" : "alert";
-  throw refused("misfire", `a job with ${field} has no due times of its own that it could miss; leave it out`, "unprocessable");
+  throw refused("misfire", `a job with ${field} has no scheduled times to miss; remove this`, "unprocessable");
 }
 
 /** The schedule that a body names, undefined if none. A past schedule_time is due at once; a schedule without a future never is. */

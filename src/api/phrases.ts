@@ -16,7 +16,7 @@ export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "
   const twice = [...REPLACED, ...Object.keys(read)].find((name) => name in others);
   if (twice !== undefined) {
     const field = `schedule.${twice}`;
-    throw new PawlError("invalid", `${field}: the schedule in words already decides this; leave one of them out`, { field });
+    throw new PawlError("invalid", `${field}: the schedule in words already sets this; remove one of the two`, { field });
   }
   if (dst === undefined) return { ...others, ...read };
   if (read.any_of === undefined) return { ...others, ...read, dst };

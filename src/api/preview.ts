@@ -33,7 +33,7 @@ export function previewRoutes(backend: Backend, system: System): readonly Route[
   return [
     route({
       method: "POST", path: `${PREFIX}/schedules/preview`, permission: "schedules:preview", reach: "any", change: false,
-      summary: "Next due times of up to a thousand schedules, and each in words; a wrong schedule is an error in its place",
+      summary: "Previews up to 1,000 schedules: their next times, and each in words. An invalid schedule gets an error in its place",
       body: preview, query: noQuery, answers: { 200: answers.previews },
       handle: async ({ body }) => {
         const names = body.schedules.flatMap(({ calendar, when }) => calendar?.name ?? calendarsIn(when));
@@ -67,7 +67,7 @@ function previewAll({ schedules }: PreviewBody, days: DaysByName, system: System
   const total = schedules.reduce((sum, { count }) => sum + (count ?? COUNT_DEFAULT), 0);
   if (total > limits.previewTotalMax) {
     const field = "schedules";
-    throw new PawlError("too_large", `${field}: ${total} due times asked for, at most ${limits.previewTotalMax} at once`, { field });
+    throw new PawlError("too_large", `${field}: ${total} times requested; the limit is ${limits.previewTotalMax}`, { field });
   }
   const pieces = inPieces(texts(schedules, days, system.wallMs()), system, slices);
   const body = Readable.from(pieces, { objectMode: false, highWaterMark: limits.previewPieceChars });

@@ -10,38 +10,38 @@ import { limits } from "../limits.ts";
 
 /** Status and title of every code; codes are part of the API, titles are for people. */
 export const problems: Readonly<Record<ErrorCode, { readonly status: number; readonly title: string }>> = {
-  invalid: { status: 400, title: "The request is malformed" },
-  unprocessable: { status: 422, title: "The request can never be done" },
+  invalid: { status: 400, title: "Invalid request" },
+  unprocessable: { status: 422, title: "The request can't be processed" },
   too_large: { status: 413, title: "Too large" },
-  unauthorized: { status: 401, title: "A bearer token is needed" },
+  unauthorized: { status: 401, title: "Authentication required" },
   forbidden: { status: 403, title: "Not allowed" },
   not_found: { status: 404, title: "Not found" },
-  exists: { status: 409, title: "It exists already" },
-  conflict: { status: 409, title: "The present state forbids it" },
-  in_use: { status: 409, title: "Jobs use it" },
-  has_dependants: { status: 409, title: "Other jobs run after it" },
-  superseded: { status: 409, title: "A newer one has taken its place" },
-  stale_token: { status: 409, title: "A newer attempt has taken its place" },
-  change_pending: { status: 409, title: "Another change of the members is not finished" },
-  upgrade_pending: { status: 409, title: "Some members run an older Pawl" },
-  would_lose_quorum: { status: 409, title: "Too few voters would be left" },
+  exists: { status: 409, title: "Already exists" },
+  conflict: { status: 409, title: "Conflicts with the current state" },
+  in_use: { status: 409, title: "In use by jobs" },
+  has_dependants: { status: 409, title: "Other jobs depend on it" },
+  superseded: { status: 409, title: "Superseded by a newer one" },
+  stale_token: { status: 409, title: "Superseded by a newer attempt" },
+  change_pending: { status: 409, title: "Another membership change is in progress" },
+  upgrade_pending: { status: 409, title: "Some members run an older version" },
+  would_lose_quorum: { status: 409, title: "Too few voters would remain" },
   unknown_member: { status: 404, title: "Not a member of the cluster" },
-  already_member: { status: 409, title: "It is a member already" },
+  already_member: { status: 409, title: "Already a member" },
   not_ready: { status: 409, title: "The member has not caught up" },
   key_reused: { status: 422, title: "The Idempotency-Key was used for another request" },
-  gone: { status: 410, title: "No longer kept" },
+  gone: { status: 410, title: "No longer available" },
   overloaded: { status: 429, title: "Too many requests" },
   capacity: { status: 507, title: "The cluster is full" },
   disk_full: { status: 507, title: "Disks are nearly full" },
-  no_quorum: { status: 503, title: "No majority of the cluster can be reached" },
+  no_quorum: { status: 503, title: "A majority of the cluster is unreachable" },
   not_leader: { status: 503, title: "No leader" },
   history_incomplete: { status: 503, title: "History is being fetched" },
-  unavailable: { status: 503, title: "Not available now" },
-  timeout: { status: 504, title: "No answer in time" },
-  config: { status: 500, title: "Wrong configuration" },
+  unavailable: { status: 503, title: "Temporarily unavailable" },
+  timeout: { status: 504, title: "Timed out" },
+  config: { status: 500, title: "Invalid configuration" },
   too_new: { status: 500, title: "Written by a newer version" },
   quarantined: { status: 500, title: "Stored data failed its checks" },
-  io: { status: 500, title: "A disk or a link failed" },
+  io: { status: 500, title: "Disk or network failure" },
 };
 
 /** The codes of what Fastify refuses by itself. */
@@ -128,9 +128,9 @@ function internal(isChange: boolean): ProblemAnswer {
   return {
     problem: {
       type: "urn:pawl:problem:internal",
-      title: "This node failed",
+      title: "Internal error",
       status: 500,
-      detail: "an unexpected failure; the log of this node says more",
+      detail: "an unexpected error occurred; see this node's log",
       code: "internal",
       ...(isChange ? { outcome: "unknown" as const } : {}),
     },
@@ -145,8 +145,8 @@ function refusalOfFastify(error: unknown): PawlError | undefined {
   const status = "statusCode" in error && typeof error.statusCode === "number" ? error.statusCode : 500;
   const code = "code" in error && typeof error.code === "string" && error.code.startsWith("FST_") ? error.code : undefined;
   if (code === undefined) return undefined;
-  if (status === 415) return unsupported("application/json, a list of jobs as application/x-ndjson");
-  if (status === 413) return new PawlError("too_large", `the body has more than ${limits.bodyMaxBytes} bytes`);
+  if (status === 415) return unsupported("application/json, or a list of jobs as application/x-ndjson");
+  if (status === 413) return new PawlError("too_large", `the body is larger than ${limits.bodyMaxBytes} bytes`);
   const known = codeOfStatus[status];
   return known === undefined ? undefined : new PawlError(known, error.message);
 }

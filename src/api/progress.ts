@@ -25,7 +25,7 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
   return [
     route({
       method: "POST", path: `${one}/checkpoint`, permission: "executions:report", reach: "execution", change: true, audit: "never",
-      summary: `Saves how far an attempt has got, up to ${limits.progressMaxBytes} bytes, once a second: the next attempt begins with it`,
+      summary: `Saves a checkpoint for the next attempt to start from: up to ${limits.progressMaxBytes} bytes, at most once a second`,
       body: saving, query: noQuery, answers: { 200: answers.checkpointSaved },
       handle: async (call) => {
         const executionId = call.param("execution_id");
@@ -35,7 +35,7 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
         if (call.caller.rights.where("executions:report") !== undefined) {
           await checkMayReport(backend, executionId, await find(backend, executionId, "linearizable"), call.caller);
         }
-        throttle.take(executionId, "a checkpoint of an execution");
+        throttle.take(executionId, "an execution's checkpoint");
         const result = await changed(backend, { kind: "save", executionId, token, text }, call.origin);
         // It is a sign of life, too; what is not heard of it is heard of the next one.
         await beat(backend, await find(backend, executionId, "stale"), token).catch(ignoreRefusal);
@@ -44,7 +44,7 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
     }),
     route({
       method: "POST", path: `${one}/heartbeat`, permission: "executions:report", reach: "execution", change: false,
-      summary: "Says that an attempt is alive, where its job has a heartbeat_timeout; cancelling: it is to stop",
+      summary: "Sends a heartbeat, for a job with a heartbeat_timeout. If the response has `cancelling`, the attempt must stop",
       body: beating, revised: (body) => (body ? undefined : {}), query: noQuery, answers: { 200: answers.heartbeatTaken },
       handle: async (call) => {
         const executionId = call.param("execution_id");
@@ -68,10 +68,10 @@ async function find(backend: Backend, executionId: string, consistency: Consiste
 async function beat(backend: Backend, execution: ExecutionView | undefined, token: number): Promise<"running" | "cancelling"> {
   const { status, nodeId, executionId = "", fencingToken = "0" } = execution ?? {};
   if (parseToken(fencingToken).counter !== token) {
-    throw new PawlError("stale_token", "this fencing token is not the execution's newest; stop");
+    throw new PawlError("stale_token", "this fencing token is no longer the execution's newest; stop the attempt");
   }
   if ((status !== "running" && status !== "cancelling") || nodeId === undefined) {
-    throw new PawlError("conflict", `the execution does not run: it is ${status}`);
+    throw new PawlError("conflict", `the execution isn't running: its status is ${status}`);
   }
   await backend.heartbeat(nodeId, executionId, token);
   return status;
@@ -85,7 +85,7 @@ function ignoreRefusal(error: unknown): void {
 function tokenOf({ body, header }: Call<{ readonly fencing_token?: string }, unknown>): number {
   const text = body.fencing_token ?? header("pawl-fencing-token");
   if (text !== undefined) return parseToken(text).counter;
-  const how = "send the header Pawl-Fencing-Token as it came with the work";
+  const how = "send the Pawl-Fencing-Token header that came with the attempt";
   throw new PawlError("invalid", `fencing_token: ${how}`, { field: "fencing_token" });
 }
 
@@ -98,7 +98,7 @@ async function checkMayReport(
   const space = job?.spec.namespace;
   if (space !== undefined && rights.may("executions:report", space)) return;
   if (space !== undefined && rights.may("executions:read", space)) {
-    throw new PawlError("forbidden", `${name} lacks executions:report in ${space}`);
+    throw new PawlError("forbidden", `${name} doesn't have the permission executions:report in ${space}`);
   }
   throw new PawlError("not_found", `there is no execution ${executionId}`, { field: "execution_id" });
 }

@@ -21,7 +21,7 @@ import type { Result, Route } from "./registry.ts";
 import { halting, noQuery, queueChange, queuesQuery, readQuery } from "./schemas.ts";
 import type { QueueChangeBody } from "./schemas.ts";
 
-const ofSome = "Who may see some namespaces only gets the queues of their jobs, and is told how many of these run and wait";
+const ofSome = "Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs";
 
 export function queueRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/queues`;
@@ -29,7 +29,7 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
   return [
     route({
       method: "GET", path, permission: "cluster:read", reach: "list", change: false, isShared: true,
-      summary: `Queues, by name. ${ofSome}. ${pagesSummary}`,
+      summary: `Lists queues by name. ${ofSome}. ${pagesSummary}`,
       query: queuesQuery, answers: { 200: answers.queues },
       handle: async ({ query, url, origin }) => {
         const asked = { kind: "queues", limit: pageLimit(query.limit), cursor: query.cursor } as const;
@@ -38,7 +38,7 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "GET", path: one, permission: "cluster:read", reach: "list", change: false, summary: `One queue. ${ofSome}`,
+      method: "GET", path: one, permission: "cluster:read", reach: "list", change: false, summary: `Returns a queue. ${ofSome}`,
       query: readQuery, answers: { 200: answers.queue },
       handle: async ({ param, query, origin }) => {
         const name = param("queue");
@@ -48,7 +48,7 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
     }),
     route({
       method: "PUT", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
-      summary: "Sets what is named of a queue, and makes it if there is none; null takes back what was set",
+      summary: "Creates a queue or updates the given settings; null resets a setting",
       body: queueChange, query: noQuery, answers: { 200: answers.queue },
       handle: async ({ param, body, origin }) => {
         const name = param("queue");
@@ -58,7 +58,7 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
     }),
     route({
       method: "DELETE", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
-      summary: "Takes back what was set of a queue; its jobs stay in it, and so does a pause",
+      summary: "Resets a queue's settings. Its jobs stay in it, and a paused queue stays paused",
       query: noQuery, answers: { 200: answers.queueDeleted },
       handle: async ({ param, origin }) => {
         const { name } = await known(backend, param("queue"));
@@ -74,7 +74,7 @@ function pauseRoutes(backend: Backend, system: System, one: string): readonly Ro
   return [
     route({
       method: "POST", path: `${one}/pause`, permission: "settings:write", reach: "cluster", change: true, audit: "command",
-      summary: "Nothing more of a queue starts; what runs goes on, what is due waits",
+      summary: "Pauses a queue. Running attempts continue, and due runs wait",
       body: halting, revised: (body) => body ?? {}, query: noQuery, answers: { 200: answers.queuePaused },
       handle: async ({ param, body: { reason = "" }, origin }) => {
         const { name } = await known(backend, param("queue"));
@@ -85,7 +85,7 @@ function pauseRoutes(backend: Backend, system: System, one: string): readonly Ro
     }),
     route({
       method: "POST", path: `${one}/resume`, permission: "settings:write", reach: "cluster", change: true, audit: "command",
-      summary: "Ends the pause of a queue",
+      summary: "Resumes a queue",
       query: noQuery, answers: { 200: answers.queueResumed },
       handle: async ({ param, origin }): Promise<Result> => {
         const { name } = await known(backend, param("queue"));
@@ -125,7 +125,7 @@ async function known(backend: Backend, name: string, reader: Reader = "itself"):
 async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "queues", limit: limits.pageMax }, "stale");
   const near = nearest(name, answer.page.items.map((each) => each.name));
-  const way = near === undefined ? "a job that names it makes it, or `pawl queue set`" : `did you mean ${near}?`;
+  const way = near === undefined ? "create it with `pawl queue set`, or by using it in a job" : `did you mean ${near}?`;
   throw new PawlError("not_found", `there is no queue ${name}; ${way}`, { field: "queue" });
 }
 
@@ -144,7 +144,7 @@ function changedRate(present: Rate | undefined, { count, per, burst }: NonNullab
   const usualMs = per === undefined ? (present?.perMs ?? PER_DEFAULT_MS) : PER_DEFAULT_MS;
   const perMs = typeof per === "string" ? parseDuration(per, "rate_limit.per") : usualMs;
   if (perMs < 1_000 || perMs > limits.timeoutMaxMs) {
-    throw new PawlError("unprocessable", "rate_limit.per: must be between a second and 30 days", { field: "rate_limit.per" });
+    throw new PawlError("unprocessable", "rate_limit.per: must be between 1 second and 30 days", { field: "rate_limit.per" });
   }
   return { count: starts, perMs, burst: burst === undefined ? (present?.burst ?? 0) : (burst ?? 0) };
 }

@@ -36,7 +36,7 @@ function freshness(answered: Answered, consistency: Consistency): Readonly<Recor
 
 /** What the OpenAPI document says of every route that answers in pages. */
 export const pagesSummary =
-  "A page may be shorter than its limit, even empty: there is more for as long as the header Link names a next page";
+  "A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page";
 
 export function pageLimit(limit: number | undefined): number {
   return limit ?? limits.pageDefault;
@@ -64,7 +64,7 @@ export function startTimeSpan(value: string | undefined): Span {
   const parts = value.split("/");
   const field = "start_time";
   if (parts.length > 2 || parts.every((part) => part === "")) {
-    throw new PawlError("invalid", `${field}: expected an instant, or two with a slash between them`, { field });
+    throw new PawlError("invalid", `${field}: expected a timestamp, or two separated by a slash`, { field });
   }
   return span(parts[0], parts[1], field, field);
 }
@@ -73,7 +73,7 @@ export function span(from: string | undefined, to: string | undefined, fromField
   const fromMs = from === undefined || from === "" ? undefined : queryInstant(from, fromField);
   const toMs = to === undefined || to === "" ? undefined : queryInstant(to, toField);
   if (fromMs !== undefined && toMs !== undefined && toMs < fromMs) {
-    throw new PawlError("invalid", `${toField}: the end lies before the start`, { field: toField });
+    throw new PawlError("invalid", `${toField}: the end is before the start`, { field: toField });
   }
   return { ...(fromMs === undefined ? {} : { fromMs }), ...(toMs === undefined ? {} : { toMs }) };
 }

@@ -215,7 +215,7 @@ function linkOf({ socket, headers }: FastifyRequest, { raw }: FastifyReply): Cal
 
 function bodyOf({ body, isList }: Route): { body?: object } {
   if (body === undefined) return {};
-  return { body: isList ? { description: "One on each line", content: { [NDJSON]: { schema: body } } } : body };
+  return { body: isList ? { description: "One per line", content: { [NDJSON]: { schema: body } } } : body };
 }
 
 function validatorOfQuery({ schema, httpPart }: { schema: unknown; httpPart?: string | undefined }): Validator {
@@ -227,7 +227,7 @@ function silentValidator({ schema, httpPart }: { schema: unknown; httpPart?: str
   const check = validator(schema as TSchema, httpPart === "body");
   if (httpPart !== "body") return check;
   const fields = Object.keys((schema as TObject).properties).join(" and ");
-  const refusal = new PawlError("invalid", `the body: expected an object with ${fields}, both texts`, { field: "body" });
+  const refusal = new PawlError("invalid", `the body: expected an object with ${fields}, both strings`, { field: "body" });
   return (value) => {
     const checked = check(value);
     return "error" in checked ? { error: refusal } : checked;
@@ -256,7 +256,7 @@ function answersOf({ answers, contentType = "application/json" }: Route): Record
 }
 
 function content(type: string, schema: TSchema): object {
-  return { description: "description" in schema ? schema.description : "As asked for", content: { [type]: { schema } } };
+  return { description: "description" in schema ? schema.description : "Success", content: { [type]: { schema } } };
 }
 
 /** "{job_id}" of the table is ":job_id" in Fastify. */
@@ -311,16 +311,16 @@ const paramFits: Readonly<Record<ParamName, (value: string) => boolean>> = {
 /** Of what a change can make: who misspells it asks why it is not there. */
 const names: Readonly<Partial<Record<ParamName, string>>> = {
   queue: "letters, digits, . _ and -",
-  name: "letters, digits, . _ and -, the first a letter or digit",
+  name: "letters, digits, . _ and -, starting with a letter or digit",
   calendar: "letters, digits, . _ and -",
-  secret: "letters, digits, . _ and -, the first and the last a letter or digit",
-  namespace: "a-z, 0-9, and - inside",
+  secret: "letters, digits, . _ and -, starting and ending with a letter or digit",
+  namespace: "lowercase letters, digits and inner hyphens",
 };
 
 function checkedParam(name: ParamName, value: string): string {
   if (paramFits[name](value)) return value;
   const shown = JSON.stringify(value.slice(0, limits.jobIdMaxChars));
-  const form = names[name] === undefined ? "" : `; its name would have 1 to 63 characters: ${names[name]}`;
+  const form = names[name] === undefined ? "" : `; a valid name has 1 to 63 characters: ${names[name]}`;
   throw new PawlError("not_found", `there is no ${name} ${shown}${form}`, { field: name });
 }
 

@@ -18,7 +18,7 @@ const JOB_ID = `^(?!\\.{1,2}$)${JOB_ID_CHARS}$`;
 export const laterFields: ReadonlySet<string> = new Set();
 /** Fields that others have for what is done in another way here. */
 export const otherWays: Readonly<Record<string, string>> = {
-  notify: "a job does not say itself whom to tell; make an alert, which tells of all jobs that it matches: `pawl alert add --on failed`",
+  notify: "jobs don't have their own notifications; create an alert that matches them with `pawl alert add --on failed`",
 };
 
 const closed = { additionalProperties: false } as const;
@@ -31,13 +31,13 @@ function optional<T extends TSchema>(schema: T) {
   return Type.Optional(schema);
 }
 
-const instant = Type.String({ maxLength: 64, description: "RFC 3339 instant, like 2026-11-21T09:30:00Z" });
+const instant = Type.String({ maxLength: 64, description: "an RFC 3339 timestamp, like 2026-11-21T09:30:00Z" });
 
-export const jobId = Type.String({ pattern: JOB_ID, description: "1 to 128 of letters, digits, . _ : -" });
+export const jobId = Type.String({ pattern: JOB_ID, description: "1 to 128 letters, digits, . _ : or -" });
 /** Where a job is named that exists: its id may be that of a copy for one node, like logrotate@web1. */
 const ANY_JOB_CHARS = `${JOB_ID_CHARS}(?:@[A-Za-z0-9._-]{0,63})?`;
 const ANY_JOB = `^(?!\\.{1,2}$)${ANY_JOB_CHARS}$`;
-const anyJobId = Type.String({ pattern: ANY_JOB, description: "1 to 128 of letters, digits, . _ : -; for a copy, also @ and its node" });
+const anyJobId = Type.String({ pattern: ANY_JOB, description: "1 to 128 letters, digits, . _ : or - (plus @NODE for a copy)" });
 export const isJobId = (value: string): boolean => new RegExp(ANY_JOB).test(value);
 
 const jobType = Type.String({ minLength: 1, maxLength: 64 });
@@ -47,10 +47,10 @@ const dst = input({
   overlap: optional(Type.Enum(["first", "second", "both"])),
 });
 
-const ANCHOR = "From when an interval is counted: an instant, or with a timezone the first local time, like 2026-01-05T09:00";
+const ANCHOR = "Where an interval starts: a timestamp, or with a timezone the first local time, like 2026-01-05T09:00";
 const ruleFields = {
   cron: optional(Type.String({ maxLength: limits.cronMaxChars })),
-  timezone: optional(Type.String({ maxLength: 64, description: "IANA name; UTC when absent. Intervals with one are whole days" })),
+  timezone: optional(Type.String({ maxLength: 64, description: "An IANA name. Default: UTC. With one, intervals must be whole days" })),
   dst: optional(dst),
   every: optional(duration),
   anchor: optional(Type.String({ maxLength: 64, description: ANCHOR })),
@@ -58,15 +58,15 @@ const ruleFields = {
 const rule = Type.Object(ruleFields, { ...closed, description: "Either cron or every" });
 export type RuleBody = Static<typeof rule>;
 
-const SEVERAL = `Up to ${limits.schedulesPerJobMax} schedules together; an instant that several of them name is one due time`;
-const JITTER = "The job is always due the same time later, up to this; which, is decided by its id";
-const RUNS = "So many executions the schedule makes, then the job ends; what was missed or skipped, or started by hand, is not counted";
+const SEVERAL = `Combines up to ${limits.schedulesPerJobMax} schedules. A time that several of them share runs once`;
+const JITTER = "Delays every run by the same amount, up to this duration. The amount is derived from the job id";
+const RUNS = "The job finishes after this many scheduled executions. Missed, skipped and manually triggered ones don't count";
 const calendarUse = Type.Object(
   {
-    name: Type.String({ pattern: QUEUE_NAME, description: "1 to 63 of letters, digits, . _ -" }),
-    on_holiday: optional(Type.Enum([...holidayPolicies], { description: "Else on the nearest working day; `skip` when absent" })),
+    name: Type.String({ pattern: QUEUE_NAME, description: "1 to 63 letters, digits, . _ or -" }),
+    on_holiday: optional(Type.Enum([...holidayPolicies], { description: "Skip the run (default), or move it to the nearest working day" })),
   },
-  { ...closed, description: "On its days off nothing is due" },
+  { ...closed, description: "Nothing is due on the calendar's days off" },
 );
 const PHRASE = 'The schedule in English, like "weekdays at 9:30" or "in 2 hours". It is stored and returned as cron, every, at or any_of';
 const scheduleFields = {
@@ -74,8 +74,8 @@ const scheduleFields = {
   when: optional(Type.String({ maxLength: limits.phraseMaxChars, description: PHRASE })),
   after_end: optional(Type.Boolean({ description: "With every: the interval counts from the end of each run" })),
   any_of: optional(Type.Unsafe<readonly RuleBody[]>(Type.Array(rule, { minItems: 1, description: SEVERAL }))),
-  start_at: optional(Type.String({ maxLength: 64, description: "An instant, or with a timezone a local time; nothing is due before it" })),
-  end_at: optional(Type.String({ maxLength: 64, description: "The same; nothing is due after it, and then the job ends" })),
+  start_at: optional(Type.String({ maxLength: 64, description: "A timestamp, or a local time with a timezone. Nothing is due before it" })),
+  end_at: optional(Type.String({ maxLength: 64, description: "Like start_at. Nothing is due after it, and the job then finishes" })),
   jitter: optional(Type.String({ maxLength: 64, description: JITTER })),
   max_executions: optional(Type.Integer({ minimum: 1, maximum: limits.runsMax, description: RUNS })),
   calendar: optional(calendarUse),
@@ -97,20 +97,20 @@ const namespace = shapeOf("namespace");
 
 export const dependsOn = Type.Array(
   input({ job_id: anyJobId, on: optional(Type.Enum([...countingEnds])) }),
-  { minItems: 1, maxItems: limits.upstreamsMax, description: "Jobs that it runs after, in place of a schedule" },
+  { minItems: 1, maxItems: limits.upstreamsMax, description: "The jobs that it runs after, instead of on a schedule" },
 );
 export type DependsOnBody = Static<typeof dependsOn>;
 
-const JOB_PATTERN = { pattern: "^[A-Za-z0-9._:*@-]{1,192}$", description: "a job id in which * stands for any text, like etl-*" };
-const eventsOf = Type.Array(Type.Enum([...alertEvents]), { minItems: 1, maxItems: alertEvents.length, description: "Of what it tells" });
+const JOB_PATTERN = { pattern: "^[A-Za-z0-9._:*@-]{1,192}$", description: "a job id in which * matches anything, like etl-*" };
+const eventsOf = Type.Array(Type.Enum([...alertEvents]), { minItems: 1, maxItems: alertEvents.length, description: "What to report" });
 export const alert = Type.Object(
   {
     on: eventsOf,
-    after: optional(Type.String({ maxLength: 64, description: "How long after its due time a job is overdue, like PT30M" })),
+    after: optional(Type.String({ maxLength: 64, description: "How late a run can be before it is overdue, like PT30M" })),
     match: optional(input({ namespace: optional(namespace), job_id: optional(Type.String(JOB_PATTERN)), labels: optional(labels) })),
-    at_most_every: optional(Type.String({ maxLength: 64, description: "What happens within this time is told together; PT5M" })),
+    at_most_every: optional(Type.String({ maxLength: 64, description: "Events within this time share one message. Default: PT5M" })),
   },
-  { ...closed, description: "Makes the job tell of others, in place of a schedule" },
+  { ...closed, description: "Makes the job an alert, which reports on other jobs instead of running on a schedule" },
 );
 export type AlertBody = Static<typeof alert>;
 
@@ -154,7 +154,7 @@ const inputs = shapeOf("inputs");
 const { labels: _, inputs: __, ...changeable } = { ...definition, ...changeableShapes };
 export const jobChange = input({
   job_id: optional(anyJobId),
-  revision: optional(Type.Integer({ minimum: 1, maximum: REVISION_MAX, description: "Only if the job still has this one" })),
+  revision: optional(Type.Integer({ minimum: 1, maximum: REVISION_MAX, description: "Only if the job still has this revision" })),
   job_type: optional(jobType),
   ...changingAll(changeable),
   labels: optional(Type.Unsafe<Static<typeof labels> | null>({ ...labels, type: ["object", "null"] })),
@@ -162,25 +162,25 @@ export const jobChange = input({
 });
 export type JobChangeBody = Static<typeof jobChange>;
 
-const BURST = "How many more after a pause; 0 when absent";
+const BURST = "Extra starts allowed after an idle period. Default: 0";
 const rate = input({
-  count: optional(Type.Integer({ minimum: 1, maximum: limits.liveExecutionsMax, description: "How many may start" })),
-  per: optional(Type.String({ maxLength: 64, description: "in this time, like PT1M; the default" })),
+  count: optional(Type.Integer({ minimum: 1, maximum: limits.liveExecutionsMax, description: "Starts allowed per period" })),
+  per: optional(Type.String({ maxLength: 64, description: "The period. Default: PT1M" })),
   burst: optional(Type.Integer({ minimum: 0, maximum: limits.liveExecutionsMax, description: BURST })),
 });
 export const namespaceChange = input({
   jobs_max: Type.Union([Type.Integer({ minimum: 0, maximum: limits.jobsGrownMax }), Type.Null()], {
-    description: "Jobs that have not ended",
+    description: "The limit on unfinished jobs",
   }),
 });
 export const queueChange = input(changingAll({
-  weight: optional(Type.Integer({ minimum: 1, maximum: 100, description: "Its share of the starts while other queues have some too" })),
+  weight: optional(Type.Integer({ minimum: 1, maximum: 100, description: "Its share of starts while other queues are waiting too" })),
   max_concurrent: optional(concurrent),
   rate_limit: optional(rate),
 }));
 export type QueueChangeBody = Static<typeof queueChange>;
 export const halting = input({
-  reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "For those who ask why" })),
+  reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "The reason, shown to other users" })),
 });
 
 export const preview = input({
@@ -189,7 +189,7 @@ export const preview = input({
       ...scheduleFields,
       after: optional(instant),
       count: optional(Type.Integer({ minimum: 1, maximum: limits.previewCountMax })),
-      job_id: optional(Type.String({ pattern: ANY_JOB, description: "a job id, which decides each H and the jitter" })),
+      job_id: optional(Type.String({ pattern: ANY_JOB, description: "a job id, which determines each H and the jitter" })),
     }),
     { minItems: 1, maxItems: limits.previewSchedulesMax },
   ),
@@ -200,9 +200,9 @@ export type PreviewItem = PreviewBody["schedules"][number];
 /** More lines than any list has. */
 const LINES_MAX = 1_000_000_000_000;
 export const bulkQuery = input({
-  cursor: optional(Type.Integer({ minimum: 0, maximum: LINES_MAX, description: "Lines of the list that lie before the body" })),
+  cursor: optional(Type.Integer({ minimum: 0, maximum: LINES_MAX, description: "How many lines of the list come before this body" })),
   results: optional(Type.Enum(["all", "errors"])),
-  dry_run: optional(Type.Boolean({ description: "Only checks the lines: nothing is submitted, and the refused ones are told" })),
+  dry_run: optional(Type.Boolean({ description: "Validate the lines and report the refused ones, without submitting anything" })),
 });
 export type BulkQuery = Static<typeof bulkQuery>;
 
@@ -210,7 +210,7 @@ export const MEMBER_ID = "^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$";
 const HOST_PORT = "(?:\\[[0-9A-Fa-f:.]{2,45}\\]|[A-Za-z0-9.-]{1,253}):[0-9]{1,5}";
 export const isMemberId = (value: string): boolean => new RegExp(MEMBER_ID).test(value);
 
-const memberId = Type.String({ pattern: MEMBER_ID, description: "1 to 63 of letters, digits, . _ -" });
+const memberId = Type.String({ pattern: MEMBER_ID, description: "1 to 63 letters, digits, . _ or -" });
 
 export const newMember = input({
   id: memberId,
@@ -220,24 +220,24 @@ export const newMember = input({
 });
 
 export const growth = input({
-  jobs: Type.Integer({ minimum: 1, maximum: limits.jobsGrownMax, description: "How many jobs the cluster may have from now on" }),
+  jobs: Type.Integer({ minimum: 1, maximum: limits.jobsGrownMax, description: "The cluster's new job limit" }),
 });
 export const transfer = input({ to: optional(memberId) });
-const force = optional(Type.Boolean({ description: "Also when the cluster bears fewer losses without it" }));
+const force = optional(Type.Boolean({ description: "Proceed even if the cluster would tolerate fewer failures" }));
 export const demoteQuery = input({ force });
 export const removeQuery = input({
-  force, revoke: optional(Type.Boolean({ description: "Refuse the certificates that it has, for good" })),
+  force, revoke: optional(Type.Boolean({ description: "Permanently revoke its current certificates" })),
 });
 
 const executionStatusWords = ["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const;
-const executionStatus = Type.Enum([...executionStatusWords, "warned"], { description: "warned: those that completed with a warning" });
+const executionStatus = Type.Enum([...executionStatusWords, "warned"], { description: "warned: completed with a warning" });
 const jobStatus = Type.Enum(["scheduled", "waiting", "paused", ...executionStatusWords]);
 const lastStatus = Type.Enum(["completed", "failed", "cancelled", "unknown", "missed", "skipped"], {
-  description: "How the newest run of a job ended that has not ended itself; what became of one that has is its status",
+  description: "How an unfinished job's last run ended. For finished jobs, use status",
 });
-const RECENT = `With so many of their newest executions, at most ${limits.recentPageMax} jobs on a page`;
-const IDS = `Ids of jobs with commas between them, at most ${limits.listedIdsMax}: only those of them that there are`;
-const LABEL = "A label, like team=a; without = whatever it says";
+const RECENT = `Include this many recent executions of each job. Limits a page to ${limits.recentPageMax} jobs`;
+const IDS = `Up to ${limits.listedIdsMax} job ids, separated by commas. Unknown ids are ignored`;
+const LABEL = "A label, like team=a. Without =, any value matches";
 export const consistency = optional(Type.Enum(["linearizable", "stale"]));
 
 export const readQuery = input({ consistency });
@@ -246,7 +246,7 @@ const page = {
   limit: optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })),
   cursor: optional(Type.String({ minLength: 1, maxLength: limits.cursorMaxChars })),
 };
-const SEARCH = "a part of the id, description, owner, a label, the URL or the command, without control characters; case is ignored";
+const SEARCH = "part of the id, description, owner, a label, the URL or the command (case-insensitive, no control characters)";
 const searchText = { minLength: 1, maxLength: limits.searchMaxChars, pattern: "^[^\\x00-\\x1f]*$" };
 const search = optional(Type.String({ ...searchText, description: SEARCH }));
 export const jobsQuery = input({
@@ -257,13 +257,13 @@ export const jobsQuery = input({
   queue: optional(queueName),
   namespace: optional(namespace),
   job_ids: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}(,${ANY_JOB_CHARS}){0,${limits.listedIdsMax - 1}}$`, description: IDS })),
-  prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "What job ids begin with" })),
+  prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
   label: optional(Type.String({ pattern: `^${LABEL_KEY_CHARS}(=.{0,${limits.labelValueMaxChars}})?$`, description: LABEL })),
-  owner: optional(Type.Unsafe<string>({ ...shapeOf("owner"), minLength: 1, description: "Their owner, exactly" })),
+  owner: optional(Type.Unsafe<string>({ ...shapeOf("owner"), minLength: 1, description: "The exact owner" })),
   search,
-  start_time: optional(Type.String({ maxLength: 128, description: "An instant: from it on; or from/to, either of which may be empty" })),
+  start_time: optional(Type.String({ maxLength: 128, description: "A timestamp to start from, or from/to, where either can be empty" })),
   recent: optional(Type.Integer({ minimum: 1, maximum: limits.recentMax, description: RECENT })),
-  payload: optional(Type.Boolean({ description: `With their payloads, at most ${limits.payloadPageMax} on a page` })),
+  payload: optional(Type.Boolean({ description: `Include payloads. Limits a page to ${limits.payloadPageMax} jobs` })),
 });
 const span = { from: optional(instant), to: optional(instant) };
 const ofExecutions = { ...page, status: optional(executionStatus), job_type: optional(jobType), ...span };
@@ -271,8 +271,8 @@ export const jobExecutionsQuery = input(ofExecutions);
 /** `node_id`: what runs there now. */
 export const executionsQuery = input({ ...ofExecutions, job_id: optional(anyJobId), node_id: optional(memberId) });
 export const occurrencesQuery = input({ consistency, limit: optional(Type.Integer({ minimum: 1, maximum: 100 })), ...span });
-const AT = "An instant, or what the clocks of the zone show: 09:00 is today's, 2026-12-20T09:00 of that day. A minute is meant as a whole";
-const ZONE = "Whose clocks `at` and the answer go by; the job's own when absent";
+const AT = "A timestamp, or a local time like 09:00 (today) or 2026-12-20T09:00. Without seconds, it covers the whole minute";
+const ZONE = "The time zone of `at` and of the response. Default: the job's";
 export const whyQuery = input({
   consistency,
   at: optional(Type.String({ minLength: 1, maxLength: 64, description: AT })),
@@ -280,12 +280,12 @@ export const whyQuery = input({
 });
 export const deleteQuery = input({
   running: optional(Type.Enum(["leave", "cancel"])),
-  dependants: optional(Type.Enum(["cancel"], { description: "Deletes those that run after it, too" })),
+  dependants: optional(Type.Enum(["cancel"], { description: "Also delete the jobs that run after it" })),
 });
-export const eventsQuery = input({ after: optional(Type.String({ maxLength: 64, description: "Id of the last event seen" })) });
+export const eventsQuery = input({ after: optional(Type.String({ maxLength: 64, description: "The id of the last event received" })) });
 export const activityQuery = input({ ...span, step_minutes: optional(Type.Integer({ minimum: 1, maximum: 1_440 })) });
 export const forecastQuery = input({ ...span, queue: optional(queueName) });
-const namesText = optional(Type.String({ maxLength: 4_096, description: "Names, comma separated, at most 4,096 characters" }));
+const namesText = optional(Type.String({ maxLength: 4_096, description: "Comma-separated names, up to 4,096 characters" }));
 export const demandQuery = input({
   tags: namesText, types: namesText, ahead: optional(duration),
 });
@@ -302,53 +302,53 @@ const holiday = input({
 });
 export const newCalendar = input({
   dates: optional(Type.Array(holiday, { maxItems: limits.calendarDaysMax, description: "Days off" })),
-  weekend: optional(Type.Array(Type.Enum([...weekdayNames]), { maxItems: 7, description: "Days of each week that are days off" })),
+  weekend: optional(Type.Array(Type.Enum([...weekdayNames]), { maxItems: 7, description: "Days of the week that are days off" })),
 });
 export type NewCalendarBody = Static<typeof newCalendar>;
-export const verifying = input({ fencing_token: Type.String({ pattern: "^[0-9]{1,19}$", description: "That came with the work" }) });
-const FENCING_TOKEN = "That came with the work; the header Pawl-Fencing-Token does as well";
+export const verifying = input({ fencing_token: Type.String({ pattern: "^[0-9]{1,19}$", description: "the attempt's fencing token" }) });
+const FENCING_TOKEN = "the attempt's fencing token (or send the Pawl-Fencing-Token header)";
 const reportedToken = optional(Type.String({ pattern: "^[0-9]{1,19}$", description: FENCING_TOKEN }));
-export const saving = input({ checkpoint: Type.Unknown({ description: "Where to go on: any JSON value" }), fencing_token: reportedToken });
+export const saving = input({ checkpoint: Type.Unknown({ description: "Any JSON value to resume from" }), fencing_token: reportedToken });
 export const beating = input({ fencing_token: reportedToken });
 export const noQuery = input({});
 export const triggering = input({ inputs: optional(inputs) });
 
-const ERROR = "A part of the error's text, in any case";
+const ERROR = "Part of the error message (case-insensitive)";
 const ofDeadLetters = {
   namespace: optional(namespace),
   error: optional(Type.String({ minLength: 1, maxLength: 256, description: ERROR })),
-  prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "What job ids begin with" })),
+  prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
 };
 export const deadLettersQuery = input({ ...page, ...ofDeadLetters });
 export const errorsQuery = input({ consistency, ...ofDeadLetters });
 export type DeadLettersQuery = Static<typeof errorsQuery>;
-const executionId = Type.String({ minLength: 1, maxLength: 64, description: "The execution that failed: refused when a newer one has" });
+const executionId = Type.String({ minLength: 1, maxLength: 64, description: "The failed execution. Refused if a newer one has failed" });
 export const redrive = input({ execution_id: optional(executionId) });
 export const redrives = input({
   jobs: Type.Array(input({ job_id: anyJobId, execution_id: optional(executionId) }), { minItems: 1, maxItems: limits.redrivesMax }),
 });
 export type RedrivesBody = Static<typeof redrives>;
 export const asideQuery = input({
-  reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "Kept with the execution, for those who ask" })),
+  reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "The reason, stored with the execution" })),
   execution_id: optional(executionId),
 });
 export const muting = input({
-  for: Type.Union([Type.String({ maxLength: 64 }), Type.Null()], { description: "How long, like PT1H; null ends it" }),
+  for: Type.Union([Type.String({ maxLength: 64 }), Type.Null()], { description: "How long, like PT1H; null unmutes" }),
 });
 export const logsQuery = input({
-  consistency, follow: optional(Type.Boolean({ description: "As it comes, as server-sent events: output, and end" })),
+  consistency, follow: optional(Type.Boolean({ description: "Stream the output as server-sent events named output and end" })),
 });
 /** Of a page that reads its address itself. */
 export const anyQuery = Type.Object({});
 export const newCode = input({ valid_minutes: optional(Type.Integer({ minimum: 1, maximum: 1_440 })) });
 
-const ROOM = "Jobs a second; as fast as it goes beside everything else when absent";
+const ROOM = "Jobs per second. Default: as fast as other work allows";
 export const newOperation = input({
-  action: Type.Enum([...bulkActions], { description: "redrive: runs what failed for good once more" }),
+  action: Type.Enum([...bulkActions], { description: "redrive runs dead letters again" }),
   select: input({
     namespace: optional(namespace),
     labels: optional(labelsUpTo(limits.operationLabelsMax)),
-    prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "What job ids begin with" })),
+    prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
     search,
     last_status: jobsQuery.properties.last_status,
     owner: jobsQuery.properties.owner,
@@ -357,18 +357,18 @@ export const newOperation = input({
     queue: optional(queueName),
     job_type: optional(jobType),
   }),
-  all: optional(Type.Boolean({ description: "Needed where `select` names nothing" })),
+  all: optional(Type.Boolean({ description: "Required if `select` is empty" })),
   rate: optional(Type.Integer({ minimum: 1, maximum: limits.operationRateMax, description: ROOM })),
-  dry_run: optional(Type.Boolean({ description: "Changes nothing, and counts" })),
-  running: optional(Type.Enum(["leave", "cancel"], { description: "Of a cancel: what becomes of running executions" })),
-  dependants: optional(Type.Enum(["cancel"], { description: "Of a cancel: those that run after a job go, too" })),
+  dry_run: optional(Type.Boolean({ description: "Count the jobs without changing them" })),
+  running: optional(Type.Enum(["leave", "cancel"], { description: "For cancel: what happens to running executions" })),
+  dependants: optional(Type.Enum(["cancel"], { description: "For cancel: also cancel the jobs that run after them" })),
 });
 export const backfill = input({
   from: instant,
-  to: optional(Type.String({ maxLength: 64, description: "Now when absent; not later" })),
-  only: optional(Type.Enum(["missing", "all"], { description: "missing: those that no completed or live execution has; the default" })),
-  max_concurrent: optional(Type.Integer({ minimum: 1, maximum: limits.backfillTimesMax, description: "How many live at once; 1" })),
-  dry_run: optional(Type.Boolean({ description: "Runs nothing, and counts" })),
+  to: optional(Type.String({ maxLength: 64, description: "Default: now. Can't be in the future" })),
+  only: optional(Type.Enum(["missing", "all"], { description: "missing (default): times with no completed or live execution" })),
+  max_concurrent: optional(Type.Integer({ minimum: 1, maximum: limits.backfillTimesMax, description: "How many at once. Default: 1" })),
+  dry_run: optional(Type.Boolean({ description: "Count the runs without starting them" })),
 });
 export type BackfillBody = Static<typeof backfill>;
 export type NewOperationBody = Static<typeof newOperation>;

@@ -29,7 +29,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "GET", path, permission: "secrets:write", reach: "list", change: false,
-      summary: `Secrets by namespace and name, without their values. ${pagesSummary}`,
+      summary: `Lists secrets by namespace and name, without their values. ${pagesSummary}`,
       query: secretsQuery, answers: { 200: answers.secrets },
       handle: async ({ query, url, origin }) => {
         const { namespace, cursor } = query;
@@ -40,7 +40,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET", path: one, permission: "secrets:write", reach: "list", change: false, summary: "One secret, without its value",
+      method: "GET", path: one, permission: "secrets:write", reach: "list", change: false, summary: "Returns a secret, without its value",
       query: secretQuery, answers: { 200: answers.secret },
       handle: async ({ param, query, origin, caller }) => {
         const [namespace, name] = [query.namespace ?? usualNamespace(caller, "secrets:write"), param("secret")];
@@ -52,7 +52,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       method: "PUT", path: one, permission: "secrets:write", reach: "body", change: true, audit: "command", isSecret: true,
-      summary: "Sets a secret, which jobs of its namespace use from their next start on; no answer ever holds the value",
+      summary: "Sets a secret. Jobs in its namespace use it from their next start. The API never returns the value",
       body: newSecret, query: secretQuery, answers: { 200: answers.secretSet },
       handle: async ({ param, query, body, origin, caller }) => {
         const { namespace = query.namespace ?? usualNamespace(caller, "secrets:write"), value } = body;
@@ -81,8 +81,8 @@ export function secretRoutes(backend: Backend): readonly Route[] {
 function checkValue(value: string): void {
   const bytes = Buffer.byteLength(value);
   if (bytes >= limits.secretMinBytes && bytes <= limits.secretMaxBytes) return;
-  const why = `a secret has ${limits.secretMinBytes} to ${limits.secretMaxBytes} bytes, this one ${bytes}`;
-  throw new PawlError("unprocessable", `value: ${why}; a shorter one could not be masked in outputs`, { field: "value" });
+  const why = `must be ${limits.secretMinBytes} to ${limits.secretMaxBytes} bytes, not ${bytes}`;
+  throw new PawlError("unprocessable", `value: ${why}; very short secrets can't be masked in output`, { field: "value" });
 }
 
 /** (S1) */
@@ -96,7 +96,7 @@ async function found(backend: Backend, reader: Reader, namespace: string, name: 
 }
 
 function missing(namespace: string, name: string): PawlError {
-  return new PawlError("not_found", `there is no secret ${name} in ${namespace}; \`pawl secret set\` makes it`, { field: "secret" });
+  return new PawlError("not_found", `there is no secret ${name} in ${namespace}; create it with \`pawl secret set\``, { field: "secret" });
 }
 
 function presentSecret(backend: Backend, { namespace, name, revision, atMs, by, sealed }: SecretView): Json {
@@ -114,7 +114,7 @@ export async function checkSecrets(
   if (!mayRefer(jobType) || !rights.may("jobs:write", namespace)) return;
   for (const name of new Set(secretNamesIn(payload))) {
     if ((await found(backend, "itself", namespace, name)) !== undefined) continue;
-    const why = `there is no secret ${name} in ${namespace}; \`pawl secret set ${name} --namespace ${namespace}\` makes it`;
+    const why = `there is no secret ${name} in ${namespace}; create it with \`pawl secret set ${name} --namespace ${namespace}\``;
     throw new PawlError("unprocessable", `payload: ${why}`, { field: "payload" });
   }
 }

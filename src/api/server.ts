@@ -301,7 +301,7 @@ function answerFailures(app: FastifyInstance, routes: readonly Route[], system: 
     const methods = methodsOf(routes, path);
     if (methods.length === 0) throw new PawlError("not_found", `there is no ${path}`);
     const allow = methods.join(", ");
-    throw new HttpRefusal(405, "invalid", "Method not allowed", `${request.method} is not possible here, but ${allow} is`, { allow });
+    throw new HttpRefusal(405, "invalid", "Method not allowed", `${request.method} is not allowed here; use ${allow}`, { allow });
   });
 }
 
@@ -327,10 +327,10 @@ function raise(error: BugError): never {
 
 /** What Node gives up before there is a request, by its codes. */
 const garbage: Readonly<Record<string, readonly [status: number, title: string, why: string]>> = {
-  HPE_HEADER_OVERFLOW: [431, "Request Header Fields Too Large", `the headers have more than ${limits.headersMaxBytes} bytes`],
+  HPE_HEADER_OVERFLOW: [431, "Request Header Fields Too Large", `the headers are larger than ${limits.headersMaxBytes} bytes`],
   ERR_HTTP_REQUEST_TIMEOUT: [
     408, "Request Timeout",
-    `the headers must be here within ${limits.headersTimeoutMs / 1000} s, the whole request within ${limits.requestTimeoutMs / 1000} s`,
+    `the headers must arrive within ${limits.headersTimeoutMs / 1000} s, and the whole request within ${limits.requestTimeoutMs / 1000} s`,
   ],
 };
 

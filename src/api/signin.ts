@@ -32,13 +32,13 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
     ...comingAndGoing(parts),
     route({
       method: "GET", path: `${PREFIX}/auth/me`, permission: "signed-in", reach: "any", change: false,
-      summary: "Who asks, what they may do, and whom they ask",
+      summary: "Returns the caller, their permissions, and the cluster they are calling",
       query: noQuery, answers: { 200: answers.me },
       handle: async ({ caller }) => ({ body: { ...about(caller, parts), ...(await askedNode(backend)) } }),
     }),
     route({
       method: "POST", path: `${PREFIX}/auth/codes`, permission: "signed-in", reach: "any", change: false,
-      summary: "Makes a code by which one browser can sign in once, at this node, as the caller",
+      summary: "Creates a one-time code that logs a browser in as the caller, at this node",
       body: newCode, query: noQuery, answers: { 201: answers.madeCode },
       handle: async (call) => {
         const { body, caller, origin } = call;
@@ -59,7 +59,7 @@ function comingAndGoing(parts: SignInParts): readonly Route[] {
   return [
     route({
       ...open, path: `${PREFIX}/auth/login`, permission: "public", body: forms.login, answers: { 200: answers.signedIn },
-      summary: "Logs in by name and password, by a code that is good once, or by the admin's token. A browser gets a cookie",
+      summary: "Logs in with a name and password, a one-time code, or the admin token. A browser gets a cookie",
       handle: async (call) => {
         checkSite(call);
         const who = await logIn.by(call.body, call.origin);
@@ -73,12 +73,12 @@ function comingAndGoing(parts: SignInParts): readonly Route[] {
     }),
     route({
       ...open, path: `${PREFIX}/auth/logout`, permission: "public", answers: { 200: answers.signedOut },
-      summary: "Logs out: the login that is sent ends, at every node",
+      summary: "Logs out: ends this login on every node",
       handle: (call) => logOut(parts, call),
     }),
     route({
       ...open, path: `${PREFIX}/auth/password`, permission: "signed-in", body: forms.newPassword, answers: { 200: answers.signedIn },
-      summary: "Sets another password for oneself. All logins end, and the answer has a new one",
+      summary: "Changes your own password. Ends all your logins, and returns a new one",
       handle: async ({ body: { password, new_password: next }, caller, origin, header }) => {
         const user = await logIn.changePassword(caller.name, password, next, origin);
         if (caller.isBrowser) {

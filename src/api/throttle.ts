@@ -22,7 +22,7 @@ export class Throttle {
     const nowMs = this.system.monotonicMs();
     const sinceMs = nowMs - (doneAtMs.get(id) ?? Number.NEGATIVE_INFINITY);
     if (sinceMs < everyMs) {
-      throw new PawlError("overloaded", `${what} is taken once in ${everyMs / 1_000} s, and came again after ${Math.floor(sinceMs)} ms`);
+      throw new PawlError("overloaded", `${what} is accepted once every ${everyMs / 1_000} s; this came after ${Math.floor(sinceMs)} ms`);
     }
     doneAtMs.delete(id);
     doneAtMs.set(id, nowMs);

@@ -21,7 +21,7 @@ const DAY_MS = 86_400_000;
 export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
   const body = withoutPhrase(given, { nowMs });
   const kinds = (["cron", "every", "at", "any_of"] as const).filter((name) => body[name] !== undefined);
-  if (kinds.length !== 1) throw refused("schedule", "a schedule has exactly one of cron, every, at and any_of");
+  if (kinds.length !== 1) throw refused("schedule", "needs exactly one of cron, every, at or any_of");
   checkAfterEnd(body);
   const idHash = jobId === undefined ? undefined : hashText(jobId);
   if (body.at !== undefined) return onceOf(body, body.at);
@@ -36,32 +36,32 @@ export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: numb
 export function checkFuture(spec: ScheduleSpec, jobId: string, nowMs: number): void {
   if (spec.kind === "at" || scheduleOfJob(spec, hashText(jobId)).nextAfter(nowMs) !== undefined) return;
   const endMs = spec.kind === "any" ? spec.endMs : undefined;
-  if (endMs === undefined) throw refused("schedule", "this schedule never fires from now on", "unprocessable");
-  const ended = `it has no due time left: it ends at ${localText(endMs, timezoneOf(spec))}; name a later end, or leave it out`;
+  if (endMs === undefined) throw refused("schedule", "this schedule has no future runs", "unprocessable");
+  const ended = `no runs are left, because the schedule ends at ${localText(endMs, timezoneOf(spec))}; set a later end, or remove it`;
   throw refused("schedule.end_at", ended, "unprocessable");
 }
 
 function onceOf(body: ScheduleBody, at: string): ScheduleSpec {
   const names = ["dst", "anchor", ...boundNames] as const;
   const first = names.find((name) => body[name] !== undefined);
-  if (first === "anchor") throw refused("schedule.anchor", "only an interval has an anchor");
-  if (first === "dst") throw refused("schedule.dst", "only what repeats at a local time meets changes of the clocks again and again");
-  if (first !== undefined) throw refused(`schedule.${first}`, "a job that runs once has none; write the time itself", "unprocessable");
+  if (first === "anchor") throw refused("schedule.anchor", "only applies to an interval");
+  if (first === "dst") throw refused("schedule.dst", "only applies to a schedule that repeats at a local time");
+  if (first !== undefined) throw refused(`schedule.${first}`, "doesn't apply to a one-off job; set the time itself", "unprocessable");
   return { kind: "at", atMs: instantInZone(at, "schedule.at", body.timezone) };
 }
 
 function severalOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: number | undefined): RuleSpec[] {
   const most = limits.schedulesPerJobMax;
   if (rules.length > most) {
-    const way = "put the others into a second job";
-    throw refused("schedule.any_of", `${rules.length} schedules, and one job has up to ${most}; ${way}`, "unprocessable");
+    const way = "move the rest to a second job";
+    throw refused("schedule.any_of", `has ${rules.length} schedules, and the limit is ${most}; ${way}`, "unprocessable");
   }
   const outside = (["timezone", "dst", "anchor"] as const).find((name) => body[name] !== undefined);
-  if (outside !== undefined) throw refused(`schedule.${outside}`, "each schedule of any_of has its own; write it there");
+  if (outside !== undefined) throw refused(`schedule.${outside}`, "must be set on each schedule in any_of instead");
   return rules.map((rule, at) => {
     try {
       const kinds = Number(rule.cron !== undefined) + Number(rule.every !== undefined);
-      if (kinds !== 1) throw refused("schedule", "each of them has either cron or every");
+      if (kinds !== 1) throw refused("schedule", "needs either cron or every");
       return ruleOf(rule, idHash);
     } catch (error) {
       if (!(error instanceof PawlError) || error.field === undefined) throw error;
@@ -74,24 +74,24 @@ function severalOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: numbe
 function ruleOf({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: number | undefined): RuleSpec {
   const { gap = "run_at_gap_end", overlap = "first" } = dst ?? {};
   if (cron !== undefined) {
-    if (anchor !== undefined) throw refused("schedule.anchor", "only an interval has an anchor");
+    if (anchor !== undefined) throw refused("schedule.anchor", "only applies to an interval");
     return parseCron(cron, timezone, gap, overlap, idHash);
   }
   const everyMs = parseDuration(every, "schedule.every");
   if (timezone === undefined) {
-    if (dst !== undefined) throw refused("schedule.dst", "only a schedule with a time zone meets changes of the clocks");
+    if (dst !== undefined) throw refused("schedule.dst", "only applies to a schedule with a time zone");
     // Not the time of the request: a definition that is applied again and again must not move its own due times ahead.
     const rule = { kind: "every", everyMs, anchorMs: anchor === undefined ? 0 : parseInstant(anchor, "schedule.anchor") } as const;
     compileSchedule(rule);
     return rule;
   }
   if (everyMs === 0 || everyMs % DAY_MS !== 0) {
-    const why = `with a time zone an interval is whole days or weeks, like P2W, not ${every}; leave timezone out to count hours`;
-    const from = anchor === undefined ? "" : `, with the anchor ${formatInstant(instantInZone(anchor, "schedule.anchor", timezone))}`;
+    const why = `with a time zone, an interval must be whole days or weeks, like P2W, not ${every}; to count hours, remove timezone`;
+    const from = anchor === undefined ? "" : ` and use the anchor ${formatInstant(instantInZone(anchor, "schedule.anchor", timezone))}`;
     throw refused("schedule.timezone", why + from);
   }
   if (anchor === undefined) {
-    throw refused("schedule.anchor", "name the first day and its local time, like 2026-01-05T09:00; it is due at that time of the day");
+    throw refused("schedule.anchor", "needs the first day and the local time to run at, like 2026-01-05T09:00");
   }
   const anchorMs = parseLocalTime(anchor) ?? localOf(instantOrAdvice(anchor, "schedule.anchor"), timezone);
   const rule = { kind: "days", everyDays: everyMs / DAY_MS, anchorMs, timezone, gap, overlap } as const;
@@ -120,7 +120,7 @@ function jitterOf(text: string): number {
   const { jitterMinMs: least, jitterMaxMs: most } = limits;
   if (jitterMs >= least && jitterMs <= most) return jitterMs;
   const range = `between ${formatDuration(least)} and ${formatDuration(most)}`;
-  throw refused("schedule.jitter", `it is ${range}, not ${text}; leave it out for none`, "unprocessable");
+  throw refused("schedule.jitter", `must be ${range}, not ${text}; omit it for no jitter`, "unprocessable");
 }
 
 /** `firstMs`: the first due time from the start of the window on, if there is one. */
@@ -130,11 +130,11 @@ function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
   const zone = timezoneOf(spec);
   const [from, to] = [localText(startMs ?? 0, zone), localText(endMs, zone)];
   if (startMs !== undefined && endMs < startMs) {
-    throw refused("schedule.end_at", `it ends at ${to}, before it starts at ${from}; name a later end`, "unprocessable");
+    throw refused("schedule.end_at", `the schedule ends at ${to}, before it starts at ${from}; set a later end`, "unprocessable");
   }
   const nextMs = compileSchedule({ ...spec, endMs: undefined }).nextAfter(endMs);
-  const next = nextMs === undefined ? "" : `; the first one after it is ${localText(nextMs, zone)}`;
-  throw refused("schedule.end_at", `no due time lies between ${from} and ${to}${next}`, "unprocessable");
+  const next = nextMs === undefined ? "" : `; the first run after that would be ${localText(nextMs, zone)}`;
+  throw refused("schedule.end_at", `no run is scheduled between ${from} and ${to}${next}`, "unprocessable");
 }
 
 /** The schedule as a caller would write it. */

@@ -40,7 +40,7 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
   const jobId = param("job_id");
   refuseCopy(jobId, "change");
   if (body.job_id !== undefined && body.job_id !== jobId) {
-    throw new PawlError("invalid", "job_id: differs from the one in the path; a job keeps its id", { field: "job_id" });
+    throw new PawlError("invalid", "job_id: differs from the id in the path; a job's id can't be changed", { field: "job_id" });
   }
   const condition = conditionOf(header("if-match"), body.revision);
   for (let tries = 1; ; tries++) {
@@ -51,7 +51,7 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
     if (made instanceof PawlError) {
       if (!isRead) throw made;
       if (!isThere) return firstAnswer(backend, origin, notThere(jobId, job));
-      const shown = withoutPayloadDetails(made, caller.rights, job.spec.namespace, "the job's present one doesn't fit this change");
+      const shown = withoutPayloadDetails(made, caller.rights, job.spec.namespace, "the current one isn't valid with this change");
       return firstAnswer(backend, origin, body.payload === undefined ? shown : made);
     }
     const patch = job === undefined ? made : scoped(made, job.spec.namespace, caller);
@@ -68,7 +68,7 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
       if (!isNotFound(error)) throw error;
     }
     // It has become another one, or was deleted (U1): the next look tells.
-    if (tries >= limits.changeMergesMax) throw new PawlError("conflict", `${jobId} changed again and again while this was made; retry`);
+    if (tries >= limits.changeMergesMax) throw new PawlError("conflict", `${jobId} keeps changing; retry the update`);
   }
 }
 
@@ -135,13 +135,13 @@ export function conditionOf(header: string | undefined, told: number | undefined
     const [, uid, revision] = TAG.exec(text.trim()) ?? [];
     if (revision !== undefined) return { uid: uid === undefined ? undefined : Number(uid), revision: Number(revision) };
     const field = "If-Match";
-    throw new PawlError("invalid", `${field}: expected the ETag or the revision that GET answered, got ${JSON.stringify(text)}`, { field });
+    throw new PawlError("invalid", `${field}: expected the job's ETag or revision, got ${JSON.stringify(text)}`, { field });
   });
 }
 
 export function checkCondition(condition: Condition, { jobId, uid, revision }: JobView): void {
   if (condition.some((from) => from.revision === revision && (from.uid ?? uid) === uid)) return;
   const was = condition.map((from) => from.revision);
-  const since = was.includes(revision) ? "was deleted and made anew" : `has revision ${revision} by now, not ${was.join(" or ")}`;
-  throw new HttpRefusal(412, "conflict", "It has changed since", `${jobId} ${since}: read it again, and make the change from that`);
+  const since = was.includes(revision) ? "was deleted and recreated" : `is now at revision ${revision}, not ${was.join(" or ")}`;
+  throw new HttpRefusal(412, "conflict", "The job has changed", `${jobId} ${since}; reload it and make your change again`);
 }

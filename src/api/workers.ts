@@ -13,10 +13,10 @@ import { demandQuery, noQuery } from "./schemas.ts";
 import { WORKERS_PATH } from "./workersockets.ts";
 
 const wantedOf = [
-  "How many slots of workers with these tags are wanted, for those who start and stop machines.",
-  "Counted are jobs that ask for tags and are content with these, or without `tags` those that ask for none:",
-  "what runs, what waits for a slot, and what is due in the coming whole minutes by a forecast,",
-  "which may be half a minute old, with millions of jobs some minutes. An answer is kept for 5 s",
+  "Returns how many worker slots with these tags are needed, for autoscaling.",
+  "It counts jobs whose required tags these satisfy, or without `tags`, jobs that require none.",
+  "That includes runs in progress, runs waiting for a slot, and runs forecast for the coming whole minutes.",
+  "The forecast can be 30 s old, or a few minutes with millions of jobs. Responses are cached for 5 s",
 ].join(" ");
 
 export function workerRoutes(backend: Backend): readonly Route[] {
@@ -24,10 +24,10 @@ export function workerRoutes(backend: Backend): readonly Route[] {
     route({
       method: "GET", path: WORKERS_PATH, permission: "worker:run", reach: "cluster", change: false, query: noQuery, answers: {},
       contentType: "application/octet-stream",
-      summary: "A WebSocket by which `pawl worker` takes work; what is said on it belongs to Pawl and changes with it",
+      summary: "Opens the WebSocket that `pawl worker` uses. Its protocol is internal and can change between versions",
       handle: () => {
-        const how = "`pawl worker --join` opens it, and so does createWorker() in a program";
-        throw new HttpRefusal(426, "invalid", "A WebSocket is needed", `this address is for workers: ${how}`, { upgrade: "websocket" });
+        const how = "connect with `pawl worker --join`, or with createWorker() in a program";
+        throw new HttpRefusal(426, "invalid", "WebSocket required", `this address is for workers: ${how}`, { upgrade: "websocket" });
       },
     }),
     route({
@@ -54,5 +54,5 @@ function namesIn(text = ""): string[] {
 function aheadOf(text: string | undefined): number {
   const aheadMs = text === undefined ? limits.demandAheadMs : parseDuration(text, "ahead");
   if (aheadMs <= limits.demandAheadMaxMs) return aheadMs;
-  throw new PawlError("invalid", `ahead: at most ${formatDuration(limits.demandAheadMaxMs)}`, { field: "ahead" });
+  throw new PawlError("invalid", `ahead: must be at most ${formatDuration(limits.demandAheadMaxMs)}`, { field: "ahead" });
 }

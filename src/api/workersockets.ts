@@ -104,14 +104,14 @@ export class WorkerSockets {
     const peer = request.socket;
     if (url.split("?", 1)[0] !== WORKERS_PATH) throw new PawlError("not_found", `there is nothing to connect to at ${url.slice(0, 100)}`);
     const caller = this.access.ofHeaders(headers, peer.remoteAddress ?? "");
-    if (headers.origin !== undefined || caller.isBrowser) throw new PawlError("forbidden", "a worker is a program, not a page");
+    if (headers.origin !== undefined || caller.isBrowser) throw new PawlError("forbidden", "a browser can't be a worker");
     need(caller, "worker:run", "*");
-    if (this.isClosing) throw new PawlError("unavailable", "this node is stopping; ask another one");
+    if (this.isClosing) throw new PawlError("unavailable", "this node is stopping; use another node");
     this.door.needReady();
-    if (!this.connections.attached(peer)) throw new PawlError("overloaded", "this node has as many workers as it takes; ask another one");
+    if (!this.connections.attached(peer)) throw new PawlError("overloaded", "this node is at its worker limit; use another node");
     this.sockets.handleUpgrade(request, socket, head, (opened) => {
       this.begin(opened, isOlderWorker(headers[STATE_VERSION_HEADER]), String(headers["pawl-boot-id"] ?? ""));
-      this.access.holdOpen(opened, headers, caller, () => opened.close(code.refused, "the credential counts no more"));
+      this.access.holdOpen(opened, headers, caller, () => opened.close(code.refused, "the credential is no longer valid"));
     });
   }
 
@@ -154,14 +154,14 @@ export class WorkerSockets {
   private hear(line: Line, frame: WorkerFrame): void {
     const connection = line.id;
     if (frame.kind === "hello") {
-      if (line.isAttached) throw new PawlError("invalid", "a connection is for one worker");
+      if (line.isAttached) throw new PawlError("invalid", "a connection can serve only one worker");
       const hello = checkedHello(frame.hello);
       line.isAttached = true;
       line.worker = hello.node;
       for (const { sequence, token } of hello.held) line.attempts.set(sequence, { token, sinks: new Map() });
       return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...hello.offer, bootId: line.bootId } } });
     }
-    if (!line.isAttached) throw new PawlError("invalid", "say who you are first");
+    if (!line.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });
     if (frame.kind === "results") return this.tell({ kind: "results", connection, batch: frame.batch });
     if (frame.kind === "output") return this.write(line, frame);
@@ -285,7 +285,7 @@ export class WorkerSockets {
   /** The workers go to other members, and take along what they run. */
   close(): void {
     this.isClosing = true;
-    for (const { socket } of this.lines.values()) socket.close(code.leaving, "this node stops");
+    for (const { socket } of this.lines.values()) socket.close(code.leaving, "this node is stopping");
     this.looking?.cancel();
   }
 }

@@ -15,8 +15,8 @@ const BOM_BYTES = 5;
 
 /** What a file of another kind begins with, and what it is. */
 const others: readonly (readonly [readonly number[], string])[] = [
-  [[0xff, 0xfe, 0, 0], "text in UTF-32; save it as UTF-8"],
-  [[0, 0, 0xfe, 0xff], "text in UTF-32; save it as UTF-8"],
+  [[0xff, 0xfe, 0, 0], "encoded as UTF-32; save it as UTF-8"],
+  [[0, 0, 0xfe, 0xff], "encoded as UTF-32; save it as UTF-8"],
   [[0x1f, 0x8b], "compressed with gzip; unpack it first (gunzip)"],
   [[0x28, 0xb5, 0x2f, 0xfd], "compressed with zstd; unpack it first (unzstd)"],
   [[0xfd, 0x37, 0x7a, 0x58, 0x5a], "compressed with xz; unpack it first (unxz)"],
@@ -30,7 +30,7 @@ export function textOfFile(bytes: Uint8Array, name: string): string {
   const encoding = encodingOf(bytes, name);
   const text = decoded(bytes, encoding) ?? refuse(name, damageIn(bytes, encoding, 1));
   const nul = text.indexOf("\0");
-  if (nul >= 0) refuse(name, `no text: line ${text.slice(0, nul).split("\n").length} has a zero byte`);
+  if (nul >= 0) refuse(name, `not a text file: line ${text.slice(0, nul).split("\n").length} has a NUL byte`);
   return text.includes("\r") ? text.replace(/\r\n?/g, "\n") : text;
 }
 
@@ -152,7 +152,7 @@ function decoded(bytes: Uint8Array, encoding: Encoding): string | undefined {
 
 /** Where the first bytes are that are no text, as Windows would show them; `line` is the number of the first line. */
 function damageIn(bytes: Uint8Array, encoding: Encoding, line: number): string {
-  if (encoding !== "utf-8") return `${encoding.slice(0, 6).toUpperCase()} text that is cut off or damaged; save it again, as UTF-8`;
+  if (encoding !== "utf-8") return `${encoding.slice(0, 6).toUpperCase()} text that is truncated or damaged; save it again as UTF-8`;
   let number = line;
   for (let from = 0; from < bytes.length; number++) {
     const newline = bytes.indexOf(NEWLINE, from);

@@ -34,12 +34,12 @@ function instantWanted(value: string): string {
   const [, day, time, seconds = ":00"] = LOCAL.exec(value) ?? [];
   if (day !== undefined) {
     const whole = `${day}T${time}${seconds}`;
-    return `write in whose time that is: ${whole}Z for UTC, or with an offset like ${whole}+01:00`;
+    return `needs a time zone: ${whole}Z for UTC, or an offset like ${whole}+01:00`;
   }
-  if (/^\d{4}-\d\d-\d\d$/.test(value)) return `expected a time of that day too, like ${value}T09:30:00Z`;
+  if (/^\d{4}-\d\d-\d\d$/.test(value)) return `expected a date and a time, like ${value}T09:30:00Z`;
   const sinceMs = /^\d{10}$/.test(value) ? Number(value) * 1000 : /^\d{13}$/.test(value) ? Number(value) : undefined;
-  if (sinceMs !== undefined) return `expected an instant like ${new Date(sinceMs).toISOString()}, which is so long after 1970`;
-  return "expected an RFC 3339 instant like 2026-11-21T09:30:00Z";
+  if (sinceMs !== undefined) return `expected a timestamp like ${new Date(sinceMs).toISOString()} instead of Unix time`;
+  return "expected an RFC 3339 timestamp like 2026-11-21T09:30:00Z";
 }
 
 const ZERO = 48;

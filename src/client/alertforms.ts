@@ -21,7 +21,7 @@ export const alertForms = {
   /** `key`: of an integration with the Events API v2. */
   pagerduty: (key: string, url: string = PAGERDUTY): AlertForm => {
     if (!/^[A-Za-z0-9]{32}$/.test(key)) {
-      const text = "pagerduty: expected the integration key of the Events API v2, 32 letters and digits";
+      const text = "pagerduty: expected an Events API v2 integration key of 32 letters and digits";
       throw new PawlError("invalid", text, { field: "pagerduty" });
     }
     return post(url, "pagerduty", serviceBodies.pagerduty(key));
@@ -43,5 +43,5 @@ function post(url: string, field: string, body: object): AlertForm {
 
 function checkedUrl(url: string, field: string): string {
   if (URL.canParse(url) && /^https?:$/.test(new URL(url).protocol)) return url;
-  throw new PawlError("invalid", `${field}: expected the URL of the webhook, as https://...`, { field });
+  throw new PawlError("invalid", `${field}: expected a webhook URL like https://...`, { field });
 }

@@ -137,8 +137,8 @@ function jsonOf(value: unknown): string {
   if (text.length <= limits.bodyMaxBytes / UTF8_MAX_BYTES) return text;
   const bytes = new TextEncoder().encode(text).length;
   if (bytes <= limits.bodyMaxBytes) return text;
-  const kept = `of a payload at most ${limits.payloadMaxBytes} are kept`;
-  throw new PawlError("too_large", `the body would have ${bytes} bytes, at most ${limits.bodyMaxBytes} are taken, and ${kept}`);
+  const kept = `${limits.payloadMaxBytes} for a payload`;
+  throw new PawlError("too_large", `the request is ${bytes} bytes; the limit is ${limits.bodyMaxBytes}, and ${kept}`);
 }
 
 /** How much a failure says, from no connection over a broken one and a bare "unavailable" to a node's own reason. */
@@ -159,11 +159,11 @@ export async function textOf({ body }: TransportResponse): Promise<string> {
   try {
     for await (const chunk of body) {
       bytes += chunk.length;
-      if (bytes > limits.clientAnswerMaxBytes) throw new PawlError("too_large", `more than ${limits.clientAnswerMaxBytes} bytes`);
+      if (bytes > limits.clientAnswerMaxBytes) throw new PawlError("too_large", `response exceeds ${limits.clientAnswerMaxBytes} bytes`);
       text += decoder.decode(chunk, { stream: true });
     }
   } catch (error) {
-    throw new TransportError(`the answer broke off: ${messageOf(error)}`, true, error);
+    throw new TransportError(`the response was cut off: ${messageOf(error)}`, true, error);
   }
   return text + decoder.decode();
 }

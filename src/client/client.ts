@@ -59,7 +59,7 @@ export type Client = ReturnType<typeof createClient>;
 
 export function createClient(options: ClientOptions) {
   const servers = options.servers ?? (options.server === undefined ? [] : [options.server]);
-  if (servers.length === 0) throw new PawlError("config", "a client needs a server");
+  if (servers.length === 0) throw new PawlError("config", "a client needs at least one server");
   const transport = options.transport ?? networkTransport(options.ca);
   const caller = new Caller({ servers, token: options.token, transport, system: options.system ?? realSystem, stale: options.stale });
   const json = <T>(call: ClientCall): Promise<T> => caller.run(call, async (response) => parsed<T>(await textOf(response)));
@@ -365,7 +365,7 @@ async function* unbroken(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   try {
     yield* body;
   } catch (error) {
-    const message = `what the server sends broke off: ${messageOf(error)}; try again, or ask another one`;
+    const message = `the response was cut off: ${messageOf(error)}; try again, or use another server`;
     throw new PawlError("unavailable", message, { cause: error });
   }
 }
@@ -413,7 +413,7 @@ async function* follow(
     if (signal?.aborted === true) return;
     if (!(error instanceof TransportError)) throw error;
   }
-  if (signal?.aborted !== true) throw new PawlError("unavailable", "the output broke off before the execution ended; follow it again");
+  if (signal?.aborted !== true) throw new PawlError("unavailable", "the output was cut off before the run ended; follow it again");
 }
 
 /** A break costs a new connection, not an event: the next one starts after the last id that was handed out. */
@@ -435,7 +435,7 @@ async function* events(caller: Caller, { after, signal }: EventOptions): AsyncGe
       if (!(error instanceof TransportError)) throw error;
     }
     failures++;
-    if (failures > limits.clientTriesMax) throw new PawlError("unavailable", "the stream of events breaks off again and again");
+    if (failures > limits.clientTriesMax) throw new PawlError("unavailable", "the event stream keeps disconnecting");
     await caller.pause(failures);
   }
 }
@@ -444,7 +444,7 @@ function parsed<T>(text: string): T {
   try {
     return JSON.parse(text) as T;
   } catch (error) {
-    throw new TransportError("the answer is not JSON", true, error);
+    throw new TransportError("the response isn't JSON", true, error);
   }
 }
 

@@ -19,11 +19,11 @@ export async function* sentEvents({ body }: TransportResponse): AsyncGenerator<S
       rest += decoder.decode(chunk, { stream: true });
       const blocks = rest.split("\n\n");
       rest = blocks.pop() ?? "";
-      if (rest.length > limits.eventTextMaxChars) throw new PawlError("too_large", "an event without end");
+      if (rest.length > limits.eventTextMaxChars) throw new PawlError("too_large", "an event is too large");
       for (const block of blocks) yield parseBlock(block);
     }
   } catch (error) {
-    throw new TransportError(`the stream broke off: ${messageOf(error)}`, true, error);
+    throw new TransportError(`the stream was cut off: ${messageOf(error)}`, true, error);
   }
 }
 

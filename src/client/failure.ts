@@ -24,7 +24,7 @@ export function failureOf(status: number, body: string, isChange: boolean): Pawl
   const known = code !== undefined && codes.has(code) ? (code as ErrorCode) : (codeOfStatus[status] ?? "io");
   const said = problem["outcome"];
   const silent: Outcome = isChange && status >= 500 ? "unknown" : "rejected";
-  return new PawlError(known, textOf(problem["detail"]) ?? `the server answered with status ${status}`, {
+  return new PawlError(known, textOf(problem["detail"]) ?? `the server responded with status ${status}`, {
     field: textOf(problem["field"]),
     outcome: said === "rejected" || said === "unknown" ? said : silent,
   });

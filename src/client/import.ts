@@ -193,13 +193,13 @@ async function readAnswer(response: TransportResponse, { parts, lastLine, tooLon
     const { line, error } = answer;
     if (line === undefined || error === undefined) continue;
     const text = textOf(line);
-    if (dropped.has(line)) errors.push({ line, code: "too_large", message: `the line has more than ${limits.bodyMaxBytes} bytes`, text });
+    if (dropped.has(line)) errors.push({ line, code: "too_large", message: `the line is longer than ${limits.bodyMaxBytes} bytes`, text });
     else if (text.trim() === "") blank++;
     else errors.push({ line, code: error.code, message: error.message, field: error.field, text });
   }
   const { error, done, cursor, submitted = 0, refused = 0 } = last;
   if (error !== undefined && last.line === undefined) return new PawlError(error.code, error.message, { outcome: error.outcome });
-  if (done !== true || cursor !== String(lastLine)) throw new TransportError("the answer broke off before its last line", true, undefined);
+  if (done !== true || cursor !== String(lastLine)) throw new TransportError("the response has no final line", true, undefined);
   return { submitted, refused: refused - blank, errors };
 }
 
@@ -225,6 +225,6 @@ async function* answerLines({ body }: TransportResponse): AsyncGenerator<AnswerL
       for (const line of lines) yield JSON.parse(line) as AnswerLine;
     }
   } catch (error) {
-    throw new TransportError(`the answer broke off: ${messageOf(error)}`, true, error);
+    throw new TransportError(`the response was cut off: ${messageOf(error)}`, true, error);
   }
 }

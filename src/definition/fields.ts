@@ -12,13 +12,13 @@ export const NAMESPACE = "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$";
 export const policyRows = {
   priority: {
     key: "priority", kind: "word", words: ["high", "medium", "low"], omitted: "medium",
-    flag: "--priority <priority>", help: "which jobs go first when slots are short",
+    flag: "--priority <priority>", help: "which jobs start first when there aren't enough slots",
   },
   overlap: {
     key: "overlap", kind: "word", words: ["allow", "skip", "queue", "cancel_running"], omitted: "skip",
-    otherwise: "`skip`; `allow` for a job that runs once; `queue` with `depends_on` or `alert`",
+    otherwise: "`skip`; `allow` for a one-off job; `queue` with `depends_on` or `alert`",
     since: 2, isNew: (word: unknown) => word === "queue" || word === "cancel_running",
-    flag: "--overlap <policy>", help: "what happens if it is due while it still waits or runs",
+    flag: "--overlap <policy>", help: "what to do if a run is due while the previous one is still waiting or running",
     see: "schedules.md#a-run-that-is-still-going",
   },
   misfire: {
@@ -26,15 +26,15 @@ export const policyRows = {
     parts: {
       policy: {
         key: "policy", kind: "word", words: ["fire_once", "fire_all", "skip"], omitted: "fire_once",
-        flag: "--misfire <policy>", help: "what happens to due times that were missed", see: "schedules.md#times-that-were-missed",
+        flag: "--misfire <policy>", help: "what to do about missed runs", see: "schedules.md#times-that-were-missed",
       },
       within: {
         key: "withinMs", kind: "duration", omitted: 60_000, default: limits.misfireWithinDefaultMs,
-        help: "after an outage, all due times still run if none is older than this",
+        help: "after an outage, all missed runs catch up if none is older than this",
       },
       max: {
         key: "max", kind: "integer", schema: { minimum: 1, maximum: limits.missedPerRangeMax },
-        omitted: 100, default: limits.misfireMaxDefault, help: "how many missed runs `fire_all` makes up for",
+        omitted: 100, default: limits.misfireMaxDefault, help: "the most missed runs that `fire_all` catches up",
       },
     },
   },
@@ -43,11 +43,11 @@ export const policyRows = {
     parts: {
       max_attempts: {
         key: "maxAttempts", kind: "integer", schema: { minimum: 1, maximum: limits.attemptsMax }, omitted: 3,
-        flag: "--max-attempts <n>", help: "how many attempts a run gets",
+        flag: "--max-attempts <n>", help: "the most attempts per run, including the first",
       },
       backoff: { key: "backoff", kind: "word", words: ["exponential", "fixed"], omitted: "exponential", help: "whether the delay grows" },
       initial_delay: {
-        key: "initialMs", kind: "duration", omitted: 1_000, flag: "--retry-delay <duration>", help: "the delay before the second attempt",
+        key: "initialMs", kind: "duration", omitted: 1_000, flag: "--retry-delay <duration>", help: "the delay before the first retry",
       },
       max_delay: {
         key: "maxMs", kind: "duration", omitted: 300_000, help: "the longest delay; a longer `initial_delay` raises the default",
@@ -63,45 +63,45 @@ export const policyRows = {
   },
   timeout: {
     key: "timeoutMs", kind: "duration", minMs: 1, omitted: 3_600_000, default: limits.timeoutDefaultMs,
-    flag: "--timeout <duration>", help: "the time limit of an attempt",
+    flag: "--timeout <duration>", help: "the time limit for each attempt",
   },
   delivery: {
     key: "delivery", kind: "word", words: ["at_least_once", "at_most_once"], omitted: "at_least_once",
-    flag: "--at-most-once", sets: "at_most_once", help: "with at_most_once, a run whose outcome is unknown never starts again",
+    flag: "--at-most-once", sets: "at_most_once", help: "never retry a run whose outcome is unknown (at_most_once)",
     see: "running.md#when-an-effect-must-not-happen-twice",
   },
   placement: {
     key: "placement", kind: "group",
     parts: {
       tags: { key: "tags", kind: "tags", flag: "--tag <tags>", help: "run only on nodes with these tags" },
-      mode: { key: "mode", kind: "word", words: ["any", "all"], omitted: "all", help: "how many of the tags a node needs" },
+      mode: { key: "mode", kind: "word", words: ["any", "all"], omitted: "all", help: "whether a node needs any or all of the tags" },
     },
   },
   max_concurrent: {
     key: "maxConcurrent", kind: "integer", optional: true, otherwise: "1; no limit with overlap `allow`", since: 2,
-    schema: { minimum: 1, maximum: limits.liveExecutionsMax, description: "Executions that may run at once" },
-    flag: "--max-concurrent <n>", help: "how many run at once: of this job, or of all jobs with its concurrency key",
+    schema: { minimum: 1, maximum: limits.liveExecutionsMax, description: "The most executions that can run at once" },
+    flag: "--max-concurrent <n>", help: "the concurrency limit of this job, or of all jobs with its concurrency key",
     see: "sharing.md#only-one-at-a-time",
   },
   /** Inside, its namespace stands in front of it. */
   concurrency_key: {
     key: "concurrencyKey", kind: "text", optional: true, since: 2,
     schema: { pattern: "^[^\\u0000-\\u001f\\u007f]{1,128}$", description: "1 to 128 characters, like customer-7" },
-    flag: "--concurrency-key <key>", help: "jobs of a namespace that have the same key share that limit",
+    flag: "--concurrency-key <key>", help: "share the concurrency limit with jobs in the namespace that have this key",
   },
   queue: {
-    key: "queue", kind: "text", optional: true, otherwise: "that of its namespace",
-    schema: { pattern: QUEUE_NAME, description: "1 to 63 of letters, digits, . _ -" },
+    key: "queue", kind: "text", optional: true, otherwise: "its namespace's queue",
+    schema: { pattern: QUEUE_NAME, description: "1 to 63 letters, digits, . _ or -" },
     since: 2, isNew: (name: unknown, namespace: string) => name !== namespace && name !== "default",
-    flag: "--queue <name>", help: "where it waits for a slot, if not in its namespace's queue", see: "sharing.md#teams-share-fairly",
+    flag: "--queue <name>", help: "the queue to wait in, instead of its namespace's queue", see: "sharing.md#teams-share-fairly",
   },
   resources: {
     key: "resources", kind: "group", optional: true, since: 2,
     parts: {
       cpu: {
         key: "cpuMilli", kind: "processors",
-        schema: { minimum: 0.001, maximum: 1_024, description: "Processors that an execution needs, like 0.5" },
-        flag: "--cpu <n>", help: "how many processors a node must have free, like 0.5", see: "sharing.md#a-job-that-needs-a-large-machine",
+        schema: { minimum: 0.001, maximum: 1_024, description: "CPUs that an execution needs, like 0.5" },
+        flag: "--cpu <n>", help: "how many CPUs a node must have free, like 0.5", see: "sharing.md#a-job-that-needs-a-large-machine",
       },
       memory_mb: {
         key: "memoryMib", kind: "mebibytes",
@@ -112,7 +112,7 @@ export const policyRows = {
   },
   heartbeat_timeout: {
     key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
-    flag: "--heartbeat-timeout <duration>", help: "an attempt that is silent for this long fails", see: "running.md#work-that-takes-hours",
+    flag: "--heartbeat-timeout <duration>", help: "fail an attempt that is silent for this long", see: "running.md#work-that-takes-hours",
   },
   every_node: {
     key: "everyNode", kind: "boolean", optional: true, since: 3,
@@ -124,27 +124,28 @@ export const policyRows = {
 /** What is stored with each job. */
 export const propertyRows = {
   namespace: {
-    key: "namespace", kind: "text", schema: { pattern: NAMESPACE, description: "1 to 63 of a-z, 0-9, and - inside" },
-    omitted: "default", otherwise: "the only one that you may write in, or else `default`", fixed: true,
-    flag: "--namespace <name>", help: "the namespace that it belongs to",
+    key: "namespace", kind: "text", schema: { pattern: NAMESPACE, description: "1 to 63 lowercase letters, digits or inner hyphens" },
+    omitted: "default", otherwise: "the only one that you can write to, or else `default`", fixed: true,
+    flag: "--namespace <name>", help: "the job's namespace",
   },
   description: {
-    key: "description", kind: "text", schema: { maxLength: limits.descriptionMaxChars }, flag: "--description <text>", help: "a note",
+    key: "description", kind: "text", schema: { maxLength: limits.descriptionMaxChars },
+    flag: "--description <text>", help: "what the job is for",
   },
-  labels: { key: "labels", kind: "labels", flag: "--label <name=value>", help: "names and values to find it by" },
-  paused: { key: "paused", kind: "boolean", fixed: true, flag: "--paused", help: "create it paused" },
+  labels: { key: "labels", kind: "labels", flag: "--label <name=value>", help: "a label to find the job by" },
+  paused: { key: "paused", kind: "boolean", fixed: true, flag: "--paused", help: "create the job paused" },
   keep_result: {
     key: "keepsResult", kind: "boolean", optional: true, since: 2,
-    schema: { description: "What an execution gives back is kept, for those that run after it" },
+    schema: { description: "Keep each execution's result for the jobs that run after it" },
     flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it", see: "chains.md#hand-on-results",
   },
   owner: {
-    key: "owner", kind: "text", schema: { maxLength: 128, description: "Whom to ask about the job" }, optional: true, since: 3,
-    flag: "--owner <text>", help: "whom to ask about it; shown in lists and alerts",
+    key: "owner", kind: "text", schema: { maxLength: 128, description: "Who to contact about the job" }, optional: true, since: 3,
+    flag: "--owner <text>", help: "who to contact about the job; shown in lists and alerts",
   },
   output_encoding: {
     key: "outputEncoding", kind: "text", optional: true, otherwise: "UTF-8", since: 3,
-    schema: { maxLength: 32, description: "What its command writes to stdout and stderr, like latin1 or shift_jis" },
+    schema: { maxLength: 32, description: "The encoding of the command's output, like latin1 or shift_jis" },
     flag: "--output-encoding <name>", help: "the encoding of its command's output, like latin1", see: "running.md#output",
   },
   exit_codes: {
@@ -159,11 +160,11 @@ export const propertyRows = {
   },
   keep_output: {
     key: "keepOutputMs", kind: "duration", minMs: limits.keepOutputMinMs, maxMs: limits.keepOutputMaxMs, optional: true, since: 3,
-    otherwise: "as long as there is room",
-    flag: "--keep-output <duration>", help: "how long the output of its runs is kept", see: "running.md#how-long-output-is-kept",
+    otherwise: "as long as there is space",
+    flag: "--keep-output <duration>", help: "how long to keep each run's output", see: "running.md#how-long-output-is-kept",
   },
   inputs: {
     key: "inputs", kind: "inputs", optional: true, since: 3,
-    flag: "--input <name[=default]>", help: "a value that whoever triggers it can set", see: "running.md#inputs",
+    flag: "--input <name[=default]>", help: "a value that you can set when you trigger the job", see: "running.md#inputs",
   },
 } as const satisfies FieldRows;

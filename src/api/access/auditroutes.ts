@@ -10,7 +10,7 @@ export function auditRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       method: "GET", path: `${PREFIX}/audit`, permission: "audit:read", reach: "list", change: false,
-      summary: `Who changed what, when and from where, newest first. ${pagesSummary}`,
+      summary: `Lists audit records, newest first: who changed what, when and from where. ${pagesSummary}`,
       query: forms.auditQuery, answers: { 200: forms.auditRecords },
       handle: async ({ query, url, origin }) => {
         const { book = "access", principal, cursor } = query;

@@ -31,7 +31,7 @@ export class BackOff {
     const waitMs = Math.max(own === undefined ? 0 : this.waitOf(own), this.waitOf(from));
     if (waitMs > 0) {
       const seconds = Math.ceil(waitMs / 1_000);
-      const why = `too many wrong passwords or codes from there; try again in ${seconds} s`;
+      const why = `too many failed logins from this address; try again in ${seconds} s`;
       throw new HttpRefusal(429, "overloaded", problems.overloaded.title, why, { "retry-after": String(seconds) });
     }
     if (own !== undefined) this.count(own, limits.wrongPerNameMax);

@@ -94,13 +94,14 @@ export class Callers {
     const isOfSomebody = token?.startsWith("pawl_") ?? authorization === undefined;
     if (isOfSomebody) this.needCaughtUp();
     if (authorization !== undefined) this.options.refusals.count("token", address);
-    throw unknown(authorization === undefined ? "send the header Authorization: Bearer <token>" : "this token is not known here");
+    if (authorization === undefined) throw unknown("send the header Authorization: Bearer <token>");
+    throw unknown("this token is unknown, expired or revoked");
   }
 
   /** Throws unavailable (W3). */
   needCaughtUp(): void {
     const { ready, wasReady = ready } = this.options.backend.health();
-    if (!wasReady) throw new PawlError("unavailable", "this node does not know yet who may come in");
+    if (!wasReady) throw new PawlError("unavailable", "this node hasn't caught up yet, so it can't check credentials");
   }
 
   isAdmin(token: string): boolean {
@@ -151,12 +152,12 @@ function callerOf({ row, owner, rights, scope }: KnownPrincipal): Pick<Requester
 }
 
 function unknown(why: string): HttpRefusal {
-  return new HttpRefusal(401, "unauthorized", "A bearer token is needed", why, { "www-authenticate": 'Bearer realm="pawl"' });
+  return new HttpRefusal(401, "unauthorized", "Authentication required", why, { "www-authenticate": 'Bearer realm="pawl"' });
 }
 
 /** Throws forbidden when somebody lacks a permission: in all namespaces with "*", anywhere at all with undefined. */
 export function need({ name, rights }: Requester, permission: Permission, namespace: string | undefined): void {
   if (namespace === undefined ? rights.mayAnywhere(permission) : rights.may(permission, namespace)) return;
   const where = namespace === undefined ? "" : namespace === "*" ? " for all namespaces" : ` in ${namespace}`;
-  throw new PawlError("forbidden", `${name} lacks ${permission}${where}`);
+  throw new PawlError("forbidden", `${name} doesn't have the permission ${permission}${where}`);
 }

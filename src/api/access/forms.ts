@@ -15,25 +15,25 @@ const instant = Type.String({ format: "date-time" });
 const instantOrNull = Type.Union([instant, Type.Null()]);
 
 const NAME = "^(?!admin$)[a-z0-9][a-z0-9._@+-]{0,62}$";
-const name = Type.String({ pattern: NAME, description: "1 to 63 of a-z, 0-9, . _ @ + and -; not admin, who has the token in the file" });
+const name = Type.String({ pattern: NAME, description: "1 to 63 characters from a-z, 0-9, . _ @ + and - (admin is reserved)" });
 /** Also of a token that is a user's own: his name, a colon, and its own. */
 export const isPrincipalName = (value: string): boolean => value.split(":").every((part) => new RegExp(NAME).test(part));
 
 const grant = Type.String({
   maxLength: 100,
-  description: `What somebody may do, and in which namespace (* for all): one of ${Object.keys(roles).join(", ")}, or a permission`,
+  description: `ROLE@NAMESPACE, with * for all namespaces. ROLE is a permission or one of ${Object.keys(roles).join(", ")}`,
   examples: ["submitter@reports"],
 });
 const grants = Type.Array(grant, { maxItems: limits.grantsMax });
-const rate = Type.Integer({ minimum: 1, maximum: limits.rateMax, description: "Requests a second, for each node" });
+const rate = Type.Integer({ minimum: 1, maximum: limits.rateMax, description: "Requests per second, per node" });
 const password = Type.String({ maxLength: 4 * limits.passwordMaxChars });
 
 export const login = input({
   name: Type.Optional(Type.String({ maxLength: 256 })),
   password: Type.Optional(password),
-  code: Type.Optional(Type.String({ maxLength: 128, description: "Good once: of a user, with a new password, or of `pawl dashboard`" })),
-  token: Type.Optional(Type.String({ maxLength: 1_024, description: "The admin's" })),
-  cookie: Type.Optional(Type.Boolean({ description: "A browser: the answer sets a cookie in place of a token" })),
+  code: Type.Optional(Type.String({ maxLength: 128, description: "A one-time code, for a new password or from `pawl dashboard`" })),
+  token: Type.Optional(Type.String({ maxLength: 1_024, description: "The admin token" })),
+  cookie: Type.Optional(Type.Boolean({ description: "For browsers: set a cookie instead of returning a token" })),
 });
 export type LoginBody = Static<typeof login>;
 export const newPassword = input({ password, new_password: password });
@@ -42,13 +42,13 @@ export const newUser = input({ name, grants: Type.Optional(grants), rate: Type.O
 export const userChange = input({ grants: Type.Optional(grants), rate: Type.Optional(Type.Union([rate, Type.Null()])) });
 export const user = Type.Object({
   name: text, grants: Type.Array(text), rate: Type.Union([rate, Type.Null()]), made_at: instant, made_by: text,
-  has_password: Type.Boolean({ description: "False until the first login by a code" }),
+  has_password: Type.Boolean({ description: "False until the user first logs in with a code" }),
   code_expires_at: instantOrNull,
   company: Type.Optional(Type.Literal(true, { description: "Present if the user logs in with a company account" })),
 });
 export const users = Type.Array(user);
 export const userCode = Type.Object({
-  name: text, code: Type.Union([text, Type.Null()], { description: "Told once; null when this request was answered before" }),
+  name: text, code: Type.Union([text, Type.Null()], { description: "Returned only once; null if the request is a repeat" }),
   expires_at: instant,
 });
 export const deleted = Type.Object({ status: Type.Literal("deleted"), name: text });
@@ -56,14 +56,14 @@ export const deleted = Type.Object({ status: Type.Literal("deleted"), name: text
 export const newOwnOrService = input({
   name,
   grants: Type.Optional(grants),
-  expires: Type.Optional(Type.String({ maxLength: 64, description: "ISO 8601 duration until it ends, like P90D; P365D when absent" })),
+  expires: Type.Optional(Type.String({ maxLength: 64, description: "Lifetime as an ISO 8601 duration, like P90D. Default: P365D" })),
   rate: Type.Optional(rate),
-  own: Type.Optional(Type.Boolean({ description: "For the user who asks: it may never do more than he may" })),
+  own: Type.Optional(Type.Boolean({ description: "Create a personal token, which never has more permissions than its user" })),
 });
 export type NewTokenBody = Static<typeof newOwnOrService>;
 export const madeToken = Type.Object({
   id: text, name: text, expires_at: instant,
-  token: Type.Union([text, Type.Null()], { description: "Told once; null when this request was answered before" }),
+  token: Type.Union([text, Type.Null()], { description: "Returned only once; null if the request is a repeat" }),
 });
 export const token = Type.Object({
   id: text, name: text, owner: Type.Union([text, Type.Null()]), grants: Type.Array(text), rate: Type.Union([rate, Type.Null()]),
@@ -73,7 +73,7 @@ export const tokens = Type.Array(token);
 
 export const auditQuery = input({
   consistency,
-  book: Type.Optional(Type.Enum([...books], { description: "access: who may do what, and the cluster; work: jobs. access when absent" })),
+  book: Type.Optional(Type.Enum([...books], { description: "access (default): permissions and the cluster; work: jobs" })),
   principal: Type.Optional(Type.String({ maxLength: 128 })),
   from: Type.Optional(Type.String({ maxLength: 64 })),
   to: Type.Optional(Type.String({ maxLength: 64 })),
@@ -84,10 +84,10 @@ export const auditRecord = Type.Object({
   number: Type.Integer(), at: instant, book: Type.Enum([...books]), principal: text,
   via: Type.Optional(text), from: Type.Optional(text), node: Type.Optional(text), action: text, target: Type.Optional(text),
   namespace: Type.Optional(text),
-  count: Type.Optional(Type.Integer({ description: "Of a record that stands for several: how many; `until` is the last of them" })),
+  count: Type.Optional(Type.Integer({ description: "How many events this record combines; `until` is the time of the last" })),
   until: Type.Optional(text),
-  change: Type.Optional(Type.Record(text, Type.Array(Type.Unknown()), { description: "Before and after" })),
+  change: Type.Optional(Type.Record(text, Type.Array(Type.Unknown()), { description: "The values before and after" })),
   previous: text,
-  hash: Type.String({ description: "SHA-256 of this record as JSON without it, in hexadecimal digits" }),
+  hash: Type.String({ description: "Hex SHA-256 of this record's JSON without this field" }),
 });
 export const auditRecords = Type.Array(auditRecord);

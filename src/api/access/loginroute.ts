@@ -29,9 +29,9 @@ export type LoginParts = {
 };
 
 const WRONG: Readonly<Record<Exclude<LoginRefusal, "too_many"> | "link", string>> = {
-  token: "this token is not known here",
-  code: "this code was used already, or is too old: whoever made the user gets a new one with `pawl user code`",
-  link: "this link was used already, or is too old: `pawl dashboard` prints a new one",
+  token: "this isn't the admin token",
+  code: "this code was already used or has expired; an admin can create a new one with `pawl user code`",
+  link: "this link was already used or has expired; run `pawl dashboard` for a new one",
   password: "wrong name or password",
 };
 
@@ -57,7 +57,7 @@ export class LogIn {
     if (name !== undefined && password !== undefined && code === undefined && token === undefined) {
       return this.byPassword(name.trim().toLowerCase(), password, address);
     }
-    throw new PawlError("invalid", "give name and password, or a code, or the admin's token");
+    throw new PawlError("invalid", "a name and password, a code, or the admin token is required");
   }
 
   /** Sets another password; all logins end, and the answer is who may log in anew. */

@@ -26,7 +26,7 @@ export function usualNamespace({ rights }: Entitled, permission: Permission): st
   const [only = DEFAULT, ...others] = [...where].sort();
   if (others.length === 0) return only;
   const field = "namespace";
-  throw new PawlError("unprocessable", `${field}: say in which one: ${[only, ...others].join(", ")}`, { field });
+  throw new PawlError("unprocessable", `${field}: is required; choose one of ${[only, ...others].join(", ")}`, { field });
 }
 
 /** An alert that names no namespace is about all of them, or about its own if the caller can't see all. */
@@ -40,8 +40,8 @@ export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, name
 export function checkNotWidened(own: string, covered: string | undefined, wanted: string | undefined): void {
   if (covered !== own || wanted !== undefined) return;
   const field = "alert.match.namespace";
-  const ways = `write \`namespace: ${own}\` there to keep it so. For an alert about all namespaces, use another job_id`;
-  throw new PawlError("unprocessable", `${field}: it only covers ${own}, and the file doesn't say so; ${ways}`, { field });
+  const ways = `add \`namespace: ${own}\` to keep it that way. For an alert on all namespaces, use another job_id`;
+  throw new PawlError("unprocessable", `${field}: the alert covers only ${own}, but the file doesn't say so; ${ways}`, { field });
 }
 
 /** Throws forbidden. */

@@ -37,7 +37,7 @@ export function ifNeeded(error: unknown): void {
 
 /** (R2) */
 export async function unlessLate(writing: Promise<unknown>, record: object, system: System, warn: Warn): Promise<void> {
-  const failed = (error: unknown): void => warn({ err: error, ...record }, "this was done, but is not in the audit log");
+  const failed = (error: unknown): void => warn({ err: error, ...record }, "this succeeded, but couldn't be written to the audit log");
   await new Promise<void>((resolve) => {
     const timer = system.after(limits.recordPatienceMs, resolve);
     void writing.catch(failed).then(() => {

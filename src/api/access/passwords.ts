@@ -44,7 +44,7 @@ export class Passwords {
     const text = checked(password, name, field);
     const salt = randomBytes(SALT_BYTES).toString("base64url");
     const hash = await this.hash(text, salt, COST, [name, "pawl"]);
-    if (hash === undefined) throw refused(field, "is guessed soon; some words that do not belong together are better");
+    if (hash === undefined) throw refused(field, "is too easy to guess; try a few unrelated words");
     return `scrypt.${COST.join(".")}.${salt}.${hash}`;
   }
 
@@ -58,7 +58,7 @@ export class Passwords {
   /** `known` as in HashRequest: undefined for a password that is too easy then. */
   private hash(password: string, salt: string, cost: HashRequest["cost"], known?: readonly string[]): Promise<string | undefined> {
     if (this.waiting.size > limits.passwordsWaitingMax) {
-      throw new PawlError("overloaded", "too many log in at this node at once; try again in a moment");
+      throw new PawlError("overloaded", "this node is handling too many logins; try again in a moment");
     }
     const id = ++this.lastId;
     const priority = this.waiting.size === 0 || known !== undefined || this.starved.size > 0 ? "soon" : "left_over";
@@ -107,7 +107,7 @@ export class Passwords {
     for (const [id, { reject, patience }] of this.waitingFor(worker)) {
       patience?.cancel();
       this.waiting.delete(id);
-      reject(new PawlError("unavailable", "passwords cannot be checked now", { cause }));
+      reject(new PawlError("unavailable", "passwords can't be checked right now", { cause }));
     }
   }
 
@@ -125,9 +125,9 @@ function checked(password: string, name: string, field: string): string {
   const text = normal(password);
   const chars = Array.from(text).length;
   const why =
-    chars < limits.passwordMinChars ? `has ${chars} characters, and needs ${limits.passwordMinChars} at least` :
-    chars > limits.passwordMaxChars ? `has more than ${limits.passwordMaxChars} characters` :
-    text.toLowerCase().includes(name) && chars < name.length + limits.passwordMinChars / 2 ? "is little more than the name" :
+    chars < limits.passwordMinChars ? `must be at least ${limits.passwordMinChars} characters, not ${chars}` :
+    chars > limits.passwordMaxChars ? `must be at most ${limits.passwordMaxChars} characters` :
+    text.toLowerCase().includes(name) && chars < name.length + limits.passwordMinChars / 2 ? "is too similar to the user name" :
     undefined;
   if (why === undefined) return text;
   throw refused(field, why);

@@ -26,7 +26,7 @@ export class Rates {
     const waitMs = fullAtMs - nowMs - Math.max(costMs, limits.rateBurstSeconds * SECOND_MS);
     if (waitMs > 0) {
       const after = String(Math.ceil(waitMs / SECOND_MS));
-      const why = `${name} may send ${rate} requests a second to each node`;
+      const why = `${name} is limited to ${rate} requests per second on each node`;
       throw new HttpRefusal(429, "overloaded", problems.overloaded.title, why, { "retry-after": after });
     }
     this.fullAtMs.delete(number);

@@ -28,7 +28,7 @@ export class Refusals {
     this.minute = minute;
     if (this.told.has(address) || this.told.size >= limits.refusedSourcesToldMax) return;
     this.told.add(address);
-    this.warn({ from: address, why }, "a credential was refused; more from there within this minute are only counted");
+    this.warn({ from: address, why }, "a credential was refused; further refusals from this address within a minute are only counted");
   }
 
   /** For /metrics. */

@@ -26,7 +26,7 @@ export class SignInCodes {
     const nowMs = this.system.wallMs();
     const recent = [...this.codes.values()].filter(({ maker, madeAtMs }) => maker === name && madeAtMs > nowMs - HOUR_MS);
     if (number !== 0 && recent.length >= limits.signInCodesPerHourMax) {
-      const why = `${name} has made ${recent.length} dashboard links in the last hour, which is the limit; try again later`;
+      const why = `${name} has created ${recent.length} dashboard links in the last hour, which is the limit; try again later`;
       throw new HttpRefusal(429, "overloaded", problems.overloaded.title, why);
     }
     for (const [code, { expiresAtMs }] of this.codes) {

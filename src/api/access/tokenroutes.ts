@@ -27,7 +27,7 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
   const { people } = rows;
   return [
     route({
-      ...own, method: "GET", path, change: false, summary: "Tokens, by name: one's own, and those with grants that one may give",
+      ...own, method: "GET", path, change: false, summary: "Lists your own tokens and those whose grants you can give",
       query: readQuery, answers: { 200: forms.tokens },
       handle: async ({ caller, query }) => {
         const headers = await fresh(rows.backend, query.consistency);
@@ -37,7 +37,7 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
     }),
     route({
       ...own, method: "POST", path, change: true, audit: "command", body: forms.newOwnOrService, answers: { 201: forms.madeToken },
-      summary: "Makes a token for a program, or with own for oneself; it is told in this answer alone",
+      summary: "Creates a token for a program, or with `own` a personal one. Only this response contains it",
       handle: async ({ body, caller, origin }) => {
         checkGrants(body.grants ?? []);
         if (body.own === true && people.of(caller.number)?.row.company !== undefined) throw outlivesAccount();
@@ -55,7 +55,7 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
     }),
     route({
       ...own, method: "DELETE", path: `${path}/{token}`, change: true, audit: "command", answers: { 200: forms.deleted },
-      summary: "Ends a token; one's own also by its name without the user's",
+      summary: "Revokes a token. For a personal token of yours, you can omit the user name",
       handle: async ({ param, caller, origin }) => {
         await fresh(rows.backend);
         const given = param("token");
@@ -84,10 +84,10 @@ function placeOf({ own, name, grants }: NewTokenBody, caller: Requester): Pick<P
   if (own !== true) {
     need(caller, "access:admin", undefined);
     if (grants !== undefined && grants.length > 0) return { name, grants };
-    throw new PawlError("unprocessable", "grants: say what the token may do, like submitter@reports", { field: "grants" });
+    throw new PawlError("unprocessable", "grants: a token needs at least one grant, like submitter@reports", { field: "grants" });
   }
   if (caller.via !== "login") {
-    throw new PawlError("forbidden", "own: only a user who has logged in makes tokens for himself; others name grants", { field: "own" });
+    throw new PawlError("forbidden", "own: a personal token requires a user's login; other tokens need grants", { field: "own" });
   }
   return { name: `${caller.name}:${name}`, grants: grants ?? ALL_OF_HIS, owner: caller.number };
 }

@@ -26,7 +26,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
   const one = `${path}/{user}`;
   return [
     route({
-      ...own, method: "GET", path, change: false, summary: "Users, by name, and what each may do", answers: { 200: forms.users },
+      ...own, method: "GET", path, change: false, summary: "Lists users and their grants, by name", answers: { 200: forms.users },
       query: readQuery,
       handle: async ({ caller, query }) => {
         const headers = await fresh(rows.backend, query.consistency);
@@ -35,7 +35,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...own, method: "GET", path: one, change: false, summary: "One user", answers: { 200: forms.user }, query: readQuery,
+      ...own, method: "GET", path: one, change: false, summary: "Returns a user", answers: { 200: forms.user }, query: readQuery,
       handle: async ({ caller, param, query }) => {
         const headers = await fresh(rows.backend, query.consistency);
         return { body: presentUser(seen(rows, caller, param("user")), caller), headers };
@@ -43,7 +43,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
     }),
     route({
       ...written, method: "POST", path, body: forms.newUser, answers: { 201: forms.userCode },
-      summary: "Makes a user, with a code that is good for one login, which sets the password",
+      summary: "Creates a user, and returns a one-time code for setting their password",
       handle: async ({ body: { name, grants = [], rate }, origin }) => {
         checkGrants(grants);
         const { code, hash } = newCode(rows.backend.loginState().epoch);
@@ -54,7 +54,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
     }),
     route({
       ...written, method: "PUT", path: one, body: forms.userChange, answers: { 200: forms.user },
-      summary: "Changes what a user may do: the grants that are named take the place of all that he has",
+      summary: "Updates a user. The given grants replace all existing ones",
       handle: async ({ body: { grants, rate }, param, origin, caller }) => {
         checkGrants(grants ?? []);
         const name = param("user");
@@ -67,7 +67,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...written, method: "DELETE", path: one, summary: "Takes a user away, with his tokens; nothing by him gets in any more",
+      ...written, method: "DELETE", path: one, summary: "Deletes a user and revokes their tokens and logins",
       answers: { 200: forms.deleted },
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
@@ -84,7 +84,7 @@ function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Ro
   return [
     route({
       ...written, method: "POST", path: `${one}/code`, answers: { 201: forms.userCode },
-      summary: "A code that is good for one login, which sets a new password",
+      summary: "Creates a one-time code with which the user sets a new password",
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
         const { code, hash } = newCode(rows.backend.loginState().epoch);
@@ -98,7 +98,7 @@ function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Ro
     }),
     route({
       ...written, method: "POST", path: `${one}/logout`, answers: { 200: forms.user },
-      summary: "Ends all logins of a user, whose password stays: a machine of his was lost",
+      summary: "Logs a user out everywhere, such as after a lost laptop. The password stays",
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
         const loggedOut = (row: Principal): PrincipalFields => {
@@ -133,7 +133,7 @@ export function checkGrants(grants: readonly string[]): void {
   if (wrong < 0) return;
   const field = `grants.${wrong}`;
   const how = "write role@namespace, like submitter@reports or viewer@*; roles are viewer, submitter, operator and admin";
-  throw new PawlError("unprocessable", `${field}: ${JSON.stringify(grants[wrong])} is no grant; ${how}`, { field });
+  throw new PawlError("unprocessable", `${field}: ${JSON.stringify(grants[wrong])} is not a valid grant; ${how}`, { field });
 }
 
 export function byName(a: Principal, b: Principal): number {
@@ -165,7 +165,7 @@ function seen({ people }: PrincipalRows, caller: Requester, name: string): Princ
 export function changeable(row: Principal, caller: Requester): Principal {
   if (!sees(caller, row)) throw unknownName(row.name);
   if (row.grants.every((grant) => caller.rights.mayGrant(grant))) return row;
-  throw new PawlError("forbidden", `${row.name} may do what ${caller.name} cannot grant: ask who is admin of all namespaces`);
+  throw new PawlError("forbidden", `${row.name} has grants that ${caller.name} can't give; ask an admin of all namespaces`);
 }
 
 function presentUser(row: Principal, caller: Requester): Json {

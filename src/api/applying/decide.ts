@@ -48,7 +48,7 @@ export function decide(given: ItemCase): ItemDecision | undefined {
     throw new PawlError("exists", `it is managed by \`pawl apply --name ${row.set}\`; prune it there first, or rename it here`);
   }
   const isForeign = text !== undefined && !isManaged;
-  if (isForeign && !mayAdopt) throw new PawlError("exists", `this ${item.kind} exists, and no apply created it; adopt it, or rename it`);
+  if (isForeign && !mayAdopt) throw new PawlError("exists", `this ${item.kind} exists, but no apply manages it; adopt it, or rename it`);
   const decision = wanted.spec === undefined ? ofSetting(given, wanted) : ofJob(given, wanted, wanted.spec);
   if (!isForeign) return decision;
   const { plan, ...rest } = decision ?? recorded(wanted);
@@ -63,7 +63,7 @@ function removal({ item, standing }: ItemCase, namespace: string): ItemDecision 
   const { row, text, isManaged, fingerprint, job } = standing;
   const gone = { namespace, row: "drop" } as const;
   if (text === undefined || !isManaged) {
-    const note = text === undefined ? "it is gone already" : `somebody else's ${item.kind} has its name now, and stays`;
+    const note = text === undefined ? "it was already deleted" : `another ${item.kind} now has its name, and is kept`;
     return { ...gone, plan: { action: "remove", note }, changes: [] };
   }
   const fields = (stored: string): FieldValues => (job === undefined ? settingFields(item.kind, stored) : jobFields(specIn(stored)));
@@ -113,7 +113,7 @@ function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision
   // A one-shot that was moved by hand and then ran has done its work.
   const hasRun = job.hasEnded && (!isRetimed || (spec.schedule.kind === "at" && isDeepStrictEqual(applied?.schedule, spec.schedule)));
   if (hasRun && item.replace !== true) return ofEnded(row?.text === wanted.text, wanted, changes);
-  const reason = job.hasEnded && !hasRun ? "it has ended, and its schedule changed" : whyReplaced(present, spec, changes, job);
+  const reason = job.hasEnded && !hasRun ? "it has finished, and its schedule changed" : whyReplaced(present, spec, changes, job);
   const isReplaced = reason !== undefined || item.replace === true;
   if ((isRetimed || isReplaced) && isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
   if (isReplaced) {
@@ -141,13 +141,13 @@ function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision
 function checkNamespace({ definition }: ApplyItem, { namespace }: JobSpec, wanted: JobSpec): void {
   if (namespace === wanted.namespace || (definition as FieldValues)["namespace"] !== undefined) return;
   const ways = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;
-  throw new PawlError("unprocessable", `namespace: the job is in ${namespace}, and its entry names none; ${ways}`, { field: "namespace" });
+  throw new PawlError("unprocessable", `namespace: the job is in ${namespace}, but its entry names none; ${ways}`, { field: "namespace" });
 }
 
 function ofEnded(isRecorded: boolean, wanted: WantedItem, changes: FieldChange[]): ItemDecision | undefined {
   if (changes.every(({ drift }) => drift) && isRecorded) return undefined;
   if (changes.length === 0) return recorded(wanted);
-  const note = "it has ended, so these changes wait until you give it a new time";
+  const note = "it has finished, so these changes wait until you give it a new time";
   return { ...recorded(wanted), plan: { action: "none", note, changes } };
 }
 
@@ -161,13 +161,13 @@ function creation({ item, standing: { row }, nowMs }: ItemCase, wanted: WantedIt
 }
 
 function pastNote({ schedule }: JobSpec, nowMs: number): string | undefined {
-  return schedule.kind === "at" && schedule.atMs <= nowMs ? "its time has passed, so it is due at once" : undefined;
+  return schedule.kind === "at" && schedule.atMs <= nowMs ? "its time has passed, so it runs immediately" : undefined;
 }
 
 /** Why the cluster can't change the job in place, if it can't. */
 function whyReplaced(present: JobSpec, { schedule }: JobSpec, changes: readonly FieldChange[], job: JobStanding): string | undefined {
   const sortOf = (when: WhenSpec): string => (when.kind === "after" ? "depends_on" : when.kind === "alert" ? "an alert" : "a schedule");
-  if (sortOf(present.schedule) !== sortOf(schedule)) return `${sortOf(schedule)} can't take the place of ${sortOf(present.schedule)}`;
+  if (sortOf(present.schedule) !== sortOf(schedule)) return `${sortOf(schedule)} can't replace ${sortOf(present.schedule)}`;
   const names = changes.map(({ field }) => field.split(".", 1)[0] ?? "");
   const fixed = names.find((name) => name === "depends_on" || fixedNames.includes(name));
   if (fixed !== undefined) return `${fixed} can't change in place`;

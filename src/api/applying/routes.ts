@@ -31,7 +31,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
   return [
     route({
       method: "GET", path, permission: "jobs:read", reach: "list", change: false,
-      summary: "The last apply under a name, and a page of what it manages. A name that was never applied has version 0",
+      summary: "Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0",
       query: appliedQuery, answers: { 200: appliedAnswer },
       handle: async ({ param, query, origin }) => {
         const name = param("apply_name");

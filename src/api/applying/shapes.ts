@@ -19,7 +19,7 @@ const item = {
   kind,
   name: Type.String({ maxLength: 1_024 }),
   definition: Type.Optional(Type.Unknown({ description: "The body that would create it. Without one, the item is removed" })),
-  replace: Type.Optional(Type.Boolean({ description: "In a plan: replace it even if it hasn't changed. In a step: delete it for that" })),
+  replace: Type.Optional(Type.Boolean({ description: "In a plan: replace it even if unchanged. In a step: delete it to replace it" })),
 };
 const some = { maxItems: limits.applyRequestItemsMax };
 
@@ -32,7 +32,7 @@ export const beginBody = Type.Object(
 const step = Type.Object({ ...item, fingerprint: Type.String({ maxLength: 64, description: "From the item's plan" }) }, closed);
 export const stepsBody = Type.Object({ apply_id: Type.Integer({ minimum: 1 }), items: Type.Array(step, some), adopt }, closed);
 
-const DIGEST = "Of a job that is as it was applied: the first 24 hex digits of the SHA-256 of that definition as compact JSON";
+const DIGEST = "For a job unchanged since it was applied: the first 24 hex digits of the SHA-256 of that definition as compact JSON";
 const last = Type.Object({ id: count, at: text, by: text, commit: Type.Union([commit, Type.Null()]) });
 export const appliedAnswer = Type.Object({
   name: text,

@@ -44,7 +44,7 @@ const RELATIVE = /^\s*(?:[+-]?P|[+-]\d|\d+\s*[a-z]+\s*$|(?:now|in|today|tonight|
 export function checkName({ kind, name }: ApplyItem): void {
   const fits = kind === "job" ? isJobId(name) && !name.includes("@") : kind === "namespace" ? isNamespace(name) : isQueueName(name);
   if (fits) return;
-  const form = { job: "1 to 128 letters, digits, . _ : or -", namespace: "1 to 63 of a-z, 0-9, and - inside" }[kind as "job"];
+  const form = { job: "1 to 128 letters, digits, . _ : or -", namespace: "1 to 63 lowercase letters, digits or inner -" }[kind as "job"];
   const field = kind === "job" ? "job_id" : kind;
   throw new PawlError("invalid", `${field}: expected ${form ?? "1 to 63 letters, digits, . _ or -"}`, { field });
 }
@@ -71,7 +71,7 @@ function wantedJob(jobId: string, definition: unknown, known: Known, caller: Req
 }
 
 function relative(field: string): PawlError {
-  const why = "a relative time would mean something else with every apply; write the date and time, like 2027-01-31T09:00:00Z";
+  const why = "a relative time would change with every apply; use a date and time, like 2027-01-31T09:00:00Z";
   return new PawlError("unprocessable", `${field}: ${why}`, { field });
 }
 

@@ -43,7 +43,7 @@ export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin
 
 function needRoom({ people }: PrincipalRows): void {
   if ([...people.all()].filter(({ company }) => company !== undefined).length < limits.companyUsersMax) return;
-  const how = "An admin can remove people who have left with `pawl user rm`";
+  const how = "An admin can remove users who have left with `pawl user rm`";
   throw new PawlError("forbidden", `Pawl already has ${limits.companyUsersMax} company users, which is the limit. ${how}`);
 }
 

@@ -129,7 +129,7 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ["invalid_grant", "this login was already used or has expired, so start again"],
   ["expired_token", "the code has expired, so start again"],
   ["invalid_scope", "check login.scopes"],
-  ["login_required", "your session there has ended, so sign in again"],
+  ["login_required", "your session there has ended, so log in again"],
   ["unauthorized_client", "allow this kind of login for Pawl's client at the provider"],
 ]);
 

@@ -30,7 +30,7 @@ export function companyLogin(settings: CompanySettings | undefined, parts: Compa
     metrics: () => companyMetrics(counts),
     routes: [
       route({
-        ...open, method: "GET", path, answers: { 200: forms.offer }, summary: "Whether this node offers company login",
+        ...open, method: "GET", path, answers: { 200: forms.offer }, summary: "Returns whether this node offers company login",
         handle: () => ({ body: { enabled: settings !== undefined, dashboard_url: settings?.dashboardUrl } }),
       }),
       route({

@@ -41,7 +41,7 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
   return [
     route({
       method: "GET", path: `${one}/revisions`, permission: "jobs:read", reach: "job", change: false,
-      summary: `Who changed the job, when and how, newest first: its present revision and up to ${limits.revisionsKeptMax} earlier ones`,
+      summary: `Lists who changed the job, when and how, newest first: the current revision and up to ${limits.revisionsKeptMax} before it`,
       query: readQuery, answers: { 200: revisionsAnswer },
       handle: async ({ param, query, origin, caller: { rights } }) => {
         const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
@@ -58,7 +58,7 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
     }),
     route({
       method: "GET", path: `${one}/diff`, permission: "jobs:read", reach: "job", change: false,
-      summary: "The fields that differ between two revisions of the job",
+      summary: "Lists the fields that differ between two revisions of the job",
       query: diffQuery, answers: { 200: diffAnswer },
       handle: async ({ param, query, origin, caller }) => {
         const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
@@ -70,7 +70,7 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
     }),
     route({
       method: "POST", path: `${one}/rollback`, permission: "jobs:write", reach: "job", change: true, audit: "command",
-      summary: "Makes a new revision with the fields of an earlier one, and leaves a pause as it is. Takes If-Match, as PUT does",
+      summary: "Creates a new revision from an earlier one, without pausing or resuming the job. Accepts If-Match, like PUT",
       body: rollbackBody, query: noQuery, answers: { 200: answers.updated },
       handle: (call) => rollBack(backend, system, call),
     }),
@@ -153,7 +153,7 @@ async function patchBack(backend: Backend, caller: Requester, job: JobView, to: 
   const { schedule, payload, class: { jobType } } = wanted;
   const isRetimed = fieldChanges(jobFields(job.spec), jobFields(wanted), undefined).some(({ field }) => DUE_FIELD.test(field));
   if (isRetimed && schedule.kind === "at" && schedule.atMs <= nowMs) {
-    const why = `the time of revision ${to} has passed, so the job would run at once; update its other fields instead`;
+    const why = `the time of revision ${to} has passed, so the job would run immediately; update its other fields instead`;
     throw new PawlError("unprocessable", why, { field: "to" });
   }
   if (isRetimed && isTimed(schedule)) checkFuture(schedule, job.jobId, nowMs);
@@ -163,7 +163,7 @@ async function patchBack(backend: Backend, caller: Requester, job: JobView, to: 
       backend.validatePayload(jobType, payload, schedule.kind === "alert");
       await checkSecrets(backend, caller.rights, wanted, payload);
     } catch (error) {
-      throw withoutPayloadDetails(error, caller.rights, wanted.namespace, `that of revision ${to} is no longer valid`);
+      throw withoutPayloadDetails(error, caller.rights, wanted.namespace, `the one in revision ${to} is no longer valid`);
     }
   }
   return scoped(patch, wanted.namespace, caller);

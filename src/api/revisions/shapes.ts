@@ -14,8 +14,8 @@ const anything = Type.Optional(Type.Unknown());
 export const diffQuery = Type.Object(
   {
     consistency,
-    from: Type.Optional(Type.Integer({ ...bounds, description: "The revision before `to` by default" })),
-    to: Type.Optional(Type.Integer({ ...bounds, description: "The present revision by default" })),
+    from: Type.Optional(Type.Integer({ ...bounds, description: "Default: the revision before `to`" })),
+    to: Type.Optional(Type.Integer({ ...bounds, description: "Default: the current revision" })),
   },
   closed,
 );

@@ -29,7 +29,7 @@ type Request = { readonly id: number; ended: CallVerdict | undefined };
 
 /** The attempt is over, so that its checkpoint is of no use. */
 const OBSOLETE: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found"]);
-const STOPPING = "this node is stopping; ask another one";
+const STOPPING = "this node is stopping; use another node";
 
 export class TakeCalls {
   private readonly parts: TakeParts;
@@ -45,7 +45,7 @@ export class TakeCalls {
 
   constructor(parts: TakeParts) {
     const { workers, workerCalls } = parts.backend;
-    if (workers === undefined || workerCalls === undefined) throw new PawlError("unavailable", "this node takes no workers");
+    if (workers === undefined || workerCalls === undefined) throw new PawlError("unavailable", "this node doesn't accept workers");
     this.parts = parts;
     this.door = workers;
     this.core = workerCalls;
@@ -56,7 +56,7 @@ export class TakeCalls {
     const call = callFrom(asked.param("name"), asked.body);
     if (this.isClosing) throw new PawlError("unavailable", STOPPING);
     this.needReady();
-    if (this.openCount >= limits.takeCallsMax) throw new PawlError("overloaded", "this node has too many calls of workers open");
+    if (this.openCount >= limits.takeCallsMax) throw new PawlError("overloaded", "this node has too many open worker calls");
     const request = this.watched(asked);
     this.openCount++;
     try {
@@ -87,9 +87,9 @@ export class TakeCalls {
       request.ended = unavailable(text);
       this.abandon(request.id, request.ended);
     };
-    if (link.isClosed()) end("the caller has hung up");
-    link.response.once("close", () => end("the caller has hung up"));
-    this.parts.access.holdOpen(link.response, link.headers, caller, () => end("the token or its rights have changed; call again"));
+    if (link.isClosed()) end("the caller disconnected");
+    link.response.once("close", () => end("the caller disconnected"));
+    this.parts.access.holdOpen(link.response, link.headers, caller, () => end("the token or its permissions changed; call again"));
     // From now on the connection takes no other caller's place.
     this.parts.connections.attached(link.peer);
     return request;

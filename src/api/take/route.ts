@@ -15,7 +15,7 @@ export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[
     body: takeRequest, query: noQuery, answers: { 200: takeAnswer },
     handle: async (call) => {
       const isPage = call.caller.isBrowser || call.header("origin") !== undefined;
-      if (isPage) throw new PawlError("forbidden", "a worker is a program, not a page");
+      if (isPage) throw new PawlError("forbidden", "a browser can't be a worker");
       loading ??= import("./calls.ts").then(({ TakeCalls }) => new TakeCalls(parts));
       return { body: await (await loading).take(call) };
     },

@@ -27,26 +27,26 @@ const result = Type.Object({
   warning: optional(Type.String({ description: "Marks a successful run" })),
   error: optional(Type.String()),
   retry: optional(Type.Boolean({ description: "With false, a failure is final" })),
-  retry_after: duration("The next attempt comes no sooner, like 30s"),
+  retry_after: duration("The minimum delay before the next attempt, like 30s"),
   duration_ms: optional(Type.Number({ minimum: 0 })),
   ...progress,
 }, closed);
 
 export const takeRequest = Type.Object({
-  instance: Type.String({ minLength: 8, maxLength: 64, description: "Random, drawn when the worker's process starts" }),
+  instance: Type.String({ minLength: 8, maxLength: 64, description: "A random id, chosen when the worker's process starts" }),
   types: Type.Array(name, { minItems: 1, maxItems: limits.workerTypesMax, description: "The job types that it runs" }),
-  slots: optional(Type.Integer({ minimum: 1, maximum: limits.slotsMax, description: "Attempts that it holds at once in total; 1" })),
+  slots: optional(Type.Integer({ minimum: 1, maximum: limits.slotsMax, description: "Total attempts it can hold at once. Default: 1" })),
   tags: optional(Type.Array(name, { maxItems: limits.workerTagsMax })),
   namespaces: optional(Type.Array(Type.String({ pattern: NAMESPACE }), { maxItems: limits.workerTypesMax })),
   cpu: optional(Type.Number({ minimum: 0, maximum: 1_000_000 })),
   memory_mb: optional(Type.Integer({ minimum: 0, maximum: 2 ** 31 })),
-  lost_after: duration("How long it can be silent, from 15s to 1h; 15s"),
+  lost_after: duration("How long it can be silent, from 15s to 1h. Default: 15s"),
   newest: optional(token),
   results: optional(Type.Array(result, { maxItems: limits.takeBatchMax })),
   running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
-  wait: duration("How long to wait for news, up to 30s; 0s"),
-  limit: optional(Type.Integer({ minimum: 0, description: `The most attempts in this answer, up to ${limits.takeBatchMax}` })),
-  leaving: optional(Type.Boolean({ description: "It wants no new attempts, and to exit" })),
+  wait: duration("How long to wait for work or updates, up to 30s. Default: 0s"),
+  limit: optional(Type.Integer({ minimum: 0, description: `The most attempts to return, up to ${limits.takeBatchMax}` })),
+  leaving: optional(Type.Boolean({ description: "The worker wants to exit, and takes no new attempts" })),
 }, closed);
 
 const text = Type.String();
@@ -70,7 +70,7 @@ export const takeAnswer = Type.Object({
   confirmed: Type.Array(token, { description: "All results of this call, which are stored now" }),
   cancel: Type.Array(token, { description: "Running attempts to stop" }),
   leave: Type.Boolean({ description: "A worker that is leaving can exit" }),
-  valid_for_ms: optional(Type.Integer({ description: "With attempts: so long after the call was sent, they are surely still yours" })),
+  valid_for_ms: optional(Type.Integer({ description: "How long after you sent the call its attempts are guaranteed to be yours" })),
 });
 
 export type TakeBody = Static<typeof takeRequest>;

@@ -48,7 +48,7 @@ def events(caller: Caller, call: Call) -> Iterator[Any]:
     stream = _server_sent(_open(caller, call))
     first = next(stream, None)
     if first is None:
-        raise Rejected("unavailable", "the stream of events broke off before it began")
+        raise Rejected("unavailable", "the event stream was cut off before it began")
     return _resumed(caller, call, first, stream)
 
 
@@ -65,7 +65,7 @@ def _resumed(caller: Caller, call: Call, first: _Sent, stream: Iterator[_Sent]) 
                 yield json.loads(sent.data)
         failures += 1
         if failures > caller.attempts:
-            raise Rejected("unavailable", "the stream of events keeps breaking off")
+            raise Rejected("unavailable", "the event stream keeps disconnecting")
         time.sleep(backoff(failures))
         stream = _server_sent(_open(caller, replace(call, query={**call.query, "after": after})))
 
@@ -74,7 +74,7 @@ def live(caller: Caller, call: Call) -> Iterator[Any]:
     for sent in _server_sent(_open(caller, call)):
         if sent.event == "live":
             yield json.loads(sent.data)
-    raise Rejected("unavailable", "the stream of live figures broke off")
+    raise Rejected("unavailable", "the live stream was cut off")
 
 
 def output(caller: Caller, call: Call) -> Iterator[Any]:
@@ -83,14 +83,14 @@ def output(caller: Caller, call: Call) -> Iterator[Any]:
             yield json.loads(sent.data)
         if sent.event == "end":
             return
-    raise Rejected("unavailable", "the output broke off before the run ended; follow it again")
+    raise Rejected("unavailable", "the output was cut off before the run ended; follow it again")
 
 
 def download(caller: Caller, call: Call) -> Iterator[bytes]:
     try:
         yield from _open(caller, call)
     except NETWORK_ERRORS as error:
-        raise Rejected("unavailable", f"the download broke off: {error}") from error
+        raise Rejected("unavailable", f"the download was cut off: {error}") from error
 
 
 def batch(caller: Caller, call: Call, jobs: Iterable[object]) -> list[Any]:

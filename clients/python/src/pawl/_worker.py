@@ -70,7 +70,7 @@ class Worker:
         return register
 
     def run(self) -> None:
-        """Works until `stop`, SIGTERM or SIGINT. Raises a PawlError if the cluster refuses the worker for good."""
+        """Works until `stop`, SIGTERM or SIGINT. Raises a PawlError if the cluster permanently refuses the worker."""
         signals = (signal.SIGTERM, signal.SIGINT) if threading.current_thread() is threading.main_thread() else ()
         pid = os.getpid()
 
