@@ -98,7 +98,7 @@ async function checkMayReport(
   const space = job?.spec.namespace;
   if (space !== undefined && rights.may("executions:report", space)) return;
   if (space !== undefined && rights.may("executions:read", space)) {
-    throw new PawlError("forbidden", `${name} doesn't have the permission executions:report in ${space}`);
+    throw new PawlError("forbidden", `${name} lacks executions:report in ${space}`);
   }
   throw new PawlError("not_found", `there is no execution ${executionId}`, { field: "execution_id" });
 }

@@ -102,7 +102,7 @@ test("changes say who asked, by what and from where", async () => {
   assert.deepEqual([origin.principal, origin.via, origin.from], ["ci", "token ci", "127.0.0.1"]);
   const two = await tokenWith(all, "two", "submitter@b", "submitter@a");
   const unsure = await by(all.api, two, "POST", "/jobs", noop);
-  assert.deepEqual([unsure.statusCode, unsure.json().detail], [422, "namespace: say in which one: a, b"]);
+  assert.deepEqual([unsure.statusCode, unsure.json().detail], [422, "namespace: is required; choose one of a, b"]);
 });
 
 test("of a list a line is refused alone", async () => {
@@ -153,9 +153,9 @@ test("a code is good once, for a password; name and password log in; a new passw
   const { api } = all;
   const { code } = (await ask(api, "POST", "/api/v1/users", { name: "anna", grants: ["admin@*"] })).json();
   assert.match((await login(api, { code })).json().detail, /^password: choose one for anna/);
-  assert.match((await login(api, { code, password: "short" })).json().detail, /^password: has 5 characters, and needs 10 at least/);
+  assert.match((await login(api, { code, password: "short" })).json().detail, /^password: must be at least 10 characters, not 5/);
   for (const easy of ["letmein1234", "aaaaaaaaaaaaa", "anna123456", "1qaz2wsx3edc"]) {
-    assert.match((await login(api, { code, password: easy })).json().detail, /^password: is guessed soon/, easy);
+    assert.match((await login(api, { code, password: easy })).json().detail, /^password: is too easy to guess/, easy);
   }
   const first = await login(api, { code, password: PASSWORD });
   assert.equal(first.statusCode, 200);
@@ -372,7 +372,7 @@ test("a secret goes to the only namespace in which its caller may keep secrets, 
   };
   const one = await tokenWith(own, "one", "admin@reports", "submitter@default");
   for (const method of ["PUT", "GET", "DELETE"] as const) assert.equal(await placeOf(one, method), "reports", method);
-  assert.equal(await placeOf(await tokenWith(own, "two", "admin@b", "admin@a"), "PUT"), "namespace: say in which one: a, b");
+  assert.equal(await placeOf(await tokenWith(own, "two", "admin@b", "admin@a"), "PUT"), "namespace: is required; choose one of a, b");
   assert.equal(await placeOf(await tokenWith(own, "both", "admin@a", "admin@default"), "PUT"), "default");
 });
 

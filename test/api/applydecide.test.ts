@@ -84,7 +84,7 @@ test("a job that has ended runs again only with a new time", () => {
   assert.equal(decided(once(past), once(later), ended)?.plan.action, "replace");
   const over = { schedule: { cron: "0 3 * * *", end_at: past } };
   assert.equal(decided(over, over, ended), undefined);
-  assert.throws(() => decided({}, over), /no due time left/);
+  assert.throws(() => decided({}, over), /no runs are left/);
 });
 
 test("relative times are refused", () => {

@@ -102,10 +102,10 @@ test("each line is answered in its place, a wrong one alone, and the last line s
   const refusal = (code: string, message: string, field?: string) => ({ code, message, ...(field && { field }), outcome: "rejected" });
   assert.deepEqual(answer, [
     { line: 1, status: "submitted", job_id: "job-0" },
-    { line: 2, error: refusal("invalid", "the line is not well-formed JSON: it ends too early, a bracket is not closed") },
+    { line: 2, error: refusal("invalid", "the line is not valid JSON: it ends early, with an unclosed bracket") },
     { line: 3, error: refusal("invalid", "schedule_time: a job needs schedule_time, schedule, depends_on or alert", "schedule_time") },
     { line: 4, status: "submitted", job_id: "job-1" },
-    { line: 5, error: refusal("invalid", "the line is empty; a job is a JSON object on a line of its own") },
+    { line: 5, error: refusal("invalid", "the line is empty; expected one JSON object per line") },
     { line: 6, error: refusal("exists", "there is a job job-0 already") },
     { line: 7, status: "submitted", job_id: "job-2" },
     { cursor: "7", submitted: 3, refused: 4 },
@@ -288,7 +288,7 @@ test("a request ends at its bounds with a cursor to go on from", async () => {
   const { api, backend } = await face();
   const line = jobs(1)[0] ?? "";
   const answer = await send(api, `${line}\n`.repeat(limits.bulkLinesMax + 1), "?results=errors");
-  assert.match(answer.at(-1)?.limit ?? "", /go on from the cursor/);
+  assert.match(answer.at(-1)?.limit ?? "", /resume from the cursor/);
   assert.equal(answer.at(-1)?.cursor, String(limits.bulkLinesMax));
   assert.equal(backend.jobs.size, 1);
   const exact = await send(api, `${line}\n`.repeat(limits.bulkLinesMax), "?results=errors");

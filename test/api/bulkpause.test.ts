@@ -52,5 +52,5 @@ test("who waits for an answer in the midst of a list gets it", async () => {
 test("a list that is longer than one may be says so, also when its sender paused before the end", async () => {
   const { known, said } = await pausedAfter(lines(limits.bulkLinesMax + limits.bulkChunkLinesMax), limits.bulkLinesMax, "");
   assert.equal(known, limits.bulkLinesMax);
-  assert.match(said.at(-1)?.limit ?? "", /go on from the cursor/);
+  assert.match(said.at(-1)?.limit ?? "", /resume from the cursor/);
 });

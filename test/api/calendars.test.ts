@@ -34,7 +34,7 @@ test("who changes a calendar is told which jobs it leaves without due times", as
 test("what is no calendar is refused with the place and an example", async () => {
   const { api, backend } = await face();
   const refusals: readonly (readonly [unknown, RegExp])[] = [
-    [{ dates: [{ date: "2026-02-30" }] }, /dates\[0\]\.date: there is no 2026-02-30; write a date like 2026-12-25/],
+    [{ dates: [{ date: "2026-02-30" }] }, /dates\[0\]\.date: 2026-02-30 is not a valid date; use a date like 2026-12-25/],
     [{ dates: [{ date: "25.12.2026" }] }, /dates/],
     [{ dates: ["2026-12-25"] }, /dates/],
     [{ weekend: ["Saturday"] }, /weekend/],

@@ -171,7 +171,7 @@ test("an admin of one namespace neither sees nor changes the groups of others", 
   assert.deepEqual((await at.ask("GET /groups", undefined, lead)).body, []);
   refused(await at.ask("PUT /groups/ops", { grants: ["viewer@reports"] }, lead), 403, /has grants that lead can't give/);
   refused(await at.ask("DELETE /groups/ops", undefined, lead), 404, /isn't mapped/);
-  refused(await at.ask("PUT /groups/data", { grants: ["boss"] }, lead), 422, /is no grant/);
+  refused(await at.ask("PUT /groups/data", { grants: ["boss"] }, lead), 422, /is not a valid grant/);
 });
 
 test("ID tokens: a rotated key works at once; a foreign key, a wrong claim and a skewed clock don't", async (t) => {
@@ -201,8 +201,8 @@ test("an answer counts once, in the browser that asked for it, for ten minutes",
   refused(await at.finish({ answer: theirs.answer, cookie: `${theirName}=${myValue}` }), 401, /failed Pawl's checks/);
   refused(await at.finish({ ...mine, cookie: `${myName}=${myValue.slice(0, -4)}AAAA` }), 401, /wasn't started here/);
   refused(await at.ask("POST /auth/company/finish", { answer: mine.answer, pending: myValue }), 401, /wasn't started here/);
-  refused(await at.finish(mine, { "sec-fetch-site": "cross-site" }), 403, /another web site/);
-  refused(await at.begin({}, { "sec-fetch-site": "cross-site" }), 403, /another web site/);
+  refused(await at.finish(mine, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
+  refused(await at.begin({}, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
   // Another member takes the way back.
   await at.open();
   assert.equal((await at.finish(mine)).status, 200);
@@ -273,7 +273,7 @@ test("a public client, and one that must use HTTP Basic", async (t) => {
 test("one address can't flood the provider through Pawl", async (t) => {
   const at = await site(t);
   for (let i = 0; i < limits.companyStepsPerSecond * limits.rateBurstSeconds; i++) await at.finish({ answer: "", cookie: "" });
-  refused(await at.begin(), 429, /requests a second/);
+  refused(await at.begin(), 429, /requests per second/);
   const other = { method: "POST", url: "/api/v1/auth/company/begin", payload: { flow: "device" }, remoteAddress: "127.0.0.2" } as const;
   assert.equal((await at.api.inject(other)).statusCode, 200);
   at.system.advance(1_000);

@@ -144,7 +144,7 @@ test("headers that are too large are told so; the head of an answer is what GET 
   const url = await api.listen();
   const large = await answerTo(url, `GET /livez HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(limits.headersMaxBytes)}\r\n\r\n`);
   assert.match(large, /^HTTP\/1.1 431 /);
-  assert.match(large, /"detail":"the headers have more than \d+ bytes"/);
+  assert.match(large, /"detail":"the headers are larger than \d+ bytes"/);
   const ask = (path: string, more = ""): Promise<string> => {
     return answerTo(url, `HEAD ${path} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n${more}\r\n`);
   };

@@ -25,7 +25,7 @@ test("activity and forecast by steps, with what is needed to read them", async (
   assert.equal(forecast.busiest[0].spread, undefined, "four are no trouble");
   const tooMany = await ask(api, "GET", "/api/v1/activity?from=2026-01-01T00:00:00Z&step_minutes=1");
   assert.equal(tooMany.statusCode, 400);
-  assert.match(tooMany.json().detail, /^step_minutes: an answer has at most \d+ steps; take longer steps/);
+  assert.match(tooMany.json().detail, /^step_minutes: the result is limited to \d+ steps; use longer steps/);
 });
 
 test("a minute with far more than those around it is told with what spreads it", async () => {

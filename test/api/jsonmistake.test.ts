@@ -7,19 +7,19 @@ import { mistakeIn } from "../../src/api/jsonmistake.ts";
 
 test("the place is named, and what to write there", () => {
   const cases: readonly (readonly [string, string])[] = [
-    ['{"a": 1,}', ' at character 9, "}": a comma before it has nothing behind it'],
+    ['{"a": 1,}', ' at character 9, "}": a trailing comma or a missing value comes before it'],
     ['{"a": 1 "b": 2}', ' at character 9, "\\"b\\": 2}": a comma is missing before it'],
-    ["{'a': 1}", ` at character 2, "'a': 1}": texts stand in double quotes: "..."`],
-    ["{a: 1}", ' at character 2, "a: 1}": names and texts stand in double quotes'],
+    ["{'a': 1}", ` at character 2, "'a': 1}": strings need double quotes: "..."`],
+    ["{a: 1}", ' at character 2, "a: 1}": names and strings need double quotes'],
     ['{"a": NaN}', ' at character 7, "NaN}": JSON has no such number; leave the field out'],
     ['{"a": True}', ' at character 7, "True}": write true, false or null'],
     ['{"a": 007}', ' at character 7, "007}": a number like 0.5 or 12 is expected'],
     ['{"a" 1}', ' at character 6, "1}": a colon is missing before it'],
-    ['{\u201ca\u201d: 1}', ' at character 2, "\u201ca\u201d: 1}": a typographic quote, where a plain " must stand'],
-    ['{"a": "x}', ' at character 7, "\\"x}": a text without its closing quote, or with a bare line break or backslash'],
+    ['{\u201ca\u201d: 1}', ' at character 2, "\u201ca\u201d: 1}": use a straight " instead of a curly quote'],
+    ['{"a": "x}', ' at character 7, "\\"x}": this string has no closing quote, or an unescaped line break or backslash'],
     ["// x\n{}", ' at character 1, "// x\\n{}": JSON has no comments'],
-    ["{} {}", ' at character 4, "{}": nothing may follow here'],
-    ['{"a": [1', ": it ends too early, a bracket is not closed"],
+    ["{} {}", ' at character 4, "{}": unexpected text after the end'],
+    ['{"a": [1', ": it ends early, with an unclosed bracket"],
   ];
   for (const [text, said] of cases) assert.equal(mistakeIn(text), said, text);
 });

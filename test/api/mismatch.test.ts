@@ -16,20 +16,20 @@ const misspelt = {
 };
 const said = [
   "job_type: is required",
-  "jobId: there is no such field; did you mean job_id?",
-  "job_typ: there is no such field; did you mean job_type?",
-  "sceduletime: there is no such field; did you mean schedule_time?",
-  "prioritty: there is no such field; did you mean priority?",
-  "paylod: there is no such field; did you mean payload?",
-  "descripton: there is no such field; did you mean description?",
-  "label: there is no such field; did you mean labels?",
-  "retries: there is no such field; did you mean retry.max_attempts?",
-  "timeuot: there is no such field; did you mean timeout?",
-  "url: there is no such field; did you mean payload.url?",
-  "cron: there is no such field; did you mean schedule.cron?",
-  "tz: there is no such field; did you mean schedule.timezone?",
-  "over-lap: there is no such field; did you mean overlap?",
-  "xyzzy: there is no such field",
+  "jobId: unknown field; did you mean job_id?",
+  "job_typ: unknown field; did you mean job_type?",
+  "sceduletime: unknown field; did you mean schedule_time?",
+  "prioritty: unknown field; did you mean priority?",
+  "paylod: unknown field; did you mean payload?",
+  "descripton: unknown field; did you mean description?",
+  "label: unknown field; did you mean labels?",
+  "retries: unknown field; did you mean retry.max_attempts?",
+  "timeuot: unknown field; did you mean timeout?",
+  "url: unknown field; did you mean payload.url?",
+  "cron: unknown field; did you mean schedule.cron?",
+  "tz: unknown field; did you mean schedule.timezone?",
+  "over-lap: unknown field; did you mean overlap?",
+  "xyzzy: unknown field",
 ];
 
 test("all misspelt fields of a job are named, with the right names beside them, wherever it comes in", async () => {
@@ -51,20 +51,20 @@ test("values are refused with what is expected and what came", () => {
     labels: { "a b": "x", c: [] }, description: "x".repeat(1025),
   };
   assert.deepEqual(mismatches(newJob, body, "the body").map(({ detail }) => detail), [
-    'job_id: expected 1 to 128 of letters, digits, . _ : -, got "a b"',
+    'job_id: expected 1 to 128 letters, digits, . _ : or -, got "a b"',
     "priority: must be one of high, medium, low, not \"hihg\"; did you mean high?",
     'schedule: expected an object like {"cron": ...}, got "0 9 * * *"',
-    "timeout: expected a text (ISO 8601 duration of weeks to seconds, like PT30S), got 30",
+    "timeout: expected a string (an ISO 8601 duration in weeks to seconds, like PT30S), got 30",
     'paused: expected true or false, got "yes"',
     'namespace: expected 1 to 63 of a-z, 0-9, and - inside, got "A"',
     "retry.max_attempts: expected 1 to 1000, got 0",
     'retry.jitter: expected a number, got "x"',
     "placement.tags.0: is empty",
-    "placement.tags.1: expected a text, got 5",
+    "placement.tags.1: expected a string, got 5",
     "placement.mode: must be one of any, all, not null",
-    "labels.a b: is no name: 1 to 63 of letters, digits, . _ / -",
-    "labels.c: expected a text, got a list",
-    "description: has 1025 characters, at most 1024 are allowed",
+    "labels.a b: is not a valid name; use 1 to 63 letters, digits, . _ / or -",
+    "labels.c: expected a string, got a list",
+    "description: has 1025 characters; the limit is 1024",
   ]);
   const detail = 'the line: expected an object like {"job_id": ...}, got a list';
   assert.deepEqual(mismatches(newJob, [], "the line"), [{ field: "", detail }]);

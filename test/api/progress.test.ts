@@ -23,7 +23,7 @@ test("a checkpoint of 5 KiB, or without its token, is refused with the way out",
   assert.match(large.json().detail, /5122 bytes as JSON, but the limit is 4096; save only where to resume/);
   const alone = await ask(api, "POST", path, { checkpoint: 1 });
   assert.deepEqual([alone.statusCode, alone.json().field], [400, "fencing_token"]);
-  assert.match(alone.json().detail, /send the header Pawl-Fencing-Token/);
+  assert.match(alone.json().detail, /send the Pawl-Fencing-Token header/);
   assert.equal(backend.changes.length, 0);
 });
 

@@ -88,7 +88,7 @@ test("what cannot be is refused by name, with the way out, and changes nothing",
     ["PUT", "/queues/etl", { rate_limit: { burst: 5 } }, 400, "rate_limit.count", /required/],
     ["PUT", "/queues/etl", { rate_limit: { count: 5, per: "PT0.1S" } }, 422, "rate_limit.per", /a second/],
     ["POST", "/nodes/n9/drain", {}, 404, "node_id", /pawl node ls/],
-    ["POST", "/cluster/pause", { why: "x" }, 400, "why", /no such field/],
+    ["POST", "/cluster/pause", { why: "x" }, 400, "why", /unknown field/],
   ];
   for (const [method, path, body, status, field, detail] of table) {
     const said = await asked(own, method, path, body);

@@ -50,7 +50,7 @@ test("a whole number is kept digit by digit, or refused with the way to keep it"
     assert.equal((await send(`{"n":${kept}}`)).statusCode, 201, kept);
   }
   const refused = (await send('{"n":[-12345678901234567890]}')).json();
-  const why = "has more digits than a JSON number keeps; send it as a text";
+  const why = "has too many digits for a JSON number; send it as a string";
   assert.equal(refused.detail, `payload.n.0: -12345678901234567890 ${why}: "-12345678901234567890"`);
   assert.equal(backend.changes.length, 6);
 });
@@ -60,9 +60,9 @@ test("an unknown type is named with the one that was meant, and commands with th
   const refused = async (type: string): Promise<string> => {
     return (await ask(api, "POST", "/api/v1/jobs", { ...good, job_type: type })).json().detail;
   };
-  assert.equal(await refused("HTTP"), 'job_type: no executor for "HTTP"; there are http, noop, shell; did you mean http?');
+  assert.equal(await refused("HTTP"), 'job_type: unknown job type "HTTP" (available: http, noop, shell); did you mean http?');
   backend.jobTypes = () => ["http", "noop"];
-  assert.match(await refused("shell"), /there are http, noop; nodes run commands when their settings say so: \[shell\] enabled = true$/);
+  assert.match(await refused("shell"), /\(available: http, noop\); to run commands, set \[shell\] enabled = true on a node$/);
   assert.match(await refused("cobol"), /there are http, noop$/);
 });
 
@@ -121,7 +121,7 @@ test("what only HTTP can refuse is a problem too", async () => {
   const { api, backend } = await face();
   const large = await ask(api, "POST", "/api/v1/jobs", { ...good, payload: "x".repeat(limits.bodyMaxBytes) });
   assert.deepEqual([large.statusCode, large.json().code, large.json().outcome], [413, "too_large", "rejected"]);
-  assert.equal(large.json().detail, `the body has more than ${limits.bodyMaxBytes} bytes`);
+  assert.equal(large.json().detail, `the body is larger than ${limits.bodyMaxBytes} bytes`);
   const form = await ask(api, "POST", "/api/v1/jobs", "job_type=noop", { "content-type": "application/x-www-form-urlencoded" });
   assert.deepEqual([form.statusCode, form.json().code, form.json().outcome], [415, "invalid", "rejected"]);
   const text = await ask(api, "POST", "/api/v1/jobs", JSON.stringify(good), { "content-type": "text/plain" });

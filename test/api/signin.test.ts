@@ -40,7 +40,7 @@ test("a code signs in once; the cookie is for this site and this program alone",
   assert.match(String(answer.headers["set-cookie"]), /^pawl-[\w-]{12}=[\w.-]+; Max-Age=43200; Path=\/; HttpOnly; SameSite=Strict$/);
   const again = await login(api, { code: good });
   assert.equal(again.statusCode, 401);
-  assert.match(again.json().detail, /this link was used already, or is too old: `pawl dashboard` prints a new one/);
+  assert.match(again.json().detail, /this link was already used or has expired; run `pawl dashboard` for a new one/);
   const cookie = cookieOf(answer);
   assert.equal((await get(api, { cookie: `other=1; ${cookie}` })).statusCode, 200);
   const me = (await get(api, { cookie }, "/api/v1/auth/me")).json();

@@ -87,27 +87,27 @@ test("the id of a job decides what an H stands for, and how much later it is due
 describe("refused at once, with the way out", () => {
   const nine = Array.from({ length: 9 }, () => ({ cron: "0 9 * * *" }));
   const rows: readonly (readonly [schedule: object, field: string, detail: RegExp])[] = [
-    [{ any_of: nine }, "any_of", /9 schedules, and one job has up to 8; put the others into a second job/],
-    [{ any_of: [] }, "any_of", /needs 1 at least/],
+    [{ any_of: nine }, "any_of", /9 schedules, and the limit is 8; move the rest to a second job/],
+    [{ any_of: [] }, "any_of", /needs at least 1 entry/],
     [{ any_of: [{ cron: "0 9 * * *" }, { cron: "61 * * * *" }] }, "any_of.1.cron", /any_of\.1\.cron: .* not between 0 and 59/],
     [{ any_of: [{ cron: "0 0 31 2 *" }] }, "any_of.0.cron", /never fires/],
-    [{ any_of: [{ cron: "0 9 * * *" }], timezone: "UTC" }, "timezone", /write it there/],
+    [{ any_of: [{ cron: "0 9 * * *" }], timezone: "UTC" }, "timezone", /must be set on each schedule/],
     [{ any_of: [{ cron: "0 9 * * *", every: "PT1H" }] }, "any_of.0", /either cron or every/],
     [
       { cron: "0 9 * * *", start_at: "2027-03-01T00:00:00Z", end_at: "2027-02-01T00:00:00Z" }, "end_at",
-      /ends at Mon 2027-02-01 00:00 UTC, before it starts at Mon 2027-03-01 00:00 UTC; name a later end/,
+      /ends at Mon 2027-02-01 00:00 UTC, before it starts at Mon 2027-03-01 00:00 UTC; set a later end/,
     ],
     [
       { cron: "0 9 * * MON", start_at: "2027-03-02T00:00:00Z", end_at: "2027-03-08T08:59:59Z" }, "end_at",
-      /no due time lies between .*; the first one after it is Mon 2027-03-08 09:00 UTC/,
+      /no run is scheduled between .*; the first run after that would be Mon 2027-03-08 09:00 UTC/,
     ],
-    [{ cron: "0 9 * * *", end_at: "2020-01-01T00:00:00Z" }, "end_at", /no due time left: it ends at Wed 2020-01-01 00:00 UTC; name a/],
+    [{ cron: "0 9 * * *", end_at: "2020-01-01T00:00:00Z" }, "end_at", /no runs are left, .* ends at Wed 2020-01-01 00:00 UTC; set a/],
     [{ every: "PT6H", anchor: "2026-01-05T09:00", timezone: "Europe/Berlin" }, "timezone", /whole days or weeks, like P2W, not PT6H/],
-    [{ every: "P2W", timezone: "Europe/Berlin" }, "anchor", /name the first day and its local time, like 2026-01-05T09:00/],
+    [{ every: "P2W", timezone: "Europe/Berlin" }, "anchor", /needs the first day and the local time to run at, like 2026-01-05T09:00/],
     [{ cron: "0 9 * * *", jitter: "P2D" }, "jitter", /between PT1S and P1D, not P2D/],
     [{ cron: "0 9 * * *", jitter: "PT0S" }, "jitter", /between PT1S and P1D/],
     [{ cron: "0 9 * * *", max_executions: 0 }, "max_executions", /expected 1 to 1000000000, got 0/],
-    [{ at: "2027-01-01T00:00:00Z", jitter: "PT5M" }, "jitter", /runs once has none/],
+    [{ at: "2027-01-01T00:00:00Z", jitter: "PT5M" }, "jitter", /doesn't apply to a one-off job/],
   ];
   for (const [schedule, field, detail] of rows) {
     test(JSON.stringify(schedule).slice(0, 90), async () => {
@@ -124,7 +124,7 @@ describe("refused at once, with the way out", () => {
     const { api } = await face();
     const body = { job_type: "noop", schedule: { cron: "0 9 * * *" }, start_at: "2027-01-01T00:00:00Z" };
     const answer = await ask(api, "POST", "/api/v1/jobs", body);
-    assert.match(answer.json().detail, /start_at: there is no such field; did you mean schedule\.start_at\?/);
+    assert.match(answer.json().detail, /start_at: unknown field; did you mean schedule\.start_at\?/);
   });
 });
 

@@ -145,7 +145,7 @@ test("a change that names what it was made from is done only while the job is th
   for (const stale of [first, "1", '"1"', `W/${first}, "7"`]) {
     const answer = await change({ priority: "high" }, { "if-match": stale });
     assert.deepEqual([answer["status"], answer["code"], answer["outcome"]], [412, "conflict", "rejected"], stale);
-    assert.match(String(answer["detail"]), /^a has revision 2 by now, not 1/);
+    assert.match(String(answer["detail"]), /^a is now at revision 2, not 1/);
   }
   for (const [revision, current] of [[2, "2"], [3, '"3"'], [4, `"9.9", W/${first.replace(".1", ".4")}`], [5, "*"]] as const) {
     assert.equal((await change({ priority: "medium" }, { "if-match": current }))["revision"], revision + 1, current);
@@ -159,7 +159,7 @@ test("a change that names what it was made from is done only while the job is th
     if (view !== undefined) backend.jobs.set("a", { ...view, uid: 99 });
   };
   const late = await change({ priority: "low" }, { "if-match": second });
-  assert.deepEqual([late["status"], late["detail"]], [412, "a was deleted and made anew: read it again, and make the change from that"]);
+  assert.deepEqual([late["status"], late["detail"]], [412, "a was deleted and recreated; reload it and make your change again"]);
 });
 
 test("a job that GET showed is taken back with what was changed in it, unless somebody was quicker", async () => {
@@ -201,7 +201,7 @@ test("of a job that has ended it is said when, and how to run it again", async (
   ] as const;
   const ends = [
     ["completed", /^a has run and ended \(completed\), at 2026-12-01T00:00:01.000Z; to run it again /],
-    ["cancelled", /^a was cancelled or deleted; to run it again submit it anew$/],
+    ["cancelled", /^a was cancelled or deleted; to run it again, submit it again$/],
   ] as const;
   for (const [status, text] of ends) {
     backend.jobs.set("a", { ...view, status, endedAtMs: Date.UTC(2026, 11, 1, 0, 0, 1) });

@@ -47,11 +47,11 @@ test("a long text comes through piece by piece, wherever it is cut", async () =>
 test("what is no such text is refused with what it is", () => {
   const cases: readonly (readonly [Buffer, RegExp])[] = [
     [Buffer.from('one\n{"job_id": "größe"}', "latin1"), /^f: not UTF-8: line 2 .*größe.* in Windows-1252; save the file as UTF-8/],
-    [Buffer.from("größe", "utf16le").subarray(0, -1), /^f: UTF-16 text that is cut off/],
-    [Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), /^f: text in UTF-32/],
+    [Buffer.from("größe", "utf16le").subarray(0, -1), /^f: UTF-16 text that is truncated/],
+    [Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), /^f: encoded as UTF-32/],
     [Buffer.from([0x1f, 0x8b, 8, 0]), /gzip; unpack it first/],
     [Buffer.from("PK\u0003\u0004rest", "latin1"), /spreadsheet/],
-    [Buffer.from("one\ntw\0o"), /^f: no text: line 2 has a zero byte$/],
+    [Buffer.from("one\ntw\0o"), /^f: not a text file: line 2 has a NUL byte$/],
   ];
   for (const [bytes, message] of cases) {
     assert.throws(() => textOfFile(bytes, "f"), (error: Error) => {

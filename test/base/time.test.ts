@@ -60,14 +60,14 @@ test("the usual form is read as any other, and one changed character is refused 
 
 test("else the refusal shows how to write it", () => {
   const rows = [
-    ["2026-12-24T09:00", "write in whose time that is: 2026-12-24T09:00:00Z for UTC, or with an offset like 2026-12-24T09:00:00+01:00"],
-    ["2026-12-24 09:00:30", "write in whose time that is: 2026-12-24T09:00:30Z for UTC"],
-    ["2026-12-24", "expected a time of that day too, like 2026-12-24T09:30:00Z"],
-    ["1798102800", "expected an instant like 2026-12-24T09:00:00.000Z"],
-    ["1798102800000", "expected an instant like 2026-12-24T09:00:00.000Z"],
-    ["tomorrow", "expected an RFC 3339 instant like"],
-    ["2026-02-30T09:00Z", "expected an RFC 3339 instant like"],
-    ["2026-12-24T09:00+99:00", "expected an RFC 3339 instant like"],
+    ["2026-12-24T09:00", "needs a time zone: 2026-12-24T09:00:00Z for UTC, or an offset like 2026-12-24T09:00:00+01:00"],
+    ["2026-12-24 09:00:30", "needs a time zone: 2026-12-24T09:00:30Z for UTC"],
+    ["2026-12-24", "expected a date and a time, like 2026-12-24T09:30:00Z"],
+    ["1798102800", "expected a timestamp like 2026-12-24T09:00:00.000Z"],
+    ["1798102800000", "expected a timestamp like 2026-12-24T09:00:00.000Z"],
+    ["tomorrow", "expected an RFC 3339 timestamp like"],
+    ["2026-02-30T09:00Z", "expected an RFC 3339 timestamp like"],
+    ["2026-12-24T09:00+99:00", "expected an RFC 3339 timestamp like"],
   ] as const;
   for (const [text, reason] of rows) {
     assert.throws(() => parseInstant(text, "at"), (error) => error instanceof PawlError && error.message.startsWith(`at: ${reason}`), text);

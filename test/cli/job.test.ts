@@ -136,7 +136,7 @@ test("flags that contradict each other are refused before anything is sent", asy
     [["--tz", "UTC"], /need --cron/],
     [["--anchor", "2026-11-21T00:00:00Z"], /--anchor needs --every/],
     [["--every", "soon"], /--every: expected a duration like 10s/],
-    [["--payload", "{"], /--payload is not well-formed JSON/],
+    [["--payload", "{"], /--payload is not valid JSON/],
     [["--file", "/nonexistent/job.json"], /cannot be read \(ENOENT\)/],
     [["--label", "x"], /--label: expected name=value, got "x"/],
     [["--max-attempts", "few"], /--max-attempts: expected a number/],

@@ -164,7 +164,7 @@ test("output that is followed goes where it came from, and how it ended to stder
   const broken = await fakeServer(t, { "GET /api/v1/executions/c1-a/logs": { text: text[0] } });
   const { code, stdout, stderr } = await ranWith(["execution", "logs", "-f", "c1-a"], { env: broken.env });
   assert.deepEqual([code, stdout], [5, "out\n"]);
-  assert.match(stderr, /broke off before the execution ended; follow it again/);
+  assert.match(stderr, /was cut off before the run ended; follow it again/);
 });
 
 test("a record of one due time is in the singular", async (t) => {

@@ -93,11 +93,11 @@ async function otherForms(page: BrowserPage): Promise<void> {
 type Wrong = readonly [label: string, text: string, error: RegExp];
 const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
   http: [
-    ["Id", "my job", /without spaces/], ["Id", "taken", /already exists/], ["Namespace", "A B", /a-z/], ["URL", "", /can't be empty/],
+    ["Id", "my job", /without spaces/], ["Id", "taken", /already exists/], ["Namespace", "A B", /lowercase/], ["URL", "", /can't be empty/],
     ["URL", "report", /absolute http/], ["Headers", "Host: a", /^Host: can't be set/], ["Inputs", "a".repeat(99), /name/],
-    ["Description", "a".repeat(1_025), /at most 1024/], ["Owner", "a".repeat(129), /at most 128/], ["Cron expression", "", /empty/],
+    ["Description", "a".repeat(1_025), /limit is 1024/], ["Owner", "a".repeat(129), /limit is 128/], ["Cron expression", "", /empty/],
     ["Cron expression", "0 0 30 2 *", /never/], ["Time zone", "Berlin", /Europe\/Berlin\?/], ["Number of runs", "0", /1 /],
-    ["Not after, in Europe/Berlin", "2020-01-01T00:00", /no due time left/], ["Spread over", "900d", /1 s and 1 d, not 900 d/],
+    ["Not after, in Europe/Berlin", "2020-01-01T00:00", /no runs are left/i], ["Spread over", "900d", /1 s and 1 d, not 900 d/],
     ["Calendar of days off", "nope", /no calendar/], ["Calendar of days off", "a b", /"a b"/], ["Attempts", "0", /1 to 1000/],
     ["Second attempt after", "99d", /30 days/], ["Time limit of an attempt", "1 month", /like 10m/],
     ["Failed when silent for", "5 ms", /between/], ["HTTP statuses", "404=fine", /"fine"/], ["Keep output for", "0s", /between/],

@@ -21,7 +21,7 @@ async function keepSecret(page: BrowserPage): Promise<void> {
   await page.write("Name", "stripe");
   await page.write("Value", "short");
   await page.press("Set it");
-  await page.sees(/a secret has 8 to [\d,]+ bytes/);
+  await page.sees(/must be 8 to [\d,]+ bytes/);
   await page.write("Value", VALUE);
   await page.press("Set it");
   await page.sees(/stripe is set/);

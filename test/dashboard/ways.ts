@@ -11,7 +11,7 @@ export async function signIn(page: Page): Promise<void> {
   await page.sees(/Sign in to Pawl/);
   await page.write("Admin token", "wrong");
   await page.press("Sign in");
-  await page.sees(/this token is not known here/);
+  await page.sees(/this isn't the admin token/);
   await page.write("Admin token", TOKEN);
   await page.press("Sign in");
   await page.sees(/[Nn]eeds you/);

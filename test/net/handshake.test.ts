@@ -196,7 +196,7 @@ test("a taken address is told with the next step", async () => {
   const twin = makeNode("b", { b: b.port });
   await assert.rejects(twin.links.start(), (error) => {
     assert.ok(error instanceof PawlError && error.code === "config");
-    return error.message.includes(`127.0.0.1:${b.port}: EADDRINUSE; another process has this port`);
+    return error.message.includes(`127.0.0.1:${b.port}: EADDRINUSE; another process is using this port`);
   });
   await closeAll(b);
 });

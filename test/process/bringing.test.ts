@@ -169,14 +169,14 @@ async function namespaces(project: Project): Promise<void> {
   project.env = env;
   assert.match(await imported(project, 1, "--update"), /namespace: a job keeps its own/);
   project.has({ job_id: "ours-told", namespace: "team", ...http, alert: { on: ["failed"] } });
-  assert.match(await imported(project, 1, "--update"), /alert.match.namespace: it only covers team/);
+  assert.match(await imported(project, 1, "--update"), /alert.match.namespace: the alert covers only team/);
   project.has(yearly("ours"), { job_id: "ours-told", ...http, alert: { on: ["failed"] } });
   assert.match(await project.apply(1, "--yes", "--adopt"), /job ours: namespace: the job is in team, .*nothing was changed/s);
   project.env = team;
   await project.apply(0, "--yes", "--adopt");
   project.env = env;
   project.has({ job_id: "ours-told", namespace: "team", ...http, alert: { on: ["missed"] } });
-  assert.match(await project.apply(1, "--yes"), /alert.match.namespace: it only covers team.*nothing was changed/s);
+  assert.match(await project.apply(1, "--yes"), /alert.match.namespace: the alert covers only team.*nothing was changed/s);
   project.has(yearly("ours", { owner: "anna" }));
   assert.match(await project.apply(1, "--yes"), /job ours: namespace: the job is in team, .*nothing was changed/s);
 }
@@ -187,7 +187,7 @@ async function olderExport(project: Project): Promise<void> {
   project.has(await line("applied", { managed_by: "applied", skips: [], warning: "exit code 1" }), await line("applied-1", { copies }));
   assert.match(await imported(project, 0), /unchanged 2/);
   project.has(yearly("typed", { managed_by: "applied" }));
-  assert.match(await imported(project, 1), /managed_by: there is no such field/);
+  assert.match(await imported(project, 1), /managed_by: unknown field/);
 }
 
 test("what people bring, with the fields for placement, inputs and codes", async (t) => {

@@ -207,7 +207,7 @@ function isRight({ status, text }: Told, row: Row, wanted: ReturnType<typeof exp
   // What cannot be done to anybody may be said first to who sees the thing.
   if (wanted !== "done") return status === wanted || (wanted === 403 && isThing(row) && status === 409);
   if (row.path.startsWith("/api/v1/auth/")) return status !== 403;
-  return status !== 401 && status !== 403 && (!isThing(row) || status !== 404 || text.includes("no output is kept"));
+  return status !== 401 && status !== 403 && (!isThing(row) || status !== 404 || text.includes("no output is stored"));
 }
 
 test("each route answers each role as the table says, here and in a foreign namespace", async (t) => {

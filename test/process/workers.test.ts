@@ -19,7 +19,7 @@ async function refused(t: TestContext, folder: string, api: string): Promise<voi
   const stranger = new Pawl(["worker", "--join", api, "--token-file", tokenFile]);
   t.after(() => stranger.kill("SIGKILL"));
   assert.equal((await stranger.ended).code, 1);
-  assert.match(stranger.stderr, /this token is not known here/);
+  assert.match(stranger.stderr, /this token is unknown, expired or revoked/);
 }
 
 /** An alert that runs on a worker gets a failed run's node and output from its member. */
@@ -62,7 +62,7 @@ test("workers take work, outlive the member that they speak to, and leave in ord
 
   await Promise.all([refused(t, folder, first.api), alerted(client, first.api)]);
 
-  await assert.rejects(submit({ job_id: "early", job_type: "greet" }), /no executor for "greet"/);
+  await assert.rejects(submit({ job_id: "early", job_type: "greet" }), /unknown job type "greet"/);
   const greeted: unknown[] = [];
   // They end once the member that they were started by is gone.
   let release = (): void => undefined;

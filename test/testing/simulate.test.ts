@@ -164,7 +164,7 @@ test("what is misspelt in a test, or can never end, is named with the seed", asy
     [{ failures: [{ nodes: "down", from: "2026-03-02T01:00:00Z" }] }, "invalid", "failures[0].for", /duration/],
     [{ failures: [{}] }, "invalid", "failures[0]", /its id/],
     [{ failure: [] }, "invalid", "failure", /unknown option/],
-    [{ from: "2026-03-02" }, "invalid", "from", /a time of that day too/],
+    [{ from: "2026-03-02" }, "invalid", "from", /a date and a time/],
     [{ for: "P1M" }, "invalid", "for", /duration/],
     [{ for: "PT0S" }, "invalid", "for", /greater than zero/],
     [{ takes: { report: ["PT2M", "PT1M"] } }, "invalid", "takes.report", /shorter duration first/],

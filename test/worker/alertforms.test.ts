@@ -124,7 +124,7 @@ test("a service gets the text as it is, and no mention out of it", () => {
 });
 
 test("what is none of their URLs or keys is refused by name", () => {
-  assert.throws(() => alertForms.slack("#ops"), { code: "invalid", field: "slack", message: /^slack: expected the URL of the webhook/ });
+  assert.throws(() => alertForms.slack("#ops"), { code: "invalid", field: "slack", message: /^slack: expected a webhook URL/ });
   assert.throws(() => alertForms.pagerduty("https://events.pagerduty.com"), { code: "invalid", field: "pagerduty" });
   assert.deepEqual(alertForms.email("ops@example.com"), { job_type: "email", payload: { to: "ops@example.com" } });
   assert.deepEqual(alertForms.command('wall "$PAWL_TEXT"'), { job_type: "shell", payload: { command: 'wall "$PAWL_TEXT"' } });

@@ -159,5 +159,5 @@ function unknown(why: string): HttpRefusal {
 export function need({ name, rights }: Requester, permission: Permission, namespace: string | undefined): void {
   if (namespace === undefined ? rights.mayAnywhere(permission) : rights.may(permission, namespace)) return;
   const where = namespace === undefined ? "" : namespace === "*" ? " for all namespaces" : ` in ${namespace}`;
-  throw new PawlError("forbidden", `${name} doesn't have the permission ${permission}${where}`);
+  throw new PawlError("forbidden", `${name} lacks ${permission}${where}`);
 }

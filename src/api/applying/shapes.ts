@@ -12,7 +12,7 @@ const count = Type.Integer({ minimum: 0 });
 const kind = Type.Enum([...itemKinds]);
 const adopt = Type.Optional(Type.Boolean({ description: "Take over items that exist and that no apply manages" }));
 const commit = Type.Object(
-  { id: Type.String({ pattern: "^[0-9a-f]{7,64}$" }), committed_at: Type.String({ maxLength: 64, description: "RFC 3339 instant" }) },
+  { id: Type.String({ pattern: "^[0-9a-f]{7,64}$" }), committed_at: Type.String({ maxLength: 64, description: "an RFC 3339 timestamp" }) },
   { ...closed, description: "The commit that the definitions come from" },
 );
 const item = {

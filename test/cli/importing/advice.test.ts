@@ -68,7 +68,7 @@ test("with a time zone, a refusal asks for a local time", () => {
     [{ every: "P2W", anchor: "2027-03-04" }, /like 2027-03-04T09:00, got/],
     [{ at: "12/24/2026 18:00" }, /^schedule\.at: expected a local time like 2026-12-24T18:00, got/],
     [{ cron: "0 9 * * *", end_at: "soon" }, /^schedule\.end_at: expected a local time like 2026-01-05T09:00, got "soon"$/],
-    [{ every: "PT6H", anchor: "2026-01-05T09:00" }, /leave timezone out to count hours, with the anchor 2026-01-05T08:00:00\.000Z$/],
+    [{ every: "PT6H", anchor: "2026-01-05T09:00" }, /to count hours, remove timezone and use the anchor 2026-01-05T08:00:00\.000Z$/],
   ];
   for (const [schedule, message] of rows) assert.throws(() => scheduleSpecOf({ ...schedule, timezone }), { code: "invalid", message });
 });

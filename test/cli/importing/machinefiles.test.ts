@@ -80,7 +80,7 @@ test("--node and --tag place the jobs of every kind of file, and the dry run say
   assert.match(tried.stderr, /note: no node is called web1, so these jobs won't run/);
   const list = lines({ job_id: "a", ...daily }, { job_id: "b", ...daily, placement: { tags: ["gpu"] } });
   const { stdout, stderr } = await run(["import", "-", "--tag", "web,eu", "--tag", "ssd"], `${list}\nnonsense\n`);
-  assert.deepEqual([stdout, /\nline 3: the line is not well-formed/.test(stderr)], ["submitted 2, refused 1\n", true]);
+  assert.deepEqual([stdout, /\nline 3: the line is not valid JSON/.test(stderr)], ["submitted 2, refused 1\n", true]);
   assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.placement.tags), [["eu", "ssd", "web"], ["gpu"]]);
   assert.match((await bring("tab", "@daily a", "--node", "a", "--every-node")).stderr, /only one of --node and --every-node/);
   assert.match((await bring("tab", "@daily a", "--node", "a,b")).stderr, /the name of one node/);
