@@ -13,7 +13,7 @@ test("the place is named, and what to write there", () => {
     ["{a: 1}", ' at character 2, "a: 1}": names and strings need double quotes'],
     ['{"a": NaN}', ' at character 7, "NaN}": JSON has no such number; leave the field out'],
     ['{"a": True}', ' at character 7, "True}": write true, false or null'],
-    ['{"a": 007}', ' at character 7, "007}": a number like 0.5 or 12 is expected'],
+    ['{"a": 007}', ' at character 7, "007}": expected a number like 0.5 or 12'],
     ['{"a" 1}', ' at character 6, "1}": a colon is missing before it'],
     ['{\u201ca\u201d: 1}', ' at character 2, "\u201ca\u201d: 1}": use a straight " instead of a curly quote'],
     ['{"a": "x}', ' at character 7, "\\"x}": this string has no closing quote, or an unescaped line break or backslash'],

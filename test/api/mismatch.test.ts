@@ -56,7 +56,7 @@ test("values are refused with what is expected and what came", () => {
     'schedule: expected an object like {"cron": ...}, got "0 9 * * *"',
     "timeout: expected a string (an ISO 8601 duration in weeks to seconds, like PT30S), got 30",
     'paused: expected true or false, got "yes"',
-    'namespace: expected 1 to 63 of a-z, 0-9, and - inside, got "A"',
+    'namespace: expected 1 to 63 lowercase letters, digits or inner hyphens, got "A"',
     "retry.max_attempts: expected 1 to 1000, got 0",
     'retry.jitter: expected a number, got "x"',
     "placement.tags.0: is empty",

@@ -86,7 +86,7 @@ test("what cannot be is refused by name, with the way out, and changes nothing",
     ["PUT", "/queues/etl", { weight: 0 }, 400, "weight", /1 to 100/],
     ["PUT", "/queues/etl", { wieght: 2 }, 400, "wieght", /weight/],
     ["PUT", "/queues/etl", { rate_limit: { burst: 5 } }, 400, "rate_limit.count", /required/],
-    ["PUT", "/queues/etl", { rate_limit: { count: 5, per: "PT0.1S" } }, 422, "rate_limit.per", /a second/],
+    ["PUT", "/queues/etl", { rate_limit: { count: 5, per: "PT0.1S" } }, 422, "rate_limit.per", /1 second/],
     ["POST", "/nodes/n9/drain", {}, 404, "node_id", /pawl node ls/],
     ["POST", "/cluster/pause", { why: "x" }, 400, "why", /unknown field/],
   ];

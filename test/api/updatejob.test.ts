@@ -200,7 +200,7 @@ test("of a job that has ended it is said when, and how to run it again", async (
     ["PUT", URL, { priority: "low" }], ["PUT", URL, { schedule: { timezone: "UTC" } }], ["POST", `${URL}/trigger`, undefined],
   ] as const;
   const ends = [
-    ["completed", /^a has run and ended \(completed\), at 2026-12-01T00:00:01.000Z; to run it again /],
+    ["completed", /^a already finished \(completed\) at 2026-12-01T00:00:01.000Z; to run it again, /],
     ["cancelled", /^a was cancelled or deleted; to run it again, submit it again$/],
   ] as const;
   for (const [status, text] of ends) {
