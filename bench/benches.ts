@@ -38,9 +38,9 @@ export type BenchRun = Omit<Bench, "nodes"> & { readonly nodes?: 1 | 3 };
 
 export const benches: readonly Bench[] = [
   { name: "scale", about: "ten million schedules", nodes: [1, 3], run: benchScale },
-  { name: "sustained", about: "50,000 executions a second for ten minutes", run: benchSustained },
-  { name: "peak", about: "100,000 executions a second for a minute", run: benchPeak },
-  { name: "quiet", about: "lateness at 1,000 executions a second", run: benchQuiet },
+  { name: "sustained", about: "50,000 runs a second for ten minutes", run: benchSustained },
+  { name: "peak", about: "100,000 runs a second for a minute", run: benchPeak },
+  { name: "quiet", about: "lateness at 1,000 runs a second", run: benchQuiet },
   { name: "burst", about: "a million jobs due in one second", run: benchBurst },
   { name: "reminders", about: "bursts with payloads, handlers and http requests", run: benchReminders },
   { name: "waiting", about: "a million due jobs that no node can take", run: benchWaiting },
@@ -48,10 +48,10 @@ export const benches: readonly Bench[] = [
   { name: "operations", about: "ten million jobs paused by one command", run: benchOperations },
   { name: "submit", about: "2,000 single creates a second from 50 clients", nodes: [1, 3], run: benchSubmit },
   { name: "apply", about: "100,000 jobs planned by `pawl apply`", run: benchApply },
-  { name: "logins", about: "wrong passwords beside jobs", run: benchLogins },
-  { name: "workers", about: "workers that are no members", run: benchWorkers },
+  { name: "logins", about: "wrong passwords while jobs run", run: benchLogins },
+  { name: "workers", about: "idle, vanishing and busy workers", run: benchWorkers },
   { name: "python", about: "no-ops run by one Python process", run: benchPython },
-  { name: "ended", about: "one-shots that end, 2,000 a second, and are forgotten", run: benchEnded },
+  { name: "ended", about: "2,000 one-off jobs a second that finish and expire", run: benchEnded },
   { name: "loop", about: "delays of the core threads", run: benchLoop },
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },
   { name: "restart", about: "a start with ten million schedules, part by part", run: benchRestart },
@@ -59,11 +59,11 @@ export const benches: readonly Bench[] = [
   { name: "commits", about: "commands of three cores alone, without the HTTP API", run: benchCommits },
   { name: "start", about: "a node's start and its idle memory", run: benchStart },
   { name: "edge", about: "100,000 schedules in 256 MiB and half a core", run: benchEdge },
-  { name: "wheel", about: "the timing wheel beside a binary heap", run: benchWheel },
-  { name: "schedule", about: "the next due time beside cron-parser", run: benchSchedule },
-  { name: "history", about: "thirty million ended executions", run: benchHistory },
-  { name: "listing", about: "questions to ten million schedules", run: benchListing },
-  { name: "dashboard", about: "the dashboard's questions to ten million schedules", run: benchDashboard },
+  { name: "wheel", about: "the timing wheel, compared with a binary heap", run: benchWheel },
+  { name: "schedule", about: "the next run time, compared with cron-parser", run: benchSchedule },
+  { name: "history", about: "thirty million finished runs", run: benchHistory },
+  { name: "listing", about: "queries on ten million schedules", run: benchListing },
+  { name: "dashboard", about: "the dashboard's queries on ten million schedules", run: benchDashboard },
 ];
 
 /** The runs of a benchmark: one, or one for each number of nodes. */

@@ -38,17 +38,17 @@ export async function benchBurst(scale: Scale, { jobs = 1_000_000 }: BenchOption
     return [
       ...known([
         { figure: "jobs due in one second", value: count, unit: "jobs" },
-        { figure: "loaded after it was due, longest", value: lateMs, unit: "ms", aim: "<= 0" },
-        { figure: "all have completed after", value: seconds, unit: "s", aim: "<= 17" },
+        { figure: "loading overran the scheduled time by", value: lateMs, unit: "ms", aim: "<= 0" },
+        { figure: "time to complete all", value: seconds, unit: "s", aim: "<= 17" },
         { figure: "drained", value: count / seconds, unit: "/s", aim: ">= 60000" },
-        { figure: "processor time of all nodes until then", value: totalUs(window), unit: "us/job", aim: "<= 30" },
-        { figure: "all are archived after another", value: archiving.seconds, unit: "s" },
-        { figure: "processor time of that", value: archiving.us, unit: "us/job" },
+        { figure: "processor time to complete, all nodes", value: totalUs(window), unit: "us/job", aim: "<= 30" },
+        { figure: "further time to archive all", value: archiving.seconds, unit: "s" },
+        { figure: "processor time to archive", value: archiving.us, unit: "us/job" },
         { figure: "the same reads and writes by LevelDB alone", value: bareUs, unit: "us/job" },
         { figure: `${TENANT_JOBS} jobs of another namespace, lateness, largest`, value: order.tenantLateMs, unit: "ms", aim: "<= 1000" },
-        { figure: "executions with another end", value: window.otherEndings, unit: "executions", aim: "<= 0" },
-        { figure: "executions in the history", value: order.executions, unit: "executions", aim: `>= ${count}` },
-        { figure: "starts that were overtaken", value: order.overtaken, unit: "starts", aim: "<= 0" },
+        { figure: "runs with another result", value: window.otherEndings, unit: "runs", aim: "<= 0" },
+        { figure: "runs in the history", value: order.executions, unit: "runs", aim: `>= ${count}` },
+        { figure: "starts out of order", value: order.overtaken, unit: "starts", aim: "<= 0" },
         { figure: "elections", value: window.elections, unit: "terms" },
         { figure: "lateness p50", value: latenessMs(window, 0.5), unit: "ms" },
         { figure: "lateness, largest", value: latenessMs(window, 1), unit: "ms" },
@@ -64,7 +64,7 @@ export async function benchBurst(scale: Scale, { jobs = 1_000_000 }: BenchOption
 
 /** `share`: of the number of jobs that is asked for. */
 const variants: readonly { readonly of: string; readonly kind: Kind; readonly share: number }[] = [
-  { of: "no-ops that recur, for comparison", kind: "daily", share: 1 },
+  { of: "recurring no-ops, for comparison", kind: "daily", share: 1 },
   { of: "no-ops", kind: "burst", share: 1 },
   { of: "no-ops, all in the same millisecond", kind: "instant", share: 1 },
   { of: "a handler, 300 bytes", kind: "handler", share: 1 },
@@ -95,8 +95,8 @@ async function variantFigures(scale: Scale, loading: Loading): Promise<Figure[]>
     return known([
       { figure: "due", value: count, unit: "jobs" },
       { figure: "drained", value: count / seconds, unit: "/s" },
-      { figure: "processor time until then", value: totalUs(window), unit: "us/job" },
-      { figure: "and of archiving", value: archiving.us, unit: "us/job" },
+      { figure: "processor time to complete", value: totalUs(window), unit: "us/job" },
+      { figure: "processor time to archive", value: archiving.us, unit: "us/job" },
     ]);
   } finally {
     await cluster.stop();

@@ -75,7 +75,7 @@ function readerOf(records: Records): Read {
 
 /** At ten million jobs and beyond. `grown` has simpler jobs than `scale`, so only its slope is used. */
 function largeMemory(read: Read): Point[] {
-  const firing = "while firing: RssAnon and RssShmem of a node";
+  const firing = "while firing: own memory of a node";
   const before = read("grown", "schedules before growing");
   const moreJobs = read("grown", "schedules") - before;
   const moreMib = read("grown", firing) - (before / MILLION) * read("grown", "before growing: memory for a million");
@@ -97,10 +97,10 @@ function perSecond({ runsPerDay, oneShotsPerDay }: Workload): number {
 
 /** What the jobs take at rest, plus what the busiest moment adds. */
 function memoryOf(workload: Workload, read: Read): number {
-  const idle = read("start", "one of three: memory of its own");
+  const idle = read("start", "one of three: own memory");
   const million = read("start", "a million schedules: memory beyond that of an empty node: half a minute after they were submitted");
   const atRest: Point[] = [[0, idle], [MILLION, idle + million], ...largeMemory(read)];
-  const highest = "memory of a node, RssAnon and RssShmem, highest";
+  const highest = "own memory of a node, highest";
   const burstJobs = read("burst", "jobs due in one second");
   const ofPeak = Math.min(1, workload.peak / burstJobs) * (read("burst", highest) - along(atRest, burstJobs));
   const ofRate = Math.min(1, perSecond(workload) / read("sustained", "due")) * (read("sustained", highest) - idle);
@@ -112,7 +112,7 @@ function diskOf({ jobs, runsPerDay, oneShotsPerDay, payloadBytes, retentionDays 
   const log = read("sustained", "minute 1: disk of a node");
   const ofJobs = jobs * (read("grown", "in the end: disk for a million") / MILLION + (DEFINITION_BYTES + payloadBytes) / MIB);
   const ofRun = read("history", "at rest") / MIB;
-  const ofEnded = read("ended", "quarter 4: disk") / read("ended", "quarter 4: ended jobs that are kept");
+  const ofEnded = read("ended", "quarter 4: disk") / read("ended", "quarter 4: finished jobs kept");
   return log + ofJobs + retentionDays * (runsPerDay * ofRun + oneShotsPerDay * ofEnded);
 }
 

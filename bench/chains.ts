@@ -53,10 +53,10 @@ export async function benchChains(scale: Scale, { nodes: count = 1, jobs = 10_00
     const ratio = quantile(plainMs.map((ms, at) => (chainedMs[at] as number) / Math.max(1, ms)), 0.5);
     return [
       ...known([
-        { figure: "executions in chains of three", value: LINKS.length * plan.customers, unit: "executions" },
+        { figure: "runs in chains of three", value: LINKS.length * plan.customers, unit: "runs" },
         { figure: "lateness of plain jobs, p95", value: quantile(plainMs, 0.5), unit: "ms" },
-        { figure: "from an end to the next start, p95", value: quantile(chainedMs, 0.5), unit: "ms" },
-        { figure: "the second by the first", value: ratio, unit: "times", aim: "<= 1.5" },
+        { figure: "from one job's end to the next start, p95", value: quantile(chainedMs, 0.5), unit: "ms" },
+        { figure: "p95, chained / plain", value: ratio, unit: "times", aim: "<= 1.5" },
       ]),
       ...(await fanned(cluster, leader, plan, holds)),
     ];
@@ -106,9 +106,9 @@ async function fanned(cluster: BenchCluster, node: BenchNode, { fan, leadMs }: P
   await wait(HOLDS_WRITTEN_MS);
   const [heldMs] = longestHoldsMs(holds, "core", [[fromMs, quantile(startedMs, 1)]]);
   return known([
-    { figure: "jobs after one", value: fan, unit: "jobs" },
+    { figure: "jobs that run after one job", value: fan, unit: "jobs" },
     { figure: "from its end to the last start", value: quantile(startedMs, 1) - atMs, unit: "ms" },
-    { figure: "core held meanwhile, longest", value: heldMs, unit: "ms", aim: "<= 20" },
+    { figure: "core blocked meanwhile, longest", value: heldMs, unit: "ms", aim: "<= 20" },
   ]);
 }
 

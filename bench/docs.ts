@@ -51,10 +51,10 @@ function filled(text: string, records: Records): string {
 function machine(records: Records): string {
   const all = benches.flatMap(runsOf).flatMap(({ name }) => records(name) ?? []);
   const newest = all.toSorted((a, b) => b.date.localeCompare(a.date))[0];
-  if (newest === undefined) return "No figures are kept.";
+  if (newest === undefined) return "No figures are recorded.";
   const { processor, cores, memoryGib, system, node } = newest.machine;
   const others = all.filter((each) => JSON.stringify(each.machine) !== JSON.stringify(newest.machine)).map(({ bench }) => bench);
-  const elsewhere = others.length === 0 ? "" : ` (On another one: ${others.join(", ")}.)`;
+  const elsewhere = others.length === 0 ? "" : ` These were measured on another machine: ${others.join(", ")}.`;
   return `${processor}, ${cores} cores, ${memoryGib} GiB, ${system}, Node ${node}.${elsewhere}`;
 }
 
@@ -70,9 +70,9 @@ type Captioned = Omit<BenchRecord, "figures">;
 function caption({ bench, commit, date, seconds, loadBefore, loadAfter, stolen, scale, options }: Captioned): string {
   const { nodes: _, ...sizes } = options;
   const asked = Object.entries(sizes).map(([option, value]) => `--${option} ${value}`).join(" ");
-  const small = scale === "smoke" ? "**only the smallest size, no figure to go by**; " : asked === "" ? "" : `**with ${asked}**; `;
-  const taken = stolen === undefined ? "" : `, ${stolen} % of the processors taken away by the host`;
-  const load = `load average ${loadBefore} before, ${loadAfter} after${taken}`;
+  const small = scale === "smoke" ? "**smoke test only, not a real measurement**; " : asked === "" ? "" : `**with ${asked}**; `;
+  const taken = stolen === undefined ? "" : `, steal ${stolen} %`;
+  const load = `load ${loadBefore} → ${loadAfter}${taken}`;
   return `*${bench}: ${small}${date.slice(0, 10)}, commit ${commit}, ${seconds} s, ${load}.*`;
 }
 
@@ -88,7 +88,7 @@ function groups(figures: readonly Figure[]): ReadonlyMap<string, ReadonlyMap<str
 }
 
 function headOf({ figure, unit, aim }: Figure): string {
-  return `${figure}, ${unit}${aim === undefined ? "" : ` (aim: ${aim})`}`;
+  return `${figure === unit ? figure : `${figure}, ${unit}`}${aim === undefined ? "" : ` (aim: ${aim})`}`;
 }
 
 function tableOf([columns, rows]: readonly [string, ReadonlyMap<string, readonly Figure[]>]): string {
@@ -101,7 +101,7 @@ function listOf(figures: readonly Figure[]): string {
   const lines = figures.map((each) => {
     return line([each.figure, marked(each, `${shown(each.value)} ${each.unit}`), each.aim ?? "", verdict(each) ?? ""]);
   });
-  return [line(["", "", "aim", ""]), line(["---", "---", "---", "---"]), ...lines].join("\n");
+  return [line(["figure", "value", "aim", "result"]), line(["---", "---", "---", "---"]), ...lines].join("\n");
 }
 
 /** What misses its aim is seen at once. */

@@ -54,7 +54,7 @@ async function measured(cluster: BenchCluster, plan: Plan, machine: SmallMachine
     { figure: "own memory while loading, highest", value: loading.window.memory.ownMib, unit: "MiB", aim: "<= 200" },
     { figure: "own memory while they fire, highest", value: firing.memory.ownMib, unit: "MiB", aim: "<= 200" },
     { figure: "own memory after the restart, highest", value: starting.memory.ownMib, unit: "MiB", aim: "<= 200" },
-    { figure: "memory with what is kept of files, highest", value: machine?.peakMib, unit: "MiB" },
+    { figure: "memory including the page cache, highest", value: machine?.peakMib, unit: "MiB" },
     { figure: "started", value: firing.completedPerSecond, unit: "/s" },
     { figure: "lateness p50", value: latenessMs(firing, 0.5), unit: "ms" },
     { figure: "lateness p99", value: latenessMs(firing, 0.99), unit: "ms", aim: "<= 100" },

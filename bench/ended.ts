@@ -135,12 +135,12 @@ function figures(samples: readonly Sample[], { perSecond }: Plan): Figure[] {
   return [
     ...quarters.flatMap(({ mib, kept, forgotten }, at) => figuresOf(`quarter ${at + 1}`, known([
       { figure: "disk", value: mib, unit: "MiB" },
-      { figure: "ended jobs that are kept", value: kept, unit: "jobs" },
+      { figure: "finished jobs kept", value: kept, unit: "jobs" },
       { figure: "forgotten", value: forgotten, unit: "jobs/s" },
     ]))),
     ...known([
-      { figure: "one-shots that are made and end", value: perSecond, unit: "/s" },
-      { figure: "disk in the last quarter by that in the second", value: ratio, unit: "times", aim: "<= 1.15" },
+      { figure: "one-off jobs created and finished", value: perSecond, unit: "/s" },
+      { figure: "disk, quarter 4 / quarter 2", value: ratio, unit: "times", aim: "<= 1.15" },
     ]),
   ];
 }

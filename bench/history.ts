@@ -77,8 +77,8 @@ async function fill(files: PosixFiles, stream: HistoryStream, seconds: number): 
     marks,
     figures: known([
       { figure: "records stored", value: stream.ordinal, unit: "records" },
-      { figure: "at rest", value: bytes / stream.ordinal, unit: "bytes/execution", aim: "<= 50" },
-      { figure: "append, with what is encoded and written", value: cpuUs / stream.ordinal, unit: "CPU-us/execution", aim: "<= 0.5" },
+      { figure: "at rest", value: bytes / stream.ordinal, unit: "bytes/run", aim: "<= 50" },
+      { figure: "append, including encoding and writing", value: cpuUs / stream.ordinal, unit: "CPU-us/run", aim: "<= 0.5" },
     ]),
   };
 }
@@ -90,7 +90,7 @@ function flush(store: HistoryStore): Promise<void> {
 function open(files: PosixFiles, marks: HistoryMarks): { readonly store: HistoryStore; readonly figures: Figure[] } {
   const atMs = performance.now();
   const store = HistoryStore.open(files, 0, marks);
-  return { store, figures: known([{ figure: "open at a start", value: performance.now() - atMs, unit: "ms" }]) };
+  return { store, figures: known([{ figure: "time to open at startup", value: performance.now() - atMs, unit: "ms" }]) };
 }
 
 /** One step of an answer; false when it was the last. */
@@ -105,16 +105,16 @@ function askAll(store: HistoryStore, stream: HistoryStream, count: number): Figu
   };
   const questions: readonly (readonly [string, () => Step])[] = [
     ["the newest", () => scan(store, {})],
-    ["of one job, along its chain", () => chain(store, stream.newest[someJob()] as number)],
-    ["of one job, of a second", () => scan(store, { job: someJob(), ...second() })],
-    ["that failed", () => scan(store, { endingMask: FAILED_MASK })],
-    ["of a very rare ending", () => scan(store, { endingMask: 1 << unknown })],
-    ["of a very rare type", () => scan(store, { jobType: RARE_TYPE })],
-    ["of a second", () => scan(store, second())],
-    ["of a type and a second that failed", () => scan(store, { ...second(), jobType: "http", endingMask: FAILED_MASK })],
-    ["of a type that there is not", () => scan(store, { jobType: "none" })],
-    ["of a job that there is not: all are looked at", () => scan(store, { job: JOBS + 1 })],
-    ["one, by its execution id", () => find(store, 1 + Math.floor(stream.draw() * stream.ordinal))],
+    ["by job", () => chain(store, stream.newest[someJob()] as number)],
+    ["by job and second", () => scan(store, { job: someJob(), ...second() })],
+    ["by status: failed", () => scan(store, { endingMask: FAILED_MASK })],
+    ["by a very rare status", () => scan(store, { endingMask: 1 << unknown })],
+    ["by a very rare type", () => scan(store, { jobType: RARE_TYPE })],
+    ["by second", () => scan(store, second())],
+    ["by type, second and status", () => scan(store, { ...second(), jobType: "http", endingMask: FAILED_MASK })],
+    ["by an unknown type", () => scan(store, { jobType: "none" })],
+    ["by an unknown job (full scan)", () => scan(store, { job: JOBS + 1 })],
+    ["one run, by id", () => find(store, 1 + Math.floor(stream.draw() * stream.ordinal))],
   ];
   return questions.flatMap(([name, question]) => ask(name, question, count));
 }
@@ -190,10 +190,10 @@ async function drop(files: PosixFiles, root: string, mib: number): Promise<Figur
   loop.disable();
   return figuresOf(`a file of ${mib} MiB is dropped`, known([
     { figure: "the call", value: calledMs, unit: "ms", aim: "<= 50" },
-    { figure: "longest turn until it is gone", value: loop.max / 1e6, unit: "ms", aim: "<= 50" },
+    { figure: "longest turn during deletion", value: loop.max / 1e6, unit: "ms", aim: "<= 50" },
     { figure: "gone after", value: performance.now() - beganMs, unit: "ms" },
-    { figure: "syncs of another file before it, p99", value: quantile(before, 0.99), unit: "ms" },
-    { figure: "syncs of another file beside it, p99", value: quantile(beside, 0.99), unit: "ms" },
+    { figure: "syncs of another file before, p99", value: quantile(before, 0.99), unit: "ms" },
+    { figure: "syncs of another file meanwhile, p99", value: quantile(beside, 0.99), unit: "ms" },
   ]));
 }
 
@@ -224,9 +224,9 @@ async function written({ perSecond, seconds }: Plan["ticking"]): Promise<Figure[
     const [bytes, stored] = [writtenBytes(node.pid), bytesIn(history)];
     const { window } = await during(cluster, nodes, () => wait(seconds * 1000));
     const completed = window.completedPerSecond * window.seconds;
-    return figuresOf(`a node at ${perSecond} executions a second`, known([
-      { figure: "written: log, checkpoints, history", value: (writtenBytes(node.pid) - bytes) / completed, unit: "bytes/execution" },
-      { figure: "written: history alone", value: (bytesIn(history) - stored) / completed, unit: "bytes/execution" },
+    return figuresOf(`a node at ${perSecond} runs a second`, known([
+      { figure: "written: log, checkpoints, history", value: (writtenBytes(node.pid) - bytes) / completed, unit: "bytes/run" },
+      { figure: "written: history alone", value: (bytesIn(history) - stored) / completed, unit: "bytes/run" },
     ]));
   });
 }

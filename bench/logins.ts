@@ -51,12 +51,12 @@ export function benchLogins(scale: Scale, { rate = 1_000 }: BenchOptions): Promi
     const [refusedMs, wrongMs] = [p99Ms(spans.refused), p99Ms(spans.wrong)];
     return known([
       { figure: "jobs", value: plan.perSecond, unit: "/s" },
-      { figure: "lateness p99, beside requests without a token", value: refusedMs, unit: "ms" },
-      { figure: "lateness p99, beside as many wrong logins", value: wrongMs, unit: "ms" },
-      { figure: "the second by the first", value: wrongMs / refusedMs, unit: "times", aim: "<= 1.2" },
+      { figure: "lateness p99, with requests without a token", value: refusedMs, unit: "ms" },
+      { figure: "lateness p99, with as many wrong logins", value: wrongMs, unit: "ms" },
+      { figure: "lateness p99, wrong logins / no token", value: wrongMs / refusedMs, unit: "times", aim: "<= 1.2" },
       { figure: "lateness p99, alone", value: p99Ms(spans.alone), unit: "ms" },
       { figure: "wrong logins answered", value: all / seconds, unit: "/s" },
-      { figure: "of them after a look at the password", value: (answers.get(401) ?? 0) / seconds, unit: "/s" },
+      { figure: "passwords actually checked", value: (answers.get(401) ?? 0) / seconds, unit: "/s" },
     ]);
   });
 }

@@ -25,9 +25,9 @@ export async function benchLoop(scale: Scale, { jobs = 1_000_000, rate = 100_000
       { name: `bulk load of ${shown(count)} jobs into new nodes`, run: () => load(cluster, nodes, { kind: "mix", count }) },
       { name: `listing of ${shown(count)} jobs, ${PAGE} a page`, run: () => listed(cluster, nodes[0] as BenchNode) },
       { name: `bulk load of ${shown(count)} more`, run: () => load(cluster, nodes, { kind: "mix", count, from: count }) },
-      { name: `${shown(cascading)} jobs due in one second, loaded before`, run: () => cascade(cluster, nodes, cascading, marginMs) },
-      { name: `${shown(perSecond)} executions/s, from the loading of their jobs on`, run: () => peak(cluster, nodes, perSecond, seconds) },
-      { name: `${shown(perSecond)} executions/s later on, checkpoints among them`, run: () => wait(seconds * 1000) },
+      { name: `${shown(cascading)} jobs due in one second, already loaded`, run: () => cascade(cluster, nodes, cascading, marginMs) },
+      { name: `${shown(perSecond)} runs/s, including loading their jobs`, run: () => peak(cluster, nodes, perSecond, seconds) },
+      { name: `${shown(perSecond)} runs/s later, including checkpoints`, run: () => wait(seconds * 1000) },
     ];
     const figures: Figure[] = [];
     for (const { name, run } of phases) {

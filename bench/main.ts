@@ -44,7 +44,7 @@ async function measure({ name, about, nodes, run }: BenchRun): Promise<void> {
   const figures = await run(scale, { ...options, ...(nodes === undefined ? {} : { nodes }) });
   const seconds = Math.round((performance.now() - sinceMs) / 1000);
   const stolen = stolenSince(ticks);
-  const taken = stolen === undefined ? "" : `; ${stolen} % of the processors taken away by the host`;
+  const taken = stolen === undefined ? "" : `; ${stolen} % steal time`;
   tell(`\n${name}: ${about} (${seconds} s; load average before it ${loadBefore}, after it ${loadNow()}${taken})`);
   const width = Math.max(...figures.map((each) => nameOf(each).length));
   for (const figure of figures) process.stdout.write(`${show(figure, width)}\n`);
@@ -59,4 +59,4 @@ for (const bench of benches) {
     if (each.nodes === undefined || values.nodes === undefined || each.nodes === Number(values.nodes)) await measure(each);
   }
 }
-if (values.record) tell("`npm run bench:docs` writes docs/benchmarks.md anew");
+if (values.record) tell("to update docs/benchmarks.md, run `npm run bench:docs`");

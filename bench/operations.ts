@@ -86,9 +86,9 @@ async function beside(cluster: BenchCluster, node: BenchNode, plan: Plan, action
     { figure: "time", value: seconds, unit: "s" },
     { figure: "lateness of others, mean", value: meanwhile.meanMs, unit: "ms" },
     { figure: "lateness of others, p99", value: meanwhile.p99Ms, unit: "ms" },
-    { figure: "the same before and after, mean", value: (before.meanMs + after.meanMs) / 2, unit: "ms" },
-    { figure: "the same before and after, p99", value: (before.p99Ms + after.p99Ms) / 2, unit: "ms" },
-    { figure: "the first mean by the second", value: ratio, unit: "times", aim: "<= 1.2" },
+    { figure: "lateness before and after, mean", value: (before.meanMs + after.meanMs) / 2, unit: "ms" },
+    { figure: "lateness before and after, p99", value: (before.p99Ms + after.p99Ms) / 2, unit: "ms" },
+    { figure: "mean lateness, during / before and after", value: ratio, unit: "times", aim: "<= 1.2" },
   ]));
 }
 

@@ -69,8 +69,8 @@ async function measure(cluster: BenchCluster, client: Client, kind: string, jobs
     const workerUs = (((await cpuSeconds()) - beforeSeconds) * 1e6) / jobs;
     return figuresOf(kind, known([
       { figure: "no-ops completed", value: window.completedPerSecond, unit: "/s", aim: ">= 5,000" },
-      { figure: "processor time of one, in Python", value: workerUs, unit: "us" },
-      { figure: "processor time of one, in all members", value: totalUs(window), unit: "us" },
+      { figure: "processor time per run, Python", value: workerUs, unit: "us" },
+      { figure: "processor time per run, all members", value: totalUs(window), unit: "us" },
     ]));
   } finally {
     worker.stdin.end();

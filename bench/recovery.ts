@@ -49,11 +49,11 @@ export async function benchRecovery(scale: Scale, { jobs = 1_000_000 }: BenchOpt
     const name = `with ${count.toLocaleString("en")} schedules`;
     return [
       { figure: `a killed follower is ready again, ${name}`, value: Math.round(back.readyMs), unit: "ms" },
-      { figure: `creates, p50 / before a node joins, ${name}`, value: rounded(calm.p50Ms), unit: "ms" },
-      { figure: `creates, p99 / before a node joins, ${name}`, value: rounded(calm.p99Ms), unit: "ms" },
-      { figure: `creates, p50 / while it is sent the state, ${name}`, value: rounded(busy.p50Ms), unit: "ms" },
-      { figure: `creates, p99 / while it is sent the state, ${name}`, value: rounded(busy.p99Ms), unit: "ms" },
-      { figure: `the same as a ratio, ${name}`, value: rounded(busy.p99Ms / calm.p99Ms), unit: "times", aim: "<= 3" },
+      { figure: `creates, p50 before a node joins, ${name}`, value: rounded(calm.p50Ms), unit: "ms" },
+      { figure: `creates, p99 before a node joins, ${name}`, value: rounded(calm.p99Ms), unit: "ms" },
+      { figure: `creates, p50 while it receives the state, ${name}`, value: rounded(busy.p50Ms), unit: "ms" },
+      { figure: `creates, p99 while it receives the state, ${name}`, value: rounded(busy.p99Ms), unit: "ms" },
+      { figure: `p99, during / before, ${name}`, value: rounded(busy.p99Ms / calm.p99Ms), unit: "times", aim: "<= 3" },
       { figure: `a new node is a voter, ${name}`, value: Math.round(await joining), unit: "ms" },
     ];
   } finally {

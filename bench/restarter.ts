@@ -30,7 +30,7 @@ const disk = new LevelDisk(process.argv[2] as string, soon);
 const found = await findStored(disk, { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax }, soon);
 passed("log read and checkpoint found: votes");
 const { state, log, close } = await found.load((marks) => {
-  passed("rows laid");
+  passed("rows loaded");
   return HistoryStore.open(disk.files, 0, marks);
 });
 passed("rows checked, indexes and wheel rebuilt");

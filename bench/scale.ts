@@ -118,7 +118,7 @@ async function loaded(
 function loadFigures({ perSecond, resumed }: Filled, nodes: 1 | 3): Figure[] {
   return known([
     { figure: "loaded", value: perSecond, unit: "/s", aim: nodes === 1 ? ">= 100000" : ">= 40000" },
-    { figure: "requests that broke off and were sent on", value: resumed, unit: "requests" },
+    { figure: "requests interrupted and resumed", value: resumed, unit: "requests" },
   ]);
 }
 
@@ -163,7 +163,7 @@ async function firing(cluster: BenchCluster, { jobs, fireMs }: Plan): Promise<Fi
   ]));
   return [
     ...known([
-      { figure: "executions while firing", value: window.completedPerSecond, unit: "/s" },
+      { figure: "runs while firing", value: window.completedPerSecond, unit: "/s" },
       { figure: "lateness p95 while firing", value: latenessMs(window, 0.95), unit: "ms" },
     ]),
     ...phaseFigures("while firing", window, jobs),
@@ -176,7 +176,7 @@ async function firing(cluster: BenchCluster, { jobs, fireMs }: Plan): Promise<Fi
 function phaseFigures(of: string, window: Window, jobs: number): Figure[] {
   return figuresOf(of, [
     ...known([
-      { figure: "RssAnon and RssShmem of a node", value: window.memory.ownMib, unit: "MiB", aim: atMost(1_536, jobs) },
+      { figure: "own memory of a node", value: window.memory.ownMib, unit: "MiB", aim: atMost(1_536, jobs) },
       { figure: "file-mapped", value: window.memory.fileMib, unit: "MiB" },
       { figure: "V8 heap", value: window.heapMib, unit: "MiB", aim: "<= 512" },
     ]),
@@ -215,7 +215,7 @@ async function leaderKills(cluster: BenchCluster, kills: number): Promise<number
 
 function firstDueFigures(tookMs: number[]): Figure[] {
   return known([
-    { figure: "the leader is killed: times", value: tookMs.length, unit: "kills" },
+    { figure: "the leader is killed: count", value: tookMs.length, unit: "kills" },
     { figure: "the leader is killed: first job due later starts, p50", value: quantile(tookMs, 0.5), unit: "ms" },
     { figure: "the leader is killed: first job due later starts, p99", value: quantile(tookMs, 0.99), unit: "ms", aim: "<= 500" },
     { figure: "the leader is killed: first job due later starts, longest", value: quantile(tookMs, 1), unit: "ms" },

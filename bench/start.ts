@@ -28,9 +28,9 @@ export async function benchStart(scale: Scale): Promise<Figure[]> {
   const one = await starts(isFull ? ROUNDS : 1, executable);
   const packaged = await starts(isFull ? 5 : 1, undefined);
   const figures: Figure[] = known([
-    { figure: "from exec to the first answer", value: one.answeredMs, unit: "ms", aim: "<= 150" },
+    { figure: "from exec to the first response", value: one.answeredMs, unit: "ms", aim: "<= 150" },
     { figure: "to ready, able to lead", value: one.readyMs, unit: "ms" },
-    { figure: "as a package on the installed Node: to the first answer", value: packaged.answeredMs, unit: "ms" },
+    { figure: "as a package on the installed Node: to the first response", value: packaged.answeredMs, unit: "ms" },
     { figure: "as a package on the installed Node: to ready", value: packaged.readyMs, unit: "ms" },
   ]);
   for (const nodes of isFull ? ([1, 3] as const) : ([1] as const)) figures.push(...(await atRest(nodes, executable, isFull)));
@@ -70,8 +70,8 @@ async function atRest(nodes: 1 | 3, executable: string, isFull: boolean): Promis
     const shares = cluster.nodes.map((node, at) => (100 * (secondsOf(node) - (before[at] as number))) / tookS);
     const of = nodes === 1 ? "alone" : "one of three";
     return known([
-      { of, figure: "memory of its own", value: highest(cluster.nodes, "anonymousMib"), unit: "MiB", aim: "<= 60" },
-      { of, figure: "resident, with what is mapped from files", value: highest(cluster.nodes, "residentMib"), unit: "MiB" },
+      { of, figure: "own memory", value: highest(cluster.nodes, "anonymousMib"), unit: "MiB", aim: "<= 60" },
+      { of, figure: "resident, including file-mapped", value: highest(cluster.nodes, "residentMib"), unit: "MiB" },
       { of, figure: "processor", value: Math.max(...shares), unit: "% of a core", aim: "<= 0.5" },
     ]);
   } finally {

@@ -126,5 +126,5 @@ function processorSeconds(nodes: readonly BenchNode[]): ReadonlyMap<string, numb
     }
   }
   const { user, system } = process.cpuUsage();
-  return used.set("the load itself", (user + system) / 1e6);
+  return used.set("load generator", (user + system) / 1e6);
 }

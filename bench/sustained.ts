@@ -30,7 +30,7 @@ export async function benchSustained(scale: Scale, options: BenchOptions): Promi
     ...rateFigures(plan, window),
     ...latenessFigures(window, { p95: "<= 100" }),
     ...known([
-      { figure: "processor time, all nodes", value: totalUs(window), unit: "us/execution", aim: "<= 30" },
+      { figure: "processor time, all nodes", value: totalUs(window), unit: "us/run", aim: "<= 30" },
       { figure: "log write, longest", value: window.longestWriteMs, unit: "ms" },
       { figure: "checkpoint, longest", value: window.longestCheckpointMs, unit: "ms" },
     ]),
@@ -49,7 +49,7 @@ export async function benchPeak(scale: Scale, options: BenchOptions): Promise<Fi
   return [
     ...rateFigures(plan, window),
     ...latenessFigures(window, { p95: "<= 1000" }),
-    ...known([{ figure: "processor time, all nodes", value: totalUs(window), unit: "us/execution" }]),
+    ...known([{ figure: "processor time, all nodes", value: totalUs(window), unit: "us/run" }]),
     ...loopFigures(window),
     ...memoryFigures(window),
     ...roleFigures(window),
@@ -97,9 +97,9 @@ async function byMinutes({ cluster, nodes }: Ticking, seconds: number): Promise<
 function rateFigures({ perSecond, seconds }: Plan, window: Window): Figure[] {
   return known([
     { figure: "due", value: perSecond, unit: "/s" },
-    { figure: "for", value: seconds, unit: "s" },
+    { figure: "duration", value: seconds, unit: "s" },
     { figure: "completed", value: window.completedPerSecond, unit: "/s", aim: `>= ${Math.floor(0.98 * perSecond)}` },
-    { figure: "skipped, missed, failed or unknown", value: window.otherEndings, unit: "executions" },
+    { figure: "skipped, missed, failed or unknown", value: window.otherEndings, unit: "runs" },
     { figure: "elections", value: window.elections, unit: "terms" },
   ]);
 }
@@ -115,7 +115,7 @@ function latenessFigures(window: Window, aims: { readonly p95?: string; readonly
 
 export function memoryFigures({ memory, heapMib, cores }: Window): Figure[] {
   return known([
-    { figure: "memory of a node, RssAnon and RssShmem, highest", value: memory.ownMib, unit: "MiB" },
+    { figure: "own memory of a node, highest", value: memory.ownMib, unit: "MiB" },
     { figure: "memory of a node, file-mapped, highest", value: memory.fileMib, unit: "MiB" },
     { figure: "V8 heap of a node", value: heapMib, unit: "MiB" },
     { figure: "processors in use by all nodes", value: cores, unit: "cores" },
@@ -126,13 +126,13 @@ export function memoryFigures({ memory, heapMib, cores }: Window): Figure[] {
 function roleFigures({ cpuUs }: Window): Figure[] {
   return known([...(cpuUs ?? [])].map(([name, us]) => {
     const [of, figure] = name.split(" ") as [string, string];
-    return { of: of === "followers" ? "both followers" : of, figure, value: us, unit: "us/execution" };
+    return { of: of === "followers" ? "both followers" : of, figure, value: us, unit: "us/run" };
   }));
 }
 
 /** Costs of a short run of the same rate under V8's profiler, which costs some itself. */
 async function costFigures({ perSecond, nodes }: Plan, seconds: number): Promise<Figure[]> {
   const { costs } = await profiled(perSecond, seconds, nodes);
-  const cost = { figure: "own time", unit: "us/execution" };
+  const cost = { figure: "own time", unit: "us/run" };
   return known(costs.slice(0, COSTS_SHOWN).map(({ where, us }) => ({ of: where, ...cost, value: us })));
 }

@@ -22,11 +22,11 @@ export async function benchWaiting(scale: Scale, { jobs = 1_000_000, nodes = 1 }
     return [
       ...known([
         { figure: "due jobs that no node can take", value: plan.jobs, unit: "jobs" },
-        { figure: "executions beside them", value: beside.completedPerSecond, unit: "/s" },
+        { figure: "other runs", value: beside.completedPerSecond, unit: "/s" },
         { figure: "lateness p99 without them", value: aloneMs, unit: "ms" },
         { figure: "lateness p99 with them", value: besideMs, unit: "ms" },
-        { figure: "lateness p99, with by without", value: besideMs / aloneMs, unit: "times", aim: "<= 1.2" },
-        { figure: "processor time of an execution, with by without", value: besideUs / aloneUs, unit: "times" },
+        { figure: "lateness p99, with / without", value: besideMs / aloneMs, unit: "times", aim: "<= 1.2" },
+        { figure: "processor time per run, with / without", value: besideUs / aloneUs, unit: "times" },
       ]),
       ...loopFigures(beside),
     ];

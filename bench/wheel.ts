@@ -187,6 +187,6 @@ export async function benchWheel(scale: "smoke" | "full"): Promise<Figure[]> {
     { figure: `wheel: longest turn, ${timers} in one slot`, value: round(wheelMs), unit: "ms", aim: "< 5" },
     { figure: `wheel: longest turn of a day with ${dayTimers}`, value: round(longestTurnOfDayMs(ofDay)), unit: "ms", aim: "< 20" },
     { figure: `binary heap of objects: ${timers} due at once`, value: round(heapMs), unit: "ms" },
-    { figure: "heap's turn against the wheel's longest", value: round(heapMs / wheelMs), unit: "times" },
+    { figure: "longest turn, heap / wheel", value: round(heapMs / wheelMs), unit: "times" },
   ];
 }

@@ -143,8 +143,8 @@ export function loopFigures({ coreLoop, longestLoopMs, coreWait, idleLoop }: Win
   return known([
     { figure: "core loop delay p99", value: Math.min(coreLoop.at(0.99) * 1000, longestLoopMs), unit: "ms", aim: `<= ${LOOP_P99_AIM_MS}` },
     { figure: "core loop delay, longest", value: longestLoopMs, unit: "ms", aim: `<= ${LOOP_MAX_AIM_MS}` },
-    { figure: "the same of a loop that has nothing to do, p99", value: idleLoop.quantileMs(0.99), unit: "ms" },
-    { figure: "core ready, but without a processor", value: coreWait === undefined ? undefined : 100 * coreWait, unit: "%" },
+    { figure: "idle loop delay p99", value: idleLoop.quantileMs(0.99), unit: "ms" },
+    { figure: "core waiting for a processor", value: coreWait === undefined ? undefined : 100 * coreWait, unit: "%" },
   ]);
 }
 

@@ -45,18 +45,18 @@ export function benchWorkers(scale: Scale, { rate = 2_000 }: BenchOptions): Prom
     const vanished = latenessMs(gone, 0.99) / latenessMs(alone, 0.99);
     const ratio = (totalUs(remote) ?? Number.NaN) / (totalUs(members) ?? Number.NaN);
     return known([
-      { figure: "workers without work", value: plan.idle, unit: "workers" },
-      { figure: "they take of the members", value: Math.max(0, 100 * (cores(beside) - cores(alone))), unit: "% of a core", aim: "<= 5" },
-      { figure: "memory for each", value: memoryMib, unit: "MiB", aim: "<= 0.2" },
+      { figure: "idle workers", value: plan.idle, unit: "workers" },
+      { figure: "their cost to the members", value: Math.max(0, 100 * (cores(beside) - cores(alone))), unit: "% of a core", aim: "<= 5" },
+      { figure: "memory per worker", value: memoryMib, unit: "MiB", aim: "<= 0.2" },
       { figure: "all vanish: elections", value: gone.elections, unit: "terms", aim: "<= 0" },
-      { figure: "all vanish: lateness p99 of others, by that before", value: vanished, unit: "times", aim: "<= 1.5" },
-      { figure: "one-shots", value: plan.perSecond, unit: "/s" },
-      { figure: "processor time of one, run by members", value: totalUs(members), unit: "us" },
-      { figure: "processor time of one, run by workers", value: totalUs(remote), unit: "us" },
-      { figure: "the second by the first", value: ratio, unit: "times", aim: "<= 1.6" },
+      { figure: "all vanish: lateness p99 of other jobs, after / before", value: vanished, unit: "times", aim: "<= 1.5" },
+      { figure: "one-off jobs", value: plan.perSecond, unit: "/s" },
+      { figure: "processor time per job, run by members", value: totalUs(members), unit: "us" },
+      { figure: "processor time per job, run by workers", value: totalUs(remote), unit: "us" },
+      { figure: "processor time, workers / members", value: ratio, unit: "times", aim: "<= 1.6" },
       { figure: "lateness p95, run by members", value: latenessMs(members, 0.95), unit: "ms" },
       { figure: "lateness p95, run by workers", value: remoteMs, unit: "ms" },
-      { figure: "the second by the first, lateness", value: remoteMs / latenessMs(members, 0.95), unit: "times", aim: "<= 2" },
+      { figure: "lateness, workers / members", value: remoteMs / latenessMs(members, 0.95), unit: "times", aim: "<= 2" },
     ]);
   });
 }

@@ -30,15 +30,15 @@ function version(): string {
 }
 
 export function pawl(nodes: 1 | 3): Side {
-  const batched = "starts, results and completions batched by entry of the log";
+  const batched = "starts, results and completions batched per log entry";
   return {
     facts: {
       name: nodes === 1 ? "pawl, one node" : "pawl, three nodes",
       versions: version(),
       durability: nodes === 1 ? "every log write synced; one copy" : "every log write synced on a majority before the answer; three copies",
-      bulk: `the leader's bulk route, requests of ${LINES} lines, ${PARALLEL} under way; an entry of the log takes up to 1024 of them`,
-      handling: `a plugin in the nodes' own processes, ${SLOTS} slots each, ${batched}; ready jobs have one due time`,
-      ticking: "its schedules, every PT1S",
+      bulk: `the leader's bulk route, requests of ${LINES} lines, ${PARALLEL} in flight; up to 1024 jobs per log entry`,
+      handling: `a plugin in the nodes' own processes, ${SLOTS} slots each, ${batched}; ready jobs share one scheduled time`,
+      ticking: "schedules with every PT1S",
     },
     alwaysHandles: true,
     start: () => PawlServer.start(nodes),

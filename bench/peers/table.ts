@@ -37,7 +37,9 @@ export function tableMarkdown(figures: readonly Figure[], sides: readonly string
 }
 
 export function factsMarkdown(sides: readonly Facts[]): string {
-  return sides.map((facts) => `- **${facts.name}**: ${FACTS.map(([key, name]) => `*${name}:* ${facts[key]}`).join("; ")}.`).join("\n");
+  const head = ["scheduler", ...FACTS.map(([, name]) => name)];
+  const rows = sides.map((facts) => [facts.name, ...FACTS.map(([key]) => facts[key])]);
+  return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
 function rowsOf(figures: readonly Figure[], sides: readonly string[], own: readonly string[]): readonly (readonly string[])[] {

@@ -10,7 +10,7 @@ import type { BenchRecord } from "../../bench/record.ts";
 const idle = { jobs: 1, runsPerDay: 0, oneShotsPerDay: 0, peak: 0, payloadBytes: 0, retentionDays: 30 };
 
 test("at a size that was measured, the estimate is the measurement", () => {
-  const measured = readRecord("scale-1")?.figures.find((each) => nameOf(each) === "while firing: RssAnon and RssShmem of a node");
+  const measured = readRecord("scale-1")?.figures.find((each) => nameOf(each) === "while firing: own memory of a node");
   assert.equal(Math.round(needsOf({ ...idle, jobs: 10_000_000 }).memoryMib), measured?.value);
 });
 

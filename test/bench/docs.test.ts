@@ -25,7 +25,7 @@ const made: BenchRecord = {
 
 test("a record is told with its date, commit and load; figures of things alike are a table; what misses its aim is bold", () => {
   const text = rendered((name) => (name === "wheel" ? made : undefined));
-  assert.ok(text.includes("*wheel: 2026-11-21, commit abc, 7 s, load average 0.5 before, 1 after.*"));
+  assert.ok(text.includes("*wheel: 2026-11-21, commit abc, 7 s, load 0.5 → 1.*"));
   assert.ok(text.includes("| turn | **7 ms** | < 5 | missed |"));
   assert.ok(text.includes("| | p95, ms |\n| --- | --- |\n| minute 1 | 1.25 |\n| minute 2 | 12,345 |"), text);
   assert.ok(text.includes("P, 2 cores, 8 GiB, Linux 6.1, Node 24.0.0."));
@@ -35,7 +35,7 @@ test("a record is told with its date, commit and load; figures of things alike a
 test("figures of other sizes than a benchmark's own are told as such", () => {
   const text = rendered((name) => (name === "wheel" ? { ...made, options: { jobs: 1000 } } : undefined));
   assert.ok(text.includes("*wheel: **with --jobs 1000**; 2026-11-21"));
-  assert.ok(rendered((name) => (name === "wheel" ? { ...made, scale: "smoke" } : undefined)).includes("no figure to go by"));
+  assert.ok(rendered((name) => (name === "wheel" ? { ...made, scale: "smoke" } : undefined)).includes("not a real measurement"));
 });
 
 test("an aim with a number is met or missed, one without is neither", () => {
@@ -54,5 +54,5 @@ test("the comparison is told as a table with a column for each side, and how man
   const figures = [figure("Pawl", 300), figure("other", 100)];
   const text = rendered(() => undefined, { ...about, bench: "peers", own: ["Pawl"], sides, figures });
   assert.ok(text.includes("| | Pawl | other |\n| --- | --- | --- |\n| bulk, jobs/s | 300 | 100 |\n| | | x3.0 |"), text);
-  assert.ok(text.includes("- **other**: *versions:* v; *durability:* d"));
+  assert.ok(text.includes("| other | v | d | b | h | t |"));
 });
