@@ -52,8 +52,8 @@ const questions: readonly (readonly [name: string, path: () => string])[] = [
   ["forecast of a week", () => `/forecast?to=${later(167)}`],
   ["100 jobs", () => "/jobs?limit=100"],
   ["100 jobs, the last 24 runs of each", () => "/jobs?prefix=tick-&recent=24&limit=100"],
-  ["due times of a job", () => "/jobs/tick-0/occurrences"],
-  ["running executions", () => "/executions?status=running&limit=100"],
+  ["scheduled times of a job", () => "/jobs/tick-0/occurrences"],
+  ["runs in progress", () => "/executions?status=running&limit=100"],
   ["nodes", () => "/nodes"],
   ["what this node is called", () => "/auth/me"],
 ];

@@ -108,7 +108,7 @@ async function spanOf(cluster: BenchCluster, node: BenchNode, seconds: number): 
   await wait(seconds * 1000);
   const usedS = (coreRanOf(node.pid) ?? Number.NaN) - ranS;
   const completed = growth(before, await scrape(cluster, node), 'pawl_executions_total{status="completed"}');
-  say(`${Math.round(completed / seconds)} executions/s, core ${((100 * usedS) / seconds).toFixed(1)} %`);
+  say(`${Math.round(completed / seconds)} runs/s, core ${((100 * usedS) / seconds).toFixed(1)} %`);
   return { usedS, completed };
 }
 
@@ -135,9 +135,9 @@ export async function burden(cluster: BenchCluster, node: BenchNode, looking: Lo
   return [
     ...known([
       { figure: "dashboards open", value: dashboards, unit: "dashboards" },
-      { figure: "core of the leader alone", value: 1e6 * eachS, unit: "us/execution" },
+      { figure: "core of the leader alone", value: 1e6 * eachS, unit: "us/run" },
       { figure: "core of the leader, more with them", value: 1000 * moreS, unit: "ms/s" },
-      { figure: `of its work at ${perSecond} executions/s`, value: (100 * moreS) / (eachS * perSecond), unit: "%", aim: "<= 2" },
+      { figure: `of its work at ${perSecond} runs/s`, value: (100 * moreS) / (eachS * perSecond), unit: "%", aim: "<= 2" },
     ]),
     ...[...tookMs].flatMap(([name, took]) => {
       const { p50Ms, p99Ms } = latencyOf(took);
