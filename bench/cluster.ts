@@ -63,7 +63,7 @@ type Started = {
 };
 
 /** What a node's log says when it takes part in elections while it still loads what it has stored. */
-const VOTES = "votes from here on";
+const VOTES = "ready to vote";
 
 /** Where the nodes' folders are, and what runs their programs. */
 type Ground = { readonly folder: string; readonly program: readonly string[] };

@@ -206,7 +206,7 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
   try {
     writeStandstill(dataDir, { atMs: system.wallMs(), reason: error.message, by: "damage" });
   } catch (failure) {
-    logger.error({ err: failure }, "it could not be noted that the data are damaged: do not start this node on them again");
+    logger.error({ err: failure }, "can't mark the data directory as damaged: do not restart this node on it");
   }
 }
 
@@ -251,7 +251,7 @@ function backendOf(
 function noteNewToken(backend: Backend, node: string, logger: Logger): void {
   const change = { kind: "record", action: "cluster.admin_file", target: node, permission: "cluster:admin" } as const;
   backend.change(change, { principal: "admin", via: "file", route: "admin_token_file" }).catch((error: unknown) => {
-    logger.warn({ err: error }, "the new admin's token is not in the audit log");
+    logger.warn({ err: error }, "can't record the new admin token in the audit log");
   });
 }
 
@@ -288,7 +288,7 @@ async function stopNode(
   }
   await runner.close();
   // Only the end of the process keeps it from running beside its own retry.
-  if (how === "at_once" && runner.isBusy) throw new PawlError("io", "this process must end after all: a job has ignored its abort signal");
+  if (how === "at_once" && runner.isBusy) throw new PawlError("io", "forced to exit: a job ignored its abort signal");
   await api.close();
   await link.stop();
   if (how === "at_once") await giveBackFreed();

@@ -77,7 +77,7 @@ export function passBackup(
       yield piece;
     }
   }
-  return verifyPassing("on its way", passing(), progress);
+  return verifyPassing("in transit", passing(), progress);
 }
 
 /** Makes of a backup, in an empty data directory, the first node of a cluster of its own. */
@@ -85,13 +85,13 @@ export async function restore(
   config: Config, file: string, options: CarryOptions, system: System, progress: (bytes: number) => void,
 ): Promise<RestoredBackup> {
   const { dataDir, id } = config.node;
-  if (config.cluster.join) throw new PawlError("config", "cluster.join: a restored node begins its cluster; restore without it");
+  if (config.cluster.join) throw new PawlError("config", "cluster.join: not allowed, because a restored node starts a new cluster");
   const keys = options.clusterKey === undefined ? undefined : clusterKeysIn(options.clusterKey);
   return onDirectory(config, system, async (use) => {
     const isAgain = readStandstill(dataDir)?.by === "restore";
     if (!isAgain) mustBeEmpty(dataDir);
     await verifyBackup(file);
-    writeStandstill(dataDir, { atMs: system.wallMs(), reason: "a restore was begun here and is not finished", by: "restore" });
+    writeStandstill(dataDir, { atMs: system.wallMs(), reason: "a restore was started here and didn't finish", by: "restore" });
     if (isAgain) await clearRestore(use.disk);
     if (keys !== undefined) clusterKeyFile(dataDir).write(keys);
     const done = await restoreBackup(use, file, heirOf(config, options, system), progress);
@@ -104,7 +104,7 @@ export async function restore(
 function mustBeEmpty(dataDir: string): void {
   const stray = readdirSync(dataDir).find((name) => !PUT_BEFORE.has(name));
   if (stray === undefined) return;
-  throw new PawlError("exists", `${dataDir} is not empty, it holds ${stray}: restore into an empty data directory`);
+  throw new PawlError("exists", `${dataDir} is not empty (it contains ${stray}); restore into an empty data directory`);
 }
 
 /** Makes of this node the only voter of a new cluster, if `decide` says so to what is left of the old one. */
@@ -112,7 +112,7 @@ export async function recover(
   config: Config, options: CarryOptions, system: System, decide: (remains: Remains) => boolean,
 ): Promise<boolean> {
   const { dataDir } = config.node;
-  if (!isClaimed(dataDir)) throw new PawlError("config", `${dataDir} holds no node: name the data directory of one that is left`);
+  if (!isClaimed(dataDir)) throw new PawlError("config", `${dataDir} contains no node data; use the data directory of a surviving member`);
   return onDirectory(config, system, async (use) => {
     checkStandstill(dataDir);
     const remains = await Remains.open(use, heirOf(config, options, system));
@@ -137,13 +137,13 @@ export async function resync(
   const { dataDir, id } = config.node;
   // Certificates alone are what a member has after its disk was replaced. Without them, the directory is probably the wrong one.
   if (!isClaimed(dataDir) && config.tls === undefined) {
-    throw new PawlError("config", `${dataDir} holds no node: to have one, start it with \`pawl start --join\``);
+    throw new PawlError("config", `${dataDir} contains no node data; to add a new node, use \`pawl start --join\``);
   }
   return onDirectory(config, system, async (use) => {
     const term = await demoted();
     const aside = keep ? asideOf(dataDir, system) : undefined;
     const atMs = system.wallMs();
-    writeStandstill(dataDir, { atMs, reason: "a resync was begun here and is not finished", by: "resync", aside });
+    writeStandstill(dataDir, { atMs, reason: "a resync was started here and didn't finish", by: "resync", aside });
     await takeOut(dataDir, aside);
     await beginBlank(use, id, term);
     claimRejoining(dataDir, config.cluster.name, id, atMs);

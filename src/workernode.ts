@@ -119,12 +119,12 @@ function checkOptions(options: WorkerOptions, name: string): void {
     if (url === null || !/^https?:$/.test(url.protocol)) {
       refuse("servers", `a URL like https://10.0.0.1:7500, got ${JSON.stringify(server)}`);
     } else if (url.protocol === "http:" && !isLoopback(url.hostname.replaceAll(/[[\]]/g, ""))) {
-      refuse("servers", `https:// for ${url.host}: a worker's token and the secrets of its jobs go there`);
+      refuse("servers", `https:// for ${url.host}, because the worker's token and job secrets are sent over it`);
     }
   }
-  if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) refuse("name", "1 to 63 of letters, digits, . _ -, the first a letter or digit");
+  if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) refuse("name", "1 to 63 letters, digits or . _ -, starting with a letter or digit");
   const other = namespaces.find((each) => !/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(each));
-  if (other !== undefined) refuse("namespaces", `1 to 63 of a-z, 0-9, and - inside, got ${JSON.stringify(other)}`);
+  if (other !== undefined) refuse("namespaces", `1 to 63 lowercase letters, digits or inner hyphens, got ${JSON.stringify(other)}`);
   if (!Number.isInteger(slots) || slots < 1 || slots > limits.slotsMax) refuse("slots", `an integer from 1 to ${limits.slotsMax}`);
   if (graceMs < 0 || graceMs > limits.workerGraceMaxMs) refuse("grace", "at most 1h");
   if (lostAfterMs < limits.workerLostMinMs || lostAfterMs > limits.workerLostMaxMs) refuse("lost-after", "15s to 1h");
@@ -250,7 +250,7 @@ class RemoteWorker implements RunningWorker {
   }
 
   private end(end: WorkerEnd): void {
-    this.settleAttached.reject(end.error ?? new PawlError("unavailable", "the worker was stopped before it was attached"));
+    this.settleAttached.reject(end.error ?? new PawlError("unavailable", "the worker was stopped before it connected"));
     this.settleEnded(end);
     this.abandon();
     void this.thread.terminate();
@@ -265,7 +265,7 @@ class RemoteWorker implements RunningWorker {
     return new Promise((resolve, reject) => {
       const timer = realSystem.after(limits.proposalTimeoutMs, () => {
         this.saves.delete(id);
-        reject(new PawlError("timeout", "no member has answered in time", { outcome: "unknown" }));
+        reject(new PawlError("timeout", "no member answered in time", { outcome: "unknown" }));
       });
       this.saves.set(id, {
         resolve: () => {
@@ -307,7 +307,7 @@ class RemoteWorker implements RunningWorker {
     realSystem.after(Math.min(idleMs, limits.workerBeatMs) / 2, () => {
       if (this.isStopping) return;
       if (this.running > 0 || realSystem.monotonicMs() - this.idleSinceMs < idleMs) return this.watchIdle(idleMs);
-      this.logger.info({ name: this.name }, "leaves: it had nothing to do");
+      this.logger.info({ name: this.name }, "exiting because the worker is idle");
       void this.stop();
     });
   }

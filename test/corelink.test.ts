@@ -134,13 +134,13 @@ test("a node that is away is named: in the place of its output, or alone", async
     core.emit("message", { kind: "answered", id: membersAsked()[0], answered: { answer: { kind: "cluster", cluster } } });
     outcomes.push(await asked);
   }
-  const text = "warn n2, which ran this attempt, cannot be reached now\n";
+  const text = "warn n2, which ran this attempt, is unreachable\n";
   assert.deepEqual(outcomes, [
     [
       { attempt: 1, stream: "log", text, truncated: false, away: "n2" },
       { attempt: 2, stream: "stdout", text: "two", truncated: false, keptBy: "n3" },
     ],
-    "the output is kept by n2, which cannot be reached now",
+    "the output is stored on n2, which can't be reached",
   ]);
 });
 
@@ -168,10 +168,10 @@ test("after a restart nobody remembers where earlier attempts ran, so every memb
   assert.deepEqual(await textsOf(forgotten, { n2: [1, 2], n3: [3] }), ["1: 1", "2: 2", "3: 3"]);
   const partly = { ...forgotten, attempts: [{ attempt: 3, nodeId: "n3" }] };
   assert.deepEqual(await textsOf(partly, { n2: [2], n3: [1, 3] }), ["1: 1", "2: 2", "3: 3"]);
-  const mayHave = "2: warn n2 cannot be reached now, and may have the output of this or an earlier attempt";
+  const mayHave = "2: warn n2 is unreachable, and may have the output of this or an earlier attempt";
   assert.deepEqual(await textsOf(forgotten, { n3: [1, 3] }), ["1: 1", mayHave, "3: 3"]);
   assert.deepEqual(await textsOf(forgotten, { n3: [1, 2, 3] }), ["1: 1", "2: 2", "3: 3"]);
-  assert.deepEqual(await textsOf(forgotten, { n2: [1, 2] }), ["1: 1", "2: 2", "3: warn n3, which ran this attempt, cannot be reached now"]);
+  assert.deepEqual(await textsOf(forgotten, { n2: [1, 2] }), ["1: 1", "2: 2", "3: warn n3, which ran this attempt, is unreachable"]);
 });
 
 test("only the node that ran a single attempt is asked for its output", async () => {

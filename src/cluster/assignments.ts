@@ -178,7 +178,7 @@ export class Assignments {
     // Half of an at-most-once job may have happened. A timeout is how the log says so: the run ends as unknown.
     const isUnsure = outcome === "interrupted" && this.state.classOfLive(assigned.slot).delivery === "at_most_once";
     if (outcome === "timeout" || isUnsure) return this.write(assigned, resultOutcome.timeout, startAtMs, error, clocks, retryAfterMs);
-    const why = result.error ?? `its worker ${outcome} it`;
+    const why = result.error ?? `${outcome} by its worker`;
     this.write(assigned, resultOutcome.notStarted, 0, why, clocks, result.retryAfterMs || limits.takeGivenBackMs);
   }
 

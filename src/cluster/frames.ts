@@ -129,21 +129,21 @@ export function decodeFrame(value: readonly unknown[]): Frame {
 
 function ofWorker<T>(value: unknown, decode: (value: readonly unknown[]) => T): readonly [string, T] {
   const [worker, ...rest] = Array.isArray(value) ? (value as unknown[]) : [];
-  if (typeof worker !== "string") throw new PawlError("invalid", "expected the name of a worker");
+  if (typeof worker !== "string") throw new PawlError("invalid", "expected a worker name");
   return [worker, decode(rest)];
 }
 
 function outcomeOf(value: unknown): ChangeReply | PawlError {
   const { reply, failed } = value as { reply?: ChangeReply; failed?: Failed };
   if (reply) return reply;
-  if (!failed) throw new PawlError("invalid", "an answer without outcome");
+  if (!failed) throw new PawlError("invalid", "expected an answer with an outcome");
   // Leaders of version 2 name these fields only in the message.
   const field = failed.field ?? /^(depends_on|schedule\.(?:calendar|max_executions)): /.exec(failed.message)?.[1];
   return new PawlError(failed.code, failed.message, { outcome: failed.outcome, field });
 }
 
 function parsed(value: unknown): unknown {
-  if (typeof value !== "string") throw new PawlError("invalid", "expected a text");
+  if (typeof value !== "string") throw new PawlError("invalid", "expected a string");
   try {
     return JSON.parse(value) as unknown;
   } catch (error) {
@@ -164,7 +164,7 @@ function forwardId(rest: readonly unknown[]): ForwardId {
 
 function hashFrame([kind, index, hash]: readonly unknown[]): HashFrame {
   const isKnown = (kind === "sum" || kind === "diverged") && typeof hash === "string";
-  if (!isKnown) throw new PawlError("invalid", "malformed word about a state's sum; the other node may run a newer Pawl");
+  if (!isKnown) throw new PawlError("invalid", "malformed state hash message; the other node may run a newer Pawl");
   return { kind, index: identifier(index), hash };
 }
 

@@ -154,7 +154,7 @@ export class Host {
     this.state = state;
     if (!this.linked) await this.parts.openLinks();
     this.linked = true;
-    this.log("info", `votes from here on; loads the state of index ${state.appliedIndex}`);
+    this.log("info", `ready to vote; loading the state at index ${state.appliedIndex}`);
   }
 
   private begin(assembled: Assembled, session: WorkerSession): void {
@@ -171,7 +171,7 @@ export class Host {
     const old = this.core;
     this.assembled = undefined;
     this.standing = "";
-    this.parts.post({ kind: "standing", ready: false, reason: "taking up a snapshot", leader: undefined });
+    this.parts.post({ kind: "standing", ready: false, reason: "installing a snapshot", leader: undefined });
     await this.endBackups();
     await old.close();
     const assembled = await this.assemble();
@@ -181,7 +181,7 @@ export class Host {
     this.attached.stateReplaced(assembled.replica.state);
     this.begin(assembled, session);
     this.noteStanding();
-    this.log("info", `took up a snapshot at index ${assembled.replica.state.appliedIndex}`);
+    this.log("info", `installed a snapshot at index ${assembled.replica.state.appliedIndex}`);
   }
 
   /** Idempotency-Keys that have expired take room on this node until they are swept; nobody is answered by them (H11). */
@@ -389,7 +389,7 @@ export class Host {
 
   /** Answers within limits.proposalTimeoutMs; what takes longer goes on, and its outcome is then unknown to the caller. */
   private async settle(id: number, change: Promise<void>): Promise<void> {
-    const late = new PawlError("timeout", "not done in time; `pawl cluster status` shows what became of it", { outcome: "unknown" });
+    const late = new PawlError("timeout", "timed out; run `pawl cluster status` to see whether it took effect", { outcome: "unknown" });
     let cancel = (): void => undefined;
     const timeout = new Promise<void>((_, reject) => {
       const timer = this.system.after(limits.proposalTimeoutMs, () => reject(late));
@@ -422,7 +422,7 @@ export class Host {
 
   private readPoint(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const refusal = new PawlError("no_quorum", "no majority confirmed the leader in time; ask again");
+      const refusal = new PawlError("no_quorum", "no majority confirmed the leader in time; try again");
       const timer = this.system.after(limits.noQuorumPatienceMs, () => reject(refusal));
       this.core.replica.readPoint((index) => {
         timer.cancel();
@@ -505,5 +505,5 @@ export class Host {
 }
 
 function replaced(): PawlError {
-  return new PawlError("unavailable", "this node is taking up a snapshot of the state; ask again in a moment, or another node");
+  return new PawlError("unavailable", "this node is installing a snapshot; retry shortly, or try another node");
 }

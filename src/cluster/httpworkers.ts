@@ -105,7 +105,7 @@ export class HttpWorkers {
 
   private describe(about: CallingWorker, tokens: readonly number[], nowMs: number): CallVerdict {
     const state = this.io.state();
-    if (state === undefined) return refused("unavailable", "this member is loading a snapshot; call again, or call another member");
+    if (state === undefined) return refused("unavailable", "this member is installing a snapshot; retry, or try another member");
     if (tokens.some((token) => token > state.tokenCounter)) return { kind: "ahead" };
     const assignments = this.assignmentsOf(this.callerOf(about, nowMs), state);
     return { kind: "described", attempts: tokens.flatMap((token) => assignments?.describe(token) ?? []) };
@@ -118,7 +118,7 @@ export class HttpWorkers {
     const [oldest] = caller.calls;
     // The oldest is the one most likely to have been abandoned.
     if (oldest !== undefined && caller.calls.size >= limits.takeCallsPerWorkerMax) {
-      this.answer(oldest, refused("overloaded", `a worker can have ${limits.takeCallsPerWorkerMax} calls open at one member`));
+      this.answer(oldest, refused("overloaded", `a worker can have at most ${limits.takeCallsPerWorkerMax} open calls per member`));
     }
     caller.calls.add(call);
     this.open.set(id, [caller, call]);
@@ -342,7 +342,7 @@ function overdue({ leaseFromMs }: Caller, call: OpenCall, nowMs: number): CallVe
   const isCutOff = call.session !== 0 && Math.min(ageMs, nowMs - leaseFromMs) >= limits.workerMemberSilenceMs;
   const isStuck = ageMs >= limits.workerWelcomeMs + (call.session === 0 || call.results.length > 0 ? 0 : call.waitMs);
   if (!isCutOff && !isStuck) return undefined;
-  return refused("unavailable", "this member gets no answer from a leader; call again, or call another member");
+  return refused("unavailable", "this member can't reach a leader; retry, or try another member");
 }
 
 /** The field of the request that differs from what the session was opened with. */

@@ -171,13 +171,13 @@ export class Replica {
     if (!this.proposals.isNew(from, id)) return;
     const answer: Answering = (outcome) => void this.send(from, { kind: "answer", id, outcome });
     const { role, term: own } = this.raft.status();
-    if (role !== "leader" || (term ?? own) !== own) return answer(new PawlError("not_leader", "this node does not lead"));
+    if (role !== "leader" || (term ?? own) !== own) return answer(new PawlError("not_leader", "this node is not the leader"));
     this.proposals.submit(change, key, bytes, this.parts.system.monotonicMs(), answer);
   }
 
   /** A change of a caller of this node, or an operator's order; its one answer comes later. */
   submit(change: Change | Order, key: KeyUse | undefined, bytes: number, answer: Answering): void {
-    if (this.stopped) return answer(new PawlError("unavailable", "this node is stopping; ask another one"));
+    if (this.stopped) return answer(new PawlError("unavailable", "this node is stopping; try another node"));
     this.proposals.submit(change, key, bytes, this.parts.system.monotonicMs(), answer);
     this.wake();
   }
@@ -391,7 +391,7 @@ export class Replica {
   }
 
   private afterGap(gapMs: number, nowMs: number): void {
-    this.events.alarm(`the loop stood still for ${Math.round(gapMs)} ms`);
+    this.events.alarm(`the event loop stalled for ${Math.round(gapMs)} ms`);
     this.writer.paused(gapMs, nowMs);
     this.parts.checkpointer.paused(gapMs, nowMs);
     if (!this.leadership || this.confirming) return;

@@ -12,9 +12,9 @@ const CAPABILITIES = [5n, 6n, 7n];
 export function accountOf(name: string): Account {
   const row = rowOf(name).split(":");
   const [uid, gid] = [Number(row[2]), Number(row[3])];
-  if (row[0] !== name || !Number.isInteger(uid) || !Number.isInteger(gid)) throw new PawlError("config", `there is no user ${name}`);
-  if (uid === 0) throw new PawlError("config", `${name} may do everything on this machine`);
-  if (!mayBecomeOthers()) throw new PawlError("config", `this process may not start others as ${name}`);
+  if (row[0] !== name || !Number.isInteger(uid) || !Number.isInteger(gid)) throw new PawlError("config", `user ${name} not found`);
+  if (uid === 0) throw new PawlError("config", `user ${name} has full access to this machine`);
+  if (!mayBecomeOthers()) throw new PawlError("config", `this process is not allowed to run commands as ${name}`);
   return { name, uid, gid, home: row[5] || "/" };
 }
 

@@ -17,7 +17,7 @@ export function readAdminTokens(file: string): readonly string[] {
   const tokens = tokensInFile(file);
   const [token = ""] = tokens;
   if (token.length < limits.tokenMinChars) {
-    throw new PawlError("config", `the token in ${file} has ${token.length} characters, fewer than ${limits.tokenMinChars}`);
+    throw new PawlError("config", `the token in ${file} has ${token.length} characters; at least ${limits.tokenMinChars} are required`);
   }
   return tokens;
 }
@@ -34,11 +34,11 @@ function tokensInFile(file: string): readonly string[] {
   if (tokens.length === 0) throw new PawlError("config", `${file} is empty`);
   const areBoth = tokens.length === 2 && tokens.every((token) => token.length >= limits.tokenMinChars);
   if (tokens.length > 1 && !areBoth) {
-    const otherwise = "or, while it is replaced, the old and the new one";
-    throw new PawlError("config", `${file} has ${lines.length} lines; it must hold the token alone, ${otherwise}`);
+    const otherwise = "or the old and the new token during a rotation";
+    throw new PawlError("config", `${file} has ${lines.length} lines; it must contain only the token, ${otherwise}`);
   }
   if (!tokens.every((token) => /^[\x21-\x7e]+$/.test(token))) {
-    throw new PawlError("config", `${file} must hold one token of visible ASCII characters`);
+    throw new PawlError("config", `${file} must contain one token of visible ASCII characters`);
   }
   return tokens;
 }

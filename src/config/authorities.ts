@@ -16,8 +16,8 @@ export function readAuthorities(file: string): string {
   const blocks = [...textOfFile(bytes, file).matchAll(BLOCK)];
   const certificates = blocks.filter(([, kind]) => kind === "CERTIFICATE").map(([pem]) => pem);
   if (certificates.length === 0) {
-    const instead = blocks[0] === undefined ? "" : `, but begins with a ${blocks[0][1]?.toLowerCase()}`;
-    throw new PawlError("config", `${file} holds no certificate (-----BEGIN CERTIFICATE-----)${instead}`);
+    const instead = blocks[0] === undefined ? "" : `; it starts with a ${blocks[0][1]?.toLowerCase()}`;
+    throw new PawlError("config", `${file} contains no certificate (-----BEGIN CERTIFICATE-----)${instead}`);
   }
   const damaged = certificates.findIndex((pem) => certificate(pem) === undefined);
   if (damaged >= 0) throw new PawlError("config", `${file}: certificate ${damaged + 1} of ${certificates.length} is damaged`);

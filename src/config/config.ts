@@ -129,7 +129,7 @@ export function clusterOf(given: ConfigSources): { readonly name: string; readon
   const name = requiredSetting(sources, keys.clusterName).value;
   const members = checkedMembers(memberRows(sources, keys.members)).map(memberOf);
   const place = placeIn(sources.toml, keys.members.path);
-  if (members.length === 0) refuse(place, keys.members, "missing", "write [[cluster.members]] with id, peer and api for each machine");
+  if (members.length === 0) refuse(place, keys.members, "missing", "add [[cluster.members]] with id, peer and api for each machine");
   return { name, members };
 }
 
@@ -245,16 +245,16 @@ type MemberRow = Row<"id" | "peer" | "api">;
 function checkedMembers(rows: readonly MemberRow[]): readonly MemberRow[] {
   const key = keys.members;
   const excess = rows[limits.nodesMax];
-  if (excess) refuse(excess.placeOf("id"), key, `member number ${limits.nodesMax + 1}`, `keep at most ${limits.nodesMax}`);
+  if (excess) refuse(excess.placeOf("id"), key, "too many members", `use at most ${limits.nodesMax}`);
   const seen = new Map<string, Place>();
   for (const row of rows) {
     if (!isName(row.fields.id)) {
-      refuse(row.placeOf("id"), key, `expected ${nameExpected}, got ${shown(row.fields.id)}`, 'write id = "node-a"', "id");
+      refuse(row.placeOf("id"), key, `expected ${nameExpected}, got ${shown(row.fields.id)}`, 'set id = "node-a"', "id");
     }
     for (const field of ["peer", "api"] as const) {
       if (!parseAddress(row.fields[field])) {
         const example = field === "peer" ? keys.peerListen.example : keys.apiListen.example;
-        refuse(row.placeOf(field), key, `expected host:port, got ${shown(row.fields[field])}`, `write ${field} = "${example}"`, field);
+        refuse(row.placeOf(field), key, `expected host:port, got ${shown(row.fields[field])}`, `set ${field} = "${example}"`, field);
       }
     }
     for (const field of ["id", "peer", "api"] as const) refuseTwice(seen, row, field);
@@ -278,7 +278,7 @@ function joinOf(sources: Sources, rows: readonly MemberRow[], nodeId: string, da
   if (settingOf<boolean>(sources, keys.join)?.value !== true) return false;
   if (rows.some((row) => row.fields.id !== nodeId)) return true;
   const place = placeIn(sources.toml, keys.members.path);
-  refuse(place, keys.members, "joining needs a member to ask", "write [[cluster.members]] with id, peer and api of one that runs");
+  refuse(place, keys.members, "joining requires a member to contact", "add [[cluster.members]] with id, peer and api of a running one");
 }
 
 /** This node's entry; undefined when there are no members at all. */
@@ -287,7 +287,7 @@ function ownRow(rows: readonly MemberRow[], nodeId: Setting<string>): MemberRow 
   const own = rows.find((row) => row.fields.id === nodeId.value);
   if (own) return own;
   const ids = rows.map((row) => row.fields.id).join(", ");
-  const fix = "write one of them or add [[cluster.members]] with this id";
+  const fix = "use one of them, or add [[cluster.members]] with this id";
   refuse(nodeId.place, keys.nodeId, `${shown(nodeId.value)} is not one of the members ${ids}`, fix);
 }
 
@@ -314,11 +314,11 @@ function tlsOf(
   const make = `run pawl cluster certs --config ${file ?? "FILE"} --out DIR and copy DIR/${nodeId}/ to ${folder}/`;
   for (const [key, { value, place }] of listens) {
     if (isLoopback(value.host)) continue;
-    const problem = `${formatAddress(value)} is beyond loopback, which needs TLS, and ${missing} does not exist`;
+    const problem = `${formatAddress(value)} is not a loopback address, so it requires TLS, but ${missing} does not exist`;
     refuse(place, key, problem, `${make}, or ${written(place, key)}`);
   }
   if (Object.values(tls).some((path) => existsSync(path))) {
-    throw new PawlError("config", `${missing}: missing beside the other TLS files; ${make}, or remove ${folder}`);
+    throw new PawlError("config", `${missing}: missing, but other TLS files exist; ${make}, or remove ${folder}`);
   }
   return undefined;
 }
@@ -327,12 +327,12 @@ function adminToken(sources: Sources, dataDir: string, api: Address): Config["au
   const setting = settingOf<string>(sources, keys.adminTokenFile);
   const adminTokenFile = setting ? pathOf(setting) : join(dataDir, "admin.token");
   const place = setting?.place ?? placeIn(sources.toml, keys.adminTokenFile.path);
-  const make = `make one with: (umask 077; openssl rand -hex 32 > ${adminTokenFile})`;
+  const make = `create one with: (umask 077; openssl rand -hex 32 > ${adminTokenFile})`;
   if (!existsSync(adminTokenFile)) {
     if (setting) refuse(place, keys.adminTokenFile, `${adminTokenFile} does not exist`, make);
     if (isLoopback(api.host)) return { adminTokenFile };
     const fix = `${written(place, keys.adminTokenFile)} and ${make.replace(adminTokenFile, "admin.token")}`;
-    refuse(place, keys.adminTokenFile, `missing, and the API on ${formatAddress(api)} is beyond loopback, which needs a token`, fix);
+    refuse(place, keys.adminTokenFile, `required because the API address ${formatAddress(api)} is not a loopback address`, fix);
   }
   try {
     readAdminToken(adminTokenFile);
@@ -350,7 +350,7 @@ function caFileOf(sources: Sources): string | undefined {
   try {
     readAuthorities(caFile);
   } catch (error) {
-    refuse(setting.place, key, messageOf(error), "name a file with the certificate (PEM) of the authority that signs for your targets");
+    refuse(setting.place, key, messageOf(error), "use a PEM file with the certificate of your targets' CA");
   }
   return caFile;
 }
@@ -363,7 +363,7 @@ function shellOf(sources: Sources): Config["shell"] {
     return { enabled, account: accountOf(user.value) };
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
-    refuse(user.place, keys.shellUser, error.message, "name one for shell jobs alone, and start the node as root (or see docs/running.md)");
+    refuse(user.place, keys.shellUser, error.message, "use a dedicated user, and start the node as root (or see docs/running.md)");
   }
 }
 
@@ -378,7 +378,7 @@ function emailOf(sources: Sources): Pick<Config, "email" | "inbox"> {
   const from = parseMailAddress(settingOf<string>(sources, keys.emailFrom)?.value ?? "");
   const inbox = settingOf<string>(sources, keys.emailInbox);
   if (server === undefined) return inbox ? { inbox: { folder: pathOf(inbox), from: from ?? INBOX_SENDER } } : {};
-  if (from === undefined) refuse(placeIn(sources.toml, keys.emailFrom.path), keys.emailFrom, "missing, and email.url is there");
+  if (from === undefined) refuse(placeIn(sources.toml, keys.emailFrom.path), keys.emailFrom, "required when email.url is set");
   return { email: { server, from } };
 }
 
@@ -394,7 +394,7 @@ function alertsOf(sources: Sources, ownUrl: string | undefined): Config["alerts"
 function tagsOf(sources: Sources): readonly string[] {
   const setting = settingOf<readonly string[]>(sources, keys.tags);
   const tags = [...new Set(setting?.value ?? [])];
-  if (setting && tags.length > limits.tagsMax) refuse(setting.place, keys.tags, `${tags.length} tags`, `keep at most ${limits.tagsMax}`);
+  if (setting && tags.length > limits.tagsMax) refuse(setting.place, keys.tags, `${tags.length} tags`, `use at most ${limits.tagsMax}`);
   return tags;
 }
 
@@ -403,12 +403,12 @@ function checkedPlugins(rows: readonly Row<"type" | "module">[]): Config["plugin
   const types = new Set(builtInTypes);
   return rows.map((row) => {
     const { type, module } = row.fields;
-    if (!isName(type)) refuse(row.placeOf("type"), key, `expected ${nameExpected}, got ${shown(type)}`, 'write type = "report"', "type");
+    if (!isName(type)) refuse(row.placeOf("type"), key, `expected ${nameExpected}, got ${shown(type)}`, 'set type = "report"', "type");
     if (types.has(type)) refuse(row.placeOf("type"), key, `${shown(type)} is already a job type`, "give each plugin its own type", "type");
     types.add(type);
     if (!isAbsolute(module) && !/^\.\.?\//.test(module)) return { type, module };
     const path = pathOf({ value: module, place: row.placeOf("module") });
-    if (!isFile(path)) refuse(row.placeOf("module"), key, `${path} is not a file`, "name an existing JavaScript module", "module");
+    if (!isFile(path)) refuse(row.placeOf("module"), key, `${path} is not a file`, "use an existing JavaScript module", "module");
     return { type, module: path };
   });
 }
@@ -422,6 +422,6 @@ function checkDataDir(setting: Setting<string>, { node, cluster }: Config): void
     checkIdentity(node.dataDir, cluster.name, node.id);
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
-    refuse(setting.place, keys.dataDir, error.message, "write another data_dir, or start it as what it is");
+    refuse(setting.place, keys.dataDir, error.message, "use another data_dir, or the node id and cluster name that it belongs to");
   }
 }

@@ -20,16 +20,16 @@ export function exposures({ auth: { adminTokenFile }, tls, shell, api }: Setting
   const found: Exposure[] = [];
   const note = (about: Exposure["about"], text: string): void => void found.push({ about, text });
   if (isOpen(adminTokenFile)) {
-    note("admin_token", `${adminTokenFile} can be read by every user of this machine, who may then do everything: chmod 600 it`);
+    note("admin_token", `${adminTokenFile} is readable by every user of this machine, which gives them admin access: chmod 600 it`);
   }
   if (isWeak(adminTokenFile)) {
-    note("admin_token", `the token in ${adminTokenFile} can be guessed: make a longer one with openssl rand -hex 32`);
+    note("admin_token", `the token in ${adminTokenFile} is easy to guess: create a longer one with openssl rand -hex 32`);
   }
   if (tls !== undefined && isOpen(tls.key)) {
-    note("node_key", `${tls.key} can be read by every user of this machine, who may then join the cluster: chmod 600 it`);
+    note("node_key", `${tls.key} is readable by every user of this machine, which lets them join the cluster: chmod 600 it`);
   }
   if (shell.enabled && shell.account === undefined && !isLoopback(api.host)) {
-    note("shell_user", "shell jobs can read this node's token, certificates and data: name another user for them in shell.user");
+    note("shell_user", "shell jobs can read this node's token, certificates and data: set shell.user to run them as another user");
   }
   return found;
 }

@@ -42,7 +42,7 @@ export function checkIdentity(dataDir: string, clusterName: string, nodeId: stri
   if (!identity || (identity.cluster === clusterName && identity.node === nodeId)) return;
   throw new PawlError(
     "config",
-    `${dataDir} holds node "${identity.node}" of cluster "${identity.cluster}", not node "${nodeId}" of cluster "${clusterName}"`,
+    `${dataDir} belongs to node "${identity.node}" of cluster "${identity.cluster}", not node "${nodeId}" of cluster "${clusterName}"`,
   );
 }
 
@@ -76,7 +76,7 @@ export function claimIdentity(dataDir: string, clusterName: string, nodeId: stri
   const known = readIdentity(dataDir);
   if (known && !known.joined && joinAtMs !== undefined) {
     const next = "start it without --join, or with an empty data_dir";
-    throw new PawlError("config", `${dataDir} holds a node that cannot join with what it has; ${next}`);
+    throw new PawlError("config", `can't join a cluster with the existing data in ${dataDir}; ${next}`);
   }
   return attempt(dataDir, () => raise(dataDir, known ?? unstarted(clusterName, nodeId, joinAtMs)));
 }
@@ -91,7 +91,7 @@ function attempt<T>(dataDir: string, run: () => T): T {
     return run();
   } catch (error) {
     if (error instanceof PawlError) throw error;
-    throw new PawlError("io", `${dataDir} cannot be claimed: ${messageOf(error)}; start again once the disk is sound`, { cause: error });
+    throw new PawlError("io", `can't claim ${dataDir}: ${messageOf(error)}; check the disk, then start again`, { cause: error });
   }
 }
 
@@ -138,13 +138,13 @@ function readIdentity(dataDir: string): Identity | undefined {
     text = readFileSync(file, "utf8");
   } catch (error) {
     if (error instanceof Error && "code" in error && (error.code === "ENOENT" || error.code === "ENOTDIR")) return undefined;
-    throw new PawlError("config", `${file} cannot be read, so whose data this is stays unknown`, { cause: error });
+    throw new PawlError("config", `${file} cannot be read, so it is unknown which node owns this data`, { cause: error });
   }
   return parseIdentity(text) ?? damaged(file);
 }
 
 function damaged(file: string): never {
-  throw new PawlError("config", `${file} is damaged, so whose data this is stays unknown`);
+  throw new PawlError("config", `${file} is damaged, so it is unknown which node owns this data`);
 }
 
 function parseIdentity(text: string): Identity | undefined {

@@ -14,7 +14,7 @@ import type { Setting, Sources } from "./settings.ts";
 export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => string): { readonly login?: CompanySettings } {
   const text = (key: KeySpec): string | undefined => settingOf<string>(sources, key)?.value;
   const missing = (key: KeySpec, given: KeySpec): never => {
-    return refuse(placeIn(sources.toml, key.path), key, `missing, but ${given.path} is set`);
+    return refuse(placeIn(sources.toml, key.path), key, `required when ${given.path} is set`);
   };
   const issuer = text(keys.loginIssuer);
   if (issuer === undefined) return text(keys.loginClientId) === undefined ? {} : missing(keys.loginIssuer, keys.loginClientId);
@@ -36,6 +36,6 @@ function authoritiesIn(file: string, { place }: Setting<string>): string {
   try {
     return readAuthorities(file);
   } catch (error) {
-    return refuse(place, keys.loginCaFile, messageOf(error), "name a file with the certificate (PEM) of your provider's CA");
+    return refuse(place, keys.loginCaFile, messageOf(error), "use a PEM file with the certificate of your provider's CA");
   }
 }

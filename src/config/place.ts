@@ -41,9 +41,9 @@ function placed(place: Place, key: KeySpec, field?: string): string {
 
 /** What to write, in the notation of the place. */
 export function written(place: Place, key: KeySpec): string {
-  if (place.kind === "flag") return `write ${flagOf(key.path)} ${quoted(key.example)}`;
-  if (place.kind === "env") return `write ${variableOf(key.path)}=${quoted(key.example)}`;
-  return `write ${key.path.slice(key.path.lastIndexOf(".") + 1)} = ${key.toml}`;
+  if (place.kind === "flag") return `use ${flagOf(key.path)} ${quoted(key.example)}`;
+  if (place.kind === "env") return `set ${variableOf(key.path)}=${quoted(key.example)}`;
+  return `set ${key.path.slice(key.path.lastIndexOf(".") + 1)} = ${key.toml}`;
 }
 
 /** A text that a shell would split or expand is shown in quotes. */
@@ -51,7 +51,7 @@ function quoted(text: string): string {
   return /^[\w.,:/@=-]+$/.test(text) ? text : `'${text}'`;
 }
 
-/** Refuses a setting (C1); `fix` replaces the usual "write key = example". */
+/** Refuses a setting (C1); `fix` replaces the usual "set key = example". */
 export function refuse(place: Place, key: KeySpec, problem: string, fix: string = written(place, key), field?: string): never {
   throw new PawlError("config", `${placed(place, key, field)}: ${problem}; ${fix}`, { field: key.path });
 }

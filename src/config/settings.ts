@@ -53,7 +53,7 @@ export function requiredSetting(sources: Sources, key: KeySpec): Setting<string>
   const otherwise = `${flagOf(key.path)} ${key.example} or ${variableOf(key.path)}=${key.example}`;
   const place = placeIn(sources.toml, key.path);
   if (place.kind === "file") refuse(place, key, "missing", `${written(place, key)}, ${otherwise}`);
-  throw new PawlError("config", `${flagOf(key.path)}: missing; write ${otherwise}, or name a file with --config`, { field: key.path });
+  throw new PawlError("config", `${flagOf(key.path)}: missing; use ${otherwise}, or pass a file with --config`, { field: key.path });
 }
 
 /** Names all missing keys at once. A single one is left to requiredSetting. */
@@ -64,7 +64,7 @@ export function requireAll(sources: Sources, required: readonly KeySpec[]): void
   const flags = missing.map((key) => `${flagOf(key.path)} ${key.example}`).join(" ");
   const { toml } = sources;
   const problem = `${toml ? `${toml.file}: ` : ""}${missing.map(({ path }) => path).join(", ")}: missing`;
-  const fix = toml ? `add them to this file, or write ${flags}` : `write ${flags}, or name a file with --config`;
+  const fix = toml ? `add them to this file, or use ${flags}` : `use ${flags}, or pass a file with --config`;
   throw new PawlError("config", `${problem}; ${fix}`, { field: first.path });
 }
 
@@ -121,7 +121,7 @@ function rowsOf<Field extends string>(
 
 function rowsOfFile<Field extends string>(value: unknown, toml: TomlFile, key: KeySpec, fields: readonly Field[]): Row<Field>[] {
   const place = placeIn(toml, key.path);
-  const fix = `write [[${key.path}]] with ${fields.join(", ")}`;
+  const fix = `use [[${key.path}]] with ${fields.join(", ")}`;
   if (!Array.isArray(value)) refuse(place, key, `expected an array of tables, got ${shown(value)}`, fix);
   return value.map((table: unknown, at) => {
     if (!isTable(table)) refuse(place, key, `expected tables, got ${shown(table)}`, fix);
@@ -133,9 +133,9 @@ function rowsOfFile<Field extends string>(value: unknown, toml: TomlFile, key: K
 function row<Field extends string>(table: Table, fields: readonly Field[], key: KeySpec, placeOf: (field: Field) => Place): Row<Field> {
   const entries = fields.map((field) => {
     const value = table[field];
-    const fix = `write ${field} = "..." in this table`;
+    const fix = `set ${field} = "..." in this table`;
     if (value === undefined) refuse(placeOf(field), key, "missing", fix, field);
-    if (typeof value !== "string" || value === "") refuse(placeOf(field), key, `expected a text, got ${shown(value)}`, fix, field);
+    if (typeof value !== "string" || value === "") refuse(placeOf(field), key, `expected a string, got ${shown(value)}`, fix, field);
     return [field, value] as const;
   });
   return { fields: Object.fromEntries(entries) as Record<Field, string>, placeOf };
@@ -149,7 +149,7 @@ export function checkShape(toml: TomlFile): void {
     if (table === undefined || isArrayOfTables(name)) continue;
     if (!isTable(table)) {
       const where = `${toml.file}:${toml.lineOf(name)}`;
-      throw new PawlError("config", `${where}: ${name}: expected a table, got ${shown(table)}; write [${name}] and its keys below it`);
+      throw new PawlError("config", `${where}: ${name}: expected a table, got ${shown(table)}; use [${name}] with its keys below it`);
     }
     refuseUnknown(toml, name, table, name);
   }
@@ -162,10 +162,10 @@ function refuseUnknown(toml: TomlFile, at: string, table: Table, title: string):
   const where = `${toml.file}:${toml.lineOf(at === "" ? unknown : `${at}.${unknown}`)}`;
   if (at === "") {
     const list = known.map((name) => (isArrayOfTables(name) ? `[[${name}]]` : `[${name}]`)).join(", ");
-    throw new PawlError("config", `${where}: ${shown(unknown)}: unknown; remove it, the tables are ${list}`);
+    throw new PawlError("config", `${where}: ${shown(unknown)}: unknown; the valid tables are ${list}`);
   }
   const shownTitle = isArrayOfTables(title) ? `[[${title}]]` : `[${title}]`;
-  throw new PawlError("config", `${where}: ${shownTitle} ${shown(unknown)}: unknown key; remove it, the keys are ${known.join(", ")}`);
+  throw new PawlError("config", `${where}: ${shownTitle} ${shown(unknown)}: unknown key; the valid keys are ${known.join(", ")}`);
 }
 
 function isArrayOfTables(path: string): boolean {

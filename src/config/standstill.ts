@@ -26,9 +26,9 @@ export function readStandstill(dataDir: string): Standstill | undefined {
     text = readFileSync(fileOf(dataDir), "utf8");
   } catch (error) {
     if (error instanceof Error && "code" in error && (error.code === "ENOENT" || error.code === "ENOTDIR")) return undefined;
-    throw new PawlError("io", `${fileOf(dataDir)} cannot be read; start again once the disk is sound`, { cause: error });
+    throw new PawlError("io", `${fileOf(dataDir)} cannot be read; check the disk, then start again`, { cause: error });
   }
-  return parsed(text) ?? { atMs: 0, reason: `${fileOf(dataDir)} cannot be understood`, by: "damage" };
+  return parsed(text) ?? { atMs: 0, reason: `${fileOf(dataDir)} cannot be parsed`, by: "damage" };
 }
 
 function parsed(text: string): Standstill | undefined {
@@ -53,7 +53,7 @@ export function clearStandstill(dataDir: string): void {
 }
 
 const nextSteps: Readonly<Record<Standstill["by"], string>> = {
-  damage: "run `pawl resync` to have this node resynchronised from the other members",
+  damage: "run `pawl resync` to rebuild this node from the other members",
   restore: "run `pawl restore` again",
   resync: "run `pawl resync` again",
 };
@@ -62,6 +62,6 @@ const nextSteps: Readonly<Record<Standstill["by"], string>> = {
 export function checkStandstill(dataDir: string): void {
   const found = readStandstill(dataDir);
   if (found === undefined) return;
-  const since = found.atMs === 0 ? "" : ` since ${new Date(found.atMs).toISOString()}`;
-  throw new PawlError("quarantined", `${dataDir} must not be started on${since}: ${found.reason}; ${nextSteps[found.by]}`);
+  const since = found.atMs === 0 ? "" : ` (blocked since ${new Date(found.atMs).toISOString()})`;
+  throw new PawlError("quarantined", `refusing to start on ${dataDir}${since}: ${found.reason}; ${nextSteps[found.by]}`);
 }

@@ -22,9 +22,9 @@ export function readToml(file: string): TomlFile {
     return { file, root, lineOf: (path) => nearestLine(lines, path) };
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
-    const said = error.message.split("\n", 1)[0]?.replace(/^Invalid TOML document: /, "") ?? "not TOML";
-    const what = `not TOML at column ${error.column}: ${said}`;
-    throw new PawlError("config", `${file}:${error.line}: ${what}; correct this line (texts stand in double quotes)`, { cause: error });
+    const said = error.message.split("\n", 1)[0]?.replace(/^Invalid TOML document: /, "") ?? "syntax error";
+    const what = `invalid TOML at column ${error.column}: ${said}`;
+    throw new PawlError("config", `${file}:${error.line}: ${what}; fix this line (strings need double quotes)`, { cause: error });
   }
 }
 
@@ -37,7 +37,7 @@ function bytesOf(file: string): Uint8Array {
     return readFileSync(file);
   } catch (error) {
     const why = messageOf(error).split(":", 1)[0];
-    throw new PawlError("config", `${file}: cannot be read (${why}); name a readable file with --config`, { cause: error });
+    throw new PawlError("config", `${file}: cannot be read (${why}); pass a readable file with --config`, { cause: error });
   }
 }
 

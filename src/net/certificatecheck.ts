@@ -49,20 +49,20 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
   const uri = certificateUri(own.subjectAltName);
   const wanted = serverUri(holder.cluster, holder.node);
   if (uri !== wanted) {
-    throw refused(certFile, `is for ${uri ?? "no node of Pawl"}, this node is ${wanted}`, "put the files of this node here");
+    throw refused(certFile, `is for ${uri ?? "an unknown holder"}, but this node is ${wanted}`, "copy this node's own files here");
   }
   const signers = chainOf(own, between, authorities);
   if (signers === undefined) {
-    throw refused(certFile, `was not signed by the authority in ${caFile}`, "take both from the same `--out` folder");
+    throw refused(certFile, `was not signed by the CA in ${caFile}`, "copy both from the same `--out` folder");
   }
   const terms = [{ file: certFile, certificate: own }, ...signers.map((certificate) => ({ file: caFile, certificate }))];
   // What an authority has signed ends with it: then another authority is needed first.
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
   if (expiresAtMs <= nowMs) {
-    const renew = "make new ones with `pawl cluster certs`, or correct this machine's clock";
+    const renew = "create new certificates with `pawl cluster certs`, or correct this machine's clock";
     const next = unusedCertificateWarning(directory, holder.node) ?? renew;
-    throw refused(first.file, `expired at ${formatInstant(expiresAtMs)}, and it is ${formatInstant(nowMs)} here`, next);
+    throw refused(first.file, `expired at ${formatInstant(expiresAtMs)} (this machine's time is ${formatInstant(nowMs)})`, next);
   }
   checkUsable(tls, certFile);
   const file = first.file === certFile ? "node.pem" : "ca.pem";
@@ -74,16 +74,16 @@ function checkUsable(tls: TlsMaterial, certFile: string): void {
   try {
     createSecureContext(tls);
   } catch (error) {
-    throw refused(certFile, `can't be used for TLS (${messageOf(error)})`, "make new ones with `pawl cluster certs`");
+    throw refused(certFile, `can't be used for TLS (${messageOf(error)})`, "create new certificates with `pawl cluster certs`");
   }
 }
 
 function warningOf(file: string, expiresAtMs: number, own: X509Certificate, certFile: string, nowMs: number): string | undefined {
   const fromMs = Date.parse(own.validFrom);
-  if (fromMs > nowMs) return `${certFile} is valid only from ${formatInstant(fromMs)} on: check this machine's clock`;
+  if (fromMs > nowMs) return `${certFile} is not valid until ${formatInstant(fromMs)}: check this machine's clock`;
   const days = Math.floor((expiresAtMs - nowMs) / DAY_MS);
   if (days >= limits.certificateWarningDays) return undefined;
-  return `${file} expires in ${days} days, at ${formatInstant(expiresAtMs)}: make new ones with \`pawl cluster certs\` for all nodes`;
+  return `${file} expires in ${days} days, at ${formatInstant(expiresAtMs)}: renew all nodes' certificates with \`pawl cluster certs\``;
 }
 
 function refused(file: string, what: string, next: string): PawlError {
@@ -92,12 +92,12 @@ function refused(file: string, what: string, next: string): PawlError {
 
 function parsed(text: string, file: string): X509Certificate[] {
   const blocks = text.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g);
-  if (blocks === null) throw refused(file, "holds no certificate", "perhaps two of the files were swapped");
+  if (blocks === null) throw refused(file, "contains no certificate", "check whether two of the files were swapped");
   return blocks.map((block) => {
     try {
       return new X509Certificate(block);
     } catch (error) {
-      throw new PawlError("config", `${file} holds a damaged certificate; copy it again`, { cause: error });
+      throw new PawlError("config", `${file} contains a damaged certificate; copy it again`, { cause: error });
     }
   });
 }
@@ -107,10 +107,10 @@ function checkKey(own: X509Certificate, key: string, certFile: string, keyFile: 
   try {
     fits = own.checkPrivateKey(createPrivateKey(key));
   } catch (error) {
-    const what = /ENCRYPTED/.test(key) ? "is locked by a passphrase; store it without one" : "holds no private key; copy it again";
+    const what = /ENCRYPTED/.test(key) ? "is protected by a passphrase; store it without one" : "contains no private key; copy it again";
     throw new PawlError("config", `${keyFile} ${what}`, { cause: error });
   }
-  if (!fits) throw refused(keyFile, `does not belong to ${certFile}`, "take both from the same folder of `pawl cluster certs`");
+  if (!fits) throw refused(keyFile, `does not match ${certFile}`, "copy both from the same folder that `pawl cluster certs` wrote");
 }
 
 /** Who signed whom from the node's certificate up to an authority that is trusted; undefined when nobody did. */

@@ -60,8 +60,11 @@ export async function makeCertificates(
   return { ca: options.authority ?? pemOf(authority), nodes };
 }
 
+/** Not wording: certificates that are in use carry it in their subject, and madecertificates.ts reads it back. */
+const CA_NAME_SUFFIX = "authority";
+
 export function authorityName(clusterName: string): string {
-  return `${clusterName} authority`;
+  return `${clusterName} ${CA_NAME_SUFFIX}`;
 }
 
 async function signerOf(x509: X509, { cert, key }: Certificate): Promise<Made> {
@@ -71,7 +74,7 @@ async function signerOf(x509: X509, { cert, key }: Certificate): Promise<Made> {
     const privateKey = await webcrypto.subtle.importKey("pkcs8", bytes, KEY, false, ["sign"]);
     return { certificate, keys: { privateKey, publicKey: await certificate.publicKey.export(KEY, ["verify"]) } };
   } catch (error) {
-    throw new PawlError("config", "the authority's key is none that `pawl cluster certs` made", { cause: error });
+    throw new PawlError("config", "the CA key was not created by `pawl cluster certs`", { cause: error });
   }
 }
 
@@ -119,11 +122,11 @@ function alternativeNames(uri: string, hosts: readonly string[]): JsonGeneralNam
 function checkNames(clusterName: string, members: readonly CertificateMember[]): void {
   for (const name of [clusterName, ...members.map(({ id }) => id)]) {
     if (isLinkName(name)) continue;
-    throw new PawlError("invalid", `${JSON.stringify(name)} cannot be in a certificate: use letters, digits, dot, dash and underscore`);
+    throw new PawlError("invalid", `${JSON.stringify(name)} is not allowed in a certificate: use letters, digits, '.', '-' and '_'`);
   }
   for (const host of members.flatMap(({ hosts }) => hosts)) {
     if (isIP(host) !== 0 || /^[A-Za-z0-9.-]{1,253}$/.test(host)) continue;
-    throw new PawlError("invalid", `${JSON.stringify(host)} is neither an IP address nor a host name: correct it`);
+    throw new PawlError("invalid", `${JSON.stringify(host)} is neither an IP address nor a host name`);
   }
 }
 
@@ -137,7 +140,7 @@ export function loadTls(directory: string): TlsMaterial | undefined {
   if (missing.length === files.length) return undefined;
   if (missing.length > 0) {
     const gap = `${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing`;
-    throw new PawlError("config", `TLS needs ca.pem, node.pem and node-key.pem together: ${gap}; add what is missing or remove the rest`);
+    throw new PawlError("config", `TLS requires ca.pem, node.pem and node-key.pem, but ${gap}; add what is missing or remove the rest`);
   }
   const [ca, cert, key] = files.map(readPem) as [string, string, string];
   return { ca, cert, key };
@@ -148,7 +151,7 @@ function readPem(file: string): string {
     const text = readFileSync(file, "utf8");
     if (text.includes("-----BEGIN ")) return text;
   } catch (error) {
-    throw new PawlError("config", `cannot read ${file}: ${messageOf(error)}; make it readable for this user`, { cause: error });
+    throw new PawlError("config", `cannot read ${file}: ${messageOf(error)}; make it readable by this user`, { cause: error });
   }
-  throw new PawlError("config", `${file} holds no PEM text; replace it`);
+  throw new PawlError("config", `${file} is not a PEM file; replace it`);
 }

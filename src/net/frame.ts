@@ -199,7 +199,7 @@ function whyRefuse(data: Uint8Array, start: number, end: number): string | undef
   let items = 0;
   let at = start;
   do {
-    if (at >= end) return "cut short";
+    if (at >= end) return "truncated";
     if (++items > limits.frameItemsMax) return "too many elements";
     const token = data[at++] as number;
     const kind = tokens[token] as number;
@@ -210,15 +210,15 @@ function whyRefuse(data: Uint8Array, start: number, end: number): string | undef
     const lengthBytes = kind === SIZED_8 ? 1 : kind === SIZED_16 || kind === ARRAY_16 ? 2 : kind === SIZED_32 || kind === ARRAY_32 ? 4 : 0;
     let count = kind <= 8 ? kind : kind === SHORT_TEXT ? token & 31 : token & 15;
     if (lengthBytes > 0) {
-      if (at + lengthBytes > end) return "cut short";
+      if (at + lengthBytes > end) return "truncated";
       count = bigEndian(data, at, lengthBytes);
       at += lengthBytes;
     }
     if (!array) at += count;
-    else if (open.push(count) > limits.frameDepthMax) return "nested too deep";
+    else if (open.push(count) > limits.frameDepthMax) return "nested too deeply";
     while (open.length > 0 && open[open.length - 1] === 0) open.pop();
   } while (open.length > 0);
-  if (at !== end) return "bytes after the message";
+  if (at !== end) return "extra bytes after the message";
   return items === 1 ? "empty" : undefined;
 }
 

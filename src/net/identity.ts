@@ -54,15 +54,15 @@ export type Hello = {
   readonly authority?: string | undefined;
 };
 
-type Refusal = { readonly status: number; /** Completes "it says that". */ readonly says: string; readonly next: string };
+type Refusal = { readonly status: number; /** Follows "PEER refused this node:". */ readonly says: string; readonly next: string };
 
 /** Every reason to refuse a link: what the refused node logs of it, and what its operator can do. */
 export const refusals = {
-  bad_request: { status: 400, says: "the handshake makes no sense", next: "run versions of Pawl that know each other" },
+  bad_request: { status: 400, says: "the handshake is invalid", next: "run compatible versions of Pawl" },
   wrong_certificate: {
     status: 403,
-    says: "this node's certificate is not in its name",
-    next: "make one for this node's id with `pawl cluster certs`",
+    says: "this node's certificate was issued for another name",
+    next: "create one for this node's id with `pawl cluster certs`",
   },
   unknown_node: {
     status: 403,
@@ -72,37 +72,37 @@ export const refusals = {
   removed_node: {
     status: 403,
     says: "this node was removed from the cluster",
-    next: "stop it; to have it back, empty its data directory, start it with `pawl start --join` and add it with `pawl cluster add`",
+    next: "stop it; to rejoin, empty its data directory, start it with `pawl start --join` and add it with `pawl cluster add`",
   },
   revoked_certificate: {
     status: 403,
     says: "this node's certificate was revoked",
-    next: "make another one with `pawl cluster certs`",
+    next: "create a new one with `pawl cluster certs`",
   },
-  unconfirmed_node: { status: 503, says: "it does not know this node yet and asks the other members", next: "wait a moment" },
-  own_node: { status: 403, says: "this node has its id", next: "give each node an id of its own" },
-  wrong_cluster: { status: 409, says: "it belongs to another cluster", next: "correct cluster.name, or the address of this member" },
+  unconfirmed_node: { status: 503, says: "it doesn't know this node yet and is asking the other members", next: "wait a moment" },
+  own_node: { status: 403, says: "both nodes have the same id", next: "give each node a unique id" },
+  wrong_cluster: { status: 409, says: "it belongs to another cluster", next: "correct cluster.name, or that member's address" },
   wrong_cluster_id: {
     status: 409,
-    says: "it belongs to another cluster of the same name",
-    next: "correct the address of this member; to join its cluster, use `pawl start --join` on an empty data directory",
+    says: "it belongs to another cluster with the same name",
+    next: "correct that member's address; to join its cluster, use `pawl start --join` on an empty data directory",
   },
   stale_incarnation: {
     status: 409,
-    says: "this node has started more often than this data directory knows: the directory was wiped, or is an old copy",
-    next: "end what else runs under this id; if data were lost, use `pawl resync`, or `pawl start --join` on an empty directory",
+    says: "this node has started more often than its data directory records: the directory was wiped, or is an old copy",
+    next: "stop any other process with this id; if data was lost, use `pawl resync`, or `pawl start --join` on an empty directory",
   },
   copied_directory: {
     status: 409,
-    says: "another process is connected that was started from the same data directory or a copy of it",
-    next: "end one of the two; a copied directory cannot be a second node: start that one with `pawl start --join` on an empty directory",
+    says: "another connected process was started from the same data directory or a copy of it",
+    next: "stop one of them; to add a second node, start it with `pawl start --join` on an empty directory instead of a copy",
   },
   foreign_user: {
     status: 403,
-    says: "this node's process belongs to another user of the machine and does not have the same admin token",
-    next: "run both as one user, give both the same auth.admin_token_file, or use TLS",
+    says: "this node runs as a different system user and doesn't have the same admin token",
+    next: "run both as the same user, give both the same auth.admin_token_file, or use TLS",
   },
-  not_for_me: { status: 421, says: "another node was meant", next: "correct the address of this member" },
+  not_for_me: { status: 421, says: "the connection was meant for another node", next: "correct that member's address" },
 } as const satisfies Readonly<Record<string, Refusal>>;
 export type RefusalReason = keyof typeof refusals;
 

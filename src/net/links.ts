@@ -207,7 +207,7 @@ export class Links {
     if (tls === undefined || this.closing !== undefined) return;
     this.acceptor.dropUnbelieved(tls);
     for (const peer of this.peers.values()) {
-      for (const lane of lanes) peer.lanes[lane].dropSince(atMs, "it hangs on an authority that counts no more");
+      for (const lane of lanes) peer.lanes[lane].dropSince(atMs, "its CA is no longer trusted");
     }
   }
 
@@ -267,7 +267,7 @@ export class Links {
     for (const peer of this.peers.values()) {
       for (const lane of lanes) {
         const other = peer.lanes[lane].identity;
-        if (other !== undefined && whyRefuseCluster(own, other) !== undefined) peer.lanes[lane].drop("the peer is of another cluster");
+        if (other !== undefined && whyRefuseCluster(own, other) !== undefined) peer.lanes[lane].drop("the peer belongs to another cluster");
       }
     }
     return clusterId === stateId;

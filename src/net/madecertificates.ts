@@ -24,9 +24,9 @@ export function madeBefore(folder: string): MadeBefore {
   const files = [join(folder, "ca.pem"), ...nodes.map((name) => join(folder, name, "ca.pem"))].filter((file) => existsSync(file));
   const authority = files.flatMap((file) => certificatesIn(textOf(file))).find((each) => belongsTo(each, key, keyFile));
   const refused = (why: string): PawlError => new PawlError("config", `${folder}: ${why}`);
-  if (authority === undefined) throw refused("no ca.pem there belongs to ca-key.pem; name the folder that has both");
+  if (authority === undefined) throw refused("no ca.pem there matches ca-key.pem; use the folder that has both");
   const cluster = clusterOf(authority);
-  if (cluster === undefined) throw refused("its authority was not made by `pawl cluster certs`");
+  if (cluster === undefined) throw refused("its CA was not created by `pawl cluster certs`");
   const members = nodes.flatMap((name) => certificatesIn(textOf(join(folder, name, "node.pem"))).slice(0, 1))
     .flatMap((certificate) => memberOf(certificate, cluster));
   return { cluster, authority: { cert: String(authority), key }, expiresAtMs: Date.parse(authority.validTo), members };
@@ -48,7 +48,7 @@ function belongsTo(certificate: X509Certificate, key: string, keyFile: string): 
   try {
     return certificate.checkPrivateKey(createPrivateKey(key));
   } catch (error) {
-    throw new PawlError("config", `${keyFile} holds no private key`, { cause: error });
+    throw new PawlError("config", `${keyFile} contains no private key`, { cause: error });
   }
 }
 

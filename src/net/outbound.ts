@@ -141,7 +141,7 @@ export class Outbound {
   lookAt(addresses: readonly Address[]): void {
     const at = addresses.findIndex((each) => isSameAddress(each, this.address));
     this.given = this.addresses = addresses;
-    if (at < 0) this.drop("the peer has another address");
+    if (at < 0) this.drop("the peer's address changed");
     this.place = Math.max(0, at);
     if (at < 0 && !this.onDemand) this.dial();
   }
@@ -151,7 +151,7 @@ export class Outbound {
     if (this.identity !== undefined || this.given.some((each) => isSameAddress(each, address))) return;
     this.addresses = [...this.given, address];
     if (this.failures === 0 && this.silentSweeps === 0) return;
-    this.drop("the peer says that it has another address");
+    this.drop("the peer reported a new address");
     this.place = this.addresses.length - 1;
   }
 
@@ -255,8 +255,8 @@ export class Outbound {
       const isFirstQuestion = this.toSign === undefined;
       this.toSign = this.context.neighbours.askedIn(headers);
       const passes = reason === "unconfirmed_node" || (this.toSign !== undefined && isFirstQuestion);
-      const told = isTaken ? `${this.peer.id} is not believed: ${reason}` : this.refusalBy(reason, headers["pawl-first-at"]);
-      if (passes) this.fail(session, "the peer asks who this is");
+      const told = isTaken ? `refused the answer from ${this.peer.id}: ${reason}` : this.refusalBy(reason, headers["pawl-first-at"]);
+      if (passes) this.fail(session, "the peer is verifying this node's identity");
       else this.fail(session, `refused: ${reason}`, told);
       this.hooks.refused(this, reason, !isTaken);
       return;
@@ -276,8 +276,8 @@ export class Outbound {
   /** `firstAt`: from where the process is connected that was there first. */
   private refusalBy(reason: string, firstAt: string | string[] | undefined): string {
     const known = reason in refusals ? refusals[reason as RefusalReason] : undefined;
-    const where = typeof firstAt === "string" && isIP(firstAt) !== 0 ? ` (it is at ${firstAt})` : "";
-    return `${this.peer.id} refuses this node: ${known === undefined ? reason : `it says that ${known.says}${where}; ${known.next}`}`;
+    const where = typeof firstAt === "string" && isIP(firstAt) !== 0 ? ` (connected from ${firstAt})` : "";
+    return `${this.peer.id} refused this node: ${known === undefined ? reason : `${known.says}${where}; ${known.next}`}`;
   }
 
   /** Queues a message; false if not connected (O1) or full (O2). What is queued in one turn leaves together. */
@@ -323,7 +323,7 @@ export class Outbound {
   sweep(): void {
     const session = this.session;
     if (session === undefined) return;
-    if (this.silentSweeps >= SWEEPS_UNTIL_DEAD) return this.fail(session, "the peer is silent");
+    if (this.silentSweeps >= SWEEPS_UNTIL_DEAD) return this.fail(session, "the peer stopped responding");
     this.silentSweeps++;
     if (this.identity === undefined) return;
     const unusedMs = this.context.system.monotonicMs() - this.usedAtMs;

@@ -54,7 +54,7 @@ function addon(name: string): unknown {
       if (own !== undefined) rmSync(own, { recursive: true, force: true });
     }
   }
-  throw new Error(`no folder from which a library can be loaded; set TMPDIR to one that takes programs: ${refusals.join("; ")}`);
+  throw new Error(`can't load a library from any folder; set TMPDIR to one that allows executables: ${refusals.join("; ")}`);
 }
 
 /** To `import()`, the build gives a package in CommonJS as `default` alone; Node gives its names too. */
@@ -82,7 +82,7 @@ function requireOwn(name: string): unknown {
   if (name.startsWith("./")) return load(name.slice(2));
   const builtin: unknown = process.getBuiltinModule(name);
   if (builtin !== undefined) return builtin;
-  throw Object.assign(new Error(`there is no ${name} in this executable`), { code: "MODULE_NOT_FOUND" });
+  throw Object.assign(new Error(`${name} not found in this executable`), { code: "MODULE_NOT_FOUND" });
 }
 
 function runText(text: string): void {

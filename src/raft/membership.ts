@@ -82,15 +82,15 @@ export function decodeMembership(bytes: Uint8Array): Membership {
   const reader = new ByteReader(bytes);
   const version = reader.u8();
   if (version !== VERSION) {
-    const what = `a membership entry has format ${version}, which this version of Pawl does not know`;
-    throw new PawlError("too_new", `${what}; upgrade Pawl on this node, its data is whole`);
+    const what = `a membership entry has format ${version}, which this version of Pawl doesn't support`;
+    throw new PawlError("too_new", `${what}; upgrade Pawl on this node (its data is intact)`);
   }
   const sets = Array.from({ length: reader.u8() }, () => readIds(reader));
   const learners = readIds(reader);
   const places = new Map<NodeId, string>();
   for (let left = reader.u16(); left > 0; left--) places.set(readText(reader), readText(reader));
   const membership = { voters: sets, learners, places };
-  if (reader.left !== 0 || !isWellFormed(membership)) throw malformed("it breaks its own rules");
+  if (reader.left !== 0 || !isWellFormed(membership)) throw malformed("it is inconsistent");
   return membership;
 }
 
@@ -101,7 +101,7 @@ function readIds(reader: ByteReader): NodeId[] {
 /** Another node wrote it: bytes that are no text are a refusal, not a bug. */
 function readText(reader: ByteReader): string {
   const text = lenientText(reader.bytes());
-  if (text.includes("\uFFFD")) throw malformed("a name in it is no text");
+  if (text.includes("\uFFFD")) throw malformed("a name is not valid UTF-8");
   return text;
 }
 

@@ -73,7 +73,7 @@ class Fields {
   private at = 0;
 
   constructor(value: unknown) {
-    if (!Array.isArray(value)) throw invalid("a message is an array");
+    if (!Array.isArray(value)) throw invalid("expected an array");
     this.values = value;
   }
 
@@ -99,7 +99,7 @@ class Fields {
 }
 
 function invalid(what: string): PawlError {
-  return new PawlError("invalid", `malformed consensus message: ${what}; do both ends speak the same version?`);
+  return new PawlError("invalid", `malformed consensus message: ${what}; check that both nodes run compatible versions`);
 }
 
 function natural(value: unknown): number {
@@ -152,14 +152,14 @@ function decodeAppend(term: number, fields: Fields): Message {
   const terms = fields.list();
   const kinds = fields.list();
   const data = fields.list();
-  if (terms.length !== data.length || kinds.length !== data.length) throw invalid("entries have as many terms and kinds as data");
+  if (terms.length !== data.length || kinds.length !== data.length) throw invalid("the entries' terms, kinds and data differ in length");
   natural(prevIndex + terms.length);
   const entries: Entry[] = [];
   for (let i = 0; i < terms.length; i++) {
     const bytes = data[i];
     const kind = ENTRY_KINDS[natural(kinds[i])];
     if (kind === undefined) throw invalid("unknown kind of entry");
-    if (!(bytes instanceof Uint8Array)) throw invalid("the data of an entry is not bytes");
+    if (!(bytes instanceof Uint8Array)) throw invalid("an entry's data is not a byte string");
     entries.push({ index: prevIndex + 1 + i, term: natural(terms[i]), kind, data: bytes });
   }
   return { kind: "append", term, prevIndex, prevTerm, entries, commit };

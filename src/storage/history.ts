@@ -71,8 +71,8 @@ export class HistoryStore implements HistorySink {
     const last = Math.max(0, ...[...store.days.values()].map(({ lastOrdinal }) => lastOrdinal));
     const filled = Math.max(0, ...[...store.days.values()].map((day) => (day.isFilled ? day.lastOrdinal : 0)));
     const due = store.hole?.from ?? marks.nextOrdinal;
-    if (filled >= due) throw quarantined("history", `holds record ${filled}, but what comes from ${due} on is said to be missing`);
-    if (last >= marks.nextOrdinal) throw quarantined("history", `holds record ${last}, but ${marks.nextOrdinal} comes next`);
+    if (filled >= due) throw quarantined("history", `contains record ${filled}, but records from ${due} on are marked as missing`);
+    if (last >= marks.nextOrdinal) throw quarantined("history", `contains record ${last}, but ${marks.nextOrdinal} should be next`);
     return store;
   }
 

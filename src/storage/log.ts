@@ -300,13 +300,13 @@ export class RaftLog implements LogReader {
   /** Why a write cannot follow what is stored, if it cannot. */
   private fault(write: StoredWrite): string | undefined {
     const { hardState, truncateFrom } = write;
-    if (write.number <= this.newest) return `is there, but the log begins with write ${this.newest + 1}`;
-    if (write.number !== this.newest + 1) return `follows write ${this.newest}, some are missing`;
-    if (write.previousSeal !== this.seal) return "names another write before it than the one that is stored";
-    if (hardState.term < this.state.term) return `the term falls from ${this.state.term} to ${hardState.term}`;
+    if (write.number <= this.newest) return `exists, but the log starts at write ${this.newest + 1}`;
+    if (write.number !== this.newest + 1) return `follows write ${this.newest}, so some writes are missing`;
+    if (write.previousSeal !== this.seal) return "doesn't match the write stored before it";
+    if (hardState.term < this.state.term) return `the term drops from ${this.state.term} to ${hardState.term}`;
     const first = Math.max(this.start.index, write.start.index) + 1;
     const isThere = truncateFrom === 0 || (truncateFrom >= first && truncateFrom <= this.last + 1);
-    return isThere ? this.entriesFault(write) : `replaces from index ${truncateFrom}, which is not there`;
+    return isThere ? this.entriesFault(write) : `replaces entries from index ${truncateFrom}, which doesn't exist`;
   }
 
   private entriesFault(write: StoredWrite): string | undefined {
@@ -314,13 +314,13 @@ export class RaftLog implements LogReader {
     let index = truncateFrom === 0 ? this.last : truncateFrom - 1;
     let term = this.terms.at(index) as number;
     for (const entry of write.entries) {
-      if (entry.index !== ++index) return `holds index ${entry.index} where ${index} is due`;
+      if (entry.index !== ++index) return `contains index ${entry.index}, expected ${index}`;
       if (entry.term < term) return `term ${entry.term} of index ${index} comes after term ${term}`;
-      if (entry.term > hardState.term) return `index ${index} is of term ${entry.term}, but the node is in term ${hardState.term}`;
+      if (entry.term > hardState.term) return `index ${index} has term ${entry.term}, but the node is in term ${hardState.term}`;
       term = entry.term;
     }
-    if (write.lastIndex !== index || write.lastTerm !== term) return `ends at index ${index}, but says ${write.lastIndex}`;
-    return hardState.commit > index ? `commit ${hardState.commit} is behind the last index ${index}` : undefined;
+    if (write.lastIndex !== index || write.lastTerm !== term) return `ends at index ${index}, but claims ${write.lastIndex}`;
+    return hardState.commit > index ? `commit ${hardState.commit} is past the last index ${index}` : undefined;
   }
 
   private lay(write: StoredWrite, value: Uint8Array): void {
@@ -347,10 +347,10 @@ export class RaftLog implements LogReader {
   private readWrite(number: number, from: number, end: number): Entry[] {
     const key = writeKey(number);
     const value = this.segments.get(number);
-    if (value === undefined) throw quarantined(STORE, `write ${number}, which holds index ${from}, is missing`);
+    if (value === undefined) throw quarantined(STORE, `write ${number}, which contains index ${from}, is missing`);
     const entries = readEntries(unsealed(STORE, key, value), from, end);
     const holds = entries.length > 0 && entries[0]?.index === from;
-    if (!holds) throw quarantined(STORE, `write ${number} does not hold index ${from}`);
+    if (!holds) throw quarantined(STORE, `write ${number} does not contain index ${from}`);
     return entries;
   }
 }
@@ -365,16 +365,16 @@ function decode(key: string, value: Uint8Array): StoredWrite {
 export function checkState(log: RaftLog, state: StatePlace | undefined): void {
   if (state === undefined) {
     if (log.firstIndex === 1 && log.stateNumber === 1) return;
-    throw quarantined(STORE, `begins with index ${log.firstIndex} and state ${log.stateNumber}, but nothing is stored of that state`);
+    throw quarantined(STORE, `starts at index ${log.firstIndex} with state ${log.stateNumber}, but that state is missing`);
   }
   checkPosition(log, state.logPosition);
   const { appliedIndex, appliedTerm } = state;
   const term = log.term(appliedIndex);
   if (term === undefined && appliedIndex > 0) {
-    throw quarantined(STORE, `holds index ${log.firstIndex} to ${log.lastIndex}, which does not join the state up to ${appliedIndex}`);
+    throw quarantined(STORE, `covers index ${log.firstIndex} to ${log.lastIndex}, which doesn't connect to the state at ${appliedIndex}`);
   }
   if (term !== undefined && term !== appliedTerm) {
-    throw quarantined(STORE, `has term ${term} at index ${appliedIndex}, the state was made by an entry of term ${appliedTerm}`);
+    throw quarantined(STORE, `has term ${term} at index ${appliedIndex}, but the state has term ${appliedTerm} there`);
   }
 }
 
@@ -383,14 +383,14 @@ export function checkPosition(log: RaftLog, witnessed: LogPosition): void {
   if (witnessed.number === 0) return;
   const { number } = log.position();
   if (number < witnessed.number) {
-    throw quarantined(STORE, `ends at write ${number}, a checkpoint saw write ${witnessed.number}: acknowledged writes are lost`);
+    throw quarantined(STORE, `ends at write ${number}, but a checkpoint recorded write ${witnessed.number}: acknowledged writes are lost`);
   }
   if (witnessed.number < log.firstWrite) {
-    throw quarantined(STORE, `begins with write ${log.firstWrite}, a checkpoint saw write ${witnessed.number}: a newer checkpoint is lost`);
+    throw quarantined(STORE, `starts at write ${log.firstWrite}, but the checkpoint has ${witnessed.number}: a newer checkpoint is lost`);
   }
   const stored = log.storedPosition(witnessed.number);
   const { index, term, vote, checksum } = witnessed;
   const isSame = stored.checksum === checksum && stored.index === index && stored.term === term && stored.vote === vote;
-  if (!isSame) throw quarantined(STORE, `write ${witnessed.number} is not the one that a checkpoint saw`);
+  if (!isSame) throw quarantined(STORE, `write ${witnessed.number} differs from the one that a checkpoint recorded`);
 }
 

@@ -9,14 +9,14 @@ import { PawlError } from "../base/errors.ts";
 export const SEAL_BYTES = 4;
 
 export function quarantined(store: string, what: string): PawlError {
-  const next = "this node must be resynchronised from the other members with `pawl resync`; do not start it on this data again";
+  const next = "run `pawl resync` to rebuild this node from the other members; do not restart it on this data";
   return new PawlError("quarantined", `${store}: ${what}; ${next}`);
 }
 
 /** What is whole, by its checksum, and of a form that this build cannot read: not damage, and never to be resynchronised for (H14). */
 export function unknownFormat(what: string, format: number | undefined): PawlError {
-  const next = "upgrade Pawl on this node, or run the version that wrote it: what is stored is whole";
-  return new PawlError("too_new", `${what}: format ${format} is not known to this version of Pawl; ${next}`);
+  const next = "upgrade Pawl on this node, or run the version that wrote it (the data is intact)";
+  return new PawlError("too_new", `${what}: format ${format} is not supported by this version of Pawl; ${next}`);
 }
 
 /** CRC of a value as stored under `key`. */

@@ -52,10 +52,10 @@ export class AdminTokenWatch {
       const tokens = [...readAdminTokens(this.file), this.own];
       if (tokens.join("\n") === this.tokens.join("\n")) return;
       this.tokens = tokens;
-      this.log.info(`the admin's token was replaced in ${this.file}`);
+      this.log.info(`loaded a new admin token from ${this.file}`);
       changed();
     } catch (error) {
-      this.log.warn(`${messageOf(error)}: the admin's token from before counts on`);
+      this.log.warn(`${messageOf(error)}; the previous admin token remains valid`);
     }
   }
 

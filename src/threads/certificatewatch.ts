@@ -92,7 +92,7 @@ export class CertificateWatch {
       if (used?.ca !== found.ca || used.cert !== found.cert || used.key !== found.key) {
         const { file, expiresAtMs } = (this.term = this.termOf(directory, found));
         this.used = found;
-        this.log.info(`took over the certificates in ${directory}`);
+        this.log.info(`loaded new certificates from ${directory}`);
         replaced(found, { file, expiresAtMs });
       }
       this.unfit = undefined;
@@ -107,7 +107,7 @@ export class CertificateWatch {
     if (this.unfit?.why !== why) this.unfit = { why, sinceMs: nowMs, isTold: false };
     if (this.unfit.isTold || nowMs - this.unfit.sinceMs < limits.certificateUnfitMs) return;
     this.unfit.isTold = true;
-    this.log.warn(`${why}; the certificates from before stay in use until this one is started again`);
+    this.log.warn(`${why}; the previous certificates stay in use until this node restarts`);
   }
 
   stop(): void {

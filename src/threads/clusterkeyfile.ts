@@ -31,5 +31,5 @@ export function clusterKeysIn(file: string, mayBeAbsent = false): readonly strin
   }
   const keys = text.split("\n").map((line) => line.trim()).filter((line) => line !== "");
   if (keys.length > 0 && keys.every((key) => IS_KEY.test(key))) return keys;
-  throw new PawlError("config", `${file} is no cluster key: put back the copy that belongs to this cluster, or take the file away`);
+  throw new PawlError("config", `${file} is not a cluster key; restore this cluster's copy, or remove the file`);
 }

@@ -59,7 +59,7 @@ export type BackendParts = {
   readonly investigate?: Investigate | undefined;
 };
 
-const gone = (): PawlError => new PawlError("unavailable", "this node is stopping; ask another one", { outcome: "unknown" });
+const gone = (): PawlError => new PawlError("unavailable", "this node is stopping; try another node", { outcome: "unknown" });
 
 export class CoreLink {
   readonly opened: Promise<void>;
@@ -107,7 +107,7 @@ export class CoreLink {
     worker.on("message", (message: CoreToFace) => this.take(message));
     worker.on("error", (error) => this.fail(error));
     worker.on("exit", (code) => {
-      if (!this.ended) this.fail(new PawlError("io", `the core thread ended with code ${code}`));
+      if (!this.ended) this.fail(new PawlError("io", `the core thread exited with code ${code}`));
     });
   }
 
@@ -210,7 +210,7 @@ export class CoreLink {
     if (this.ended) return;
     this.ended = true;
     this.watch.stop();
-    this.standing = { ready: false, reason: "the core has failed" };
+    this.standing = { ready: false, reason: "the core thread failed" };
     this.settleOpened.reject(error instanceof PawlError ? error : new PawlError("io", String(error), { cause: error }));
     for (const waiting of [this.changes, this.queries, this.clusterChanges, this.chunks]) {
       for (const { reject } of waiting.values()) reject(gone());
@@ -297,7 +297,7 @@ export class CoreLink {
     return {
       investigate,
       needReady: () => {
-        if (this.ended || this.stopping) throw new PawlError("unavailable", "this node is stopping; ask another one");
+        if (this.ended || this.stopping) throw new PawlError("unavailable", "this node is stopping; try another node");
         if (!this.wasReady) throw starting(this.self);
         this.vault.needKey();
       },
@@ -313,7 +313,7 @@ export class CoreLink {
   }
 
   private change(change: Change, origin: ChangeOrigin): Promise<ChangeReply> {
-    if (this.ended || this.stopping) return Promise.reject(new PawlError("unavailable", "this node is stopping; ask another one"));
+    if (this.ended || this.stopping) return Promise.reject(new PawlError("unavailable", "this node is stopping; try another node"));
     return this.send({ ...change, by: actorOf(origin, this.self) }, keyOf(origin));
   }
 
@@ -342,7 +342,7 @@ export class CoreLink {
   }
 
   private async bulk(batch: Uint8Array<ArrayBuffer>, origin: ChangeOrigin): Promise<BulkReply> {
-    if (this.ended || this.stopping) throw new PawlError("unavailable", "this node is stopping; ask another one");
+    if (this.ended || this.stopping) throw new PawlError("unavailable", "this node is stopping; try another node");
     const id = ++this.lastId;
     const { index, refused = [] } = await new Promise<ChangeReply>((resolve, reject) => {
       this.changes.set(id, { resolve, reject });
@@ -368,7 +368,7 @@ export class CoreLink {
   }
 
   private async changeCluster(message: Extract<FaceToCore, { kind: "membership" | "transfer" | "renew_key" | "beat" }>): Promise<void> {
-    if (this.ended || this.stopping) throw new PawlError("unavailable", "this node is stopping; ask another one");
+    if (this.ended || this.stopping) throw new PawlError("unavailable", "this node is stopping; try another node");
     await new Promise<true>((resolve, reject) => {
       this.clusterChanges.set(message.id, { resolve, reject });
       this.post(message);
@@ -379,7 +379,7 @@ export class CoreLink {
   private async backup(cluster: string, version: string): Promise<AsyncIterable<Uint8Array>> {
     const { answer } = await this.query({ kind: "cluster" }, "stale");
     const clusterId = answer.kind === "cluster" ? answer.cluster.clusterId : "";
-    if (clusterId === "") throw new PawlError("unavailable", "this node knows of no cluster yet; ask again when it is ready");
+    if (clusterId === "") throw new PawlError("unavailable", "this node is not part of a cluster yet; try again when it is ready");
     const id = ++this.lastId;
     const ask = async (kind: "backup_begin" | "backup_next"): Promise<Chunk | undefined> => {
       if (this.ended) throw gone();

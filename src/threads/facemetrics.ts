@@ -56,32 +56,32 @@ export class FaceMetrics {
 
   async text(): Promise<string> {
     const sizes = await this.stored();
-    const about = "Due time to the call of the executor, of first attempts on this node.";
+    const about = "Time from a run's scheduled time until its handler is called, for first attempts on this node.";
     const out = new Exposition().durations("start_lateness", about, this.lateness);
     const { user, system } = process.cpuUsage();
     out
-      .counter("pawl_process_cpu_seconds_total", "Processor time of the process, all threads.", (user + system) / 1e6)
-      .gauge("pawl_process_start_time_seconds", "When the node was started, in seconds since 1970.", this.startedAtMs / 1000)
+      .counter("pawl_process_cpu_seconds_total", "CPU time of the process, all threads.", (user + system) / 1e6)
+      .gauge("pawl_process_start_time_seconds", "Start time of the node, in seconds since the Unix epoch.", this.startedAtMs / 1000)
       .gauge("pawl_process_resident_memory_bytes", "Resident memory.", process.memoryUsage.rss());
     this.linux(out);
-    out.counter("pawl_log_lines_dropped_total", "Lines of the log that nobody took in time.", this.about.droppedLogLines());
+    out.counter("pawl_log_lines_dropped_total", "Log lines dropped because they weren't read in time.", this.about.droppedLogLines());
     const { openCircuits = () => 0, missedHeartbeats = () => 0, warnings } = this.about;
-    const silent = "Attempts that this node ended since nothing was heard of them for their job's heartbeat_timeout.";
+    const silent = "Attempts that this node stopped because they sent no heartbeat within their job's heartbeat_timeout.";
     out.counter("pawl_heartbeats_missed_total", silent, missedHeartbeats());
     const { keptBytes, droppedBytes } = this.about.outputs?.() ?? { keptBytes: 0, droppedBytes: 0 };
-    out.gauge("pawl_output_bytes", "What executions wrote on this node, as far as it is kept.", keptBytes);
-    const dropped = "Output that a full or slow disk didn't take, or that was deleted before its `keep_output` was over.";
+    out.gauge("pawl_output_bytes", "Size of the run output kept on this node.", keptBytes);
+    const dropped = "Output dropped because the disk was full or slow, or deleted before its `keep_output` expired.";
     out.counter("pawl_output_dropped_bytes_total", dropped, droppedBytes);
     const certificateExpiresAtMs = this.about.certificateExpiresAtMs?.();
-    const resting = "Targets of http jobs to which no connection came about from this node, and which it gives a rest.";
+    const resting = "HTTP job targets that this node couldn't connect to and is backing off from.";
     out.gauge("pawl_circuits_open", resting, openCircuits());
     if (certificateExpiresAtMs !== undefined) {
       const leftMs = certificateExpiresAtMs - this.system.wallMs();
       out.gauge("pawl_certificate_expiry_seconds", "With TLS: time until the first certificate in use expires.", leftMs / 1000);
     }
-    const open = "1 for a secret of this node that others can read or guess, or an unused certificate; its log says more.";
+    const open = "1 if a secret of this node is readable by others or easy to guess, or a certificate is unused. See the node's log.";
     if (warnings !== undefined) out.labelled("pawl_warning", "gauge", open, "about", warnings());
-    const zones = "Always 1. The version is that of the rules of time zones by which this node computes schedules.";
+    const zones = "Always 1. The label is the version of the time zone data that this node uses for schedules.";
     out.labelled("pawl_timezone_data_info", "gauge", zones, "version", [[process.versions["tz"] ?? "unknown", 1]]);
     out.labelled("pawl_stored_bytes", "gauge", "Bytes of files in the data directory.", "store", [...sizes]);
     return out.text + this.thread.text();
@@ -93,7 +93,7 @@ export class FaceMetrics {
     const status = readFileSync("/proc/self/status", "utf8");
     const kinds = (["anon", "file", "shmem"] as const).map((kind) => [kind, residentBytes(status, kind)] as const);
     out
-      .labelled("pawl_resident_bytes", "gauge", "Resident memory by kind: file is mapped and can be dropped.", "kind", kinds)
+      .labelled("pawl_resident_bytes", "gauge", "Resident memory by kind; file is mapped and can be reclaimed.", "kind", kinds)
       .gauge("pawl_process_open_fds", "Open files and sockets.", readdirSync("/proc/self/fd").length);
   }
 

@@ -42,9 +42,9 @@ export async function findOutput(sources: OutputSources, executionId: string, al
   const parts = [{ parts: own }, ...theirs, ...ofRest].flatMap((found, at) =>
     (found.parts ?? []).map((part) => ({ ...part, keptBy: keepers[at] as string })));
   if (parts.length === 0 && away.length === 0) return undefined;
-  if (parts.length === 0) throw new PawlError("unavailable", `the output is kept by ${away.join(" and ")}, which cannot be reached now`);
+  if (parts.length === 0) throw new PawlError("unavailable", `the output is stored on ${away.join(" and ")}, which can't be reached`);
   const missing = attempts.flatMap(({ attempt, nodeId = "" }) => {
-    return away.includes(nodeId) ? [warning(attempt, nodeId, `${nodeId}, which ran this attempt, cannot be reached now`)] : [];
+    return away.includes(nodeId) ? [warning(attempt, nodeId, `${nodeId}, which ran this attempt, is unreachable`)] : [];
   });
   const silent = [...away, ...rest.filter((_, at) => ofRest[at]?.isAway === true)];
   return [...parts, ...missing, ...possiblyMissing(forgotten, parts, silent)].sort((a, b) => a.attempt - b.attempt);
@@ -67,7 +67,7 @@ function possiblyMissing(forgotten: number, parts: readonly OutputPart[], unreac
   let attempt = forgotten;
   while (found.has(attempt)) attempt--;
   if (attempt <= 0) return [];
-  const text = "cannot be reached now, and may have the output of this or an earlier attempt";
+  const text = "is unreachable, and may have the output of this or an earlier attempt";
   return unreached.map((node) => warning(attempt, node, `${node} ${text}`));
 }
 

@@ -67,13 +67,13 @@ export class ThreadMetrics {
     // Node 22 does not tell it.
     const used = process.threadCpuUsage?.();
     const out = new Exposition();
-    if (used) out.counter(`pawl_${thread}_cpu_seconds_total`, `Processor time of the ${thread}'s thread.`, (used.user + used.system) / 1e6);
+    if (used) out.counter(`pawl_${thread}_cpu_seconds_total`, `CPU time of the ${thread} thread.`, (used.user + used.system) / 1e6);
     return out
-      .gauge(`pawl_${thread}_heap_used_bytes`, `JavaScript heap of the ${thread}'s thread in use.`, heapUsed)
-      .gauge(`pawl_${thread}_heap_bytes`, `JavaScript heap of the ${thread}'s thread.`, heapTotal)
-      .gauge(`pawl_${thread}_external_bytes`, `Memory that objects of the ${thread}'s heap hold outside of it, buffers included.`, external)
-      .gauge(`pawl_${thread}_buffer_bytes`, `Array buffers of the ${thread}'s thread: its tables.`, arrayBuffers)
-      .durations(`${thread}_loop_delay`, `How long the ${thread}'s loop kept a timer waiting.`, this.delays)
-      .durations(`${thread}_gc`, `A pause of the ${thread}'s thread for garbage collection.`, this.collections).text;
+      .gauge(`pawl_${thread}_heap_used_bytes`, `JavaScript heap in use by the ${thread} thread.`, heapUsed)
+      .gauge(`pawl_${thread}_heap_bytes`, `JavaScript heap size of the ${thread} thread.`, heapTotal)
+      .gauge(`pawl_${thread}_external_bytes`, `Memory outside the heap held by the ${thread} thread, including buffers.`, external)
+      .gauge(`pawl_${thread}_buffer_bytes`, `Array buffers of the ${thread} thread, which hold its tables.`, arrayBuffers)
+      .durations(`${thread}_loop_delay`, `Event loop delay of the ${thread} thread.`, this.delays)
+      .durations(`${thread}_gc`, `Garbage collection pauses of the ${thread} thread.`, this.collections).text;
   }
 }

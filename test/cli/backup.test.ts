@@ -20,9 +20,9 @@ test("what is no backup, is refused or cannot be written leaves no file", async 
   };
   const [code, message, left] = await told(200, { not: "a backup" });
   assert.deepEqual([code, left], [74, []]);
-  assert.match(String(message), /a\.pawl\.part, byte 0: this is no backup of Pawl/);
-  const busy = { code: "overloaded", detail: "2 backups are being made of this node" };
-  assert.deepEqual(await told(429, busy), [5, "pawl: 2 backups are being made of this node", []]);
+  assert.match(String(message), /a\.pawl\.part, byte 0: not a Pawl backup/);
+  const busy = { code: "overloaded", detail: "2 backups are running on this node" };
+  assert.deepEqual(await told(429, busy), [5, "pawl: 2 backups are running on this node", []]);
   assert.equal((await told(200, {}, join(dir, "none", "a")))[0], 74);
   assert.equal((await ranWith(["backup"])).code, 2);
 });
@@ -32,7 +32,7 @@ test("a file that is there stays as it is", async (t) => {
   const file = join(dir, "text");
   writeFileSync(file, "not a backup");
   const { code, stderr } = await ranWith(["backup", "verify", file]);
-  assert.deepEqual([code, /byte 0: this is no backup of Pawl/.test(stderr)], [74, true], stderr);
+  assert.deepEqual([code, /byte 0: not a Pawl backup/.test(stderr)], [74, true], stderr);
   assert.equal((await ranWith(["backup", "verify", join(dir, "none")])).code, 74);
 });
 
@@ -56,7 +56,7 @@ test("a backup goes through a pipe whole, or says that it did not", async (t) =>
   const cut = whole.subarray(0, -1);
   for (const argv of [["backup", "-"], ["backup", "verify", "-"]]) {
     const broken = await run(cut, argv);
-    assert.deepEqual([broken.code, /byte \d+: the file ends here/.test(broken.stderr)], [74, true], broken.stderr);
+    assert.deepEqual([broken.code, /byte \d+: unexpected end of file/.test(broken.stderr)], [74, true], broken.stderr);
   }
   assert.match((await run(whole, ["backup", "-"], true)).stderr, /pawl backup - > FILE/);
 });

@@ -152,8 +152,8 @@ test("token files as people save them are read, or refused with the cause", (t) 
   }
   // While a token is replaced the file has both, and the first is sent.
   assert.equal(sent(`${token}\n${"n".repeat(32)}\n`), token);
-  assert.throws(() => sent(`${token}\nother\n`), /t has 2 lines; it must hold the token alone/);
-  assert.throws(() => sent("Passwörter sind keine Token"), /t must hold one token of visible ASCII characters/);
+  assert.throws(() => sent(`${token}\nother\n`), /t has 2 lines; it must contain only the token/);
+  assert.throws(() => sent("Passwörter sind keine Token"), /t must contain one token of visible ASCII characters/);
 });
 
 test("who has the wrong token hears which one it was", async (t) => {

@@ -52,7 +52,7 @@ test("restore makes an empty directory that of a node which has not started, and
   const file = await backupIn(dir);
   mkdirSync(join(dataDir, "history"), { recursive: true });
   const strange = await ranWith(["restore", file, ...flags]);
-  assert.deepEqual([strange.code, /is not empty, it holds history/.test(strange.stderr)], [1, true], strange.stderr);
+  assert.deepEqual([strange.code, /is not empty \(it contains history/.test(strange.stderr)], [1, true], strange.stderr);
   const { dataDir: empty, flags: others, dir: elsewhere } = placed(t);
   const missing = await ranWith(["restore", join(dir, "none"), ...others]);
   assert.deepEqual([missing.code, readStandstill(empty)], [74, undefined], missing.stderr);
@@ -60,7 +60,7 @@ test("restore makes an empty directory that of a node which has not started, and
   mkdirSync(late);
   const behind = await ranWith(["restore", await backupIn(late, NOW_MS + 1), ...others]);
   assert.deepEqual([behind.code, /clock is behind/.test(behind.stderr)], [1, true], behind.stderr);
-  assert.throws(() => checkStandstill(empty), /a restore was begun here and is not finished; run `pawl restore` again/);
+  assert.throws(() => checkStandstill(empty), /a restore was started here and didn't finish; run `pawl restore` again/);
   const again = await ranWith(["restore", file, "--json", "--token-floor", "99999999999999999", ...others]);
   assert.equal(again.code, 0, again.stderr);
   const { jobs, executions, tokens_above: above, cluster_id: from } = JSON.parse(again.stdout);
@@ -85,7 +85,7 @@ test("recover tells, and changes nothing without --yes; without a node, or on da
   const { dir, dataDir, flags } = placed(t);
   const recover = ["recover", "--force-new-cluster", ...flags];
   const none = await ranWith(recover);
-  assert.deepEqual([none.code, /holds no node/.test(none.stderr), existsSync(dataDir)], [2, true, false], none.stderr);
+  assert.deepEqual([none.code, /contains no node data/.test(none.stderr), existsSync(dataDir)], [2, true, false], none.stderr);
   assert.equal((await ranWith(["restore", await backupIn(dir), ...flags])).code, 0);
   const before = await logOf(dataDir);
   const told = await ranWith(recover);
@@ -171,7 +171,7 @@ test("resync touches nothing when the others do not answer, do not know the node
   await refused((await server(t, alone)).env, 1, /no other node has its data; restore a backup/);
   await refused((await fakeServer(t, {})).env, 4, /status 404/);
   const hold = await holdDirectory(place.dataDir);
-  await refused((await server(t, cluster("voter"))).env, 2, /is used by another process/);
+  await refused((await server(t, cluster("voter"))).env, 2, /is in use by another process/);
   await hold.release();
   const single = placed(t, ["a"]);
   used(single);
@@ -184,7 +184,7 @@ test("no node starts on a directory that must not be started on, nor when the no
   writeStandstill(place.dataDir, { atMs: NOW_MS, reason: "a block of history fails its checksum", by: "damage" });
   const { code, stderr } = await ranWith(["start", ...place.flags]);
   assert.equal(code, 74);
-  assert.match(stderr, /must not be started on since 2026-.*: a block of history fails its checksum; run `pawl resync`/);
+  assert.match(stderr, /refusing to start on .* \(blocked since 2026-.*\): a block of history fails its checksum; run `pawl resync`/);
   writeFileSync(join(place.dataDir, "quarantined.json"), "{");
-  assert.throws(() => checkStandstill(place.dataDir), /cannot be understood/);
+  assert.throws(() => checkStandstill(place.dataDir), /cannot be parsed/);
 });

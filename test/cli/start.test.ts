@@ -42,7 +42,7 @@ test("--check tells whether all is well and touches nothing (P1)", async (t) => 
   const flag = await ranWith(["start", "--check", "--config", join(dir, "c.toml"), ...flags]);
   assert.equal(flag.stdout, "ok: node b of cluster test, 1 member(s)\n");
   const bad = await ranWith(["start", "--config", join(dir, "c.toml"), "--data-dir", "other"], { env: { PAWL_API_LISTEN: "nowhere" } });
-  const said = 'pawl: PAWL_API_LISTEN: expected host:port, got "nowhere"; write PAWL_API_LISTEN=127.0.0.1:7500\n';
+  const said = 'pawl: PAWL_API_LISTEN: expected host:port, got "nowhere"; set PAWL_API_LISTEN=127.0.0.1:7500\n';
   assert.deepEqual(bad, { code: 2, stdout: "", stderr: said });
   assert.deepEqual(readdirSync(dir), ["c.toml"]);
 });
@@ -123,7 +123,7 @@ test("cluster certs makes what a node beyond loopback needs, and never writes ov
   assert.equal((await ranWith(["start", "--check", "--config", join(dir, "c.toml")])).code, 0);
   writeFileSync(join(dir, "single.toml"), alone);
   const single = await ranWith(["cluster", "certs", "--config", join(dir, "single.toml"), "--out", join(dir, "none")]);
-  assert.match(single.stderr, /single\.toml:4: \[\[cluster\.members\]\]: missing; write \[\[cluster\.members\]\] with id, peer and api/);
+  assert.match(single.stderr, /single\.toml:4: \[\[cluster\.members\]\]: missing; add \[\[cluster\.members\]\] with id, peer and api/);
   assert.equal(existsSync(join(dir, "none")), false);
 });
 

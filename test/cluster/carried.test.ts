@@ -187,7 +187,7 @@ test("by force: the whole log counts, the node is the only voter of another clus
 
 test("by force: nothing to go on from, and a clock that is behind, are refused", async () => {
   const empty = simBench().disk();
-  await assert.rejects(Remains.open(useOf(empty), heirOf("a")), refusedAs("conflict", /no cluster was founded/));
+  await assert.rejects(Remains.open(useOf(empty), heirOf("a")), refusedAs("conflict", /no cluster was ever formed/));
   const disk = simBench().disk();
   const kept = await Kept.open(disk);
   await kept.found(jobSpec);

@@ -40,7 +40,7 @@ test("an entry that is applied but not yet in the own log, where an earlier lead
   const reached = checkpointer.reached().then(() => "reached", (error: Error) => error.message);
   await alone.pass(3 * limits.checkpointMaxMs);
   assert.equal(stats.checkpoints, before);
-  assert.match(await reached, /the log does not reach the state/);
+  assert.match(await reached, /the log is behind the state/);
   Object.defineProperty(replica.raft, "durableIndex", own);
   await alone.pass(3 * limits.checkpointMaxMs);
   assert.ok(stats.checkpoints > before);
@@ -97,7 +97,7 @@ test("a disk that refuses at once what a checkpoint writes ends the node, and no
   history.flush = () => {
     throw new Error("ENOSPC: no space left on device");
   };
-  await assert.rejects(checkpointer.reached(), { code: "io", message: /could not be written: ENOSPC/ });
+  await assert.rejects(checkpointer.reached(), { code: "io", message: /can't write a checkpoint: ENOSPC/ });
   assert.match(alone.error?.message ?? "", /ENOSPC/);
   await checkpointer.idle();
 });

@@ -113,7 +113,7 @@ describe("a node without others, on a machine that loses its clock", () => {
     at.wall = 5 * SECOND;
     at.pass(HOUR);
     assert.deepEqual(at.clock.read(), { nowMs: NOON + HOUR, trusted: true });
-    assert.match(at.clock.doubt() ?? "", /clock is at 1970-01-01T01:00:05Z, .* from 2026-11-21T13:00:00Z, until it is set right$/);
+    assert.match(at.clock.doubt() ?? "", /clock is at 1970-01-01T01:00:05Z, .* from 2026-11-21T13:00:00Z, until the clock is corrected$/);
   });
 
   test("goes slower while its clock is a little behind, until both meet: never back, never still", () => {
@@ -192,7 +192,7 @@ test("a clock that is off for a while is named once, and again after it was righ
   beats(0, SECOND);
   assert.deepEqual(at.alarms, [], "a little, or for a moment, is not worth a word");
   beats(-800, 10 * SECOND);
-  assert.match(at.alarms.join(), /^the wall clock of node c is 800 ms behind the others'[^,]*$/);
+  assert.match(at.alarms.join(), /^the clock of node c is 800 ms behind the others: while it is the leader,[^,]*$/);
   beats(0, SECOND);
   beats(700, 10 * SECOND);
   assert.equal(at.alarms.length, 2);

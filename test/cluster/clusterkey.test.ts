@@ -149,7 +149,7 @@ test("an operator replaces the key once all have the new one; the old one is for
   nodes.away.add("c");
   renew("replace");
   nodes.pass(2 * (limits.proposalTimeoutMs / limits.clusterKeyLookMs));
-  assert.match(ends[0] ?? "", /the key stays as it is: .* c did not answer/);
+  assert.match(ends[0] ?? "", /the key is unchanged: .* c did not answer/);
   assert.equal(nodes.common("a", "b"), old);
   nodes.away.clear();
   renew("replace");

@@ -75,7 +75,7 @@ test("however many teams look on, all forecasts together take the share of one, 
 test("beyond the room for them a further team is told when to come again", async () => {
   const looks = new Looks();
   for (let i = 0; i < limits.forecastsKeptMax; i++) await looks.ageOf(`team-${i}`);
-  await assert.rejects(looks.ageOf("one-more"), /makes forecasts for 256 others; ask again in \d+ s, or another node/);
+  await assert.rejects(looks.ageOf("one-more"), /busy with 256 other forecasts; retry in \d+ s, or try another node/);
   looks.nowMs += 86_400_000;
   assert.equal(await looks.ageOf("one-more"), 0);
 });

@@ -78,7 +78,7 @@ test("the leader is asked, again after each batch and a pause, until nothing is 
   bench.rows("c", 15, 20);
   assert.equal(bench.after(limits.historyAskMs), "");
   assert.deepEqual(bench.filled, [10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
-  assert.match(bench.notes.join(), /whole again/);
+  assert.match(bench.notes.join(), /complete again/);
   assert.equal(bench.fetch.nextWakeMs(), Number.POSITIVE_INFINITY);
 });
 
@@ -114,7 +114,7 @@ test("what every other member lacks is given up, by name, as far as all lack it;
   bench.hears("b", { kind: "lacks", from: 10, to: 14 });
   bench.after(0);
   assert.deepEqual(bench.hole, { from: 14, to: 20 });
-  assert.match(bench.notes.join(), /10 to 13 of the history are lost/);
+  assert.match(bench.notes.join(), /history records 10 to 13 are lost/);
 });
 
 test("words of others, of earlier questions and beyond the hole change nothing", () => {

@@ -50,7 +50,7 @@ test("a checkpoint that does not return while the log can be written ends the no
   const error: unknown = alone.error;
   assert.ok(error instanceof PawlError);
   assert.deepEqual([error.code, error.outcome, checkpointsOf(alone)], ["io", "unknown", before]);
-  assert.match(error.message, /checkpoint could not be written: it has not returned for 300 s/);
+  assert.match(error.message, /can't write a checkpoint: it has been stuck for 300 s/);
 });
 
 test("one that returns in time is one like all others, and a pause of the process does not count", async () => {

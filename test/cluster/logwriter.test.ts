@@ -30,7 +30,7 @@ test("a write in flight wakes the loop by itself: first to step down, then to en
   assert.deepEqual([writer.nextWakeMs(true), writer.nextWakeMs(false)], [101 + stepDownMs, 101 + exitMs]);
   assert.equal(writer.isStalled(100 + stepDownMs), false);
   assert.equal(writer.isStalled(writer.nextWakeMs(true)), true);
-  assert.throws(() => writer.isStalled(writer.nextWakeMs(false)), /a log write has not returned for 10 s/);
+  assert.throws(() => writer.isStalled(writer.nextWakeMs(false)), /a log write has been stuck for 10 s/);
   disk.nowMs = 150;
   disk.done?.();
   assert.deepEqual([writer.stats, disk.ended], [{ writes: 1, lastMs: 50 }, [undefined]]);

@@ -139,7 +139,7 @@ test("54 who has lost what it had gets another copy from its beginning", async (
   pair.laid.clear();
   pair.receiver = pair.received();
   await pair.pass(5_000);
-  assert.deepEqual(pair.failures, ["b: it has lost what it had"]);
+  assert.deepEqual(pair.failures, ["b: it lost the chunks that it had received"]);
   pair.sender.need("b");
   await pair.pass(5_000);
   assert.equal(pair.laid.get("a.1.2")?.length, CHUNKS);
@@ -152,14 +152,14 @@ test("52 a receiver that is silent is given up, and the next one that waits is s
   pair.sender.need("b");
   pair.sender.need("c");
   await pair.pass(limits.snapshotSilenceMaxMs + 1_000);
-  assert.deepEqual(pair.failures, ["b: it was silent for too long"]);
+  assert.deepEqual(pair.failures, ["b: it didn't answer in time"]);
   assert.equal(pair.sender.progress?.peer, "c");
 });
 
 test("50, 57 a copy that leads no further than the log is not taken up, nor one without this node", async () => {
   const useless: [Partial<Pair>, string][] = [
-    [{ installable: false }, "b: it leads no further than the log here"],
-    [{ members: ["a", "c"] }, "b: this node is not among its members"],
+    [{ installable: false }, "b: the snapshot is no newer than this node's log"],
+    [{ members: ["a", "c"] }, "b: the snapshot doesn't list this node as a member"],
   ];
   for (const [how, reason] of useless) {
     const pair = Object.assign(new Pair(1), how);

@@ -141,11 +141,11 @@ test("http.ca_file: certificates as people have them, beside the settings; anyth
   }
   assert.equal([...readAuthorities(put(join(dir, "two.pem"), bundle)).matchAll(/BEGIN/g)].length, 2);
   assert.match(readAuthorities(join(dir, "ca.pem")), /^-----BEGIN CERTIFICATE-----\n/);
-  const fix = "name a file with the certificate (PEM) of the authority that signs for your targets";
+  const fix = "use a PEM file with the certificate of your targets' CA";
   const line = file.replace(`${dir}/`, "");
   const refused: [content: string, problem: string][] = [
-    ["", "ca.pem holds no certificate (-----BEGIN CERTIFICATE-----)"],
-    [first.private, "ca.pem holds no certificate (-----BEGIN CERTIFICATE-----), but begins with a private key"],
+    ["", "ca.pem contains no certificate (-----BEGIN CERTIFICATE-----)"],
+    [first.private, "ca.pem contains no certificate (-----BEGIN CERTIFICATE-----); it starts with a private key"],
     [`${first.cert}\n${second.cert.replace(/\n...../, "\n")}`, "ca.pem: certificate 2 of 2 is damaged"],
   ];
   for (const [content, problem] of refused) assert.equal(withFile(content), `${line}:7: [http] ca_file: ${problem}; ${fix}`);

@@ -22,8 +22,8 @@ test("a token or key that every user can read is named, and a token that can be 
   assert.deepEqual(told(), []);
   for (const file of [token, key]) chmodSync(file, 0o644);
   assert.deepEqual(told(), [
-    `${token} can be read by every user of this machine, who may then do everything: chmod 600 it`,
-    `${key} can be read by every user of this machine, who may then join the cluster: chmod 600 it`,
+    `${token} is readable by every user of this machine, which gives them admin access: chmod 600 it`,
+    `${key} is readable by every user of this machine, which lets them join the cluster: chmod 600 it`,
   ]);
   assert.deepEqual(exposureSamples(settings), [["admin_token", 1], ["node_key", 1], ["shell_user", 0]]);
   chmodSync(folder, 0o700);
@@ -32,5 +32,5 @@ test("a token or key that every user can read is named, and a token that can be 
   assert.match(exposures({ ...settings, shell }).map(({ text }) => text).join(), /^shell jobs can read this node's token.* shell\.user$/);
   assert.deepEqual(exposures({ ...settings, shell, api: { host: "127.0.0.1", port: 1 } }), []);
   writeFileSync(token, "passwordpassword\n");
-  assert.deepEqual(told(), [`the token in ${token} can be guessed: make a longer one with openssl rand -hex 32`]);
+  assert.deepEqual(told(), [`the token in ${token} is easy to guess: create a longer one with openssl rand -hex 32`]);
 });

@@ -16,11 +16,11 @@ test("each start raises the incarnation, and the directory stays its first owner
   const before = readFileSync(join(data, "identity.json"), "utf8");
   assert.equal(
     refusal(dir, () => claimIdentity(data, "test", "a")),
-    'deep/data holds node "a" of cluster "prod", not node "a" of cluster "test"',
+    'deep/data belongs to node "a" of cluster "prod", not node "a" of cluster "test"',
   );
   assert.equal(
     refusal(dir, () => claimIdentity(data, "prod", "b")),
-    'deep/data holds node "a" of cluster "prod", not node "b" of cluster "prod"',
+    'deep/data belongs to node "a" of cluster "prod", not node "b" of cluster "prod"',
   );
   assert.equal(readFileSync(join(data, "identity.json"), "utf8"), before);
 });
@@ -33,8 +33,8 @@ test("the settings of another node or cluster are refused with the line of data_
   const said = refusal(dir, () => load(file)).replaceAll(dir, "");
   assert.equal(
     said,
-    'c.toml:3: [node] data_dir: data holds node "b" of cluster "prod", not node "a" of cluster "test"; '
-    + "write another data_dir, or start it as what it is",
+    'c.toml:3: [node] data_dir: data belongs to node "b" of cluster "prod", not node "a" of cluster "test"; '
+    + "use another data_dir, or the node id and cluster name that it belongs to",
   );
   assert.equal(load(file, { flags: { "node-id": "b", "cluster-name": "prod" } }).node.id, "b");
 });
@@ -64,7 +64,7 @@ test("a directory that was made to join stays one that joined, and counts from t
   const before = readFileSync(join(founded, "identity.json"), "utf8");
   assert.equal(
     refusal(dir, () => claimIdentity(founded, "prod", "a", 1_700_000_000_000)),
-    "founded holds a node that cannot join with what it has; start it without --join, or with an empty data_dir",
+    "can't join a cluster with the existing data in founded; start it without --join, or with an empty data_dir",
   );
   assert.equal(readFileSync(join(founded, "identity.json"), "utf8"), before);
 });
@@ -82,7 +82,8 @@ test("a joining node needs no entry of its own among the members, nor the flag o
   const lonely = put(join(dir, "lonely.toml"), own);
   assert.equal(
     refusal(dir, () => load(lonely, { flags: { join: "true" } })),
-    "lonely.toml:6: [[cluster.members]]: joining needs a member to ask; write [[cluster.members]] with id, peer and api of one that runs",
+    "lonely.toml:6: [[cluster.members]]: joining requires a member to contact; "
+      + "add [[cluster.members]] with id, peer and api of a running one",
   );
   claimIdentity(join(dir, "data"), "prod", "d", 1_700_000_000_000);
   assert.deepEqual([file, lonely].map((each) => load(each).cluster.join), [true, true]);

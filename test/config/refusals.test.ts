@@ -31,66 +31,66 @@ const tables = "[node], [api], [peer], [cluster], [auth], [worker], [http], [she
 
 type Case = readonly [what: string, text: string, message: string];
 const cases: readonly Case[] = [
-  ["empty", "", "c.toml: node.id, node.data_dir, cluster.name: missing; add them to this file, or write "
+  ["empty", "", "c.toml: node.id, node.data_dir, cluster.name: missing; add them to this file, or use "
     + "--node-id node-a --node-data-dir ./data/node-a --cluster-name production"],
   ["no data_dir", '\n[node]\nid = "a"\n[cluster]\nname = "x"',
-    'c.toml:2: [node] data_dir: missing; write data_dir = "./data/node-a", '
+    'c.toml:2: [node] data_dir: missing; set data_dir = "./data/node-a", '
     + "--node-data-dir ./data/node-a or PAWL_NODE_DATA_DIR=./data/node-a"],
   ["not TOML", `${good}[api]\nlisten = 127.0.0.1:7500\n`, 
-    "c.toml:7: not TOML at column 15: illegal character in numeric literal; correct this line (texts stand in double quotes)"],
+    "c.toml:7: invalid TOML at column 15: illegal character in numeric literal; fix this line (strings need double quotes)"],
   ["a key twice", `${good}name = "other"\n`, 
-    "c.toml:6: not TOML at column 1: trying to redefine an already defined table or value; "
-    + "correct this line (texts stand in double quotes)"],
-  ["unknown table", `${good}\n[nodes]\nid = "a"\n`, `c.toml:7: "nodes": unknown; remove it, the tables are ${tables}`],
-  ["key at the top", `id = "a"\n${good}`, `c.toml:1: "id": unknown; remove it, the tables are ${tables}`],
-  ["unknown key", good.replace("data_dir", "datadir"), 'c.toml:3: [node] "datadir": unknown key; remove it, the keys are id, data_dir'],
-  ["no table", 'api = 1\n', "c.toml:1: api: expected a table, got 1; write [api] and its keys below it"],
-  ["id is a number", good.replace('"a"', "7"), `c.toml:2: [node] id: expected ${name}, got 7; write id = "node-a"`],
-  ["id with a slash", good.replace('"a"', '"a/b"'), `c.toml:2: [node] id: expected ${name}, got "a/b"; write id = "node-a"`],
+    "c.toml:6: invalid TOML at column 1: trying to redefine an already defined table or value; "
+    + "fix this line (strings need double quotes)"],
+  ["unknown table", `${good}\n[nodes]\nid = "a"\n`, `c.toml:7: "nodes": unknown; the valid tables are ${tables}`],
+  ["key at the top", `id = "a"\n${good}`, `c.toml:1: "id": unknown; the valid tables are ${tables}`],
+  ["unknown key", good.replace("data_dir", "datadir"), 'c.toml:3: [node] "datadir": unknown key; the valid keys are id, data_dir'],
+  ["no table", 'api = 1\n', "c.toml:1: api: expected a table, got 1; use [api] with its keys below it"],
+  ["id is a number", good.replace('"a"', "7"), `c.toml:2: [node] id: expected ${name}, got 7; set id = "node-a"`],
+  ["id with a slash", good.replace('"a"', '"a/b"'), `c.toml:2: [node] id: expected ${name}, got "a/b"; set id = "node-a"`],
   ["cluster name with a line break", good.replace('"test"', '"te\\nst"'),
-    `c.toml:5: [cluster] name: expected ${name}, got "te\\nst"; write name = "production"`],
-  ["two shards", `${good}shards = 2\n`, "c.toml:6: [cluster] shards: expected 1, more shards do not exist yet, got 2; write shards = 1"],
+    `c.toml:5: [cluster] name: expected ${name}, got "te\\nst"; set name = "production"`],
+  ["two shards", `${good}shards = 2\n`, "c.toml:6: [cluster] shards: expected 1 (multiple shards aren't supported), got 2; set shards = 1"],
   ["no port", `${good}# how\n[api]\nlisten = "127.0.0.1"\n`,
-    'c.toml:8: [api] listen: expected host:port, got "127.0.0.1"; write listen = "127.0.0.1:7500"'],
+    'c.toml:8: [api] listen: expected host:port, got "127.0.0.1"; set listen = "127.0.0.1:7500"'],
   ["no such IPv4", `${good}[peer]\nlisten = "300.0.0.1:7600"\n`,
-    'c.toml:7: [peer] listen: expected host:port, got "300.0.0.1:7600"; write listen = "127.0.0.1:7600"'],
+    'c.toml:7: [peer] listen: expected host:port, got "300.0.0.1:7600"; set listen = "127.0.0.1:7600"'],
   ["port too high", `${good}[api]\nlisten = "127.0.0.1:65536"\n`,
-    'c.toml:7: [api] listen: expected host:port, got "127.0.0.1:65536"; write listen = "127.0.0.1:7500"'],
+    'c.toml:7: [api] listen: expected host:port, got "127.0.0.1:65536"; set listen = "127.0.0.1:7500"'],
   ["beyond loopback", `${good}[api]\nlisten = "0.0.0.0:7500"\n`,
-    "c.toml:7: [api] listen: 0.0.0.0:7500 is beyond loopback, which needs TLS, and data/tls/ca.pem does not exist; "
-    + 'run pawl cluster certs --config c.toml --out DIR and copy DIR/a/ to data/tls/, or write listen = "127.0.0.1:7500"'],
+    "c.toml:7: [api] listen: 0.0.0.0:7500 is not a loopback address, so it requires TLS, but data/tls/ca.pem does not exist; "
+    + 'run pawl cluster certs --config c.toml --out DIR and copy DIR/a/ to data/tls/, or set listen = "127.0.0.1:7500"'],
   ["slots as text", `${good}[worker]\nslots = "many"\n`,
-    'c.toml:7: [worker] slots: expected an integer from 1 to 4096, got "many"; write slots = 100'],
+    'c.toml:7: [worker] slots: expected an integer from 1 to 4096, got "many"; set slots = 100'],
   ["slots too many", `${good}[worker]\nslots = 4097\n`,
-    "c.toml:7: [worker] slots: expected an integer from 1 to 4096, got 4097; write slots = 100"],
+    "c.toml:7: [worker] slots: expected an integer from 1 to 4096, got 4097; set slots = 100"],
   ["tags as text", `${good}[worker]\ntags = "eu"\n`,
-    `c.toml:7: [worker] tags: expected a list of ${name}, got "eu"; write tags = ["gpu", "eu"]`],
+    `c.toml:7: [worker] tags: expected a list of ${name}, got "eu"; set tags = ["gpu", "eu"]`],
   ["tags hold a number", `${good}[worker]\ntags = [\n  "eu",\n  1,\n]\n`,
-    `c.toml:7: [worker] tags: expected a list of ${name}, got 1; write tags = ["gpu", "eu"]`],
+    `c.toml:7: [worker] tags: expected a list of ${name}, got 1; set tags = ["gpu", "eu"]`],
   ["an address is no network", `${good}[http]\nallow_addresses = ["10.0.0.1"]\n`,
-    'c.toml:7: [http] allow_addresses: expected a list of networks as CIDR, got "10.0.0.1"; write allow_addresses = ["10.0.0.0/8"]'],
+    'c.toml:7: [http] allow_addresses: expected a list of networks as CIDR, got "10.0.0.1"; set allow_addresses = ["10.0.0.0/8"]'],
   ["shell as text", `${good}[shell]\nenabled = "yes"\n`,
-    'c.toml:7: [shell] enabled: expected true or false, got "yes"; write enabled = false'],
-  ["log level", `${good}[log]\nlevel = "loud"\n`, `c.toml:7: [log] level: expected one of ${levels}, got "loud"; write level = "info"`],
+    'c.toml:7: [shell] enabled: expected true or false, got "yes"; set enabled = false'],
+  ["log level", `${good}[log]\nlevel = "loud"\n`, `c.toml:7: [log] level: expected one of ${levels}, got "loud"; set level = "info"`],
   ["token file absent", `${good}[auth]\nadmin_token_file = "none"\n`,
-    "c.toml:7: [auth] admin_token_file: none does not exist; make one with: (umask 077; openssl rand -hex 32 > none)"],
+    "c.toml:7: [auth] admin_token_file: none does not exist; create one with: (umask 077; openssl rand -hex 32 > none)"],
   ["token file empty", `${good}[auth]\nadmin_token_file = "empty.token"\n`,
-    "c.toml:7: [auth] admin_token_file: empty.token is empty; make one with: (umask 077; openssl rand -hex 32 > empty.token)"],
+    "c.toml:7: [auth] admin_token_file: empty.token is empty; create one with: (umask 077; openssl rand -hex 32 > empty.token)"],
   ["token short", `${good}[auth]\nadmin_token_file = "short.token"\n`,
-    "c.toml:7: [auth] admin_token_file: the token in short.token has 15 characters, fewer than 16; "
-    + "make one with: (umask 077; openssl rand -hex 32 > short.token)"],
+    "c.toml:7: [auth] admin_token_file: the token in short.token has 15 characters; at least 16 are required; "
+    + "create one with: (umask 077; openssl rand -hex 32 > short.token)"],
   ["a member's unknown key", members.replace("peer", "pear"),
-    'c.toml:9: [[cluster.members]] "pear": unknown key; remove it, the keys are id, peer, api'],
+    'c.toml:9: [[cluster.members]] "pear": unknown key; the valid keys are id, peer, api'],
   ["a member without api", members.replace('api = "127.0.0.1:7502"\n', ""),
-    'c.toml:12: [[cluster.members]] api: missing; write api = "..." in this table'],
+    'c.toml:12: [[cluster.members]] api: missing; set api = "..." in this table'],
   ["a member's bad address", members.replace("127.0.0.1:7602", "127.0.0.1"),
-    'c.toml:14: [[cluster.members]] peer: expected host:port, got "127.0.0.1"; write peer = "127.0.0.1:7600"'],
+    'c.toml:14: [[cluster.members]] peer: expected host:port, got "127.0.0.1"; set peer = "127.0.0.1:7600"'],
   ["an id twice", members.replace('"b"', '"a"'),
     'c.toml:13: [[cluster.members]] id: "a" is already used on line 8; give each member its own id'],
   ["an address twice", members.replace("7602", "7501"),
     'c.toml:14: [[cluster.members]] peer: "127.0.0.1:7501" is already used on line 10; give each member its own peer'],
   ["members without this node", members.replace('"a"', '"z"'),
-    'c.toml:2: [node] id: "z" is not one of the members a, b; write one of them or add [[cluster.members]] with this id'],
+    'c.toml:2: [node] id: "z" is not one of the members a, b; use one of them, or add [[cluster.members]] with this id'],
   ["a plugin twice", `${good}[[plugins]]\ntype = "x"\nmodule = "m"\n[[plugins]]\ntype = "x"\nmodule = "m"\n`,
     'c.toml:10: [[plugins]] type: "x" is already a job type; give each plugin its own type'],
   ["a plugin that is built in", `${good}[[plugins]]\ntype = "http"\nmodule = "m"\n`,
@@ -99,15 +99,15 @@ const cases: readonly Case[] = [
     "c.toml:7: [email] url: expected smtp://user:password@host:port or smtps://...; "
     + 'write url = "smtp://pawl:secret@mail.example.com:587"'],
   ["a mail server in place of its table", `email = "smtp://pawl:hidden@mail.example.com"\n${good}`,
-    'c.toml:1: email: expected a table, got "smtp:...@mail.example.com"; write [email] and its keys below it'],
+    'c.toml:1: email: expected a table, got "smtp:...@mail.example.com"; use [email] with its keys below it'],
   ["a mail server without a sender", `${good}[email]\nurl = "smtp://mail.example.com"\n`,
-    'c.toml:6: [email] from: missing, and email.url is there; write from = "pawl@example.com"'],
+    'c.toml:6: [email] from: required when email.url is set; set from = "pawl@example.com"'],
   ["a sender that is none", `${good}[email]\nfrom = "pawl"\n`,
-    'c.toml:7: [email] from: expected an address, got "pawl"; write from = "pawl@example.com"'],
+    'c.toml:7: [email] from: expected an email address, got "pawl"; set from = "pawl@example.com"'],
   ["a plugin's module absent", `${good}[[plugins]]\ntype = "x"\nmodule = "./none.js"\n`,
-    "c.toml:8: [[plugins]] module: none.js is not a file; name an existing JavaScript module"],
+    "c.toml:8: [[plugins]] module: none.js is not a file; use an existing JavaScript module"],
   ["plugins as a table", `${good}[plugins]\ntype = "x"\n`,
-    'c.toml:6: [[plugins]]: expected an array of tables, got {"type":"x"}; write [[plugins]] with type, module'],
+    'c.toml:6: [[plugins]]: expected an array of tables, got {"type":"x"}; use [[plugins]] with type, module'],
 ];
 
 for (const [what, text, message] of cases) {
@@ -131,24 +131,24 @@ test("the good files of this table are accepted", (t) => {
 
 test("a file that is not there", (t) => {
   const dir = folder(t);
-  assert.equal(refusal(dir, () => load(join(dir, "c.toml"))), "c.toml: cannot be read (ENOENT); name a readable file with --config");
+  assert.equal(refusal(dir, () => load(join(dir, "c.toml"))), "c.toml: cannot be read (ENOENT); pass a readable file with --config");
 });
 
 test("flags and variables are named instead of a line", (t) => {
   const dir = folder(t);
   const file = put(join(dir, "c.toml"), good);
   const flag = refusal(dir, () => load(file, { flags: { "api-listen": "7500" } }));
-  assert.equal(flag, '--api-listen: expected host:port, got "7500"; write --api-listen 127.0.0.1:7500');
+  assert.equal(flag, '--api-listen: expected host:port, got "7500"; use --api-listen 127.0.0.1:7500');
   const variable = refusal(dir, () => load(file, { env: { PAWL_WORKER_SLOTS: "0" } }));
-  assert.equal(variable, "PAWL_WORKER_SLOTS: expected an integer from 1 to 4096, got 0; write PAWL_WORKER_SLOTS=100");
+  assert.equal(variable, "PAWL_WORKER_SLOTS: expected an integer from 1 to 4096, got 0; set PAWL_WORKER_SLOTS=100");
   const list = refusal(dir, () => load(file, { env: { PAWL_CLUSTER_MEMBERS: "a:1" } }));
   assert.equal(
     list,
-    'PAWL_CLUSTER_MEMBERS: expected id=peer/api,..., got "a:1"; write PAWL_CLUSTER_MEMBERS=a=10.0.0.1:7600/10.0.0.1:7500',
+    'PAWL_CLUSTER_MEMBERS: expected id=peer/api,..., got "a:1"; set PAWL_CLUSTER_MEMBERS=a=10.0.0.1:7600/10.0.0.1:7500',
   );
   const missing = refusal(dir, () => load(undefined));
   const flags = "--node-id node-a --node-data-dir ./data/node-a --cluster-name production";
-  assert.equal(missing, `node.id, node.data_dir, cluster.name: missing; write ${flags}, or name a file with --config`);
+  assert.equal(missing, `node.id, node.data_dir, cluster.name: missing; use ${flags}, or pass a file with --config`);
 });
 
 test("TLS files must be complete, and beyond loopback a token must be there", (t) => {
@@ -157,12 +157,12 @@ test("TLS files must be complete, and beyond loopback a token must be there", (t
   putTls(join(dir, "data"));
   assert.equal(
     refusal(dir, () => load(file)),
-    "c.toml:1: [auth] admin_token_file: missing, and the API on 0.0.0.0:7500 is beyond loopback, which needs a token; "
-    + 'write admin_token_file = "./admin.token" and make one with: (umask 077; openssl rand -hex 32 > admin.token)',
+    "c.toml:1: [auth] admin_token_file: required because the API address 0.0.0.0:7500 is not a loopback address; "
+    + 'set admin_token_file = "./admin.token" and create one with: (umask 077; openssl rand -hex 32 > admin.token)',
   );
   put(join(dir, "data", "admin.token"), "0123456789abcdef\n");
   assert.equal(load(file).tls?.key, join(dir, "data", "tls", "node-key.pem"));
   const partial = put(join(dir, "p.toml"), good.replace('"data"', '"other"'));
   put(join(dir, "other", "tls", "ca.pem"), "x");
-  assert.match(refusal(dir, () => load(partial)), /^other\/tls\/node\.pem: missing beside the other TLS files; run pawl cluster certs/);
+  assert.match(refusal(dir, () => load(partial)), /^other\/tls\/node\.pem: missing, but other TLS files exist; run pawl cluster certs/);
 });

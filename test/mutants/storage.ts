@@ -82,7 +82,7 @@ export const storage: readonly Mutant[] = [
   mutant("12 13 H8b", "a log write that breaks the chain is accepted", storageLog, {
     file: "src/storage/log.ts",
     find: lines(
-      "    if (write.number !== this.newest + 1) return `follows write ${this.newest}, some are missing`;",
+      "    if (write.number !== this.newest + 1) return `follows write ${this.newest}, so some writes are missing`;",
       "    if (write.previousSeal !== this.seal)",
     ),
     put: "    if (write.previousSeal < 0)",

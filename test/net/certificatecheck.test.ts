@@ -34,22 +34,23 @@ function check(tls: Partial<TlsMaterial>, daysLater = 0): CertificateTerm {
 test("files that fit are taken; what ends within a month, or begins later, is told", () => {
   assert.deepEqual(check({}), { file: "node.pem", expiresAtMs: NOW_MS + 100 * DAY_MS, warning: undefined });
   assert.equal(check({}, 70).warning, undefined);
-  assert.match(check({}, 71).warning ?? "", /^\/d\/tls\/node.pem expires in 29 days, at 2027-03-01T00:00:00.000Z: make new ones/);
-  assert.match(check({}, -1).warning ?? "", /^\/d\/tls\/node.pem is valid only from .*: check this machine's clock$/);
+  assert.match(check({}, 71).warning ?? "", /^\/d\/tls\/node.pem expires in 29 days, at 2027-03-01T00:00:00.000Z: renew all nodes'/);
+  assert.match(check({}, -1).warning ?? "", /^\/d\/tls\/node.pem is not valid until .*: check this machine's clock$/);
   assert.equal(check({ ca: other.ca.cert + own.ca.cert }).warning, undefined, "one of several authorities signed it");
 });
 
 test("files that cannot work are refused with the one that is at fault", () => {
   const cases: [string, Partial<TlsMaterial>, number, RegExp][] = [
-    ["expired", {}, 100, /^\/d\/tls\/node.pem expired at 2027-03-01T00:00:00.000Z, and it is .* here; make new ones/],
+    ["expired", {}, 100, /^\/d\/tls\/node.pem expired at 2027-03-01T00:00:00.000Z \(this machine's time is .*\); create new/],
     ["half a chain", { cert: `${own.a.cert}\n${own.ca.cert.slice(0, 200)}` }, 0, /node.pem can't be used for TLS/],
     ["another node's", { cert: own.b.cert, key: own.b.key }, 0, /node.pem is for spiffe:\/\/prod\/server\/b, this node is .*\/a;/],
-    ["another authority's", { ca: other.ca.cert }, 0, /^\/d\/tls\/node.pem was not signed by the authority in \/d\/tls\/ca.pem;/],
-    ["another key", { key: own.b.key }, 0, /^\/d\/tls\/node-key.pem does not belong to \/d\/tls\/node.pem;/],
-    ["the authority's own", { cert: own.ca.cert, key: own.ca.key }, 0, /^\/d\/tls\/node.pem is for no node of Pawl,/],
-    ["swapped", { cert: own.a.key, key: own.a.cert }, 0, /tls\/node.pem holds no certificate; perhaps two of the files were swapped$/],
-    ["no key", { key: own.a.cert }, 0, /^\/d\/tls\/node-key.pem holds no private key;/],
-    ["cut short", { ca: own.ca.cert.replace(/\n.*\n/, "\n") }, 0, /^\/d\/tls\/ca.pem holds a damaged certificate;/],
+    ["another authority's", { ca: other.ca.cert }, 0, /^\/d\/tls\/node.pem was not signed by the CA in \/d\/tls\/ca.pem;/],
+    ["another key", { key: own.b.key }, 0, /^\/d\/tls\/node-key.pem does not match \/d\/tls\/node.pem;/],
+    ["the authority's own", { cert: own.ca.cert, key: own.ca.key }, 0, /^\/d\/tls\/node.pem is for an unknown holder,/],
+    ["swapped", { cert: own.a.key, key: own.a.cert }, 0,
+      /tls\/node.pem contains no certificate; check whether two of the files were swapped$/],
+    ["no key", { key: own.a.cert }, 0, /^\/d\/tls\/node-key.pem contains no private key;/],
+    ["cut short", { ca: own.ca.cert.replace(/\n.*\n/, "\n") }, 0, /^\/d\/tls\/ca.pem contains a damaged certificate;/],
   ];
   for (const [name, tls, daysLater, expected] of cases) {
     const isRight = (error: unknown): boolean => error instanceof PawlError && error.code === "config" && expected.test(error.message);

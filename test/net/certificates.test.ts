@@ -56,7 +56,7 @@ test("the three files are read together or not at all", (t) => {
   writeFileSync(join(directory, "node.pem"), "-----BEGIN CERTIFICATE-----\nnode");
   refuses(/node-key\.pem is missing/);
   writeFileSync(join(directory, "node-key.pem"), "key");
-  refuses(/node-key\.pem holds no PEM/);
+  refuses(/node-key\.pem is not a PEM file/);
   writeFileSync(join(directory, "node-key.pem"), "-----BEGIN PRIVATE KEY-----\nkey");
   assert.deepEqual(Object.keys(loadTls(directory) ?? {}), ["ca", "cert", "key"]);
   assert.match(loadTls(directory)?.cert ?? "", /node$/);

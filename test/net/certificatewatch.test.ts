@@ -62,7 +62,7 @@ test("replaced files are taken over when they fit together; what does not for a 
   assert.deepEqual([taken, told], [[], []], "somebody is copying");
   system.advance(2 * limits.certificateUnfitMs);
   assert.equal(told.length, 1);
-  assert.match(told[0] ?? "", /node-key.pem does not belong to .*node.pem;.*the certificates from before stay in use/);
+  assert.match(told[0] ?? "", /node-key.pem does not match .*node.pem;.*the previous certificates stay in use/);
 
   const next = materialOf(young, "a", old, young);
   place(next);

@@ -64,7 +64,7 @@ test("a process of another user is refused until it proves that it has the same 
   await Promise.all([a.watch.until(() => upCount(a, "b") === 1), b.watch.until(() => upCount(b, "a") === 1)]);
   const reasons = [...a.watch.of("refused"), ...b.watch.of("refused")].map(({ reason }) => reason);
   assert.deepEqual([...new Set(reasons)], ["foreign_user"]);
-  assert.equal(a.watch.of("log").some(({ message }) => message.includes("refuses this node")), false, "to be asked is no failure");
+  assert.equal(a.watch.of("log").some(({ message }) => message.includes("refused this node")), false, "to be asked is no failure");
   await closeAll(a, b);
 });
 
@@ -83,8 +83,8 @@ test("without the token, or with another one, it is told what to do", async () =
       await b.watch.until(() => b.watch.of("refused").length >= 2 * round);
       nextDials(b);
     }
-    const told = b.watch.of("log").map(({ message }) => message).filter((message) => message.includes("refuses this node"));
-    assert.match(told.join(), /belongs to another user of the machine.*the same auth\.admin_token_file, or use TLS/);
+    const told = b.watch.of("log").map(({ message }) => message).filter((message) => message.includes("refused this node"));
+    assert.match(told.join(), /runs as a different system user.*the same auth\.admin_token_file, or use TLS/);
     assert.deepEqual([upCount(a, "b"), upCount(b, "a")], [0, 0]);
     await closeAll(a, b);
   }

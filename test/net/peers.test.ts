@@ -15,7 +15,7 @@ function addresses(...nodes: readonly TestNode[]): PeerAddress[] {
 
 /** What the operator of a node is told of its refusals. */
 function told(node: TestNode): string[] {
-  return node.watch.of("log").map(({ message }) => message).filter((message) => message.includes("refuses this node"));
+  return node.watch.of("log").map(({ message }) => message).filter((message) => message.includes("refused this node"));
 }
 
 function refusalsOf(node: TestNode): string[] {
@@ -41,7 +41,7 @@ test("a removed peer gets what was queued, is heard no more, and learns why; it 
   await retried(b, () => b.watch.of("refused").length >= 12);
   assert.deepEqual([refusalsOf(b), a.watch.of("frame").length, upCount(b, "a")], [["removed_node"], 0, 1]);
   assert.deepEqual(told(b), [
-    "a refuses this node: it says that this node was removed from the cluster; stop it; to have it back, empty its data directory, "
+    "a refused this node: this node was removed from the cluster; stop it; to rejoin, empty its data directory, "
     + "start it with `pawl start --join` and add it with `pawl cluster add`",
   ]);
   assert.equal(a.watch.of("log").filter(({ message }) => message === "refused a link").length, 1);
@@ -126,7 +126,7 @@ test("a data directory that is older than what the log tells of its node is refu
   assert.deepEqual([refusalsOf(wiped), refusalsOf(b), b.watch.of("up"), wiped.watch.of("up")], [
     ["stale_incarnation"], ["stale_incarnation"], [], [],
   ]);
-  assert.match(told(wiped).join(), /the directory was wiped, or is an old copy; end what else runs under this id/);
+  assert.match(told(wiped).join(), /the directory was wiped, or is an old copy; stop any other process with this id/);
   const known = makeNode("c", await freePorts("c"), { known: { gone: 3 } });
   await known.links.start();
   const gone = makeNode("gone", await freePorts("gone"), { incarnation: 4, peers: addresses(known) });

@@ -186,7 +186,7 @@ async function rights(project: Project): Promise<void> {
   await as("ci", "viewer@team", "jobs:payload@team");
   assert.match(await project.apply(1, "--check"), /payload.data: "hush" -> \(not set\)/);
   await as("stranger", "admin@other");
-  assert.match(await project.apply(1, "--check"), /manages things that you have no access to/);
+  assert.match(await project.apply(1, "--check"), /manages objects that you can't access/);
   const audit = (await client.audit.page({ book: "work", principal: "deploy" })).items.map(({ action }) => action);
   assert.ok(audit.includes("apply.begin"), audit.join());
 }

@@ -54,7 +54,7 @@ for (const [name, fault] of logFaults) {
     assert.ok(answers.every((answer) => answer === undefined || answer.status >= 500), `${said}: none is acknowledged`);
     assert.ok(answers.some((answer) => answer?.outcome === "unknown"), `${said}: who is in doubt hears it before the process ends`);
     assert.deepEqual(await node.process?.ended, { code: EXIT_DISK, signal: null }, node.process?.tail);
-    assert.match(node.process?.stderr ?? "", /^pawl: the log could not be written: .*restart the node once the disk is sound/m);
+    assert.match(node.process?.stderr ?? "", /^pawl: can't write the log: .*check the disk, then restart the node/m);
     await assertKept(one, ["before"]);
     // What came when the disk had failed already was taken by nobody.
     for (const [at, id] of ids.entries()) {
@@ -71,7 +71,7 @@ for (const part of ["state-1", "history"]) {
     await until("it has run", 10_000, async () => (await client.jobs.get("done")).status === "completed");
     faults.set([{ call: "sync", fail: "EIO", path: join(node.dataDir, part) }]);
     assert.deepEqual(await node.kill("SIGTERM"), { code: EXIT_DISK, signal: null }, node.process?.tail);
-    assert.match(node.process?.stderr ?? "", /^pawl: a checkpoint could not be written: /m);
+    assert.match(node.process?.stderr ?? "", /^pawl: can't write a checkpoint: /m);
     await assertKept(one, ["done"]);
     assert.equal((await client.jobs.get("done")).status, "completed");
   });
@@ -106,7 +106,7 @@ test("a leader whose disk hangs steps down, another one fires, and the hung proc
   await until("the new one fires", 10_000, () => ledger.accepted.length > firedBefore + 1);
   assert.deepEqual(await old.process?.ended, { code: EXIT_DISK, signal: null }, old.process?.tail);
   const endedAfterMs = performance.now() - hungAtMs;
-  assert.match(old.process?.stderr ?? "", /^pawl: a log write has not returned for 10 s/m);
+  assert.match(old.process?.stderr ?? "", /^pawl: a log write has been stuck for 10 s/m);
   assert.ok(endedAfterMs > limits.diskStallExitMs, "not before its time");
   assertOnce(ledger);
   t.diagnostic(`${next.id} led ${Math.round(ledAfterMs)} ms after the disk hung, ${old.id} ended after ${Math.round(endedAfterMs)} ms`);

@@ -130,6 +130,6 @@ test("a disk that runs out of inodes, then of bytes: the node says which, and go
 
   await client.jobs.submit({ job_type: "here", payload: { hangs: true }, schedule_time: new Date().toISOString() });
   await until("the plugin runs", PATIENCE_MS, () => /^out$/m.test(node.process?.stdout ?? ""));
-  await fillUntil(/a job has ignored its abort signal/);
+  await fillUntil(/a job ignored its abort signal/);
   assert.deepEqual(await node.process.ended, { code: 74, signal: null }, "it must not run beside its own retry");
 });

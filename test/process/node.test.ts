@@ -21,8 +21,8 @@ test("settings that cannot be are refused with code 2 and one line, and nothing 
     [`${sound}[worker]\nslots = 0\n`, /pawl\.toml:7: .*slots/],
     [`${sound}[extra]\nkey = 1\n`, /pawl\.toml:6: .*extra/],
     [`${sound}[auth]\nadmin_token_file = "absent"\n`, /pawl\.toml:7: .*absent does not exist/],
-    [`${sound}[api]\nlisten = "0.0.0.0:0"\n`, /beyond loopback, which needs TLS/],
-    [`${sound}[peer]\nlisten = "0.0.0.0:7600"\n`, /beyond loopback, which needs TLS/],
+    [`${sound}[api]\nlisten = "0.0.0.0:0"\n`, /not a loopback address, so it requires TLS/],
+    [`${sound}[peer]\nlisten = "0.0.0.0:7600"\n`, /not a loopback address, so it requires TLS/],
   ];
   for (const [text, message] of wrong) {
     writeFileSync(file, text);
@@ -52,7 +52,7 @@ test("a data directory belongs to one node of one cluster, and to one process", 
   const listens = ["--peer-listen", `127.0.0.1:${peer}`, "--api-listen", "127.0.0.1:0"];
   const own = ["--cluster-name", "process", "--data-dir", node.dataDir, ...listens];
   const otherNode = await ran(["start", "--node-id", "b", ...own]);
-  assert.match(otherNode.stderr, /holds node "a" of cluster "process", not node "b"/);
+  assert.match(otherNode.stderr, /belongs to node "a" of cluster "process", not node "b"/);
   assert.equal(otherNode.code, 2);
   const otherCluster = await ran(["start", "--node-id", "a", ...own, "--cluster-name", "other"]);
   assert.match(otherCluster.stderr, /not node "a" of cluster "other"/);

@@ -62,7 +62,7 @@ test("a node whose log is damaged says so, is resynchronised by one command, and
   c.start();
   await until("c ends", 30_000, () => c.process?.isRunning === false);
   assert.equal((await c.process?.ended)?.code, 74);
-  assert.match(c.process?.stderr ?? "", /acknowledged writes are lost|some are missing|checksum|damaged/);
+  assert.match(c.process?.stderr ?? "", /acknowledged writes are lost|some writes are missing|checksum|damaged/);
   assert.match(c.process?.stderr ?? "", /`pawl resync`/);
   assert.match(await pawl(["resync", ...onNode(c)]), /c is now a learner with no data\. Start it with `pawl start`/);
   assert.equal(readdirSync(c.dataDir).filter((name) => name.startsWith("damaged-")).length, 1);
@@ -101,7 +101,7 @@ test("a node that finds damage while it runs ends, and does not start on these d
   a.start();
   await until("a ends again", 30_000, () => a.process?.isRunning === false);
   assert.equal((await a.process?.ended)?.code, 74);
-  assert.match(a.process?.stderr ?? "", /must not be started on since .*: .*; run `pawl resync`/);
+  assert.match(a.process?.stderr ?? "", /refusing to start on .* \(blocked since .*\): .*; run `pawl resync`/);
 });
 
 test("a backup of a running cluster begins another one elsewhere, which does not run the past", async (t) => {
@@ -120,7 +120,7 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   await Promise.all(load);
   const told = JSON.parse(await pawl(["backup", "verify", file, "--json"]));
   assert.deepEqual([told.cluster, told.cluster_id], ["process", (await client.cluster.status()).cluster_id]);
-  assert.match(await pawl(["backup", file, ...servers], 1), /is there already/);
+  assert.match(await pawl(["backup", file, ...servers], 1), /already exists/);
   const bad = join(folder, "bad.pawl");
   const bytes = readFileSync(file);
   hides(bytes, file);
@@ -138,7 +138,7 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   const key = join(nodes[0]?.dataDir ?? "", "cluster.key");
   const restored = await pawl(["restore", file, "--cluster-key", key, ...onNode(n1)]);
   assert.match(restored, /jobs: \d+.*recorded as unknown \(restore\) and not started.*tokens will be above \d+.*pawl start --join/s);
-  assert.match(await pawl(["restore", file, ...onNode(n1)], 1), /is not empty, it holds/);
+  assert.match(await pawl(["restore", file, ...onNode(n1)], 1), /is not empty \(it contains/);
   n1.start();
   await n1.ready();
   assert.notEqual((await other.client.cluster.status()).cluster_id, told.cluster_id);
@@ -179,6 +179,6 @@ test("what is left of a cluster goes on by force, and refuses the others", async
     return newest !== null && newest !== undefined && BigInt(newest) > BigInt(old.tokens_above) && BigInt(newest) > highest;
   });
   b.start();
-  await until("b is refused", 30_000, () => b.process?.stdout.includes("it belongs to another cluster of the same name") === true);
+  await until("b is refused", 30_000, () => b.process?.stdout.includes("it belongs to another cluster with the same name") === true);
   assert.deepEqual((await client.cluster.status()).members.length, 1);
 });

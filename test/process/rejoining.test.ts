@@ -25,7 +25,7 @@ test("a node that is killed while it joins a restored cluster goes on, and can i
   await pawl("restore", backup, "--config", a.configFile);
 
   const joining = (b.process = new Pawl(["start", "--config", b.configFile, "--join"]));
-  joining.child.stdout?.on("data", () => /loads the state of index [1-9]/.test(joining.stdout) && joining.child.kill("SIGKILL"));
+  joining.child.stdout?.on("data", () => /loading the state at index [1-9]/.test(joining.stdout) && joining.child.kill("SIGKILL"));
   a.start();
   await a.ready();
   const peer = /id = "b"\npeer = "(.*)"/.exec(readFileSync(b.configFile, "utf8"))?.[1] ?? "";

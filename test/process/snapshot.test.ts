@@ -27,7 +27,7 @@ test("a node that lacks the log is sent the state, is killed and starts again on
   });
 
   c.start(settings);
-  await until("c took up a snapshot", 60_000, () => c.process?.stdout.includes("took up a snapshot at index") === true);
+  await until("c took up a snapshot", 60_000, () => c.process?.stdout.includes("installed a snapshot at index") === true);
   await c.kill("SIGKILL");
   c.start(settings);
   await c.ready();

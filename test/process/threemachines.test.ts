@@ -120,7 +120,7 @@ test("one machine: pawl start, a sandboxed service, shell jobs turned on later, 
   const lan = await lanOf(t, { one: "10.0.0.1" });
   if (lan === undefined) return;
   copyFileSync(executable, lan.path("one", "/root/pawl"));
-  const flags = /write (.*), or name/.exec(await typed(lan, "one", "./pawl start", 2))?.[1];
+  const flags = /use (.*), or pass/.exec(await typed(lan, "one", "./pawl start", 2))?.[1];
   const pid = await typed(lan, "one", `./pawl start ${flags} > /dev/null 2>&1 & echo $!`);
   await until("a command finds the node", 30_000, async () => (await lan.type("one", "./pawl job ls")).code === 0);
   await typed(lan, "one", `kill ${pid}`);

@@ -132,7 +132,7 @@ test("a file that is shorter than it was is found when the database is opened (V
   await kv.close();
   const [name] = disk.files.list(FOLDER) as [string];
   disk.files.truncate(name, disk.files.size(name) - 1);
-  await assert.rejects(apart(disk, "").open("a", options), isQuarantine(/values.*has \d+ bytes where \d+ were written/));
+  await assert.rejects(apart(disk, "").open("a", options), isQuarantine(/values.*has \d+ bytes, but \d+ were written/));
 });
 
 test("a database that is removed takes its files along", async () => {

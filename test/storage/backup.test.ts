@@ -95,7 +95,7 @@ describe("a backup that is not whole", () => {
       await assert.rejects(verify(bytes.subarray(0, length)), names(/./));
     }
     for (const start of framesOf(bytes).slice(0, -1)) {
-      await assert.rejects(verify(bytes.subarray(0, start)), names(/the file ends here/));
+      await assert.rejects(verify(bytes.subarray(0, start)), names(/unexpected end of file/));
     }
   });
 
@@ -108,11 +108,11 @@ describe("a backup that is not whole", () => {
   });
 
   test("with something behind it, or of another kind, is refused", async () => {
-    await assert.rejects(verify(Buffer.concat([bytes, Buffer.of(0)])), names(/something follows the trailer/));
-    await assert.rejects(verify(Buffer.from("a text, not a backup")), names(/this is no backup of Pawl/));
+    await assert.rejects(verify(Buffer.concat([bytes, Buffer.of(0)])), names(/unexpected data after the trailer/));
+    await assert.rejects(verify(Buffer.from("a text, not a backup")), names(/not a Pawl backup/));
     const newer = Buffer.from(bytes);
     newer[8] = 9;
-    await assert.rejects(verify(newer), { code: "too_new", message: /^the backup .*: format 9 is not known.*upgrade Pawl/ });
+    await assert.rejects(verify(newer), { code: "too_new", message: /^the backup .*: format 9 is not supported.*upgrade Pawl/ });
     await assert.rejects(verifyBackup(join(folder, "none")), /cannot be opened/);
   });
 
@@ -123,9 +123,9 @@ describe("a backup that is not whole", () => {
       Buffer.concat([bytes.subarray(0, START_BYTES), ...order.map((i) => frames[i] as Buffer)]);
     const all = frames.map((_, i) => i);
     await verify(put(all));
-    await assert.rejects(verify(put(all.filter((i) => i !== 2))), names(/chunk 2 is here, 1 is due/));
-    await assert.rejects(verify(put([0, 1, 1, ...all.slice(2)])), names(/chunk 0 is here, 1 is due/));
-    await assert.rejects(verify(put([0, 2, 1, ...all.slice(3)])), names(/chunk 1 is here, 0 is due/));
+    await assert.rejects(verify(put(all.filter((i) => i !== 2))), names(/expected chunk 1, found chunk 2/));
+    await assert.rejects(verify(put([0, 1, 1, ...all.slice(2)])), names(/expected chunk 1, found chunk 0/));
+    await assert.rejects(verify(put([0, 2, 1, ...all.slice(3)])), names(/expected chunk 0, found chunk 1/));
     await assert.rejects(verify(put(all.slice(1))), names(/a frame of kind 1 is due/));
     await assert.rejects(verify(put(all.filter((i) => i !== all.length - 2))), names(/a frame of kind 2 is due/));
   });
@@ -138,7 +138,7 @@ describe("a backup that is not whole", () => {
     const foreign = readFileSync(other);
     assert.equal(foreign.length, bytes.length);
     const [start, second] = framesOf(bytes) as [number, number];
-    await assert.rejects(verify(Buffer.concat([foreign.subarray(0, second), bytes.subarray(second)])), names(/the hash of the whole file/));
+    await assert.rejects(verify(Buffer.concat([foreign.subarray(0, second), bytes.subarray(second)])), names(/the file's hash/));
     assert.ok(start < second);
   });
 

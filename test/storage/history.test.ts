@@ -234,7 +234,7 @@ describe("damage of the history is known (H8)", () => {
   test("a file shorter than its mark, or none", () => {
     const { files } = crashable.disk;
     files.truncate(name, files.size(name) - 1);
-    assert.throws(reopened, isQuarantine(/has \d+ bytes, a checkpoint saw/));
+    assert.throws(reopened, isQuarantine(/has \d+ bytes, but a checkpoint recorded/));
     files.remove(name);
     assert.throws(reopened, isQuarantine(/has 0 bytes/));
   });
@@ -244,7 +244,7 @@ describe("damage of the history is known (H8)", () => {
     for (let at = 0; at < (marks.days[0]?.length as number); at += 3) {
       file[at] = (file[at] as number) ^ 4;
       const read = (): unknown => scanned(reopened(), {}, 100);
-      assert.throws(read, isQuarantine(/no sound block|fails its checksum/), `byte ${at}`);
+      assert.throws(read, isQuarantine(/no valid block|fails its checksum/), `byte ${at}`);
       file[at] = (file[at] as number) ^ 4;
     }
     assert.equal(scanned(reopened(), {}, 100).length, 90);
@@ -255,12 +255,12 @@ describe("damage of the history is known (H8)", () => {
     const [whole] = marks.days as [DayMark];
     const third = Buffer.from(file).indexOf("PWH3", 93, "latin1");
     marks = { ...marks, nextOrdinal: 90 };
-    assert.throws(reopened, isQuarantine(/holds record 90, but 90 comes next/));
+    assert.throws(reopened, isQuarantine(/contains record 90, but 90 should be next/));
     const first = file.slice(0, third);
     file.set(first, third);
-    assert.throws(reopened, isQuarantine(/no sound block/));
+    assert.throws(reopened, isQuarantine(/no valid block/));
     marks = { ...marks, nextOrdinal: 91, days: [{ ...whole, length: third - 1 }] };
-    assert.throws(reopened, isQuarantine(/does not continue/));
+    assert.throws(reopened, isQuarantine(/is out of sequence/));
   });
 });
 
@@ -303,7 +303,7 @@ describe("history and checkpoint (P1, P2)", () => {
       replica.store.commit(() => undefined);
       crashable.storage.store("state").commit(crashable.storage.store("state").inFlight ?? []);
       crashable.crash();
-      await openAll(crashable).catch((error: unknown) => (noticed += isQuarantine(/a checkpoint saw/)(error) ? 1 : 0));
+      await openAll(crashable).catch((error: unknown) => (noticed += isQuarantine(/a checkpoint recorded/)(error) ? 1 : 0));
     }
     assert.ok(noticed > 10, `${noticed} of 20`);
   });

@@ -199,7 +199,7 @@ test("a node with too many holes begins its history anew", () => {
   assert.deepEqual(ownAfterSnapshot(own, 20_000), { days: [], holes: [{ from: 1, to: 20_000 }] });
 });
 
-test("a file that holds what is said to be missing is damage", () => {
+test("a file that holds what are marked as missing is damage", () => {
   const node = new Node(7);
   node.install(100);
   const other = new Node(8);
@@ -207,5 +207,5 @@ test("a file that holds what is said to be missing is damage", () => {
   node.fetch(other.store);
   node.checkpoint();
   node.marks = { ...node.marks, holes: [{ from: 50, to: 100 }] };
-  assert.throws(() => node.crash(), isQuarantine(/is said to be missing/));
+  assert.throws(() => node.crash(), isQuarantine(/are marked as missing/));
 });

@@ -214,8 +214,8 @@ test("a mark that names another page of the index, or none, is damage", () => {
   assert.ok(day && day.indexAt > 0);
   for (const indexAt of [0, 1, day.length]) {
     model.marks = { ...marks, days: [{ ...day, indexAt }] };
-    assert.throws(() => model.opened(), isQuarantine(/does not continue|no sound block|where a page/), `indexAt ${indexAt}`);
+    assert.throws(() => model.opened(), isQuarantine(/out of sequence|no valid block|expected an index page/), `indexAt ${indexAt}`);
   }
   model.marks = { ...marks, days: [{ ...day, length: day.indexAt }] };
-  assert.throws(() => model.opened(), isQuarantine(/does not continue|no sound block/));
+  assert.throws(() => model.opened(), isQuarantine(/out of sequence|no valid block/));
 });

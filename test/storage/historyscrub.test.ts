@@ -53,7 +53,7 @@ test("a flipped bit anywhere is found, and a file that was cut", () => {
   for (const [name, file] of crashable.storage.files) {
     for (let at = 0; at < file.length; at += 7) {
       file.data[at] = (file.data[at] as number) ^ 2;
-      assert.throws(() => round(new HistoryScrub(store)), isQuarantine(/no sound block|fails its checksum/), `byte ${at} of ${name}`);
+      assert.throws(() => round(new HistoryScrub(store)), isQuarantine(/no valid block|fails its checksum/), `byte ${at} of ${name}`);
       file.data[at] = (file.data[at] as number) ^ 2;
     }
   }

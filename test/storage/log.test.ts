@@ -95,9 +95,9 @@ test("what is written is visible when it is durable, not before (G4)", async () 
 test("a write that cannot follow is a bug, not data", async () => {
   const log = await openLog(new Crashable(1).disk);
   const bad: [LogWrite, RegExp][] = [
-    [logWrite(hard(1), range(2, 2, 1)), /holds index 2 where 1 is due/],
-    [logWrite(hard(1), range(1, 1, 2)), /is of term 2/],
-    [logWrite(hard(1), [], 2), /not there/],
+    [logWrite(hard(1), range(2, 2, 1)), /contains index 2, expected 1/],
+    [logWrite(hard(1), range(1, 1, 2)), /has term 2/],
+    [logWrite(hard(1), [], 2), /doesn't exist/],
     [logWrite(hard(1, "", 1)), /commit/],
     [logWrite(hard(2), [entry(1, 2), entry(2, 1)]), /comes after/],
   ];
@@ -175,7 +175,7 @@ describe("lost writes of the log are known (H8)", () => {
   test("a batch lost in the middle, also one with a vote alone, and the first", async () => {
     for (const at of [2, 1, 0]) {
       store().dropBatch(at);
-      await assert.rejects(reopened(), isQuarantine(/some are missing.*must be resynchronised/));
+      await assert.rejects(reopened(), isQuarantine(/some writes are missing.*pawl resync/));
     }
   });
 
@@ -195,12 +195,12 @@ describe("lost writes of the log are known (H8)", () => {
     const log = await reopened();
     log.write(logWrite(hard(3, "x")), () => undefined);
     crashable.settle();
-    assert.throws(() => checkPosition(log, witnessed), isQuarantine(/not the one that a checkpoint saw/));
+    assert.throws(() => checkPosition(log, witnessed), isQuarantine(/differs from the one that a checkpoint recorded/));
     for (const field of ["index", "term", "checksum"] as const) {
       const other = { ...log.position(), [field]: 77 };
-      assert.throws(() => checkPosition(log, other), isQuarantine(/not the one/), field);
+      assert.throws(() => checkPosition(log, other), isQuarantine(/differs from the one/), field);
     }
-    assert.throws(() => checkPosition(log, { ...log.position(), vote: "z" }), isQuarantine(/not the one/));
+    assert.throws(() => checkPosition(log, { ...log.position(), vote: "z" }), isQuarantine(/differs from the one/));
   });
 
   test("a value that goes missing after open", async () => {
@@ -253,16 +253,16 @@ test("a sound value whose tail, chain or order is wrong does not open (G2, G3)",
     [{}, /^$/],
     [{ lastIndex: 4 }, /ends at index 3/],
     [{ lastTerm: 1 }, /ends at/],
-    [{ previousSeal: 5 }, /another write before it/],
-    [{ hardState: hard(1) }, /term falls/],
-    [{ entries: range(4, 4, 2), lastIndex: 4 }, /holds index 4/],
+    [{ previousSeal: 5 }, /doesn't match the write stored before it/],
+    [{ hardState: hard(1) }, /term drops/],
+    [{ entries: range(4, 4, 2), lastIndex: 4 }, /contains index 4/],
     [{ entries: range(3, 3, 1), lastTerm: 1 }, /comes after/],
-    [{ truncateFrom: 9 }, /not there/],
-    [{ start: { ...start, write: 2 } }, /write 2: names another write before it/],
-    [{ start: { ...start, write: 3 } }, /write 2: is there, but the log begins with write 3/],
-    [{ start: { ...start, write: 0 } }, /write 1: follows write -1, some are missing/],
-    [{ start: { ...start, seal: 1 } }, /write 1: names another write before it/],
-    [{ start: { ...start, index: 1 } }, /write 1: holds index 1 where 2 is due/],
+    [{ truncateFrom: 9 }, /doesn't exist/],
+    [{ start: { ...start, write: 2 } }, /write 2: doesn't match the write stored before it/],
+    [{ start: { ...start, write: 3 } }, /write 2: exists, but the log starts at write 3/],
+    [{ start: { ...start, write: 0 } }, /write 1: follows write -1, so some writes are missing/],
+    [{ start: { ...start, seal: 1 } }, /write 1: doesn't match the write stored before it/],
+    [{ start: { ...start, index: 1 } }, /write 1: contains index 1, expected 2/],
     [{ start: { ...start, term: 3 } }, /write 1: term 2 of index 1 comes after term 3/],
   ];
   for (const [change, pattern] of changes) {

@@ -139,7 +139,7 @@ describe("a lost segment is known (H8)", () => {
     for (const name of names) {
       const lost = crashable.storage.store(name);
       stores.delete(name);
-      if (name !== names.at(-1)) await assert.rejects(reopened(), isQuarantine(/some are missing/), name);
+      if (name !== names.at(-1)) await assert.rejects(reopened(), isQuarantine(/some writes are missing/), name);
       else await assert.rejects(reopened().then((log) => checkPosition(log, witnessed)), isQuarantine(/acknowledged writes are lost/));
       stores.set(name, lost);
     }
@@ -167,7 +167,7 @@ describe("a lost segment is known (H8)", () => {
     const value = store.get(first) as Uint8Array;
     store.overwrite(first, undefined);
     crashable.storage.store("log-3").overwrite(first, value);
-    await assert.rejects(reopened(), isQuarantine(/some are missing|is there, but/));
+    await assert.rejects(reopened(), isQuarantine(/some writes are missing|exists, but/));
     crashable.storage.store("log-3").overwrite(first, undefined);
     store.overwrite(writeKey(77), value);
     await assert.rejects(reopened(), isQuarantine(/checksum|missing/));

@@ -284,7 +284,7 @@ describe("damage where the log begins is known (H8)", () => {
   test("the batch that dropped writes is lost, with and without the one behind it", async () => {
     const batch = store().batches[3] as readonly KvOp[];
     store().dropBatch(3);
-    await assert.rejects(reopened(), isQuarantine(/some are missing/));
+    await assert.rejects(reopened(), isQuarantine(/some writes are missing/));
     store().batches.splice(3, 0, batch);
     store().dropNewest(2);
     assert.deepEqual([(await reopened()).firstIndex, (await reopened()).lastIndex], [1, 9], "as before it");
@@ -299,7 +299,7 @@ describe("damage where the log begins is known (H8)", () => {
     store().overwrite(second, undefined);
     await reopened();
     store().overwrite(first, undefined);
-    await assert.rejects(reopened(), isQuarantine(/follows write 2, some are missing/));
+    await assert.rejects(reopened(), isQuarantine(/follows write 2, so some writes are missing/));
     store().overwrite(first, own);
     store().flipBit(first, 77);
     await assert.rejects(reopened(), isQuarantine(/fails its checksum/));
@@ -309,12 +309,12 @@ describe("damage where the log begins is known (H8)", () => {
     const log = await reopened();
     checkState(log, place(6, 4));
     checkState(log, place(9, 7));
-    assert.throws(() => checkState(log, place(5, 4)), isQuarantine(/holds index 7 to 11, which does not join the state up to 5/));
-    assert.throws(() => checkState(log, place(12, 4)), isQuarantine(/does not join/));
-    assert.throws(() => checkState(log, place(9, 6)), isQuarantine(/has term 7 at index 9.*of term 6/));
-    assert.throws(() => checkState(log, undefined), isQuarantine(/begins with index 7 and state 1, but nothing is stored/));
+    assert.throws(() => checkState(log, place(5, 4)), isQuarantine(/covers index 7 to 11, which doesn't connect to the state at 5/));
+    assert.throws(() => checkState(log, place(12, 4)), isQuarantine(/doesn't connect/));
+    assert.throws(() => checkState(log, place(9, 6)), isQuarantine(/has term 7 at index 9.*has term 6/));
+    assert.throws(() => checkState(log, undefined), isQuarantine(/starts at index 7 with state 1, but that state is missing/));
     const older = { ...place(6, 4), logPosition: { ...witnessed, number: 2 } };
-    assert.throws(() => checkState(log, older), isQuarantine(/begins with write 3, a checkpoint saw write 2: a newer checkpoint is lost/));
+    assert.throws(() => checkState(log, older), isQuarantine(/starts at write 3, but the checkpoint has 2: a newer checkpoint is lost/));
   });
 
   test("another state whose batch is lost: the log names the state before", async () => {
@@ -325,7 +325,7 @@ describe("damage where the log begins is known (H8)", () => {
     next(log, logWrite(hard(8, "b", 30), range(31, 32, 8)));
     const batch = store().batches.at(-2) as readonly KvOp[];
     store().dropBatch(store().batches.length - 2);
-    await assert.rejects(reopened(), isQuarantine(/follows write 5, some are missing/));
+    await assert.rejects(reopened(), isQuarantine(/follows write 5, so some writes are missing/));
     store().batches.splice(-1, 0, batch);
     store().dropNewest(2);
     const older = await reopened();

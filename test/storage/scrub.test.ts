@@ -189,7 +189,7 @@ describe("every kind of damage is found", () => {
         const rig = await Rig.make(seed, 6);
         await rig.round();
         damage(rig);
-        await assert.rejects(() => rig.round(), isQuarantine(/resynchronised/), `${what}, seed ${seed}`);
+        await assert.rejects(() => rig.round(), isQuarantine(/pawl resync/), `${what}, seed ${seed}`);
       }
     });
   }
@@ -210,7 +210,7 @@ describe("every kind of damage is found", () => {
         assert.equal(prefix, "x/");
         await rig.round();
       };
-      await assert.rejects(rounds, isQuarantine(/resynchronised/));
+      await assert.rejects(rounds, isQuarantine(/pawl resync/));
     }
   });
 });
@@ -262,13 +262,13 @@ describe("the log", () => {
       const scrub = new LogScrub(log);
       round(scrub);
       damage(store);
-      assert.throws(() => round(scrub), isQuarantine(/resynchronised/));
+      assert.throws(() => round(scrub), isQuarantine(/pawl resync/));
     }
     const { log, store } = await logged();
     const key = writeKey(9);
     const newest = decodeWrite(9, unsealed("raft log", key, store.get(key) as Uint8Array));
     store.overwrite(key, encodeWrite(key, { ...newest, hardState: hard(1, "z") }));
-    assert.throws(() => round(new LogScrub(log)), isQuarantine(/resynchronised/), "another vote than was written");
+    assert.throws(() => round(new LogScrub(log)), isQuarantine(/pawl resync/), "another vote than was written");
     for (const number of [5, 9]) {
       const [one, other] = [await logged(), new Crashable(2)];
       const foreign = await openLog(other.disk);
@@ -277,7 +277,7 @@ describe("the log", () => {
         other.settle();
       }
       one.store.overwrite(writeKey(number), other.storage.store("log-1").get(writeKey(number)));
-      assert.throws(() => round(new LogScrub(one.log)), isQuarantine(/resynchronised/), `write ${number} is of another log`);
+      assert.throws(() => round(new LogScrub(one.log)), isQuarantine(/pawl resync/), `write ${number} is of another log`);
     }
   });
 });

@@ -334,7 +334,7 @@ describe("lost and exchanged parts of the state are known (H8)", () => {
     for (let at = 0; at < CHECKPOINTS - 1; at++) {
       const batch = rig.store.batches[at] as readonly KvOp[];
       rig.store.dropBatch(at);
-      await assert.rejects(reopened(), isQuarantine(/must be resynchronised/), `batch ${at}`);
+      await assert.rejects(reopened(), isQuarantine(/pawl resync/), `batch ${at}`);
       rig.store.batches.splice(at, 0, batch);
     }
   });
@@ -348,16 +348,16 @@ describe("lost and exchanged parts of the state are known (H8)", () => {
     }
   });
 
-  test("a sound value that is not the one of its checkpoint", async () => {
+  test("a sound value that is doesn't match its checkpoint", async () => {
     const [newest] = rig.store.keys().filter((key) => key.startsWith("s/")) as [string];
     const delta = rig.store.keys().filter((key) => key.startsWith("d/")).at(-1) as string;
     const [other] = await checkpointed(6);
     const none = { scalars: new Uint8Array(), membership: { index: 0, bytes: new Uint8Array() }, marks: noHistory, tables: [] };
     const values: [string, Uint8Array | undefined, RegExp][] = [
-      [keys.header(3), other.store.get(keys.header(3)), /follows another checkpoint/],
-      [newest, encodeSummary(newest, none), /not the one of its checkpoint/],
-      [delta, encodeDelta(delta, { table: 0, rows: new Uint32Array(), bytes: new Uint8Array() }), /not the one of its checkpoint/],
-      ["p/jobs/0000000f", encodePage("p/jobs/0000000f", 9, new Uint8Array(200)), /named by no checkpoint/],
+      [keys.header(3), other.store.get(keys.header(3)), /doesn't match the previous checkpoint/],
+      [newest, encodeSummary(newest, none), /doesn't match its checkpoint/],
+      [delta, encodeDelta(delta, { table: 0, rows: new Uint32Array(), bytes: new Uint8Array() }), /doesn't match its checkpoint/],
+      ["p/jobs/0000000f", encodePage("p/jobs/0000000f", 9, new Uint8Array(200)), /not in any checkpoint/],
     ];
     for (const [key, value, pattern] of values) {
       const own = rig.store.get(key);
@@ -370,14 +370,14 @@ describe("lost and exchanged parts of the state are known (H8)", () => {
 
   test("values without any checkpoint", async () => {
     for (const key of rig.store.keys().filter((each) => each.startsWith("c/"))) rig.store.overwrite(key, undefined);
-    await assert.rejects(reopened(), isQuarantine(/is there, but no checkpoint/));
+    await assert.rejects(reopened(), isQuarantine(/exists without a checkpoint/));
   });
 
   test("any value missing", async () => {
     for (const key of needed()) {
       const value = rig.store.get(key);
       rig.store.overwrite(key, undefined);
-      await assert.rejects(reopened(), isQuarantine(/missing|should with/), key);
+      await assert.rejects(reopened(), isQuarantine(/missing|checkpoints start at/), key);
       rig.store.overwrite(key, value);
     }
     await reopened();
@@ -426,7 +426,7 @@ describe("damaged parts of the state are known (H8)", () => {
     }
     await reopened();
     rig.store.overwrite(key, old);
-    await assert.rejects(reopened(), isQuarantine(/p\/jobs\/00000000 is of checkpoint \d+, the newest to write it was/));
+    await assert.rejects(reopened(), isQuarantine(/p\/jobs\/00000000 is from checkpoint \d+, but checkpoint \d+ wrote it last/));
   });
 
   test("a checkpoint split over two batches, whichever part survives", async () => {

@@ -64,7 +64,7 @@ test("a copy that falls too far behind is refused, and another one may be begun"
   const copy = new StateCopy(sender.replica.store, "a");
   await copy.next(1);
   copy.wrote(Array.from({ length: limits.copyDirtyKeysMax + 1 }, (_, i) => ({ del: `c/${String(i).padStart(9)}` })));
-  await assert.rejects(copy.next(), refused("overloaded", /begin another copy/));
+  await assert.rejects(copy.next(), refused("overloaded", /try again under lighter load/));
   assert.equal(sender.replica.store.followers.size, 0);
   const chunks = await sender.copy("b", 1000);
   assert.equal(chunks.at(-1)?.end?.checkpoint, 5);
@@ -109,7 +109,7 @@ test("a copy that is sent more slowly than the state changes does not go on for 
   for (let i = 0; i < limits.copyCheckpointsMax; i++) copy.wrote([{ put: "c/00000000000001", value: new Uint8Array() }]);
   await copy.next(1);
   await sender.checkpoint();
-  await assert.rejects(copy.next(1), refused("overloaded", /begin another copy/));
+  await assert.rejects(copy.next(1), refused("overloaded", /try again under lighter load/));
 });
 
 test("there is nothing to copy before the first checkpoint; a copy that was given up follows no more", async () => {
@@ -121,7 +121,7 @@ test("there is nothing to copy before the first checkpoint; a copy that was give
   assert.equal(sender.replica.store.followers.size, 1);
   copy.end();
   assert.equal(sender.replica.store.followers.size, 0);
-  await assert.rejects(copy.next(), /given up/);
+  await assert.rejects(copy.next(), /was aborted/);
 });
 
 test("a copy that is given up while a chunk is being made refuses it: a leader that steps down does so", async () => {
@@ -129,7 +129,7 @@ test("a copy that is given up while a chunk is being made refuses it: a leader t
   const copy = new StateCopy(sender.replica.store, "c");
   const chunk = copy.next();
   copy.end();
-  await assert.rejects(chunk, refused("unavailable", /given up/));
+  await assert.rejects(chunk, refused("unavailable", /was aborted/));
 });
 
 test("damage at the sender is named there and not sent (Y4)", async () => {
@@ -221,16 +221,16 @@ describe("laying a copy down", () => {
   test("only the chunk that is due is taken; a refused one changes nothing (Z2)", async () => {
     const receiver = await Receiver.open(1);
     const lay = (chunk: Chunk | undefined): Promise<void> => receiver.lay(chunk as Chunk);
-    await assert.rejects(lay(chunks[1]), refused("conflict", /chunk 1 of copy first came, but none was begun/));
+    await assert.rejects(lay(chunks[1]), refused("conflict", /unexpected chunk 1 of copy first: none was started/));
     await lay(chunks[0]);
     await assert.rejects(lay(chunks[0]), refused("conflict", /chunk 0 of copy first came, where 1 is due/));
     await assert.rejects(lay(chunks[2]), refused("conflict", /where 1 is due/));
     await assert.rejects(lay({ ...(chunks[1] as Chunk), copy: "other" }), refused("conflict", /where 1 is due of copy first/));
     const [both, second] = [receiver.stage.lay(chunks[1] as Chunk), receiver.stage.lay(chunks[2] as Chunk)];
-    await assert.rejects(second, refused("conflict", /still being laid down/));
+    await assert.rejects(second, refused("conflict", /still being written/));
     await receiver.crashable.finish(both);
     await receiver.layAll(chunks);
-    await assert.rejects(lay({ ...(chunks.at(-1) as Chunk), number: chunks.length }), refused("conflict", /which is whole/));
+    await assert.rejects(lay({ ...(chunks.at(-1) as Chunk), number: chunks.length }), refused("conflict", /already complete/));
     await receiver.crashable.finish(receiver.install());
     await receiver.crash();
     await receiver.check(sender.modelAt(chunks), "laid down");
@@ -299,7 +299,7 @@ describe("putting a copy to use", () => {
     for (const chunk of chunks) await receiver.lay(chunk);
     await receiver.stage.close();
     const kv = await receiver.crashable.disk.open("state-2", options);
-    await assert.rejects(Replica.open(kv, atOnce), isQuarantine(/begun here and never finished/));
+    await assert.rejects(Replica.open(kv, atOnce), isQuarantine(/started here and never finished/));
     await kv.close();
     await receiver.crash();
     assert.deepEqual([receiver.stage.copy, receiver.stage.next], ["first", chunks.length], "it is found again");
@@ -325,7 +325,7 @@ describe("lost and changed parts of a copy are known (H8)", () => {
       const batch = store().batches[at] as readonly KvOp[];
       store().dropBatch(at);
       const isLast = at === chunks.length - 1;
-      if (!isLast) await assert.rejects(receiver.verified(), refused("invalid", /a part of a copy is lost/), `chunk ${at}`);
+      if (!isLast) await assert.rejects(receiver.verified(), refused("invalid", /part of a copy is lost/), `chunk ${at}`);
       store().batches.splice(at, 0, batch);
     }
     store().dropNewest(2);
@@ -341,7 +341,7 @@ describe("lost and changed parts of a copy are known (H8)", () => {
     for (let at = 0; at <= chunks.length; at++) {
       const batch = store().batches[at] as readonly KvOp[];
       store().dropBatch(at);
-      await assert.rejects(receiver.crash(), isQuarantine(/a part of a copy is lost|never finished/), `batch ${at}`);
+      await assert.rejects(receiver.crash(), isQuarantine(/part of a copy is lost|never finished/), `batch ${at}`);
       store().batches.splice(at, 0, batch);
     }
     store().dropNewest(0);
@@ -351,7 +351,7 @@ describe("lost and changed parts of a copy are known (H8)", () => {
   test("a flipped bit in any value", async () => {
     for (const key of store().keys().filter((each) => each !== "m/stage")) {
       store().flipBit(key, 5);
-      await assert.rejects(receiver.verified(), refused("invalid", /begin another one/), key);
+      await assert.rejects(receiver.verified(), refused("invalid", /start a new one/), key);
       store().flipBit(key, 5);
     }
     await receiver.verified();
@@ -379,7 +379,7 @@ describe("a copy that is not what it says, and a log that does not fit to it, ar
     for (const other of others) {
       const copy = JSON.stringify(other);
       for (const chunk of chunks) await receiver.lay({ ...chunk, copy, end: chunk.end && { ...end, ...other } });
-      await assert.rejects(receiver.verified(), refused("invalid", /as the last chunk says/), copy);
+      await assert.rejects(receiver.verified(), refused("invalid", /as the last chunk claims/), copy);
     }
     await assert.rejects(receiver.stage.verify([]), refused("invalid", /tables are stored as/));
   });
@@ -388,7 +388,7 @@ describe("a copy that is not what it says, and a log that does not fit to it, ar
     await receiver.crashable.finish(receiver.install());
     await receiver.crash();
     receiver.crashable.storage.store("log-1").dropNewest(1);
-    await assert.rejects(receiver.crash(), isQuarantine(/names state-1, but only state-2 is there: acknowledged writes are lost/));
+    await assert.rejects(receiver.crash(), isQuarantine(/refers to state-1, but only state-2 exists: acknowledged writes are lost/));
   });
 
   test("the log is held against the place where it began for the state, until the first own checkpoint and after it (I2)", async () => {

@@ -71,7 +71,7 @@ test("it has its own name, home and groups, and writes where it may", async (t) 
 
 test("who cannot be one's user for commands is refused by name", () => {
   assert.throws(() => accountOf("no-such-user-here"), { code: "config", message: "there is no user no-such-user-here" });
-  assert.throws(() => accountOf("root"), { code: "config", message: "root may do everything on this machine" });
+  assert.throws(() => accountOf("root"), { code: "config", message: "user root has full access to this machine" });
 });
 
 test("results and checkpoints are closed to other users, and a link in a checkpoint's place is not followed", async (t) => {

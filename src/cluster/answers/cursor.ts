@@ -13,5 +13,5 @@ export function cursorOf(cursor: string | undefined, first: string, ...others: s
   const [, part, place] = /^(\w):(.+)$/s.exec(cursor) ?? [];
   const isPlace = (places[part ?? ""] ?? /^\d{1,16}$/).test(place ?? "");
   if (part !== undefined && (part === first || others.includes(part)) && isPlace) return [part, place];
-  throw new PawlError("invalid", "cursor: not one that a page of this list ended with", { field: "cursor" });
+  throw new PawlError("invalid", "cursor: invalid; use the one from the previous page of this list", { field: "cursor" });
 }

@@ -48,7 +48,7 @@ export class Demands {
 
   private async find(asked: Asked, leader: Leader): Promise<DemandView> {
     const needs = (await leader.now())?.needs;
-    if (needs === undefined) throw new PawlError("unavailable", "the leader, which knows what waits, was not heard; ask again"); // (D2)
+    if (needs === undefined) throw new PawlError("unavailable", "can't reach the leader to see what is waiting; try again"); // (D2)
     const waiting = needs.reduce((sum, need) => sum + (isWanted(need, asked) ? need.count : 0), 0);
     const runs = runsOf(this.state.classes, asked, limits.demandWithinMs);
     const coming = await this.coming(asked, Math.max(runs.runTimeMs, limits.demandWithinMs));

@@ -33,7 +33,7 @@ export async function dueTimes(
   const definition = definitionOf(state, job);
   const schedule = withDays(state, specOf(definition).schedule);
   if (!isTimed(schedule) || schedule.kind === "at") {
-    throw new PawlError("unprocessable", `${jobId} has no schedule whose due times could be run again; \`pawl job trigger\` runs it once`);
+    throw new PawlError("unprocessable", `${jobId} has no schedule to backfill; to run it once, use \`pawl job trigger\``);
   }
   if (state.everyNode.isParent(job)) {
     throw new PawlError("unprocessable", `${jobId} runs on every node; backfill one of its copies, like ${jobId}@NODE`);
@@ -54,8 +54,8 @@ async function whatRan(
   const keptFromMs = state.historyFromDay * DAY_MS;
   if (fromMs < keptFromMs) {
     const from = formatInstant(keptFromMs);
-    const way = 'begin there, or run all of them with "only": "all"';
-    throw new PawlError("unprocessable", `from: the history begins at ${from}, nobody knows what ran before; ${way}`, { field: "from" });
+    const way = 'start there, or run all of them with "only": "all"';
+    throw new PawlError("unprocessable", `from: the history starts at ${from}, so earlier runs are unknown; ${way}`, { field: "from" });
   }
   const { jobs, live } = state;
   const ran = new Set<number>();

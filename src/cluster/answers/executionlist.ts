@@ -236,7 +236,7 @@ export class ExecutionList {
   private async checkChain(jobId: string, ordinal: number): Promise<void> {
     const row = this.history.record(ordinal);
     if (row === undefined || (this.owners.known(row) ?? (await this.owners.at(row))) === jobId) return;
-    throw new PawlError("invalid", `cursor: not one of the executions of ${jobId}`, { field: "cursor" });
+    throw new PawlError("invalid", `cursor: invalid for the executions of ${jobId}`, { field: "cursor" });
   }
 
   private showLive(slot: number): ExecutionView {
@@ -249,7 +249,7 @@ export class ExecutionList {
 }
 
 function agedOut(id: string): PawlError {
-  return new PawlError("gone", `execution ${id} ended so long ago that it is kept no longer; history.retention_days says how long`);
+  return new PawlError("gone", `execution ${id} is no longer in the history; see history.retention_days`);
 }
 
 function mayBeLive(filter: ExecutionFilter): boolean {

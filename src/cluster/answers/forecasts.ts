@@ -101,8 +101,8 @@ export class Forecasts {
     const restMs = this.restUntilMs - this.system.monotonicMs();
     const isFull = this.made.size + this.making.size >= limits.forecastsKeptMax;
     if (!isFull || restMs <= 0) return this.anew(key, of);
-    const others = `this node makes forecasts for ${limits.forecastsKeptMax} others`;
-    throw new PawlError("overloaded", `${others}; ask again in ${Math.ceil(restMs / 1000)} s, or another node`);
+    const others = `this node is busy with ${limits.forecastsKeptMax} other forecasts`;
+    throw new PawlError("overloaded", `${others}; retry in ${Math.ceil(restMs / 1000)} s, or try another node`);
   }
 
   private anew(key: string, of: Of): Promise<Made> {

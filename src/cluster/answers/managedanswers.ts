@@ -22,10 +22,10 @@ type Asked = ManagedQuestion & { readonly reader?: number | undefined };
 export async function managedAnswer(state: State, cold: ColdPages, read: Read, query: Asked): Promise<ManagedAnswer> {
   const { reader = 0, set } = query;
   const rights = reader === 0 ? everything : state.principals.rightsOf(reader);
-  if (rights === undefined) throw new PawlError("unauthorized", "this token is not known here");
+  if (rights === undefined) throw new PawlError("unauthorized", "invalid token");
   const row = findSet(state, set);
   if (row?.counts.some(([namespace]) => !rights.may("jobs:read", namespace)) === true) {
-    throw new PawlError("forbidden", `the name ${set} manages things that you have no access to; choose another name`);
+    throw new PawlError("forbidden", `the name ${set} manages objects that you can't access; choose another name`);
   }
   if (query.kind === "managed_items") return { kind: query.kind, looks: await looksOf(state, read, query, rights) };
   const prefix = listPrefix(set);

@@ -91,7 +91,7 @@ export function passBeat(
   { id, node, executionId, token }: Extract<FaceToCore, { kind: "beat" }>, send: (to: string, message: readonly unknown[]) => boolean,
 ): CoreToFace {
   if (send(node, [BEAT, executionId, token])) return { kind: "cluster_changed", id };
-  const text = `${node}, which runs the execution, is not reached from here; ask another node`;
+  const text = `the execution is running on ${node}, which this node can't reach; try another node`;
   return { kind: "cluster_changed", id, error: sendable(new PawlError("unavailable", text)) };
 }
 

@@ -46,7 +46,7 @@ export function narrowed(state: State, query: Query, answer: Answer): Answer {
 
 function rightsOf(state: State, reader: number): Rights {
   const rights = state.principals.rightsOf(reader);
-  if (rights === undefined) throw new PawlError("unauthorized", "this token is not known here");
+  if (rights === undefined) throw new PawlError("unauthorized", "invalid token");
   return rights;
 }
 
@@ -92,7 +92,7 @@ function withoutSearches(operations: readonly OperationView[], reader: number): 
 
 /** For who asks what a job has done. */
 export function noJob(jobId: string): PawlError {
-  return new PawlError("not_found", `no job ${jobId}`);
+  return new PawlError("not_found", `job ${jobId} not found`);
 }
 
 class Sight {

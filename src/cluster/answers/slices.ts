@@ -92,7 +92,7 @@ export class Slices {
 }
 
 function tooMany(): PawlError {
-  return new PawlError("overloaded", `${limits.readsAtOnceMax} reads wait on this node; ask again in a moment, or another one`);
+  return new PawlError("overloaded", `${limits.readsAtOnceMax} reads are waiting on this node; retry shortly, or try another node`);
 }
 
 /** One answer in the making. */

@@ -46,6 +46,6 @@ export class CoreWatch {
 
 function standsStill(): PawlError {
   const seconds = Math.round((limits.coreAskMs * limits.coreUnansweredMax) / 1000);
-  const message = `the core thread has not answered for ${seconds} s, as when a disk hangs; start again once it answers`;
+  const message = `the core thread hasn't responded for ${seconds} s; check whether the disk is hanging, then restart the node`;
   return new PawlError("io", message, { outcome: "unknown" });
 }

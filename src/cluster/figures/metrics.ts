@@ -31,16 +31,16 @@ export function coreMetrics(core: Assembled): string {
 function consensus(out: Exposition, { replica }: Assembled): void {
   const { term, role, commit, firstIndex } = replica.raft.status();
   out
-    .gauge("pawl_term", "Current term.", term)
+    .gauge("pawl_term", "Current Raft term.", term)
     .gauge("pawl_leader", "1 on the leader.", role === "leader" ? 1 : 0)
     .counter("pawl_leader_exits_total", "Times this node saw its leader exit and skipped the election timeout.", replica.raft.leaderExits)
     .gauge("pawl_commit_index", "Highest committed log index.", commit)
     .gauge("pawl_applied_index", "Highest applied log index.", replica.state.appliedIndex)
-    .gauge("pawl_log_first_index", "Lowest index that the log still holds.", firstIndex)
-    .gauge("pawl_state_compared_index", "Index of the newest mark at which states were compared.", replica.hashes.stats.index)
-    .gauge("pawl_replicated_clock_seconds", "The highest time applied.", replica.state.clockMs / 1000)
-    .gauge("pawl_proposals_waiting", "Changes of callers that are in no entry yet.", replica.proposals.waiting)
-    .gauge("pawl_entries_in_flight", "Entries that this leader proposed and has not applied.", replica.proposals.entriesInFlight);
+    .gauge("pawl_log_first_index", "Lowest index still in the log.", firstIndex)
+    .gauge("pawl_state_compared_index", "Log index at which the members' states were last compared.", replica.hashes.stats.index)
+    .gauge("pawl_replicated_clock_seconds", "Latest time applied from the log.", replica.state.clockMs / 1000)
+    .gauge("pawl_proposals_waiting", "Client changes waiting to be added to a log entry.", replica.proposals.waiting)
+    .gauge("pawl_entries_in_flight", "Entries that this leader has proposed but not yet applied.", replica.proposals.entriesInFlight);
 }
 
 function health(out: Exposition, { replica: { raft, state }, space }: Assembled): void {
@@ -50,7 +50,7 @@ function health(out: Exposition, { replica: { raft, state }, space }: Assembled)
   const status = raft.status();
   if (status.role !== "leader") return;
   const others = status.peers.map((peer) => [peer.id, Number(isKeepingUp(peer, status.commit))] as const);
-  const help = "1 for a member that the leader reaches and that has caught up; told by the leader.";
+  const help = "1 if the member is reachable and has caught up. Reported by the leader.";
   out.labelled("pawl_member_up", "gauge", help, "member", [[status.id, 1], ...others]);
 }
 
@@ -63,54 +63,55 @@ function executions(out: Exposition, { replica, wheel }: Assembled): void {
   const { live, events, jobs, jobsMax } = replica.state;
   const ended = endings.map((name) => [name, events.counts[eventCode[`execution.${name}`]] as number] as const);
   out
-    .gauge("pawl_jobs", "Jobs in the table.", jobs.pool.count)
-    .gauge("pawl_jobs_unarchived", "Completed one-time jobs that are still in memory, until a peak is over.", jobs.pool.parkedCount)
+    .gauge("pawl_jobs", "Jobs in the job table.", jobs.pool.count)
+    .gauge("pawl_jobs_unarchived", "Completed one-off jobs kept in memory until a load peak is over.", jobs.pool.parkedCount)
     .gauge("pawl_job_copies", "Copies of jobs that run on every node, one for each job and node.", replica.state.everyNode.copies.size)
-    .gauge("pawl_jobs_max", "How many jobs the cluster may have; `pawl cluster grow` raises it.", jobsMax)
-    .gauge("pawl_job_capacity", "How many jobs this node has room for.", jobs.pool.capacity)
-    .labelled("pawl_executions_total", "counter", "Executions that ended, in entries that this process applied.", "status", ended);
+    .gauge("pawl_jobs_max", "Maximum number of jobs in the cluster. Raise it with `pawl cluster grow`.", jobsMax)
+    .gauge("pawl_job_capacity", "Number of jobs that this node has room for.", jobs.pool.capacity)
+    .labelled("pawl_executions_total", "counter", "Finished runs, in entries that this process applied.", "status", ended);
   const warned = events.counts[eventCode["execution.warned"]] as number;
-  out.counter("pawl_executions_warned_total", "Executions that completed with a warning, in entries that this process applied.", warned);
+  out.counter("pawl_executions_warned_total", "Runs that completed with a warning, in entries that this process applied.", warned);
   for (const name of ["queued", "running", "retrying", "cancelling"] as const) {
-    out.gauge(`pawl_executions_${name}`, `Live executions that are ${name}.`, live.counts[liveState[name]] as number);
+    out.gauge(`pawl_executions_${name}`, `Runs that are currently ${name}.`, live.counts[liveState[name]] as number);
   }
   following(out, replica);
   waits(out, replica);
   out.counter("pawl_reservations_total", "Runs that reserved a key, queue or node while this node led.", replica.state.groups.claims);
   operations(out, replica);
   refreshes(out, replica.state);
-  out.gauge("pawl_due_waiting", "Due jobs and ready executions that no applied entry has started.", dueWaiting(wheel));
+  out.gauge("pawl_due_waiting", "Due jobs and ready runs that no applied entry has started yet.", dueWaiting(wheel));
 }
 
 function following(out: Exposition, { state }: Assembled["replica"]): void {
   const { deadLetters, redriven, links, alerts, secrets } = state;
   const failing = [...alerts.rows].filter(([job, alert]) => deliveryOf(state, job, alert).error !== undefined);
   out
-    .gauge("pawl_dead_letters", "Jobs whose newest execution failed for good, and that nobody has decided about.", deadLetters)
-    .counter("pawl_redriven_total", "Failures that were run again, in entries that this process applied.", redriven)
-    .gauge("pawl_jobs_with_skips", "Jobs with upcoming runs that somebody asked to skip.", state.skips.rows.size)
+    .gauge("pawl_dead_letters", "Jobs whose latest run failed its last attempt and hasn't been handled.", deadLetters)
+    .counter("pawl_redriven_total", "Failed runs that were redriven, in entries that this process applied.", redriven)
+    .gauge("pawl_jobs_with_skips", "Jobs with upcoming runs that a user asked to skip.", state.skips.rows.size)
     .counter("pawl_skipped_on_request_total", "Runs skipped on request, in entries that this process applied.", state.skips.recorded)
-    .gauge("pawl_jobs_waiting_for_upstreams", "Jobs that run after others, and may again.", links.size)
+    .gauge("pawl_jobs_waiting_for_upstreams", "Jobs that run after other jobs and can still run again.", links.size)
     .gauge("pawl_alerts", "Alerts.", alerts.rows.size)
-    .gauge("pawl_alerts_failing", "Alerts whose messages don't get through, from the first failed attempt on.", failing.length)
-    .counter("pawl_alerts_late_total", "Messages of alerts that were delivered late, in entries that this process applied.", alerts.late)
+    .gauge("pawl_alerts_failing", "Alerts whose messages aren't being delivered, from the first failed attempt.", failing.length)
+    .counter("pawl_alerts_late_total", "Alert messages delivered late, in entries that this process applied.", alerts.late)
     .counter("pawl_alert_events_dropped_total", "Events dropped by a mute or pause, in entries that this process applied.", alerts.dropped)
-    .gauge("pawl_secrets", "Secrets that jobs may refer to.", secrets)
-    .gauge("pawl_apply_names", "Names under which `pawl apply` was run.", setCount(state))
-    .counter("pawl_alerts_failed_total", "Messages of alerts that were not delivered, in entries that this process applied.", alerts.lost);
+    .gauge("pawl_secrets", "Secrets available to jobs.", secrets)
+    .gauge("pawl_apply_names", "Names that `pawl apply` has been run with.", setCount(state))
+    .counter("pawl_alerts_failed_total", "Alert messages that were not delivered, in entries that this process applied.", alerts.lost);
 }
 
 function operations(out: Exposition, { state: { operations: { running, changed, refused } } }: Assembled["replica"]): void {
   const counts = [["done", changed], ["refused", refused]] as const;
+  const help = "Items that bulk operations and backfills handled, in entries that this process applied.";
   out
-    .gauge("pawl_operations", "Operations on many jobs, and backfills, that go on.", running)
-    .labelled("pawl_operation_jobs_total", "counter", "What they did, in entries that this process applied.", "outcome", counts);
+    .gauge("pawl_operations", "Bulk operations and backfills in progress.", running)
+    .labelled("pawl_operation_jobs_total", "counter", help, "outcome", counts);
 }
 
 /** Jobs have low numbers, each the lowest that was free. */
 function refreshes(out: Exposition, { calendars, jobs }: Assembled["replica"]["state"]): void {
   const left = [...calendars.refreshes.values()].reduce((sum, { from }) => sum + Math.max(1, jobs.pool.count - from + 1), 0);
-  out.gauge("pawl_refresh_rows_left", "Jobs that are still to be looked at after a change of a calendar, about.", left);
+  out.gauge("pawl_refresh_rows_left", "Approximate number of jobs left to check after a calendar change.", left);
 }
 
 /** What waits is known to the leader alone. */
@@ -118,33 +119,33 @@ function waits(out: Exposition, { state, leadership }: Assembled["replica"]): vo
   const { queues } = state.groups;
   const names = [...new Set([DEFAULT_QUEUE, ...queues.keys()])].slice(0, limits.queuesToldMax);
   const starts = names.map((name) => [name, queues.get(name)?.starts ?? 0] as const);
-  const started = "Executions of a queue that started, in entries that this process applied.";
+  const started = "Runs started in each queue, in entries that this process applied.";
   out.labelled("pawl_queue_starts_total", "counter", started, "queue", starts);
   if (leadership === undefined) return;
   const known = leadership.waits();
   const reasons = Object.entries(known.reasons);
   const waiting = names.map((name) => [name, Math.round(known.queues[name]?.count ?? 0)] as const);
   out
-    .labelled("pawl_queue_waiting", "gauge", "What is due in a queue and waits; told by the leader.", "queue", waiting)
-    .labelled("pawl_waiting", "gauge", "What is due and waits, by what it waits for; told by the leader.", "for", reasons);
+    .labelled("pawl_queue_waiting", "gauge", "Due runs waiting in each queue. Reported by the leader.", "queue", waiting)
+    .labelled("pawl_waiting", "gauge", "Due runs that are waiting, by reason. Reported by the leader.", "for", reasons);
 }
 
 /** Workers that are no members. How many there are is told by the leader, so that sums over nodes are right. */
 function workers(out: Exposition, { state, leadership, attached, workers: { counts } }: Assembled["replica"], wallMs: number): void {
   const { givenBack, refused } = counts;
   out
-    .gauge("pawl_gate_workers", "Workers that are attached to this node.", attached?.count ?? 0)
-    .gauge("pawl_worker_calls_open", "Calls of HTTP workers that are waiting at this node.", attached?.openCalls ?? 0)
-    .counter("pawl_given_back_total", "Attempts that were given back, to run again without using up a try; told by the leader.", givenBack)
+    .gauge("pawl_gate_workers", "Workers connected to this node.", attached?.count ?? 0)
+    .gauge("pawl_worker_calls_open", "HTTP worker calls waiting on this node.", attached?.openCalls ?? 0)
+    .counter("pawl_given_back_total", "Attempts handed back to run again without counting. Reported by the leader.", givenBack)
     .labelled(
-      "pawl_results_refused_total", "counter", "Results of attempts that are not the newest, or of others; told by the leader.",
+      "pawl_results_refused_total", "counter", "Results refused as outdated or from the wrong worker. Reported by the leader.",
       "why", Object.entries(refused),
     );
   if (leadership === undefined) return;
   const { leaving } = leadership.desk;
   const states = listedNodes(state, wallMs).filter(({ worker }) => worker !== undefined).map((row) => nodeState(row, leaving));
   const counted = nodeStates.map((name) => [name, states.filter((each) => each === name).length] as const);
-  out.labelled("pawl_workers", "gauge", "Workers that are no members, by how they are; told by the leader.", "state", counted);
+  out.labelled("pawl_workers", "gauge", "Workers that aren't members, by state. Reported by the leader.", "state", counted);
 }
 
 /** Of this node, in processors and MiB. */
@@ -153,31 +154,31 @@ function resources(out: Exposition, { replica }: Assembled): void {
   const tell = (name: string, help: string, { cpuMilli, memoryMib }: ResourcesSpec): void =>
     void out.labelled(name, "gauge", help, "kind", [["cpu", cpuMilli / 1_000], ["memory_mb", memoryMib]]);
   const none = { cpuMilli: 0, memoryMib: 0 };
-  tell("pawl_node_offered", "What this node has for jobs that say what they need.", own?.offer ?? none);
-  tell("pawl_node_reserved", "What those of them have that run here.", own ?? none);
+  tell("pawl_node_offered", "Resources that this node offers to jobs that declare them.", own?.offer ?? none);
+  tell("pawl_node_reserved", "Resources reserved by the jobs running on this node.", own ?? none);
 }
 
 function stored(out: Exposition, { replica, log, history, checkpointer, scrubber, space }: Assembled): void {
   out
-    .gauge("pawl_log_bytes", "Bytes of the log on disk, about.", log.bytes)
-    .gauge("pawl_checkpoint_index", "Applied index of the newest checkpoint.", checkpointer.index)
+    .gauge("pawl_log_bytes", "Approximate size of the log on disk.", log.bytes)
+    .gauge("pawl_checkpoint_index", "Applied index of the latest checkpoint.", checkpointer.index)
     .gauge("pawl_history_records", "History records ever written.", replica.state.lastOrdinal)
-    .gauge("pawl_history_missing", "Records that this node lacks and fetches from others.", history.missing)
-    .gauge("pawl_scrub_rounds", "Rounds in which all that is stored was read again.", scrubber.rounds)
-    .gauge("pawl_disk_free_bytes", "Free space on the disk of the data.", space.free.bytes)
-    .gauge("pawl_disk_free_inodes", "Free inodes on that disk; +Inf where their number is not fixed.", space.free.inodes);
+    .gauge("pawl_history_missing", "History records that this node still has to fetch from other members.", history.missing)
+    .gauge("pawl_scrub_rounds", "Completed passes of rereading and verifying all stored data.", scrubber.rounds)
+    .gauge("pawl_disk_free_bytes", "Free space on the data directory's disk.", space.free.bytes)
+    .gauge("pawl_disk_free_inodes", "Free inodes on the data directory's disk; +Inf if there is no fixed limit.", space.free.inodes);
 }
 
 function durations(out: Exposition, timings: Timings): void {
   out
     .counter("pawl_entries_applied_total", "Log entries that this process applied.", timings.apply.count)
-    .durations("log_write", "A write of the log, until it is durable.", timings.logWrite)
-    .durations("commit", "An entry that this leader proposed, until it is applied.", timings.commit)
-    .durations("apply", "An entry that is applied.", timings.apply)
-    .durations("turn", "A turn of the core's loop over all that came in.", timings.turn)
-    .durations("checkpoint", "A checkpoint, until it is durable.", timings.checkpoint)
-    .durations("checkpoint_freeze", "The part of a checkpoint in the one turn that takes it.", timings.freeze)
-    .durations("proposal_wait", "A change on the leader, until it is in an entry.", timings.proposalWait)
-    .durations("due_wait", "What is due, from its due time until the leader has it in an entry.", timings.dueWait)
-    .durations("scrape", "What a scrape takes of the core's thread.", timings.scrape);
+    .durations("log_write", "Time until a log write is durable.", timings.logWrite)
+    .durations("commit", "Time from proposing an entry on this leader until it is applied.", timings.commit)
+    .durations("apply", "Time to apply an entry.", timings.apply)
+    .durations("turn", "Time that one turn of the core loop takes to process its input.", timings.turn)
+    .durations("checkpoint", "Time until a checkpoint is durable.", timings.checkpoint)
+    .durations("checkpoint_freeze", "Time that starting a checkpoint blocks the core loop.", timings.freeze)
+    .durations("proposal_wait", "Time that a change waits on the leader before it is in an entry.", timings.proposalWait)
+    .durations("due_wait", "Time from a run's scheduled time until the leader puts it in an entry.", timings.dueWait)
+    .durations("scrape", "Time that a scrape takes on the core thread.", timings.scrape);
 }

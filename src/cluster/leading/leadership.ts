@@ -182,7 +182,7 @@ export class Leadership {
     this.founding = undefined;
     const { silent } = founding;
     const absent = silent.join(", ");
-    if (absent !== "") this.alarm(`the cluster begins without ${absent}, not heard of yet: run this Pawl there, or a newer one`);
+    if (absent !== "") this.alarm(`starting the cluster without ${absent} (no contact yet); run this version of Pawl or newer there`);
     const raise: Command[] = to > state.version ? [{ kind: "raiseVersion", to }] : [];
     this.desk.putBack([bootstrap(state, this.system), ...raise], undefined);
     return true;
@@ -201,7 +201,7 @@ export class Leadership {
     const untilMs = nowMs + limits.dueCheckSliceMs;
     for (const command of this.dueCheck.look(reading.nowMs, nowMs, () => system.monotonicMs() >= untilMs)) this.desk.add(command);
     if (this.dueCheck.isDone && this.dueCheck.corrected > 0) {
-      this.alarm(`the due times of ${this.dueCheck.corrected} jobs were of other zone data: they are corrected`);
+      this.alarm(`corrected the next runs of ${this.dueCheck.corrected} jobs, which were computed with different time zone data`);
     }
   }
 

@@ -29,7 +29,7 @@ export class LogWriter {
   write(write: LogWrite, done: (error?: PawlError) => void): void {
     this.sinceMs = this.monotonicMs();
     this.disk.write(write, (error) => {
-      if (error) return done(new PawlError("io", `the log could not be written: ${error.message}`, { outcome: "unknown", cause: error }));
+      if (error) return done(new PawlError("io", `can't write the log: ${error.message}`, { outcome: "unknown", cause: error }));
       this.stats.writes++;
       this.stats.lastMs = this.monotonicMs() - (this.sinceMs ?? 0);
       this.sinceMs = undefined;
@@ -60,7 +60,7 @@ export class LogWriter {
   isStalled(nowMs: number): boolean {
     if (this.sinceMs === undefined) return false;
     const stalledMs = nowMs - this.sinceMs;
-    if (stalledMs > limits.diskStallExitMs) throw new PawlError("io", `a log write has not returned for ${Math.round(stalledMs / 1000)} s`);
+    if (stalledMs > limits.diskStallExitMs) throw new PawlError("io", `a log write has been stuck for ${Math.round(stalledMs / 1000)} s`);
     return stalledMs > limits.diskStallStepDownMs;
   }
 

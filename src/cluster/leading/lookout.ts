@@ -83,10 +83,10 @@ export class Lookout {
     const found = new Map<string, string>();
     for (const id of new Set([...voters.flat(), ...learners])) {
       const skewMs = id === self ? 0 : (this.clock.skewMs(id) ?? 0);
-      if (id !== self && capabilitiesOf(id) === undefined) found.set(`away/${id}`, `node ${id} is away`);
+      if (id !== self && capabilitiesOf(id) === undefined) found.set(`away/${id}`, `node ${id} is unreachable`);
       if (Math.abs(skewMs) >= limits.clockSkewAlarmMs) found.set(`clock/${id}`, `the clock of node ${id} is off`);
       const { file, expiresAtMs = Infinity } = certificateOf?.(id) ?? {};
-      if (expiresAtMs < endsSoonMs) found.set(`certificate/${id}`, `${file} of node ${id} ends at ${formatInstant(expiresAtMs)}`);
+      if (expiresAtMs < endsSoonMs) found.set(`certificate/${id}`, `${file} of node ${id} expires at ${formatInstant(expiresAtMs)}`);
       if (space.isShort(id)) found.set(`disk/${id}`, `the disk of node ${id} is nearly full`);
     }
     return found;

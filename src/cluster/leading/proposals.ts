@@ -92,7 +92,7 @@ export class Proposals {
 
   submit(change: Change | Order, key: KeyUse | undefined, bytes: number, nowMs: number, answer: Answering): void {
     const full = this.queue.length >= limits.proposalsWaitingMax || this.queueBytes + bytes > limits.proposalsWaitingMaxBytes;
-    if (full) return answer(new PawlError("overloaded", "too many changes are waiting; retry after a moment"));
+    if (full) return answer(new PawlError("overloaded", "too many changes are waiting; retry shortly"));
     const refusal = this.space.refusal(change) ?? this.gate.refusal(change);
     if (refusal) return answer(refusal);
     this.push({ change: this.gate.fitted?.(change) ?? change, key, bytes, dueAtMs: nowMs + limits.proposalTimeoutMs, answer, tries: 0 });
@@ -161,7 +161,7 @@ export class Proposals {
       const entry = this.inFlight.shift() as InFlight;
       const ours = entry.index === index && entry.term === term;
       if (entry.index < index)
-        for (const waiting of entry.changes) waiting?.answer(unknown("this node did not see what became of the change"));
+        for (const waiting of entry.changes) waiting?.answer(unknown("this node didn't see the outcome of the change"));
       else this.putBack(ours ? this.answerAll(entry, replies, idSpace) : entry.changes.filter((waiting) => waiting !== undefined));
       entry.settle(ours ? tookMs : undefined);
     }
@@ -182,7 +182,7 @@ export class Proposals {
   private retry(waiting: Waiting, again: Waiting[]): void {
     waiting.tries++;
     if (waiting.tries < limits.recomputesMax) again.push(waiting);
-    else waiting.answer(new PawlError("conflict", "the job changed again and again while this change was made; retry"));
+    else waiting.answer(new PawlError("conflict", "the job kept changing during this request; try again"));
   }
 
   /** Follower: sends what waits to the leader. `send` says whether it could, or why this change is not for that leader. */
@@ -219,7 +219,7 @@ export class Proposals {
     for (const [id, entry] of this.forwarded) {
       if (entry.leader !== leader) continue;
       this.forwarded.delete(id);
-      entry.waiting.answer(lost ? unknown(LOST, "no_quorum") : unknown("the leader became unreachable while it held this change"));
+      entry.waiting.answer(lost ? unknown(LOST, "no_quorum") : unknown("the leader became unreachable while handling this change"));
     }
   }
 
@@ -264,7 +264,7 @@ export class Proposals {
 
   /** At the end of this node's life: nobody will answer later. */
   abandon(): void {
-    for (const waiting of this.queue) waiting.answer(new PawlError("unavailable", "this node is stopping; ask another one"));
+    for (const waiting of this.queue) waiting.answer(new PawlError("unavailable", "this node is stopping; try another node"));
     for (const { waiting } of this.forwarded.values()) waiting.answer(unknown("this node is stopping"));
     for (const entry of this.inFlight) for (const waiting of entry.changes) waiting?.answer(unknown("this node is stopping"));
     this.queue = [];
@@ -280,17 +280,17 @@ function isOrder(change: Change | Order): change is Order {
   return change.kind === "membership" || change.kind === "transfer" || change.kind === "lower_clock";
 }
 
-const LOST = "no majority is heard of: most nodes must be up and connected";
-const LEADERLESS = "no leader can take changes yet: one is being elected or prepares itself; retry after a moment";
+const LOST = "can't reach a majority: more than half of the voters must be up and connected";
+const LEADERLESS = "no leader can accept changes yet: one is being elected or is starting up; retry shortly";
 
 function unknown(message: string, code: "timeout" | "no_quorum" = "timeout"): PawlError {
-  return new PawlError(code, `${message}; it may still happen: retry with the same Idempotency-Key`, { outcome: "unknown" });
+  return new PawlError(code, `${message}; it may still take effect, so retry with the same Idempotency-Key`, { outcome: "unknown" });
 }
 
 function overdue(): PawlError {
   return new PawlError(
     "unavailable",
-    "the change waited too long to be proposed; retry, and if it stays so compare the nodes' clocks (`pawl cluster confirm-clock`)",
+    "the change waited too long to be proposed; retry, and if this continues, compare the nodes' clocks (`pawl cluster confirm-clock`)",
   );
 }
 

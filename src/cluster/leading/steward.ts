@@ -90,14 +90,14 @@ export class Steward implements Vitals {
     const target = planUpkeep(now, this, limits.memberDeadMs);
     if (target === undefined) return this.followMoves(now);
     if ("refused" in this.raft.changeMembership(target, nowMs)) return;
-    this.alarm(`the members change by themselves: voters ${target.voters.join(", ")}, learners ${target.learners.join(", ") || "none"}`);
+    this.alarm(`changing membership automatically: voters ${target.voters.join(", ")}, learners ${target.learners.join(", ") || "none"}`);
   }
 
   /** Who has another address is dialled there by all, and named there to those who ask. */
   private followMoves(now: Membership): void {
     const moves = planMoves(now, this.placeOf);
     if (moves === undefined || "refused" in this.raft.changeMembership(moves.target, this.nowMs)) return;
-    this.alarm(`members have other addresses: ${moves.told.join(", ")}`);
+    this.alarm(`member addresses changed: ${moves.told.join(", ")}`);
   }
 
   /** H13: who cannot be trusted with the time fires nothing; another one can. */
@@ -106,7 +106,7 @@ export class Steward implements Vitals {
     if (this.nowMs - this.distrustedSinceMs < limits.clockDistrustMs) return;
     const better = this.clock.better();
     if (better === undefined || this.raft.status().transferringTo !== undefined) return;
-    this.alarm(`this node's wall clock is out of line with the others': it fires nothing and hands over to ${better}`);
+    this.alarm(`this node's clock disagrees with the other members: starting no runs, and transferring leadership to ${better}`);
     this.raft.transfer(better, this.nowMs);
   }
 
@@ -126,7 +126,7 @@ export class Steward implements Vitals {
     const able = this.peers.filter((peer) => voters.has(peer.id) && !drains(peer.id) && this.isCaughtUp(peer.id));
     const best = able.sort((a, b) => b.match - a.match)[0];
     if (best === undefined) return;
-    this.alarm(`this node is taken out of service: it hands leadership over to ${best.id}`);
+    this.alarm(`this node is draining: transferring leadership to ${best.id}`);
     this.raft.transfer(best.id, this.nowMs);
   }
 
@@ -146,7 +146,7 @@ export class Steward implements Vitals {
   private lower(waiting: Waiting): void {
     const toMs = this.clock.agreedWallMs();
     if (toMs === undefined) {
-      throw new PawlError("conflict", "no majority of wall clocks is within 2 seconds of the leader's: correct them, then ask again");
+      throw new PawlError("conflict", "a majority of clocks must be within 2 seconds of the leader's; correct them, then try again");
     }
     if (this.isLowering) return this.proposals.putBack([waiting]);
     const entry = new ByteWriter(64);
@@ -169,9 +169,9 @@ export class Steward implements Vitals {
   private propose(waiting: Waiting, target: Target): void {
     const taken = this.raft.changeMembership(target, this.nowMs);
     if (!("refused" in taken)) return this.proposals.proposed(taken.index, taken.term, [waiting], () => undefined);
-    if (taken.refused === "invalid") throw new PawlError("unprocessable", "the members that are asked for cannot form a cluster");
+    if (taken.refused === "invalid") throw new PawlError("unprocessable", "the requested members can't form a cluster");
     if (taken.refused === "change_pending") {
-      throw new PawlError("change_pending", "another change of the members is under way; `pawl cluster status` shows it, ask again then");
+      throw new PawlError("change_pending", "another membership change is in progress; check `pawl cluster status` and retry later");
     }
     this.proposals.putBack([waiting]);
   }
@@ -183,9 +183,9 @@ export class Steward implements Vitals {
     const voters = new Set(this.raft.membership().membership.voters.flat());
     const able = this.peers.filter((peer) => voters.has(peer.id) && this.isHealthy(peer.id));
     if (to !== undefined && !voters.has(to))
-      throw new PawlError("unknown_member", `${to} is not a voter; \`pawl cluster status\` lists them`);
+      throw new PawlError("unknown_member", `${to} is not a voter; \`pawl cluster status\` lists the voters`);
     const best = able.filter((peer) => to === undefined || peer.id === to).sort((a, b) => b.match - a.match)[0];
-    if (best === undefined) throw new PawlError("not_ready", `${to ?? "no other voter"} is not reachable now; leadership stays with ${id}`);
+    if (best === undefined) throw new PawlError("not_ready", `can't reach ${to ?? "another voter"}; ${id} remains the leader`);
     this.raft.transfer(best.id, this.nowMs);
     waiting.answer({ status: "changed", index: applied });
   }

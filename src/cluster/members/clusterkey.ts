@@ -131,10 +131,10 @@ export class ClusterKey {
     const keeper = this.parts.keeper();
     const inForce = keeper && inForceIn(keeper).fingerprint;
     if (keeper !== undefined && keeper.state.version < 2) {
-      return done(new PawlError("upgrade_pending", "there is no key before every member runs the same newer Pawl"));
+      return done(new PawlError("upgrade_pending", "there is no cluster key until every member runs the same newer version of Pawl"));
     }
     if (keeper === undefined || !inForce || this.offered !== undefined) {
-      return done(new PawlError("unavailable", "the members are about to agree on a key; ask again in a moment"));
+      return done(new PawlError("unavailable", "the members are still agreeing on a key; retry shortly"));
     }
     const timer = this.parts.system.after(limits.proposalTimeoutMs, () => this.giveUp(keeper, done));
     const ended: Done = (error) => {
@@ -149,9 +149,9 @@ export class ClusterKey {
   private giveUp(keeper: Keeper, done: Done): void {
     const { by, isOrdered = true } = this.offered ?? {};
     const missing = this.others(keeper).filter((id) => by?.has(id) !== true).join(", ");
-    if (isOrdered) return done(new PawlError("timeout", "it is not known whether the key was replaced", { outcome: "unknown" }));
+    if (isOrdered) return done(new PawlError("timeout", "timed out; the key may or may not have been replaced", { outcome: "unknown" }));
     this.offered = undefined;
-    done(new PawlError("unavailable", `the key stays as it is: every member must have the new one first, and ${missing} did not answer`));
+    done(new PawlError("unavailable", `the key is unchanged: every member must receive the new one first, and ${missing} did not answer`));
   }
 
   /** (K1, K2) */
@@ -160,7 +160,7 @@ export class ClusterKey {
     // What was ordered may be applied here before its answer comes, which says whose key it is.
     if (!offer.isOrdered && keeper.state.settings.get(settingNames.key) !== from) {
       this.offered = undefined;
-      return offer.done?.(new PawlError("conflict", "somebody else has replaced the key meanwhile"));
+      return offer.done?.(new PawlError("conflict", "someone else replaced the key in the meantime"));
     }
     const missing = this.others(keeper).filter((id) => !by.has(id));
     for (const id of missing) this.parts.send(id, [OFFER, key]);

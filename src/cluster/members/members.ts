@@ -121,11 +121,11 @@ export function planRequest(now: Membership, request: MembershipRequest, vitals:
 }
 
 function pending(): PawlError {
-  return new PawlError("change_pending", "another change of the members is under way; `pawl cluster status` shows it, ask again then");
+  return new PawlError("change_pending", "another membership change is in progress; check `pawl cluster status` and retry later");
 }
 
 function unknownMember(id: string): PawlError {
-  return new PawlError("unknown_member", `${id} is not a member; \`pawl cluster status\` lists them`);
+  return new PawlError("unknown_member", `${id} is not a member; \`pawl cluster status\` lists the members`);
 }
 
 type Addressed = Extract<MembershipRequest, { kind: "add" }>["member"];
@@ -135,13 +135,13 @@ function add(draft: Draft, { id, peer, api }: Addressed, promotes: boolean, repl
     const place = draft.placeOf(id);
     const same = place.peer === peer && place.api === api;
     if (!same)
-      throw new PawlError("already_member", `${id} is a member with the addresses ${place.peer} and ${place.api}; remove it first`);
+      throw new PawlError("already_member", `${id} is already a member, at ${place.peer} and ${place.api}; remove it first`);
     const wanted = draft.voters.has(id) || ((place.promote ?? false) === promotes && place.replaces === replaces);
     if (wanted) return undefined;
   }
   for (const other of draft.places.keys()) {
     if (other !== id && draft.placeOf(other).peer === peer)
-      throw new PawlError("already_member", `${other} has the address ${peer} already`);
+      throw new PawlError("already_member", `${other} already has the address ${peer}`);
   }
   draft.learn(id, promotes ? { peer, api, promote: true, replaces } : { peer, api });
   return draft.target();
@@ -152,7 +152,7 @@ function replace(draft: Draft, { id, member }: Extract<MembershipRequest, { kind
     if (draft.voters.has(member.id)) return undefined;
     throw unknownMember(id);
   }
-  if (draft.voters.has(member.id)) throw new PawlError("already_member", `${member.id} is a voter already; remove ${id} instead`);
+  if (draft.voters.has(member.id)) throw new PawlError("already_member", `${member.id} is already a voter; remove ${id} instead`);
   return add(draft, member, true, id);
 }
 
@@ -160,7 +160,7 @@ function promote(draft: Draft, id: string, vitals: Vitals): Target | undefined {
   if (draft.voters.has(id)) return undefined;
   if (!draft.learners.has(id)) throw unknownMember(id);
   if (!vitals.isCaughtUp(id)) {
-    throw new PawlError("not_ready", `${id} has not caught up: it is promoted by itself when it has, if it was added as a voter`);
+    throw new PawlError("not_ready", `${id} has not caught up yet; if it was added as a voter, it will be promoted automatically`);
   }
   return promoted(draft, id);
 }
@@ -198,12 +198,12 @@ function permitted(draft: Draft, before: readonly string[], id: string, force: b
     const alive = voters.filter((each) => vitals.isHealthy(each)).length;
     throw new PawlError(
       "would_lose_quorum",
-      `without ${id} only ${alive} of ${voters.length} voters are reachable: bring others back first`,
+      `without ${id}, only ${alive} of ${voters.length} voters are reachable; bring the others back first`,
     );
   }
   if (!force && left < spare(before, vitals)) {
-    const change = `survives the loss of ${left} more of its voters instead of ${spare(before, vitals)}`;
-    throw new PawlError("would_lose_quorum", `without ${id} the cluster ${change}; add a replacement first, or force it`);
+    const change = `could lose only ${left} more of its voters instead of ${spare(before, vitals)}`;
+    throw new PawlError("would_lose_quorum", `without ${id}, the cluster ${change}; add a replacement first, or force the removal`);
   }
   return draft.target();
 }

@@ -40,8 +40,8 @@ export function beginning(heir: Heir, reason: RestoredCommand["reason"], index: 
   const places = new Map([[self.id, encodePlace({ peer: self.peer, api: self.api })]]);
   const membership = encodeMembership({ voters: [[self.id]], learners: [], places });
   const tokenFloor = Math.max(tokenFloorAt(atMs), heir.tokenFloor);
-  const next = "correct --token-floor, or set this machine's clock right";
-  if (tokenFloor >= TOKEN_FLOOR_END) throw new PawlError("invalid", `the token floor is beyond what tokens can be; ${next}`);
+  const next = "correct --token-floor or this machine's clock";
+  if (tokenFloor >= TOKEN_FLOOR_END) throw new PawlError("invalid", `the token floor is too high; ${next}`);
   const out = new ByteWriter();
   beginEntry(out, { clockMs: atMs, elapsedMs: 0 });
   out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor }));
@@ -63,6 +63,6 @@ function haltOf(reason: string, atMs: number): Command {
 /** (K2) */
 export function checkClock(atMs: number, newestMs: number): void {
   if (atMs >= newestMs) return;
-  const times = `it shows ${new Date(atMs).toISOString()}, the newest time in the state is ${new Date(newestMs).toISOString()}`;
-  throw new PawlError("conflict", `this machine's clock is behind: ${times}; set it right, so that tokens do not repeat`);
+  const times = `it shows ${new Date(atMs).toISOString()}, but the latest time in the data is ${new Date(newestMs).toISOString()}`;
+  throw new PawlError("conflict", `this machine's clock is behind: ${times}; correct it so that fencing tokens don't repeat`);
 }

@@ -35,7 +35,7 @@ export type RestoredBackup = { readonly backup: BackupSummary; readonly outlook:
 export async function restoreBackup(use: DiskUse, file: string, heir: Heir, progress: (bytes: number) => void): Promise<RestoredBackup> {
   const { disk, capacity } = use;
   const log = await openLog(disk);
-  if (log.position().number !== 0) throw new PawlError("exists", "there is a log already; restore into an empty data directory");
+  if (log.position().number !== 0) throw new PawlError("exists", "a log already exists; restore into an empty data directory");
   const stage = await StateStage.open(disk, RESTORED_STATE);
   const backup = await layBackup(file, stage, progress);
   const state = blankState(capacity);

@@ -55,7 +55,7 @@ export class Remains {
     while (state.appliedIndex < log.lastIndex) {
       applyAll(state, log.entries(state.appliedIndex + 1, log.lastIndex, limits.appendMaxBytes));
     }
-    if (state.clusterId === "") throw new PawlError("conflict", "no cluster was founded on these data: there is nothing to go on from");
+    if (state.clusterId === "") throw new PawlError("conflict", "nothing to recover: no cluster was ever formed on this data");
     checkClock(heir.atMs, state.clockMs);
     return new Remains(stored, heir);
   }

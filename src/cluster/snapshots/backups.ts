@@ -38,8 +38,8 @@ export class Backups {
   begin(id: number): void {
     const { parts, backups } = this;
     if (backups.size === limits.backupsMax) {
-      const next = "wait until one of them has ended, or ask another node";
-      return parts.send(id, undefined, new PawlError("overloaded", `${limits.backupsMax} backups are being made of this node; ${next}`));
+      const next = "wait for one to finish, or try another node";
+      return parts.send(id, undefined, new PawlError("overloaded", `${limits.backupsMax} backups are running on this node; ${next}`));
     }
     const backup: Backup = { copy: undefined, busy: undefined, idle: undefined, isOver: false };
     backups.set(id, backup);
@@ -95,6 +95,6 @@ export class Backups {
 }
 
 function givenUp(): PawlError {
-  const why = "it stops, takes up a snapshot, or was asked for no more for too long";
-  return new PawlError("unavailable", `this node gave the backup up: ${why}; begin another one`);
+  const why = "the node is stopping or installing a snapshot, or the client stopped reading for too long";
+  return new PawlError("unavailable", `the backup was aborted: ${why}; start a new one`);
 }

@@ -73,7 +73,7 @@ export class HistoryFetch {
 
   private take(peer: string, { from, upTo, bytes }: Extract<HistoryFrame, { kind: "rows" }>, hole: Hole, nowMs: number): void {
     try {
-      if (upTo <= from || upTo > hole.to) throw new PawlError("invalid", "a batch of history leads nowhere");
+      if (upTo <= from || upTo > hole.to) throw new PawlError("invalid", "a history batch has an invalid range");
       this.goOn({ rows: decodeBatch(bytes, from, upTo), upTo }, nowMs);
     } catch (error) {
       if (!(error instanceof PawlError) || error.code !== "invalid") throw error;
@@ -102,7 +102,7 @@ export class HistoryFetch {
   }
 
   private whole(): void {
-    if (!this.wasWhole) this.io.note("the history of ended executions is whole again");
+    if (!this.wasWhole) this.io.note("the run history is complete again");
     this.wasWhole = true;
     this.asked = undefined;
   }
@@ -126,7 +126,7 @@ export class HistoryFetch {
   /** (G3) */
   private giveUp(from: number, to: number, nowMs: number): void {
     const upTo = Math.min(to, ...this.lacking.values());
-    this.io.note(`the records ${from} to ${upTo - 1} of the history are lost: no member has them`);
+    this.io.note(`history records ${from} to ${upTo - 1} are lost: no member has them`);
     this.goOn({ rows: [], upTo }, nowMs);
   }
 
@@ -162,5 +162,5 @@ function ordinal(value: unknown): number {
 }
 
 function invalid(): PawlError {
-  return new PawlError("invalid", "malformed word about the history; the other node may run a newer Pawl");
+  return new PawlError("invalid", "malformed history message; the other node may run a newer Pawl");
 }

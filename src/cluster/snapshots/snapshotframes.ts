@@ -42,5 +42,5 @@ function natural(value: unknown): number {
 }
 
 function invalid(): PawlError {
-  return new PawlError("invalid", "malformed word about a snapshot; the other node may run a newer Pawl");
+  return new PawlError("invalid", "malformed snapshot message; the other node may run a newer Pawl");
 }

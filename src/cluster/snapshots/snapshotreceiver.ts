@@ -60,7 +60,7 @@ export class SnapshotReceiver {
   private begin(from: string, copy: string): void {
     const receiving: Receiving = { copy, from, sink: undefined, busy: true };
     this.receiving = receiving;
-    this.io.note(`${from} sends a snapshot, since the log that this node lacks is not kept any more`);
+    this.io.note(`receiving a snapshot from ${from}, which no longer has the log entries that this node needs`);
     this.perform(receiving, async () => {
       receiving.sink = await this.io.open(copy);
       await this.goOn(receiving, receiving.sink);
@@ -79,8 +79,8 @@ export class SnapshotReceiver {
     const { end } = sink;
     if (end === undefined) return;
     await sink.verify();
-    if (!end.members.includes(this.io.self)) return this.decline(receiving, "this node is not among its members");
-    if (!this.io.isInstallable(end)) return this.decline(receiving, "it leads no further than the log here");
+    if (!end.members.includes(this.io.self)) return this.decline(receiving, "the snapshot doesn't list this node as a member");
+    if (!this.io.isInstallable(end)) return this.decline(receiving, "the snapshot is no newer than this node's log");
     this.closing = true;
     this.io.install(end);
   }
@@ -105,7 +105,7 @@ export class SnapshotReceiver {
   }
 
   private decline(receiving: Receiving, reason: string): void {
-    this.io.note(`the snapshot of ${receiving.from} is not taken up: ${reason}`);
+    this.io.note(`declined the snapshot from ${receiving.from}: ${reason}`);
     this.io.send(receiving.from, { kind: "decline", copy: receiving.copy, reason });
     if (this.receiving === receiving) this.receiving = undefined;
   }

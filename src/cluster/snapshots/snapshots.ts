@@ -61,7 +61,7 @@ export class Snapshots {
       send: io.send,
       begin: (copy) => this.source(copy, io),
       failed: (peer, reason) => {
-        io.note(`the snapshot for ${peer} was given up: ${reason}`);
+        io.note(`stopped sending a snapshot to ${peer}: ${reason}`);
         parts.raft.snapshotFailed(peer);
       },
       wake: io.wake,

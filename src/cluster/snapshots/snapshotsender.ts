@@ -75,7 +75,7 @@ export class SnapshotSender {
     this.sending ??= this.begin(nowMs, isUp);
     const { sending } = this;
     if (sending === undefined) return;
-    if (nowMs - sending.heardAtMs > limits.snapshotSilenceMaxMs) return this.end(sending, "it was silent for too long");
+    if (nowMs - sending.heardAtMs > limits.snapshotSilenceMaxMs) return this.end(sending, "it didn't answer in time");
     if (sending.making || nowMs - sending.sentAtMs < limits.snapshotResendMs) return;
     sending.sentAtMs = nowMs;
     const { peer, copy, number, chunk } = sending;
@@ -97,7 +97,7 @@ export class SnapshotSender {
     sending.heardAtMs = nowMs;
     if (frame.kind === "decline") return this.end(sending, frame.reason);
     if (frame.next < sending.number) {
-      if (++sending.behind > BEHIND_MAX) return this.end(sending, "it has lost what it had");
+      if (++sending.behind > BEHIND_MAX) return this.end(sending, "it lost the chunks that it had received");
     } else {
       sending.behind = 0;
       if (frame.next === sending.number + 1) return this.make(sending);

@@ -25,10 +25,10 @@ export function timeAlone({ baseMs, elapsedMs }: Since, wallMs: number, isConfir
 export function clockDoubt(nowMs: number, wallMs: number): string | undefined {
   const at = (ms: number): string => formatInstant(ms).replace(/\.\d+Z/, "Z");
   if (wallMs - nowMs > limits.clockAgreementMs) {
-    const ask = "if that is right, say so: pawl cluster confirm-clock";
-    return `this machine's clock is at ${at(wallMs)}, more than 400 days ahead: jobs go on from ${at(nowMs)}; ${ask}`;
+    const ask = "if the clock is correct, run: pawl cluster confirm-clock";
+    return `this machine's clock is at ${at(wallMs)}, more than 400 days ahead: scheduling continues from ${at(nowMs)}; ${ask}`;
   }
   if (nowMs - wallMs <= limits.clockBehindToldMs) return undefined;
-  const heals = nowMs - wallMs <= limits.clockMeetsMaxMs ? "a tenth slower until both meet" : "until it is set right";
-  return `this machine's clock is at ${at(wallMs)}, behind the time that this node knows: jobs go on from ${at(nowMs)}, ${heals}`;
+  const heals = nowMs - wallMs <= limits.clockMeetsMaxMs ? "10% slower until the clock catches up" : "until the clock is corrected";
+  return `this machine's clock is at ${at(wallMs)}, behind this node's last known time: scheduling continues from ${at(nowMs)}, ${heals}`;
 }

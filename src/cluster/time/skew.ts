@@ -31,7 +31,7 @@ export class SkewAlarm {
       if (off.told || nowMs - off.atMs < limits.clockDistrustMs) continue;
       off.told = true;
       const by = `${Math.abs(Math.round(offsetMs))} ms ${offsetMs > 0 ? "ahead of" : "behind"}`;
-      this.alarm(`the wall clock of node ${id} is ${by} the others': jobs may be late or early by that when it leads`);
+      this.alarm(`the clock of node ${id} is ${by} the others: while it is the leader, jobs may run that much early or late`);
     }
   }
 }

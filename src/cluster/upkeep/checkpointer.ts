@@ -128,11 +128,11 @@ export class Checkpointer {
   private watch(nowMs: number): void {
     const sinceMs = nowMs - this.busySinceMs;
     if (this.broken || sinceMs <= limits.checkpointSlowMs) return;
-    const wait = `has not returned for ${Math.round(sinceMs / 1000)} s`;
+    const wait = `has been stuck for ${Math.round(sinceMs / 1000)} s`;
     if (sinceMs > limits.checkpointHungMs) return this.fail(new Error(`it ${wait}`));
     if (this.saidSlow) return;
     this.saidSlow = true;
-    this.hearer.alarm(`a checkpoint ${wait}: its disk is slow or hangs; after ${limits.checkpointHungMs / 1000} s this node ends`);
+    this.hearer.alarm(`a checkpoint ${wait}: the disk is slow or hanging; this node exits after ${limits.checkpointHungMs / 1000} s`);
   }
 
   private changedBytes(): number {
@@ -194,7 +194,7 @@ export class Checkpointer {
   }
 
   private fail(cause: Error): void {
-    this.broken = new PawlError("io", `a checkpoint could not be written: ${cause.message}`, { outcome: "unknown", cause });
+    this.broken = new PawlError("io", `can't write a checkpoint: ${cause.message}`, { outcome: "unknown", cause });
     this.goOn();
     this.hearer.fatal(this.broken);
   }
@@ -227,7 +227,7 @@ export class Checkpointer {
         if (this.broken) return reject(this.broken);
         if (this.takenIndex >= index) return resolve();
         if (this.busy) this.waiting.push(next);
-        else if (this.system.monotonicMs() >= giveUpMs) reject(new PawlError("unavailable", "the log does not reach the state; retry"));
+        else if (this.system.monotonicMs() >= giveUpMs) reject(new PawlError("unavailable", "the log is behind the state; try again"));
         else this.system.after(limits.heartbeatMs, next);
       };
       next();

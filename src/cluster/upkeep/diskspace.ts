@@ -47,7 +47,7 @@ export class DiskSpace {
     try {
       this.seen(await this.parts.freeSpace());
     } catch (error) {
-      this.parts.alarm(`free space on the disk cannot be told: ${messageOf(error)}`);
+      this.parts.alarm(`can't check free disk space: ${messageOf(error)}`);
     }
     if (!this.stopped) this.timer = this.parts.system.after(limits.diskCheckMs, () => void this.watch(), "roughly");
   }
@@ -80,7 +80,7 @@ export class DiskSpace {
     if (!growth.has((change.change ?? change).kind)) return undefined;
     if (this.isLow) return full(`the disk of node ${this.parts.self} is nearly full (${this.shortage})`);
     const short = this.parts.membership().voters.some((set) => set.filter((id) => this.isShort(id)).length * 2 >= set.length);
-    return short ? full("the disks of so many nodes are nearly full that the others make no majority") : undefined;
+    return short ? full("too many disks are nearly full: the nodes with free space aren't a majority") : undefined;
   }
 
   /** As far as it is known here. */
@@ -92,5 +92,5 @@ export class DiskSpace {
 }
 
 function full(why: string): PawlError {
-  return new PawlError("disk_full", `${why}: free space or cancel jobs; it is looked at again every few seconds`);
+  return new PawlError("disk_full", `${why}; free up space or cancel jobs (space is checked every few seconds)`);
 }

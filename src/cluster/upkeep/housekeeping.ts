@@ -96,7 +96,7 @@ export class Housekeeping {
     const { state } = this.parts;
     const to = this.understood();
     if (to <= state.version || state.clusterId === "") return;
-    this.io.alarm(`every member understands version ${to} of the state: it is raised from ${state.version}`);
+    this.io.alarm(`upgrading the state from version ${state.version} to ${to}, which every member now supports`);
     this.io.propose({ kind: "raiseVersion", to });
   }
 

@@ -184,7 +184,7 @@ export class OperationRunner {
     const { number, by, action, backfill, isDry } = operation;
     const rights = by.number === 0 ? everything : this.state.principals.rightsOf(by.number);
     if (rights === undefined) {
-      const reason = `${by.principal}, who began it, is gone`;
+      const reason = `${by.principal}, who started it, no longer exists`;
       return { command: { kind: "finish", key: undefined, number, reason }, jobs: [], count: 0 };
     }
     const judge = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };

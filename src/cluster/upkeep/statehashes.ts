@@ -73,7 +73,7 @@ export class StateHashes {
     const verdict = this.agreement.heard(node, index, hash, [...new Set([...voters.flat(), ...learners])]);
     for (const wrong of verdict?.wrong ?? []) {
       const right = verdict?.right ?? "";
-      this.io.alarm(`the state of ${wrong} at index ${index} is not that of the majority, ${right}`);
+      this.io.alarm(`the state of ${wrong} at index ${index} differs from the majority's, ${right}`);
       if (wrong === this.io.self) this.differs(index, right);
       else this.io.send(wrong, { kind: "diverged", index, hash: right });
     }
@@ -82,8 +82,8 @@ export class StateHashes {
   private differs(index: number, right: string): void {
     const own = this.own.get(index);
     if (own === undefined || own === right) return;
-    const what = `the state at index ${index} sums up to ${own} on this node and to ${right} on most others`;
-    const next = "this node must be resynchronised from them; do not start it on this data again";
-    this.diverged = new PawlError("quarantined", `${what}: ${next}`);
+    const what = `the state at index ${index} hashes to ${own} on this node, but to ${right} on the majority`;
+    const next = "run `pawl resync` to rebuild this node from the other members; do not restart it on this data";
+    this.diverged = new PawlError("quarantined", `${what}; ${next}`);
   }
 }

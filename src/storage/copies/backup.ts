@@ -154,7 +154,7 @@ async function* readChunks(
     yield chunk;
   }
   const { end } = before;
-  if (end.ops !== counts.ops || end.bytes !== counts.bytes) throw frames.damaged("the chunks are not those that the last one speaks of");
+  if (end.ops !== counts.ops || end.bytes !== counts.bytes) throw frames.damaged("the chunks don't match the totals in the last chunk");
   await frames.trailer(counts);
   progress(frames.at);
   return { header, end, chunks: counts.chunks, fileBytes: frames.at };
@@ -205,7 +205,7 @@ class FrameReader {
 
   async begin(): Promise<void> {
     const start = await this.read(MAGIC.length + 1);
-    if (Buffer.compare(start.subarray(0, MAGIC.length), MAGIC) !== 0) throw this.damaged("this is no backup of Pawl");
+    if (Buffer.compare(start.subarray(0, MAGIC.length), MAGIC) !== 0) throw this.damaged("not a Pawl backup");
     const version = start[MAGIC.length];
     if (version !== VERSION) throw unknownFormat(`the backup ${this.path}`, version);
     this.hash.update(start);
@@ -218,7 +218,7 @@ class FrameReader {
     const reader = new ByteReader(head);
     const found = reader.u8();
     const length = reader.u32();
-    if (found !== kind || length > limits.frameMaxBytes) throw this.damaged(`a frame of kind ${kind} is due, here is none`);
+    if (found !== kind || length > limits.frameMaxBytes) throw this.damaged(`expected a frame of kind ${kind}`);
     const rest = await this.read(length + CRC_BYTES, FRAME_HEAD_BYTES);
     const payload = rest.subarray(0, length);
     if (new ByteReader(rest, length).u32() !== checksum(payload, checksum(head))) throw this.damaged("a frame fails its checksum");
@@ -233,7 +233,7 @@ class FrameReader {
     const chunk = await this.unpacked(payload);
     const due = before === undefined ? 0 : before.number + 1;
     const copy = before?.copy ?? chunk.copy;
-    if (chunk.number !== due || chunk.copy !== copy) throw this.damaged(`chunk ${chunk.number} is here, ${due} is due`);
+    if (chunk.number !== due || chunk.copy !== copy) throw this.damaged(`expected chunk ${due}, found chunk ${chunk.number}`);
     return chunk;
   }
 
@@ -252,16 +252,16 @@ class FrameReader {
   async trailer(counts: { readonly chunks: number; readonly ops: number; readonly bytes: number }): Promise<void> {
     const reader = new ByteReader(await this.next(kinds.trailer));
     const named = [reader.u48(), reader.u48(), reader.u48()];
-    if (named.join() !== [counts.chunks, counts.ops, counts.bytes].join()) throw this.damaged("the trailer counts other chunks");
-    if (Buffer.compare(reader.raw(HASH_BYTES), this.hash.digest()) !== 0) throw this.damaged("the hash of the whole file is another");
-    if ((await this.source.read(Buffer.alloc(1), 0, 1, this.at)).bytesRead !== 0) throw this.damaged("something follows the trailer");
+    if (named.join() !== [counts.chunks, counts.ops, counts.bytes].join()) throw this.damaged("the trailer's totals don't match");
+    if (Buffer.compare(reader.raw(HASH_BYTES), this.hash.digest()) !== 0) throw this.damaged("the file's hash doesn't match");
+    if ((await this.source.read(Buffer.alloc(1), 0, 1, this.at)).bytesRead !== 0) throw this.damaged("unexpected data after the trailer");
   }
 
   private async read(length: number, ahead = 0): Promise<Uint8Array> {
     const out = new Uint8Array(length);
     for (let at = 0; at < length; ) {
       const { bytesRead } = await this.source.read(out, at, length - at, this.at + ahead + at);
-      if (bytesRead === 0) throw this.damaged("the file ends here");
+      if (bytesRead === 0) throw this.damaged("unexpected end of file");
       at += bytesRead;
     }
     return out;
@@ -321,7 +321,7 @@ async function named<T>(path: string, task: () => Promise<T>): Promise<T> {
   try {
     return await task();
   } catch (error) {
-    if ((error as { code?: unknown }).code === "EEXIST") throw new PawlError("exists", `${path} is there already: name another file`);
+    if ((error as { code?: unknown }).code === "EEXIST") throw new PawlError("exists", `${path} already exists; choose another file name`);
     throw new PawlError("io", `backup ${path} cannot be written: ${messageOf(error)}`, { cause: error });
   }
 }

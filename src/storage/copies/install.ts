@@ -35,7 +35,7 @@ export async function tidyStates(disk: Disk, log: RaftLog): Promise<StateStage> 
   const numbers = disk.databases().flatMap((name) => (NAME.test(name) ? [Number(name.slice("state-".length))] : []));
   const newest = Math.max(0, ...numbers);
   if (newest > used && !numbers.includes(used)) {
-    throw quarantined("raft log", `names ${stateName(used)}, but only ${stateName(newest)} is there: acknowledged writes are lost`);
+    throw quarantined("raft log", `refers to ${stateName(used)}, but only ${stateName(newest)} exists: acknowledged writes are lost`);
   }
   for (const number of numbers) if (number < used || number > used + 1) await disk.remove(stateName(number));
   return StateStage.open(disk, used + 1);

@@ -82,12 +82,12 @@ export class StateCopy implements Follower {
     this.checkpoints++;
     this.wake();
     if (this.dirty.size <= limits.copyDirtyKeysMax && this.checkpoints <= limits.copyCheckpointsMax) return;
-    this.refusal = new PawlError("overloaded", "the state changed faster than it was copied; begin another copy when there is less to do");
+    this.refusal = new PawlError("overloaded", "the state changed faster than it could be copied; try again under lighter load");
     this.leave();
   }
 
   private mustGoOn(): void {
-    if (this.state === "ended") throw new PawlError("unavailable", "the copy was given up; begin another one");
+    if (this.state === "ended") throw new PawlError("unavailable", "the copy was aborted; start a new one");
     if (this.refusal !== undefined) throw this.refusal;
   }
 

@@ -87,7 +87,7 @@ export class StateStage {
         return await this.checked(tables, before);
       } catch (error) {
         if (!(error instanceof PawlError) || error.code !== "quarantined") throw error;
-        throw new PawlError("invalid", `copy ${this.copy} cannot be used; begin another one: ${error.message}`, { cause: error });
+        throw new PawlError("invalid", `copy ${this.copy} is unusable; start a new one: ${error.message}`, { cause: error });
       }
     });
   }
@@ -98,7 +98,7 @@ export class StateStage {
     const loaded = await load(kv, tables, before);
     const { checkpoint, index } = record.end;
     if (loaded === undefined || !isWhatWasSent(loaded, record.end)) {
-      throw quarantined(STORE, `what was copied is not checkpoint ${checkpoint} at index ${index}, as the last chunk says`);
+      throw quarantined(STORE, `the copied data is not checkpoint ${checkpoint} at index ${index}, as the last chunk claims`);
     }
     const range = { gte: "x/", lt: "x0", limit: COLD_ROWS_PER_PAGE, maxBytes: limits.storageSliceBytes };
     for await (const [key, value] of rowsOf(kv, range)) checkValue(key, value);
@@ -142,14 +142,14 @@ export class StateStage {
   }
 
   private refusal({ copy, number }: Chunk): string {
-    const due = this.end !== undefined ? "which is whole" : this.copy === undefined ? "but none was begun" : `where ${this.next} is due`;
-    const own = this.copy === undefined || this.copy === copy ? "" : ` of copy ${this.copy}`;
-    return `chunk ${number} of copy ${copy} came, ${due}${own}; go on with that one or begin another copy`;
+    const due = this.end !== undefined ? "already complete" : this.copy === undefined ? "none was started" : `expected chunk ${this.next}`;
+    const own = this.copy === undefined || this.copy === copy ? "" : ` (copy ${this.copy} is in progress)`;
+    return `unexpected chunk ${number} of copy ${copy}: ${due}${own}; continue that copy or start a new one`;
   }
 
   /** One task at a time; a second one is refused, not queued: chunks have an order. */
   private async alone<T>(task: () => Promise<T>): Promise<T> {
-    if (this.busy) throw new PawlError("conflict", "a chunk is still being laid down; send the next one when it is acknowledged");
+    if (this.busy) throw new PawlError("conflict", "a chunk is still being written; send the next one after it is acknowledged");
     this.busy = true;
     try {
       return await task();

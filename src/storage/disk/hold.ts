@@ -23,8 +23,8 @@ export async function holdDirectory(dataDir: string): Promise<Hold> {
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     if ((cause as { code?: unknown }).code === "LEVEL_LOCKED") {
-      throw new PawlError("config", `${dataDir} is used by another process: stop it or give this node another data directory`, { cause });
+      throw new PawlError("config", `${dataDir} is in use by another process; stop it, or use another data directory`, { cause });
     }
-    throw new PawlError("io", `${dataDir} cannot be held: ${messageOf(cause)}`, { cause });
+    throw new PawlError("io", `can't lock ${dataDir}: ${messageOf(cause)}`, { cause });
   }
 }

@@ -97,7 +97,7 @@ export class LevelDisk implements Disk {
       await syncDirectory(this.root);
       await rm(path + REMOVED, { recursive: true });
     } catch (error) {
-      const message = `${path} cannot be removed: ${messageOf(error)}; restart the node once the disk is sound`;
+      const message = `${path} cannot be removed: ${messageOf(error)}; check the disk, then restart the node`;
       throw new PawlError("io", message, { cause: error });
     }
   }
@@ -158,7 +158,7 @@ class LevelKv implements Kv {
       done(error);
     };
     const failed = (error: unknown): void => {
-      const message = `${this.path}: write failed: ${messageOf(error)}; restart the node once the disk is sound`;
+      const message = `${this.path}: write failed: ${messageOf(error)}; check the disk, then restart the node`;
       settle(new PawlError("io", message, { outcome: "unknown", cause: error }));
     };
     void this.locked(() => this.writeBatch(ops)).then(() => settle(), failed);
@@ -306,10 +306,10 @@ function openError(path: string, error: unknown): PawlError {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   const code = (cause as { code?: unknown }).code;
   if (code === "LEVEL_LOCKED") {
-    return new PawlError("config", `${path} is used by another process: stop it or give this node another data directory`, { cause });
+    return new PawlError("config", `${path} is in use by another process; stop it, or use another data directory`, { cause });
   }
   if (code === "LEVEL_CORRUPTION") {
-    const next = "this node must be resynchronised with `pawl resync`";
+    const next = "run `pawl resync` to rebuild this node";
     return new PawlError("quarantined", `${path} is damaged (${messageOf(cause)}): ${next}`, { cause });
   }
   return new PawlError("io", `${path} cannot be opened: ${messageOf(cause)}`, { cause });
@@ -317,6 +317,6 @@ function openError(path: string, error: unknown): PawlError {
 
 function readError(path: string, error: unknown): PawlError {
   const damaged = (error as { code?: unknown }).code === "LEVEL_CORRUPTION";
-  const advice = damaged ? "is damaged; this node must be resynchronised with `pawl resync`" : "cannot be read";
+  const advice = damaged ? "is damaged; run `pawl resync` to rebuild this node" : "cannot be read";
   return new PawlError(damaged ? "quarantined" : "io", `${path} ${advice}: ${messageOf(error)}`, { cause: error });
 }

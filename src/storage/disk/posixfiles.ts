@@ -52,7 +52,7 @@ export class PosixFiles implements Files {
       file.unsynced = false;
       file.busy++;
     }
-    void this.syncThese(files).then(() => done(), (error: unknown) => done(this.failure("a sync", error)));
+    void this.syncThese(files).then(() => done(), (error: unknown) => done(this.failure("syncing", error)));
   }
 
   appendSynced(name: string, parts: readonly Uint8Array[], done: (error?: Error) => void): void {
@@ -63,7 +63,7 @@ export class PosixFiles implements Files {
   }
 
   private failure(what: string, error: unknown): PawlError {
-    const message = `${this.root}: ${what} failed: ${messageOf(error)}; restart the node once the disk is sound`;
+    const message = `${this.root}: ${what} failed: ${messageOf(error)}; check the disk, then restart the node`;
     return new PawlError("io", message, { outcome: "unknown", cause: error });
   }
 

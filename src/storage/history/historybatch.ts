@@ -22,7 +22,7 @@ export function decodeBatch(bytes: Uint8Array, from: number, to: number): Histor
   const rows = rowsIn(bytes);
   let due = from;
   for (const { ordinal } of rows) {
-    if (!(ordinal >= due && ordinal < to)) throw invalid(`has record ${ordinal} where one from ${due} to ${to} is due`);
+    if (!(ordinal >= due && ordinal < to)) throw invalid(`has record ${ordinal}, expected one from ${due} to ${to}`);
     due = ordinal + 1;
   }
   return rows;
@@ -38,5 +38,5 @@ function rowsIn(bytes: Uint8Array): HistoryRow[] {
 }
 
 function invalid(what: string): PawlError {
-  return new PawlError("invalid", `a batch of history ${what}; it is asked for again, from another node`);
+  return new PawlError("invalid", `a history batch ${what}; requesting it from another node`);
 }

@@ -260,7 +260,7 @@ export class Block implements Rows {
   /** Throws PawlError("quarantined") when the body fails its CRC, or this is no block. */
   constructor(name: string, offset: number, bytes: Uint8Array) {
     const { count } = checkFrame(name, offset, bytes);
-    if (count === 0) throw quarantined("history", `${name} has a page of the index at byte ${offset}, where records are due`);
+    if (count === 0) throw quarantined("history", `${name} has an index page at byte ${offset}, expected records`);
     this.count = count;
     this.bytes = bytes;
     const reader = new ByteReader(bytes, HEADER_BYTES);

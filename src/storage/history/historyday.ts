@@ -58,7 +58,7 @@ export class HistoryDay {
   /** Reads what is needed of the first `length` bytes of the file (Y2), and cuts what follows: it was never part of the state. */
   restore({ length, indexAt }: DayMark): void {
     const size = this.files.size(this.name);
-    if (size < length) throw quarantined("history", `${this.name} has ${size} bytes, a checkpoint saw ${length}`);
+    if (size < length) throw quarantined("history", `${this.name} has ${size} bytes, but a checkpoint recorded ${length}`);
     if (size > length) this.files.truncate(this.name, length);
     if (indexAt > 0) this.restoreIndex(indexAt);
     while (this.length < length) {
@@ -74,7 +74,7 @@ export class HistoryDay {
   }
 
   private misfit(offset: number): PawlError {
-    return quarantined("history", `the block at byte ${offset} of ${this.name} does not continue the file`);
+    return quarantined("history", `the block at byte ${offset} of ${this.name} is out of sequence`);
   }
 
   private restoreIndex(offset: number): void {

@@ -151,7 +151,7 @@ function headerChecksum(name: string, offset: number, bytes: Uint8Array): number
 export function decodeHeader(name: string, offset: number, bytes: Uint8Array): Header {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const isWhole = bytes.length >= HEADER_BYTES && view.getUint32(HEADER_BYTES - 4, true) === headerChecksum(name, offset, bytes);
-  if (!isWhole) throw quarantined("history", `${name} has no sound block at byte ${offset}`);
+  if (!isWhole) throw quarantined("history", `${name} has no valid block at byte ${offset}`);
   const [magic, format] = [view.getUint32(0, true) % FORMAT_UNIT, bytes[3] as number];
   if (magic !== MAGIC % FORMAT_UNIT) throw quarantined("history", `${name} has no block at byte ${offset}`);
   if (format !== FORMAT) throw unknownFormat(`history: the block at byte ${offset} of ${name}`, format - ZERO);

@@ -45,6 +45,6 @@ export class Holes {
 }
 
 function incomplete(): PawlError {
-  const why = "this node took up a snapshot and is still fetching the history of ended executions that it lacks";
-  return new PawlError("history_incomplete", `${why}; ask another node, or again in a moment`);
+  const why = "this node installed a snapshot and is still fetching the history of finished runs";
+  return new PawlError("history_incomplete", `${why}; retry shortly, or try another node`);
 }

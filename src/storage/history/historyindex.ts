@@ -30,7 +30,7 @@ export class IndexPage {
   /** Throws PawlError("quarantined") when it is none, or damaged. */
   constructor(name: string, offset: number, bytes: Uint8Array) {
     const { count } = checkFrame(name, offset, bytes);
-    if (count !== 0) throw quarantined("history", `${name} has records at byte ${offset}, where a page of the index is due`);
+    if (count !== 0) throw quarantined("history", `${name} has records at byte ${offset}, expected an index page`);
     const reader = new ByteReader(bytes, HEADER_BYTES);
     this.length = bytes.length;
     this.lists = Array.from({ length: reader.u8() }, () => readList(reader));

@@ -107,7 +107,7 @@ export function encodeHeader(header: Header): Uint8Array {
 export function decodeHeader(key: string, value: Uint8Array, previousSeal: number | undefined): Header {
   const named = new ByteReader(value, 7).u32();
   const reader = new ByteReader(unsealed(STORE, key, value, named));
-  if (previousSeal !== undefined && named !== previousSeal) throw quarantined(STORE, `${key} follows another checkpoint than is stored`);
+  if (previousSeal !== undefined && named !== previousSeal) throw quarantined(STORE, `${key} doesn't match the previous checkpoint`);
   checkVersion(key, reader.u8());
   const number = reader.u48();
   reader.u32();

@@ -73,13 +73,13 @@ export function decodeChunk(bytes: Uint8Array): Chunk {
 
 function readChunk(reader: ByteReader): Chunk {
   const version = reader.u8();
-  if (version !== VERSION) throw unknownFormat("a chunk of a copy of the state", version);
+  if (version !== VERSION) throw unknownFormat("a chunk of a state copy", version);
   const copy = reader.string();
   const number = reader.u48();
   const ops: KvOp[] = [];
   for (let left = reader.u32(); left > 0; left--) ops.push(readOp(reader));
   const end = reader.u8() === 1 ? readEnd(reader) : undefined;
-  if (reader.left !== 0) throw invalid("is longer than what it holds");
+  if (reader.left !== 0) throw invalid("is longer than its contents");
   return { copy, number, ops, end };
 }
 
@@ -112,5 +112,5 @@ export function opBytes(op: KvOp): number {
 }
 
 function invalid(what: string): PawlError {
-  return new PawlError("invalid", `a chunk of a copy of the state ${what}; ask for it again`);
+  return new PawlError("invalid", `a chunk of a state copy ${what}; request it again`);
 }

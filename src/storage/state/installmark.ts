@@ -73,11 +73,11 @@ export function encodeChunkRecord(number: number): Uint8Array {
 
 /** The mark of a state that is in use, if a copy laid it down. Throws PawlError("quarantined") when a part of the copy is missing. */
 export async function readMark(kv: Kv): Promise<InstallMark | undefined> {
-  if (kv.get(markKeys.stage) !== undefined) throw quarantined(STORE, "a copy of it was begun here and never finished");
+  if (kv.get(markKeys.stage) !== undefined) throw quarantined(STORE, "a copy was started here and never finished");
   const value = kv.get(markKeys.install);
   if (value === undefined) {
     const [stray] = await kv.page({ gte: BESIDE, lt: END, limit: 1 });
-    if (stray !== undefined) throw quarantined(STORE, `${stray[0]} is there without ${markKeys.install}`);
+    if (stray !== undefined) throw quarantined(STORE, `${stray[0]} exists without ${markKeys.install}`);
     return undefined;
   }
   const mark = decodeInstall(value);
@@ -101,14 +101,14 @@ export async function checkChunks(kv: Kv, count: number): Promise<void> {
     const rows = await kv.page({ gt: after, lt: end, limit: PAGE_ROWS });
     for (const [key, value] of rows) {
       const due = markKeys.chunk(number++);
-      if (key !== due || number > count) throw quarantined(STORE, `${due} is due, ${key} is in its place: a part of a copy is lost`);
+      if (key !== due || number > count) throw quarantined(STORE, `expected ${due}, found ${key}: part of a copy is lost`);
       unsealed(STORE, key, value);
     }
     const last = rows.at(-1);
     if (last === undefined) break;
     after = last[0];
   }
-  if (number < count) throw quarantined(STORE, `${markKeys.chunk(number)} is missing: a part of a copy is lost`);
+  if (number < count) throw quarantined(STORE, `${markKeys.chunk(number)} is missing: part of a copy is lost`);
 }
 
 function checkVersion(key: string, version: number): void {

@@ -71,7 +71,7 @@ async function find(kv: Kv, tables: readonly LoadedTable[]): Promise<Found | und
   const newest = headers.at(-1);
   if (newest === undefined) {
     const [stray] = await kv.page({ limit: 1 });
-    if (stray !== undefined) throw quarantined(STORE, `${stray[0]} is there, but no checkpoint`);
+    if (stray !== undefined) throw quarantined(STORE, `${stray[0]} exists without a checkpoint`);
     return undefined;
   }
   const summary = readSummary(kv, newest.header, tables);
@@ -138,24 +138,24 @@ async function readHeaders(kv: Kv): Promise<{ header: Header; seal: number }[]> 
   for await (const [key, value] of rowsOf(kv, { gte: "c/", lt: "c0", limit: limits.checkpointHeadersKept })) {
     const before = headers.at(-1);
     const due = before === undefined ? key : keys.header(before.header.number + 1);
-    if (key !== due) throw quarantined(STORE, `${due} is missing, ${key} is in its place`);
+    if (key !== due) throw quarantined(STORE, `${due} is missing, found ${key} instead`);
     headers.push({ header: decodeHeader(key, value, before?.seal), seal: sealIn(value) });
   }
   const oldest = headers[0]?.header.number;
   const expected = headers.at(-1)?.header.headersFrom;
-  if (oldest !== expected) throw quarantined(STORE, `checkpoints begin with ${oldest}, they should with ${expected}`);
+  if (oldest !== expected) throw quarantined(STORE, `checkpoints start at ${oldest}, expected ${expected}`);
   return headers;
 }
 
 function readSummary(kv: Kv, { number, summarySeal }: Header, tables: readonly LoadedTable[]): Summary {
   const key = keys.summary(number);
   const value = kv.get(key);
-  if (value === undefined || sealIn(value) !== summarySeal) throw quarantined(STORE, `${key} is missing or not the one of its checkpoint`);
+  if (value === undefined || sealIn(value) !== summarySeal) throw quarantined(STORE, `${key} is missing or doesn't match its checkpoint`);
   const summary = decodeSummary(key, value);
   const shape = (each: { name: string; rowBytes: number; pageRows: number }): string => `${each.name}(${each.rowBytes} x ${each.pageRows})`;
   const stored = summary.tables.map(shape).join();
   const wanted = tables.map(shape).join();
-  if (stored !== wanted) throw quarantined(STORE, `tables are stored as ${stored}, this version of Pawl has ${wanted}`);
+  if (stored !== wanted) throw quarantined(STORE, `tables are stored as ${stored}, but this version of Pawl expects ${wanted}`);
   return summary;
 }
 
@@ -170,10 +170,10 @@ async function layPages(kv: Kv, tables: readonly LoadedTable[], headers: readonl
   }
   for await (const [key, value] of rowsAhead(kv, { gte: "p/", lt: "p0", ...READ })) {
     const due = expected.get(key);
-    if (due === undefined) throw quarantined(STORE, `${key} is named by no checkpoint since the last finished sweep`);
+    if (due === undefined) throw quarantined(STORE, `${key} is not in any checkpoint since the last finished sweep`);
     const { number, bytes } = decodePage(key, value);
     if (number !== due.number || sealIn(value) !== due.seal) {
-      throw quarantined(STORE, `${key} is of checkpoint ${number}, the newest to write it was ${due.number}`);
+      throw quarantined(STORE, `${key} is from checkpoint ${number}, but checkpoint ${due.number} wrote it last`);
     }
     tableOf(tables, due.table).restorePage(due.page, bytes);
     (writtenBy[due.table] as number[])[due.page] = number;
@@ -188,9 +188,9 @@ async function layDeltas(kv: Kv, tables: readonly LoadedTable[], headers: readon
   let at = 0;
   for await (const [key, value] of rowsAhead(kv, { gte: "d/", lt: "d0", ...READ })) {
     const due = expected[at++];
-    if (due === undefined) throw quarantined(STORE, `${key} is needed by no checkpoint`);
-    if (due.key !== key) throw quarantined(STORE, `${due.key} is missing, ${key} is in its place`);
-    if (sealIn(value) !== due.seal) throw quarantined(STORE, `${key} is not the one of its checkpoint, or damaged`);
+    if (due === undefined) throw quarantined(STORE, `${key} is not needed by any checkpoint`);
+    if (due.key !== key) throw quarantined(STORE, `${due.key} is missing, found ${key} instead`);
+    if (sealIn(value) !== due.seal) throw quarantined(STORE, `${key} is damaged or doesn't match its checkpoint`);
     const delta = decodeDelta(key, value);
     const table = tableOf(tables, delta.table);
     table.restoreRows(delta.rows, delta.bytes, newerThanPages(delta.rows, table.pageRows, writtenBy[delta.table] ?? [], due.number));
@@ -210,6 +210,6 @@ function newerThanPages(rows: Uint32Array, pageRows: number, writtenBy: readonly
 
 function tableOf(tables: readonly LoadedTable[], index: number): LoadedTable {
   const table = tables[index];
-  if (table === undefined) throw quarantined(STORE, `there is no table ${index}`);
+  if (table === undefined) throw quarantined(STORE, `table ${index} not found`);
   return table;
 }

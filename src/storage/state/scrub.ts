@@ -59,8 +59,8 @@ class Round {
 
   compare(key: string, seal: number): void {
     const expected = this.expected.get(key);
-    if (expected === undefined) throw quarantined(STORE, `${key} is named by no checkpoint`);
-    if (expected !== seal) throw quarantined(STORE, `${key} is not the one that its checkpoint wrote`);
+    if (expected === undefined) throw quarantined(STORE, `${key} is not in any checkpoint`);
+    if (expected !== seal) throw quarantined(STORE, `${key} differs from what its checkpoint wrote`);
   }
 
   wrote(op: KvOp): void {
@@ -150,7 +150,7 @@ export class StateScrub implements Follower {
   private end(round: Round): boolean {
     for (const key of round.unmet) throw missing(key);
     if (round.coldSum.text() !== this.store.cold.sum.text()) {
-      throw quarantined(STORE, "the cold rows are not those that the checkpoints wrote: one is missing, too many or stale");
+      throw quarantined(STORE, "the cold rows differ from what the checkpoints wrote: a row is missing, extra or stale");
     }
     this.stop();
     this.rounds++;
@@ -207,13 +207,13 @@ export class LogScrub {
     for (let bytes = 0; bytes < maxBytes && this.next <= newest; this.next++) {
       const write = this.log.check(this.next);
       if (this.seal !== undefined && write.previousSeal !== this.seal) {
-        throw quarantined("raft log", `write ${this.next} follows another one than is stored before it`);
+        throw quarantined("raft log", `write ${this.next} doesn't match the write stored before it`);
       }
       this.seal = write.seal;
       bytes += write.bytes;
     }
     if (this.next <= newest) return false;
-    if (this.seal !== undefined && this.seal !== checksum) throw quarantined("raft log", `write ${newest} is not the one that was written`);
+    if (this.seal !== undefined && this.seal !== checksum) throw quarantined("raft log", `write ${newest} differs from what was written`);
     this.goTo(0);
     this.rounds++;
     return true;

@@ -63,7 +63,7 @@ export class ValueFiles {
     const held = { bytes: reader.u48(), records: reader.u32(), needed: reader.u32() };
     const name = this.nameOf(file);
     const size = this.files.size(name);
-    if (size < held.bytes) throw quarantined(STORE, `${name} has ${size} bytes where ${held.bytes} were written`);
+    if (size < held.bytes) throw quarantined(STORE, `${name} has ${size} bytes, but ${held.bytes} were written`);
     this.held.set(file, held);
     this.newest = Math.max(this.newest, file);
   }
@@ -113,7 +113,7 @@ export class ValueFiles {
     if (place === undefined) return;
     const { file } = place;
     const held = this.held.get(file);
-    if (held === undefined || held.needed === 0) throw quarantined(STORE, `${this.nameOf(file)} holds fewer values than are let go`);
+    if (held === undefined || held.needed === 0) throw quarantined(STORE, `${this.nameOf(file)} has fewer values than are being released`);
     held.needed--;
     this.touched.add(file);
   }
@@ -196,7 +196,7 @@ export class ValueFiles {
       }
       if (length >= left) break;
     }
-    throw quarantined(STORE, `${name} does not hold all values that are said to be there`);
+    throw quarantined(STORE, `${name} is missing some of its values`);
   }
 
   private nameOf(file: number): string {
@@ -259,6 +259,6 @@ export function placeIn(key: string, row: Uint8Array): Place | undefined {
   if (row[0] === HERE) return undefined;
   const reader = new ByteReader(unsealed(STORE, key, row));
   const form = reader.u8();
-  if (form !== FORM) throw unknownFormat(`${STORE}: the place of ${key}`, form);
+  if (form !== FORM) throw unknownFormat(`${STORE}: the location of ${key}`, form);
   return { file: reader.u48(), offset: reader.u48(), length: reader.u32() };
 }
