@@ -34,7 +34,7 @@ test("a certificate that ends within 30 days is told once it is so for a while, 
   assert.equal(proposed.length, 0);
   lookout.tick(6_000);
   assert.deepEqual(proposed.map((command) => command.kind === "put" && JSON.parse(command.text)), [[
-    { name: "certificate/a", text: "ca.pem of node a ends at 2026-12-20T00:00:00.000Z" },
-    { name: "certificate/c", text: "node.pem of node c ends at 2026-11-20T00:00:00.000Z" },
+    { name: "certificate/a", text: "ca.pem of node a expires at 2026-12-20T00:00:00.000Z" },
+    { name: "certificate/c", text: "node.pem of node c expires at 2026-11-20T00:00:00.000Z" },
   ]]);
 });

@@ -91,7 +91,7 @@ test("a mail server has its port, its login and its TLS out of one URL", (t) => 
   ];
   for (const [url, server] of cases) assert.deepEqual(load(file, { env: { PAWL_EMAIL_URL: url } }).email, { server, from }, url);
   for (const url of ["mail.example.com:25", "smtp://", "smtp://a/b", "smtp://a?tls=maybe", "smtp://u:secret"]) {
-    const refused = { code: "config", message: /^PAWL_EMAIL_URL: expected smtp:\/\/user:password@host:port or smtps:\/\/\.\.\.; write/ };
+    const refused = { code: "config", message: /^PAWL_EMAIL_URL: expected smtp:\/\/user:password@host:port or smtps:\/\/\.\.\.; set/ };
     assert.throws(() => load(file, { env: { PAWL_EMAIL_URL: url } }), refused, url);
   }
 });

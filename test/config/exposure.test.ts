@@ -29,7 +29,8 @@ test("a token or key that every user can read is named, and a token that can be 
   chmodSync(folder, 0o700);
   assert.deepEqual(told(), [], "nobody else gets to them");
   const shell = { enabled: true };
-  assert.match(exposures({ ...settings, shell }).map(({ text }) => text).join(), /^shell jobs can read this node's token.* shell\.user$/);
+  const shellWarning = exposures({ ...settings, shell }).map(({ text }) => text).join();
+  assert.match(shellWarning, /^shell jobs can read this node's token.*: set shell\.user to run them as another user$/);
   assert.deepEqual(exposures({ ...settings, shell, api: { host: "127.0.0.1", port: 1 } }), []);
   writeFileSync(token, "passwordpassword\n");
   assert.deepEqual(told(), [`the token in ${token} is easy to guess: create a longer one with openssl rand -hex 32`]);

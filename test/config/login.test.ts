@@ -15,7 +15,7 @@ test("company login is off by default, and needs three settings", () => {
   assert.equal(read({}), undefined);
   assert.partialDeepStrictEqual(read(least), { dashboardUrl: "https://pawl.example.com", sessionMaxMs: 3_600_000, groupsClaim: "groups" });
   assert.equal(read({ ...least, SESSION_MAX: "15m" })?.sessionMaxMs, 900_000);
-  for (const name of Object.keys(least)) assert.throws(() => read({ ...least, [name]: undefined }), { message: /missing, but login\./ });
+  for (const name of Object.keys(least)) assert.throws(() => read({ ...least, [name]: undefined }), { message: /required when login\./ });
   const ofAlerts = { PAWL_ALERTS_DASHBOARD_URL: "https://jobs.example.com" };
   assert.equal(read({ ...least, DASHBOARD_URL: undefined }, ofAlerts)?.dashboardUrl, "https://jobs.example.com");
 });

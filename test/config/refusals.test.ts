@@ -97,7 +97,7 @@ const cases: readonly Case[] = [
     'c.toml:7: [[plugins]] type: "http" is already a job type; give each plugin its own type'],
   ["a mail server of another kind", `${good}[email]\nurl = "imap://pawl:secret@mail.example.com"\nfrom = "a@b"\n`,
     "c.toml:7: [email] url: expected smtp://user:password@host:port or smtps://...; "
-    + 'write url = "smtp://pawl:secret@mail.example.com:587"'],
+    + 'set url = "smtp://pawl:secret@mail.example.com:587"'],
   ["a mail server in place of its table", `email = "smtp://pawl:hidden@mail.example.com"\n${good}`,
     'c.toml:1: email: expected a table, got "smtp:...@mail.example.com"; use [email] with its keys below it'],
   ["a mail server without a sender", `${good}[email]\nurl = "smtp://mail.example.com"\n`,

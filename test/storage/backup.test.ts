@@ -126,8 +126,8 @@ describe("a backup that is not whole", () => {
     await assert.rejects(verify(put(all.filter((i) => i !== 2))), names(/expected chunk 1, found chunk 2/));
     await assert.rejects(verify(put([0, 1, 1, ...all.slice(2)])), names(/expected chunk 1, found chunk 0/));
     await assert.rejects(verify(put([0, 2, 1, ...all.slice(3)])), names(/expected chunk 0, found chunk 1/));
-    await assert.rejects(verify(put(all.slice(1))), names(/a frame of kind 1 is due/));
-    await assert.rejects(verify(put(all.filter((i) => i !== all.length - 2))), names(/a frame of kind 2 is due/));
+    await assert.rejects(verify(put(all.slice(1))), names(/expected a frame of kind 1/));
+    await assert.rejects(verify(put(all.filter((i) => i !== all.length - 2))), names(/expected a frame of kind 2/));
   });
 
   test("with the header of another one is refused by the hash over all", async () => {

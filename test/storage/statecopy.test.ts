@@ -223,9 +223,9 @@ describe("laying a copy down", () => {
     const lay = (chunk: Chunk | undefined): Promise<void> => receiver.lay(chunk as Chunk);
     await assert.rejects(lay(chunks[1]), refused("conflict", /unexpected chunk 1 of copy first: none was started/));
     await lay(chunks[0]);
-    await assert.rejects(lay(chunks[0]), refused("conflict", /chunk 0 of copy first came, where 1 is due/));
-    await assert.rejects(lay(chunks[2]), refused("conflict", /where 1 is due/));
-    await assert.rejects(lay({ ...(chunks[1] as Chunk), copy: "other" }), refused("conflict", /where 1 is due of copy first/));
+    await assert.rejects(lay(chunks[0]), refused("conflict", /unexpected chunk 0 of copy first: expected chunk 1/));
+    await assert.rejects(lay(chunks[2]), refused("conflict", /expected chunk 1/));
+    await assert.rejects(lay({ ...(chunks[1] as Chunk), copy: "other" }), refused("conflict", /expected chunk 1 \(copy first /));
     const [both, second] = [receiver.stage.lay(chunks[1] as Chunk), receiver.stage.lay(chunks[2] as Chunk)];
     await assert.rejects(second, refused("conflict", /still being written/));
     await receiver.crashable.finish(both);

@@ -56,6 +56,6 @@ test("another node passes a heartbeat on, or says that it cannot", () => {
   assert.deepEqual([takeBeat(message, (told) => posted.push(told)), takeBeat(["r"], () => assert.fail())], [true, false]);
   assert.deepEqual(posted, [{ kind: "beat", executionId: "x-5", token: 7 }]);
   const refused = passBeat(beat, () => false);
-  const message = refused.kind === "cluster_changed" ? String(refused.error?.message) : "";
-  assert.match(message, /^the execution is running on n2, which this node can't reach/);
+  const why = refused.kind === "cluster_changed" ? String(refused.error?.message) : "";
+  assert.match(why, /^the execution is running on n2, which this node can't reach/);
 });

@@ -70,7 +70,7 @@ test("it has its own name, home and groups, and writes where it may", async (t) 
 });
 
 test("who cannot be one's user for commands is refused by name", () => {
-  assert.throws(() => accountOf("no-such-user-here"), { code: "config", message: "there is no user no-such-user-here" });
+  assert.throws(() => accountOf("no-such-user-here"), { code: "config", message: "user no-such-user-here not found" });
   assert.throws(() => accountOf("root"), { code: "config", message: "user root has full access to this machine" });
 });
 
