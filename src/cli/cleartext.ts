@@ -8,16 +8,16 @@ import type { Transport } from "../client/transport.ts";
 /** Node's words for an answer that is no TLS. */
 const NO_TLS = /wrong version number|packet length too long|EPROTO|http request/i;
 
-const API_PORT = "use the port of the API (`api.listen`, usually 7500), not the one for other nodes";
+const API_PORT = "use the API port (`api.listen`, usually 7500), not the peer port";
 /** What Node reports after "URL: ", and what to say instead. The first match counts. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/no application protocol|certificate required|does not match the HTTP\/1\.1 protocol/i, `this is not Pawl's API; ${API_PORT}`],
   [
     /self.signed certificate|unable to verify the first certificate|unable to get local issuer|certificate signature failure/i,
-    "its certificate isn't from a CA that you trust; name the cluster's ca.pem with --ca-file or PAWL_CA_FILE",
+    "its certificate isn't from a CA that you trust; pass the cluster's ca.pem with --ca-file or PAWL_CA_FILE",
   ],
-  [NO_TLS, "it speaks no TLS there; where a token may travel in clear write http:// before the server"],
-  [/^http:.*(other side closed|ECONNRESET)/, "it closed the connection without an answer; if it uses TLS, write https://"],
+  [NO_TLS, "it doesn't use TLS on this port; if it's safe to send the token unencrypted, use http://"],
+  [/^http:.*(other side closed|ECONNRESET)/, "it closed the connection without responding; if it uses TLS, use https://"],
 ];
 
 /** A message may list several servers, each as "URL: what happened", separated by semicolons. */

@@ -34,7 +34,7 @@ async function withBrowser(calls: Calls, io: Io, opener: string): Promise<Logged
     const { url, pending } = await calls.begin({ flow: "browser", port: listener.port });
     const page = URL.parse(url);
     // An opener would also start programs and open files.
-    if (page === null || !/^https?:$/.test(page.protocol)) throw new PawlError("unavailable", "the server sent no web address to open");
+    if (page === null || !/^https?:$/.test(page.protocol)) throw new PawlError("unavailable", "the server didn't return a login URL");
     const answered = listener.answer(page.searchParams.get("state") ?? "");
     io.stderr.write(`Log in and confirm in your browser. If it doesn't open, go to this address, or use --no-browser:\n  ${page.href}\n`);
     spawn(opener, [page.href], { stdio: "ignore", detached: true, env: io.env })

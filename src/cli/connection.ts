@@ -41,7 +41,7 @@ type Env = Readonly<Record<string, string | undefined>>;
 export function findConnection(options: ConnectionOptions, env: Env): Connection {
   const { servers, near } = locate(options, env);
   const login = near?.kind === "dev" ? undefined : findLogin(env, servers);
-  const ofLogin = login && { token: login.token, tokenFrom: `the login of ${login.name}, which may have ended: \`pawl login\`` };
+  const ofLogin = login && { token: login.token, tokenFrom: `your login as ${login.name}, which may have expired; run \`pawl login\`` };
   const given = givenToken(options, env) ?? ofLogin ?? (near === undefined ? noToken() : nearbyToken(near));
   const ca = givenCa(options, env, login?.caFile ?? near?.caFile);
   const guessed = ca === undefined ? guessedServers(options, env) : [];
@@ -68,7 +68,7 @@ function foundServers(nearby: readonly Nearby[], env: Env): readonly string[] {
   const usable = nearby.filter(({ kind, tokenFile }) => kind !== "service" || isReadable(tokenFile));
   const login = nearby.some(({ kind }) => kind === "dev") ? undefined : findLogin(env, undefined);
   const created = usable.filter(({ kind }) => kind === "cluster");
-  const found = distinct(login === undefined ? usable : [{ title: `the login of ${login.name}`, servers: login.servers }, ...created]);
+  const found = distinct(login === undefined ? usable : [{ title: `your login as ${login.name}`, servers: login.servers }, ...created]);
   if (found.length <= 1) return (found[0] ?? nearby[0])?.servers ?? noServer();
   const choices = found.map(({ title, servers }) => `--server ${servers[0]} for ${title}`).join(", or ");
   throw new PawlError("config", `found ${found.length} clusters; choose one with ${choices} (or set PAWL_SERVER)`);
@@ -98,7 +98,7 @@ function guessedServers(options: ConnectionOptions, env: Env): readonly string[]
 }
 
 function noServer(): never {
-  throw new PawlError("config", "no server: give --server or PAWL_SERVER (like http://127.0.0.1:7500), or start `pawl dev`");
+  throw new PawlError("config", "no server: set --server or PAWL_SERVER (like http://127.0.0.1:7500), or start `pawl dev`");
 }
 
 function givenCa({ caFile }: ConnectionOptions, env: Env, known: string | undefined): string | undefined {
@@ -113,8 +113,8 @@ export function whoseToken(error: unknown, { token, tokenFrom }: Token): unknown
   }
   if (!(error instanceof PawlError) || error.code !== "unauthorized" || token === "" || !error.message.includes("token")) return error;
   const { tokenMinChars: least } = limits;
-  const short = token.length < least ? `, and has ${token.length} characters where a token has ${least} at least` : "";
-  return new PawlError(error.code, `${error.message}; it is the one of ${tokenFrom}${short}`, { cause: error });
+  const short = token.length < least ? `, and has only ${token.length} characters (tokens have at least ${least})` : "";
+  return new PawlError(error.code, `${error.message}; the token came from ${tokenFrom}${short}`, { cause: error });
 }
 
 function givenToken(options: ConnectionOptions, env: Env): Token | undefined {
@@ -125,7 +125,7 @@ function givenToken(options: ConnectionOptions, env: Env): Token | undefined {
 }
 
 function noToken(): never {
-  throw new PawlError("config", "no token: give --token-file, PAWL_TOKEN or PAWL_TOKEN_FILE, or log in: `pawl login`");
+  throw new PawlError("config", "no token: set --token-file, PAWL_TOKEN or PAWL_TOKEN_FILE, or log in: `pawl login`");
 }
 
 function tokenOf(file: string, tokenFrom: string): Token {
@@ -138,7 +138,7 @@ function textOf(file: string): string {
   } catch (error) {
     if (error instanceof PawlError) throw error;
     const why = messageOf(error).split(":", 1)[0];
-    throw new PawlError("config", `${file}: cannot be read (${why}); name a readable file`, { cause: error });
+    throw new PawlError("config", `${file}: cannot be read (${why}); check the path and its permissions`, { cause: error });
   }
 }
 
@@ -153,8 +153,8 @@ function serverUrl(text: string, from: string): string {
   }
   // URLs take a number, or a part of an address, for a whole one: 1.2 for 1.0.0.2.
   if (isIPv4(url.hostname) && !isLoopback(url.hostname) && !text.includes(url.hostname)) {
-    const meant = `${JSON.stringify(text)} would be the address ${url.hostname}`;
-    throw new PawlError("config", `${from}: ${meant}; write that, or the name of a host`);
+    const meant = `${JSON.stringify(text)} would be read as the address ${url.hostname}`;
+    throw new PawlError("config", `${from}: ${meant}; use that address or a host name`);
   }
   return url.origin;
 }

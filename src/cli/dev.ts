@@ -30,13 +30,13 @@ const PORT_MAX = 65_535 - limits.devNodesMax;
 export function addDev(program: Command, context: Context): void {
   program
     .command("dev")
-    .description("run a cluster of three nodes on this machine, with sample jobs, until Ctrl-C")
-    .option("--nodes <n>", "how many nodes", whole("--nodes", 1, limits.devNodesMax), 3)
-    .option("--port <port>", "API port of the first node, 7500 if it is free; the others take the next ones", whole("--port", 1, PORT_MAX))
-    .option("--data-dir <folder>", "keep jobs, token and inbox in this folder; without it they are deleted on exit")
-    .option("--shell", "let shell jobs run, as your user", true)
-    .option("--no-shell", "refuse shell jobs")
-    .option("--container", "let container jobs run, where Docker or Podman answers", false)
+    .description("run a three-node practice cluster with sample jobs on this machine")
+    .option("--nodes <n>", "number of nodes", whole("--nodes", 1, limits.devNodesMax), 3)
+    .option("--port <port>", "first node's API port; the others use the next ports (default: 7500 if free)", whole("--port", 1, PORT_MAX))
+    .option("--data-dir <folder>", "keep jobs, token and inbox in this folder (default: delete them on exit)")
+    .option("--shell", "allow shell jobs, which run as your user", true)
+    .option("--no-shell", "disable shell jobs")
+    .option("--container", "allow container jobs; requires Docker or Podman", false)
     .action(async (options: DevOptions) => context.exit(await dev(options, context)));
 }
 
@@ -44,7 +44,7 @@ function whole(what: string, low: number, high: number): (text: string) => numbe
   return (text) => {
     const value = Number(text);
     if (/^\d{1,5}$/.test(text) && value >= low && value <= high) return value;
-    throw new InvalidArgumentError(`${what} is a number from ${low} to ${high}.`);
+    throw new InvalidArgumentError(`${what} must be a number from ${low} to ${high}.`);
   };
 }
 
@@ -90,7 +90,7 @@ async function live(running: Omit<Show, "client"> & { readonly plan: DevPlan }):
   out.line(`dashboard: ${page}`);
   const client = createClient({ servers, token: plan.token });
   const allGone = Promise.all(nodes.map((node) => node.gone)).then(() => {
-    if (!signal.aborted) throw new PawlError("unavailable", `all nodes have ended; the last said: ${nodes.at(-1)?.ended ?? ""}`);
+    if (!signal.aborted) throw new PawlError("unavailable", `all nodes have stopped; the last one ${nodes.at(-1)?.ended ?? ""}`);
   });
   const shown = Promise.all([show({ ...running, page, client }), submitSamples(client, io.system, signal)]);
   await Promise.race([shown, allGone, aborted(signal)]);

@@ -15,9 +15,9 @@ export type DirectoryOptions = GlobalOptions & {
 
 export function addDirectory(command: Command): Command {
   return command
-    .option("--config <file>", "TOML file of settings, as for `pawl start`")
-    .option("--node-id <value>", "name of the node (PAWL_NODE_ID)")
-    .option("--data-dir <value>", "folder of the node's data (PAWL_NODE_DATA_DIR)");
+    .option("--config <file>", "TOML settings file, as for `pawl start`")
+    .option("--node-id <value>", "node name (PAWL_NODE_ID)")
+    .option("--data-dir <value>", "data directory (PAWL_NODE_DATA_DIR)");
 }
 
 export function configOf({ config, nodeId, dataDir }: DirectoryOptions, { io }: Context): Config {
@@ -32,5 +32,5 @@ export function floorOf(token: string | undefined): number {
 }
 
 export const floorOption = [
-  "--token-floor <token>", "a fencing token that all later ones must exceed, where targets have seen higher ones than the clock allows for",
+  "--token-floor <token>", "issue only fencing tokens above this one; use it if targets have seen tokens that are ahead of the clock",
 ] as const;

@@ -35,7 +35,7 @@ export function isoOfTyped(text: string, what: string): string {
 /** The same of an interval at which something is due: also "day" for each day, and what only cron can say is named so. */
 export function isoOfInterval(text: string, what: string): string {
   const [, cron] = NOT_FIXED.find(([form]) => form.test(text)) ?? [];
-  if (cron !== undefined) throw new PawlError("invalid", `${what}: ${JSON.stringify(text)} is no fixed length; write --cron "${cron}"`);
+  if (cron !== undefined) throw new PawlError("invalid", `${what}: ${JSON.stringify(text)} has no fixed length; use --cron "${cron}"`);
   return formatDuration(typedDuration(/^(?:second|minute|hour|day|week)$/.test(text) ? `1 ${text}` : text, what));
 }
 

@@ -19,9 +19,9 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 export const exitCodeMeanings: readonly (readonly [ExitCode, string])[] = [
   [exitCodes.ok, "done"],
   [exitCodes.refused, "refused or failed; nothing was changed"],
-  [exitCodes.usage, "wrong usage or configuration; nothing was touched"],
-  [exitCodes.unknown, "the outcome of a change is unknown; asking again with the same key is safe"],
-  [exitCodes.notFound, "no such job, execution or node"],
+  [exitCodes.usage, "invalid usage or configuration; nothing was changed"],
+  [exitCodes.unknown, "the outcome of a change is unknown; it's safe to retry with the same key"],
+  [exitCodes.notFound, "job, run or node not found"],
   [exitCodes.unavailable, "no server, no majority, overloaded, or disks nearly full; try again later"],
   [exitCodes.bug, "a bug in Pawl"],
   [exitCodes.disk, "a disk failed or stored data is damaged"],

@@ -12,8 +12,8 @@ import { declaredInputs } from "./inputflags.ts";
 
 const MIB_PER_GIB = 1_024;
 const hints: Readonly<Partial<Record<FieldKind, string>>> = {
-  tags: ", separated by commas", labels: "; repeat it for several", mebibytes: "; 2g works too",
-  inputs: "; repeat it for several",
+  tags: ", comma-separated", labels: "; can be repeated", mebibytes: "; 2g works too",
+  inputs: "; can be repeated",
 };
 
 /** For an option that may be given several times. */

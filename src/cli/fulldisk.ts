@@ -76,7 +76,7 @@ class Lives {
 
   private async replace(failed: Life, full: PawlError): Promise<void> {
     const { complain, openDoor, start, freeSpace } = this.parts;
-    const refusal = new PawlError("unavailable", `${full.message}. This node starts again by itself when you free some space`);
+    const refusal = new PawlError("unavailable", `${full.message}. This node restarts automatically when you free some space`);
     complain(refusal);
     // Callers whose outcome is unknown must hear that.
     await this.pause(limits.lastAnswersMs);

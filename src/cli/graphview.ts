@@ -23,7 +23,7 @@ export function graphTable(graph: JobGraph, jobId: string, limit: number, paint:
   const alone = before.length + after.length === 0 ? [[paint("gray", "no job runs before or after it")]] : [];
   return {
     head: ["JOB", "STATUS", "LAST RUN", "NEEDS"],
-    rows: [own, ...headed("runs after", before), ...headed("and then run", after), ...alone],
+    rows: [own, ...headed("runs after", before), ...headed("followed by", after), ...alone],
     left: view.left,
   };
 }

@@ -70,7 +70,7 @@ export function addHelp(root: Command, find: (names: readonly string[]) => Comma
   root
     .helpCommand(false)
     .command("help")
-    .argument("[command...]", "like job ls")
+    .argument("[command...]", "command name, such as job ls")
     .description("show help for a command")
     .action((names: readonly string[]) => find(names).outputHelp());
 }

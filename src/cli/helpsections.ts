@@ -34,7 +34,7 @@ export const optionSections: Readonly<Record<string, Sections>> = {
     "This node and its cluster:": "--node- --cluster- --peer-",
     "API and access:": "--api- --auth-",
     "Running jobs:": "--worker- --shell- --http- --container-",
-    "Mail and alerts:": "--email- --alerts-",
+    "Email and alerts:": "--email- --alerts-",
     "Storage and logging:": "--history- --storage- --log-",
   },
 };

@@ -47,7 +47,7 @@ async function lineOf(terminal: AsyncIterable<Uint8Array>, echo: (text: string) 
   let line: string[] = [];
   for await (const piece of terminal) {
     for (const key of decoder.decode(piece, { stream: true })) {
-      if (key === BREAK) throw new PawlError("invalid", "nothing was typed to the end: nothing is changed");
+      if (key === BREAK) throw new PawlError("invalid", "input was cancelled; nothing was changed");
       if (ENDS.has(key)) return line.join("");
       if (!ERASES.has(key)) {
         line.push(key);

@@ -70,7 +70,7 @@ function commandOver(type: string | undefined, named: JobBody, own: JobBody, pre
 }
 
 function containerOver(type: string | undefined, { image, argv, stdin }: JobBody, own: JobBody, presentType: unknown): JobBody {
-  if (stdin !== undefined) throw new PawlError("invalid", "--stdin: a container reads no input: give it arguments or variables");
+  if (stdin !== undefined) throw new PawlError("invalid", "--stdin: not supported for containers; use arguments or environment variables");
   const isKept = presentType === "container" && "image" in own;
   const payload = { ...(isKept ? own : {}), ...defined({ image, command: argv }) };
   return defined({ job_type: typeOf(type, isKept, presentType, "container"), payload });

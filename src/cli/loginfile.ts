@@ -29,7 +29,7 @@ function readLogins(env: Env): readonly StoredLogin[] {
     value = JSON.parse(readFileSync(file, "utf8"));
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code !== "EACCES") return [];
-    throw new PawlError("config", `${file} cannot be read (${messageOf(error).split(":", 1)[0]}); \`pawl login\` makes it anew`);
+    throw new PawlError("config", `${file} cannot be read (${messageOf(error).split(":", 1)[0]}); run \`pawl login\` to recreate it`);
   }
   const { logins } = (value ?? {}) as { readonly logins?: unknown };
   return Array.isArray(logins) ? logins.filter(isLogin) : [];

@@ -18,7 +18,7 @@ const rewrites: readonly Rewrite[] = [
   ["not_found", /^there is no execution_id "(.+)"$/, (_, id) => `there is no run ${id}. To list a job's runs: ${line("job", "history")}`],
   ["has_dependants", /dependants=cancel/, "--dependants"],
   ["no_quorum", /, or read with \?consistency=stale/, ""],
-  ["invalid", /^the body names nothing to change/, "say what to change, for example with --cron, --timeout or a command after --"],
+  ["invalid", /^the body names nothing to change/, "specify what to change, for example with --cron, --timeout or a command after --"],
   ["invalid", /DELETE ends the job/, `to delete the job, use ${line("job", "rm")}`],
 ];
 

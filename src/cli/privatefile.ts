@@ -11,7 +11,7 @@ export async function writePrivately<T>(file: string, fill: (write: (text: strin
   const part = `${file}.part`;
   try {
     if (file === "" || file.startsWith("/dev/std") || statSync(file, { throwIfNoEntry: false })?.isFile() === false) {
-      throw new PawlError("config", `--out: ${JSON.stringify(file)} is not a regular file; name one, or - for standard output`);
+      throw new PawlError("config", `--out: ${JSON.stringify(file)} is not a regular file; give a file name, or - for standard output`);
     }
     // A file that is there already would keep its owner and mode.
     rmSync(part, { force: true });

@@ -33,7 +33,7 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     connection = given;
     const { guessed = [], ca } = given;
     const warn = (server: string): void => {
-      io.stderr.write(`warning: ${server} speaks no TLS, the token goes there in clear text; write http:// where it may\n`);
+      io.stderr.write(`warning: ${server} doesn't use TLS, so the token is sent unencrypted; if that's intended, use http://\n`);
     };
     const transport = guessed.length === 0 ? {} : { transport: clearTextToo(networkTransport(ca), guessed, warn) };
     const client = createClient({ ...given, system: io.system, stale, ...transport });
@@ -102,9 +102,9 @@ async function program(context: Context, name: string): Promise<Command> {
   const root = new Command("pawl")
     .description("a clustered job scheduler")
     .version(version, "-V, --version")
-    .option("--server <urls>", "servers to ask, comma separated (PAWL_SERVER); a cluster on this machine is found by itself")
-    .option("--token-file <file>", "file of the bearer token (PAWL_TOKEN, PAWL_TOKEN_FILE); a login of `pawl login` is found by itself")
-    .option("--ca-file <file>", "certificate authority to trust for https (PAWL_CA_FILE)")
+    .option("--server <urls>", "server URLs, comma-separated (PAWL_SERVER; default: the cluster on this machine)")
+    .option("--token-file <file>", "token file (PAWL_TOKEN, PAWL_TOKEN_FILE; default: your `pawl login` session)")
+    .option("--ca-file <file>", "CA certificate to trust for HTTPS (PAWL_CA_FILE)")
     .option("--json", "print results and errors as JSON")
     .exitOverride()
     .configureHelp(helpSettings)
@@ -114,7 +114,7 @@ async function program(context: Context, name: string): Promise<Command> {
       getOutHasColors: () => false,
       getErrHasColors: () => false,
     })
-    .showHelpAfterError("(--help shows the usage)")
+    .showHelpAfterError("(use --help for usage)")
     .hook("preAction", (_, command) => readShownTimes(command, context.io));
   await addCommands(root, context, name);
   context.stale?.offerIn(root);

@@ -10,7 +10,7 @@ export type Progress = { at(done: number): void; end(): void };
 /** What is shown of how much is done, and at which rate. */
 export type Words = (done: number, perSecond: number) => string;
 
-const bytesInWords: Words = (bytes, perSecond) => `${inWords(bytes)}, ${inWords(perSecond)} a second`;
+const bytesInWords: Words = (bytes, perSecond) => `${inWords(bytes)}, ${inWords(perSecond)} per second`;
 
 export function progress({ stderr, system }: Io, what: string, words = bytesInWords): Progress {
   const beganMs = system.monotonicMs();

@@ -19,14 +19,14 @@ export function addReadingOptions(command: Command): Command {
   return command
     .option("--node <name>", "run the jobs on this node")
     .option("--every-node", "run the jobs on every member, or on every node with the --tag")
-    .option("--tag <tags>", "run the jobs only on nodes with these tags, separated by commas", collect)
-    .option("--crontab", "read the file as a crontab; most are recognized without it")
-    .option("--tz <zone>", "time zone for other tools' files; for a crontab or timer, this machine's by default")
-    .option("--user-column", "each line names a user before the command, as in /etc/crontab")
-    .option("--no-user-column", "no line names a user, wherever the file is")
-    .option("--seconds", "lines with six time fields begin with seconds")
-    .option("--years", "lines with six time fields end with a year")
-    .option("--prefix <text>", "start the jobs' ids with this, to tell the crontabs of several machines apart");
+    .option("--tag <tags>", "run the jobs only on nodes with these tags, comma-separated", collect)
+    .option("--crontab", "read the file as a crontab; usually detected automatically")
+    .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")
+    .option("--user-column", "expect a user before each command, as in /etc/crontab")
+    .option("--no-user-column", "expect no user column, wherever the file is")
+    .option("--seconds", "read the first of six time fields as seconds")
+    .option("--years", "read the last of six time fields as the year")
+    .option("--prefix <text>", "prefix for job ids, to keep several machines' crontabs apart");
 }
 
 export function hasReadingFlags(flags: ReadingFlags): boolean {

@@ -93,7 +93,7 @@ export function reworded(root: Command, line: TypedLine): { readonly command: Co
   const path = name === "" ? [] : name.split(" ");
   const { words, operands, literal } = withOptions(command, [...line.globals, ...rest]);
   if (command.registeredArguments[0]?.name() === "expression" && operands.length > 1) checkQuoted(operands, "");
-  if (operands.length > command.registeredArguments.length) refuseWithHint(`\`pawl ${name}\` takes no name`, `${name} NAME`);
+  if (operands.length > command.registeredArguments.length) refuseWithHint(`\`pawl ${name}\` doesn't take a name`, `${name} NAME`);
   const argv = [...path, ...words, ...literal];
   const isSynonym = line.typed[0] !== path[0] || ![command.name(), ...command.aliases()].includes(line.typed[1] ?? "");
   if (isSynonym && operands.length === 0) checkUnnamed(command, argv, literal);
@@ -107,7 +107,7 @@ function checkUnnamed(command: Command, argv: Words, literal: Words): void {
     throw new PawlError("invalid", `to run a command once: ${typeable(["pawl", "job", "add", ...literal])}`);
   }
   if (path === "job rm" && argv.length > COMMAND_WORDS && literal.length === 0 && !asksForHelp(argv)) {
-    throw new PawlError("invalid", `name the jobs to delete. To delete every job that matches: ${typeable(["pawl", ...argv])}`);
+    throw new PawlError("invalid", `specify the jobs to delete. To delete every job that matches: ${typeable(["pawl", ...argv])}`);
   }
 }
 

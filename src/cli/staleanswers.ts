@@ -17,7 +17,7 @@ const readingCommands: ReadonlySet<string> = new Set([
 ]);
 
 const NO_MAJORITY = "the cluster has no majority";
-const WHO = "`pawl cluster status` shows who is missing";
+const WHO = "`pawl cluster status` shows which members are missing";
 
 /** Like "what node-a knew 12 s ago". */
 export function knowledgeText({ node, ageMs }: StaleAnswer): string {
@@ -43,7 +43,7 @@ export class StaleAnswers implements StaleReads {
       for (const command of group.commands) {
         const name = `${group.name()} ${command.name()}`;
         if (!readingCommands.has(name)) continue;
-        command.option("--stale", "accept what one node knows, which may be out of date; works without a majority");
+        command.option("--stale", "read from one node, even without a majority; the data may be out of date");
         command.hook("preAction", () => {
           const { json, out } = command.optsWithGlobals<{ json?: boolean; out?: string }>();
           const isForPeople = this.io.stdout.isTTY === true && json !== true && out === undefined;
@@ -89,7 +89,7 @@ export class StaleAnswers implements StaleReads {
       return new PawlError("no_quorum", `${NO_MAJORITY}; ${believed}`, { cause: error });
     }
     if (error.code !== "no_quorum" || !error.message.startsWith("no majority confirmed")) return error;
-    const flag = this.mode === "with_flag" ? ", and --stale what one node knows" : "";
+    const flag = this.mode === "with_flag" ? ", and --stale shows what one node knows" : "";
     return new PawlError(error.code, `${NO_MAJORITY}; ${WHO}${flag}`, { cause: error, outcome: error.outcome });
   }
 }

@@ -38,14 +38,14 @@ export function addStart(program: Command, context: Context): void {
   const command = program
     .command("start")
     .description("run a node")
-    .option("--config <file>", "TOML file of settings, see cluster.example.toml")
-    .option("--check", "check the settings and end; nothing is touched");
+    .option("--config <file>", "TOML settings file; see cluster.example.toml")
+    .option("--check", "check the settings and exit without changing anything");
   for (const key of allKeys) {
     const value = key.kind === "boolean" ? "[true|false]" : "<value>";
     command.option(`${flagOf(key.path)} ${value}`, `${key.describe} (${variableOf(key.path)})`);
   }
-  command.option("--data-dir <value>", `the same as ${flagOf("node.data_dir")}`);
-  command.option("--join [true|false]", `the same as ${flagOf("cluster.join")}: join a cluster that runs, with a new data directory`);
+  command.option("--data-dir <value>", `same as ${flagOf("node.data_dir")}`);
+  command.option("--join [true|false]", `same as ${flagOf("cluster.join")}: join a running cluster with a new data directory`);
   command.action(async (options: StartOptions) => {
     context.exit(await start(options, context));
   });

@@ -45,6 +45,6 @@ export function toldToSystemd<T extends Served>(node: T, { io: { env, system }, 
 }
 
 function untold(cause: Error): PawlError {
-  const instead = "it must be on the PATH; or let the unit have Type=exec, and no WatchdogSec";
-  return new PawlError("unavailable", `systemd cannot be told how this node is, by systemd-notify: ${instead}`, { cause });
+  const instead = "put it on the PATH, or set Type=exec and remove WatchdogSec in the unit";
+  return new PawlError("unavailable", `can't report this node's status with systemd-notify; ${instead}`, { cause });
 }

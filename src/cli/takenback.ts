@@ -21,7 +21,7 @@ function nameIn(value: JobBody, path: string): string | undefined {
 
 function without(value: JobBody, path: string, whole: string): JobBody {
   const name = nameIn(value, path);
-  if (name === undefined) throw new PawlError("invalid", `--unset: the job has no ${whole}; \`pawl job get\` shows what it has`);
+  if (name === undefined) throw new PawlError("invalid", `--unset: the job has no ${whole}; \`pawl job get\` shows its fields`);
   const { [name]: field, ...rest } = value;
   return name === path ? rest : { ...rest, [name]: without(recordOf(field), path.slice(name.length + 1), whole) };
 }

@@ -46,11 +46,11 @@ export function executionTable(executions: readonly Execution[], { paint, time }
     latenessText(execution.kind === "backfill" || execution.kind === "redrive" ? null : execution.lateness_ms),
     plain(execution.error ?? execution.warning ?? execution.reason),
   ]);
-  return { head: ["EXECUTION", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "ERROR"], rows };
+  return { head: ["RUN", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "ERROR"], rows };
 }
 
 function dueTimesText(count = 0): string {
-  return count === 0 ? "" : `(${count} due ${count === 1 ? "time" : "times"})`;
+  return count === 0 ? "" : `(${count} ${count === 1 ? "run" : "runs"})`;
 }
 
 export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {
@@ -83,7 +83,7 @@ export function operationTable(operations: readonly Operation[], { time }: Displ
     const what = `${action}${isDry ? " (dry run)" : ""}`;
     return [...[id, what, selected || "all", status, done, refused, left, by].map(plain), time(at)];
   });
-  return { head: ["OPERATION", "ACTION", "JOBS", "STATUS", "DONE", "REFUSED", "LEFT", "BY", "BEGAN"], rows };
+  return { head: ["OPERATION", "ACTION", "JOBS", "STATUS", "DONE", "REFUSED", "LEFT", "BY", "STARTED"], rows };
 }
 
 export function calendarTable(calendars: readonly ListedCalendar[]): TableView {
@@ -94,7 +94,7 @@ export function calendarTable(calendars: readonly ListedCalendar[]): TableView {
 }
 
 export function holidayTable({ dates, weekend }: Calendar): TableView {
-  const each = weekend.map((day) => [`each ${day}`, "weekend"]);
+  const each = weekend.map((day) => [`every ${day}`, "weekend"]);
   return { head: ["DAY", "HOLIDAY"], rows: [...each, ...dates.map(({ date, name }) => [plain(date), plain(name)])] };
 }
 
@@ -106,7 +106,7 @@ export function secretTable(secrets: readonly Secret[], { paint, time }: Display
   const rows = secrets.map(({ name, namespace, revision, readable, updated_at: at, updated_by: by }) => [
     plain(name), plain(namespace), plain(revision), readable ? "" : paint("red", "unreadable"), time(at), plain(by),
   ]);
-  return { head: ["SECRET", "NAMESPACE", "REVISION", "STATE", "SET", "BY"], rows };
+  return { head: ["SECRET", "NAMESPACE", "REVISION", "STATE", "UPDATED", "BY"], rows };
 }
 
 function rateText({ count, per, burst }: RateLimit): string {
@@ -145,7 +145,7 @@ export function errorTable(errors: DeadLetterErrors["errors"], { time }: Display
     const others = count > JOBS_SHOWN ? ", ..." : "";
     return [plain(count), time(at), plain(error), plain(jobs.slice(0, JOBS_SHOWN).join(", ")) + others];
   });
-  return { head: ["JOBS", "NEWEST", "ERROR", "LIKE"], rows };
+  return { head: ["JOBS", "NEWEST", "ERROR", "EXAMPLES"], rows };
 }
 
 export function alertTable(alerts: readonly AlertState[], nowMs: number, { paint, time }: Display): TableView {
@@ -166,7 +166,7 @@ export function alertTable(alerts: readonly AlertState[], nowMs: number, { paint
       states.join("; "),
     ];
   });
-  return { head: ["ALERT", "BY", "ON", "OF", "LAST TOLD", "STATE"], rows };
+  return { head: ["ALERT", "TYPE", "ON", "JOBS", "LAST SENT", "STATE"], rows };
 }
 
 function eventCount(count: number): string {
@@ -200,7 +200,7 @@ export function fieldTable(value: object, { paint, time }: Display): TableView {
 function attemptRows(attempts: readonly Attempt[]): string[][] {
   return attempts.map(({ attempt, status, node_id: node, start_time, end_time: end, error, cpu_ms: cpuMs, memory_mb: memory }, i) => {
     const took = end === null ? "" : `, ${roughDuration(Date.parse(end) - Date.parse(start_time))}`;
-    const used = (cpuMs === undefined ? "" : `, processor ${roughDuration(cpuMs)}`) + (memory === undefined ? "" : `, memory ${memory} MB`);
+    const used = (cpuMs === undefined ? "" : `, CPU ${roughDuration(cpuMs)}`) + (memory === undefined ? "" : `, memory ${memory} MB`);
     const text = `${attempt} ${status}${node === null ? "" : ` on ${node}`}${took}${used}${error === null ? "" : `: ${error}`}`;
     return [i === 0 ? "attempts" : "", plain(text)];
   });

@@ -54,7 +54,7 @@ export async function readFiles(path: string, flags: ReadingFlags, client: Clien
   const reader = new EntryReader(flags, client, context);
   if (skipped.length > 0) {
     const more = skipped.length > SKIPPED_SHOWN ? ` and ${skipped.length - SKIPPED_SHOWN} more` : "";
-    reader.notes.push(`skipped, because of the file name: ${skipped.slice(0, SKIPPED_SHOWN).join(", ")}${more}`);
+    reader.notes.push(`skipped because of the file name: ${skipped.slice(0, SKIPPED_SHOWN).join(", ")}${more}`);
   }
   for (const file of files) {
     try {
@@ -139,10 +139,10 @@ class EntryReader implements ReadFiles {
 
   private entryOf(file: string, line: number, text: string, isCompact: boolean): FileEntry {
     const value = parseText(text, "the entry");
-    if (!isRecord(value)) throw new PawlError("invalid", "expected a set of fields, like job_id and job_type");
+    if (!isRecord(value)) throw new PawlError("invalid", "expected an object with fields like job_id and job_type");
     if ("job_id" in value || "job_type" in value) {
       const name = value["job_id"];
-      if (typeof name !== "string") throw new PawlError("invalid", "job_id: every job needs one, as a text, so that an apply can find it");
+      if (typeof name !== "string") throw new PawlError("invalid", "job_id: a string is required, because apply finds jobs by their id");
       return { kind: "job", name, definition: value, text: isCompact ? text : JSON.stringify(value), file, line };
     }
     if ("secret" in value) {
@@ -151,7 +151,7 @@ class EntryReader implements ReadFiles {
     const kind = settingKinds.find((each) => each in value);
     if (kind === undefined) throw new PawlError("invalid", "an entry needs one of the fields job_id, queue, calendar or namespace");
     const { [kind]: name, ...fields } = value;
-    if (typeof name !== "string") throw new PawlError("invalid", `${kind}: expected its name, as a text`);
+    if (typeof name !== "string") throw new PawlError("invalid", `${kind}: expected its name as a string`);
     const definition = kind === "calendar" ? this.calendarOf(fields, file) : fields;
     return { kind, name, definition, text: JSON.stringify(definition), file, line };
   }
@@ -168,9 +168,9 @@ class EntryReader implements ReadFiles {
     if (timed.length > 0) {
       const lines = timed.slice(0, SKIPPED_SHOWN).map(({ line }) => line).join(", ");
       const more = timed.length > SKIPPED_SHOWN ? ` and ${timed.length - SKIPPED_SHOWN} more` : "";
-      this.notes.push(`${ics}: events that don't last whole days are left out: line ${lines}${more}`);
+      this.notes.push(`${ics}: ignored events that aren't all-day: line ${lines}${more}`);
     }
-    if (found.length === 0) throw new PawlError("invalid", `ics: ${ics} has no all-day events from last year on`);
+    if (found.length === 0) throw new PawlError("invalid", `ics: ${ics} has no all-day events in the last calendar year or later`);
     return { ...fields, dates: [...found, ...own] };
   }
 }
@@ -191,6 +191,6 @@ function textUpTo(file: string, maxBytes: number): string | undefined {
 
 /** Commenting out every entry is deliberate. An empty file is more likely the output of a command that failed. */
 function hasOnlyComments(file: string, text: string): boolean {
-  if (!/\S/.test(text)) throw new PawlError("config", `${file} is empty; delete it, or write a comment into it`);
+  if (!/\S/.test(text)) throw new PawlError("config", `${file} is empty; delete it, or add a comment to it`);
   return !/\.(?:json|ndjson|jsonl)$/i.test(file) && !/^[ \t]*(?!#|---[ \t]*$)\S/m.test(text);
 }

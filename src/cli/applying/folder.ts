@@ -30,7 +30,7 @@ export function filesIn(path: string): FoundFiles {
       else if (!EXPECTED.test(name)) skipped.push(file);
     }
     if (files.length + skipped.length + folders.length > limits.applyFilesMax) {
-      throw new PawlError("config", `${path} has more than ${limits.applyFilesMax} files; put several jobs into each`);
+      throw new PawlError("config", `${path} has more than ${limits.applyFilesMax} files; put several jobs in each file`);
     }
   }
   return { files, skipped };

@@ -140,7 +140,7 @@ function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]
     return problemOf(item, `it can't ${done}: ${who} after it; see \`pawl job graph ${item.name}\``);
   });
   const { inCycles } = wavesOf(createdJobs(wanted), upstreamsInFiles);
-  return [...blocked, ...inCycles.map((item) => problemOf(item, "depends_on: it would run after itself, directly or through other jobs"))];
+  return [...blocked, ...inCycles.map((item) => problemOf(item, "depends_on: it would depend on itself, directly or through other jobs"))];
 }
 
 /**
@@ -166,7 +166,7 @@ async function missing(client: Client, order: PlanOrder, wanted: readonly PlanEn
     const own = entries.get(keyOf(used));
     if (used.kind === "calendar") return own || calendars.some(({ name }) => name === used.name) ? undefined : "doesn't exist";
     const job = jobs.get(used.name);
-    if (!created.has(own) && (job?.status ?? "cancelled") === "cancelled") return own ? "has ended and is gone" : "doesn't exist";
+    if (!created.has(own) && (job?.status ?? "cancelled") === "cancelled") return own ? "has finished and been removed" : "doesn't exist";
     const isEveryNode = written.has(own) ? written.get(own)?.every_node : job?.every_node === true || job?.copy_of !== undefined;
     return isEveryNode === true ? "runs on every node, so no job can run after it" : undefined;
   };

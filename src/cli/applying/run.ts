@@ -40,7 +40,7 @@ export async function runApply(typed: string | undefined, given: ApplyFlags, con
   // In `--prune jobs/`, the option has taken the path.
   const tookPath = typed === undefined && typeof given.prune === "string" && !/^\d+$/.test(given.prune);
   const [path, flags] = tookPath ? [given.prune as string, { ...given, prune: true }] : [typed, given];
-  if (path === undefined) throw new PawlError("invalid", "say what to apply, for example: pawl apply jobs/");
+  if (path === undefined) throw new PawlError("invalid", "specify what to apply, for example: pawl apply jobs/");
   if (typeof flags.prune === "string" && !/^\d{1,9}$/.test(flags.prune)) {
     throw new PawlError("invalid", `--prune: expected a number, like --prune=120, got ${JSON.stringify(flags.prune)}`);
   }
@@ -66,7 +66,7 @@ function refusal(code: PawlError["code"], problems: readonly string[], end: stri
   const count = `${problems.length} ${problems.length === 1 ? "problem" : "problems"}`;
   if (json) return new PawlError(code, `${count}; ${end}: ${shown.join(" | ")}`);
   io.stderr.write(shown.map((problem) => `${plain(problem)}\n`).join(""));
-  return new PawlError(code, `${count}${shown.length < problems.length ? `, ${shown.length} of them shown` : ""}; ${end}`);
+  return new PawlError(code, `${count}${shown.length < problems.length ? `, ${shown.length} shown` : ""}; ${end}`);
 }
 
 class Applying {
@@ -145,8 +145,8 @@ class Applying {
     const { commit, flags } = this;
     const last = plan.last_apply;
     if (age === "older" && !flags.rollback && commit !== undefined && last?.commit) {
-      const why = `${commitText(commit)} is older than ${commitText(last.commit)}, which was applied already`;
-      throw new PawlError("superseded", `${why}; ${this.soFar}. To go back on purpose, add --rollback`);
+      const why = `${commitText(commit)} is older than ${commitText(last.commit)}, which was already applied`;
+      throw new PawlError("superseded", `${why}; ${this.soFar}. To roll back, add --rollback`);
     }
     if ((last?.id ?? 0) === this.knownApply || !flags.yes || age === "same" || age === "newer") return;
     const other = `${plan.name} was ${lastApplyText(plan, this.context.out)}, after this command started`;
@@ -185,7 +185,7 @@ class Applying {
       throw error;
     }
     this.hasBegun = true;
-    const shown = progress(context.io, "apply", (steps, perSecond) => `${steps} steps, ${Math.round(perSecond)} a second`);
+    const shown = progress(context.io, "apply", (steps, perSecond) => `${steps} steps, ${Math.round(perSecond)} per second`);
     const failed = await carryOut(client, order, plan, this.knownApply, shown.at).finally(shown.end).catch((error: unknown) => {
       if (!(error instanceof PawlError)) throw error;
       throw new PawlError(error.code, `${error.message}; ${this.soFar}`, { outcome: error.outcome, cause: error });
@@ -201,5 +201,5 @@ class Applying {
 
 function ifTooOld(error: unknown): never {
   if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
-  throw new PawlError("upgrade_pending", "the server runs an older Pawl, which has no `pawl apply`; upgrade it first", { cause: error });
+  throw new PawlError("upgrade_pending", "the server is too old for `pawl apply`; upgrade it first", { cause: error });
 }

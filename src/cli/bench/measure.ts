@@ -54,7 +54,7 @@ export async function measure(plan: BenchPlan, parts: BenchParts): Promise<Measu
   const { client, system, signal, said } = parts;
   const beganMs = system.wallMs();
   const schedules = plan.schedules === 0 ? undefined : await listed(plan, parts);
-  said(`submitting ${plan.count} one-shots, ${plan.perSecond} a second`);
+  said(`submitting ${plan.count} one-off jobs, ${plan.perSecond} per second`);
   const call = (at: number): Promise<unknown> => client.jobs.submit(shot(plan, at, system.wallMs()));
   const shots = await callAll(system, { count: plan.count, callers: plan.clients, perSecond: plan.perSecond, signal, call });
   const ended = new Set<string>();
@@ -66,7 +66,7 @@ export async function measure(plan: BenchPlan, parts: BenchParts): Promise<Measu
 /** When the list breaks off, what was sent of it is removed before that is told. */
 async function listed(plan: BenchPlan, parts: BenchParts): Promise<Listed> {
   const { client, system, signal, said } = parts;
-  said(`submitting ${plan.schedules} daily schedules`);
+  said(`submitting ${plan.schedules} daily jobs`);
   const sinceMs = system.monotonicMs();
   let [submitted, refused, begun] = [0, 0, 0];
   function* jobs(): Generator<NewJob> {
@@ -88,14 +88,14 @@ async function listed(plan: BenchPlan, parts: BenchParts): Promise<Listed> {
 async function settled(plan: BenchPlan, parts: BenchParts, beganMs: number, expected: number, ended: Set<string>): Promise<Ended> {
   const { system, signal, said } = parts;
   let results: Ended = { completed: 0, others: 0, latenessMs: [] };
-  if (!signal.aborted) said("waiting for the last of them to run");
+  if (!signal.aborted) said("waiting for the remaining jobs to run");
   for (let looks = 0; looks < limits.benchLooksMax; looks++) {
     if (!signal.aborted) await pause(system, limits.benchLeadMs);
     try {
       results = await look(plan, parts, beganMs, ended);
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
-      said(`the executions cannot be read now: ${error.message}`);
+      said(`can't read the runs right now: ${error.message}`);
     }
     if (signal.aborted || results.completed + results.others >= expected) break;
   }
@@ -125,7 +125,7 @@ async function removed(
 ): Promise<Pick<Measured, "removed" | "left">> {
   const shots = Array.from({ length: made.shots }, (_, at) => shotId(plan, at)).filter((id) => !ended.has(id));
   const ids = [...Array.from({ length: made.schedules }, (_, at) => scheduleId(plan, at)), ...shots];
-  if (ids.length > 0) said(`removing ${ids.length} jobs`);
+  if (ids.length > 0) said(`deleting ${ids.length} jobs`);
   const call = (at: number): Promise<unknown> => client.jobs.cancel(ids[at] as string, { running: "cancel" }).catch(unlessGone);
   const { refused } = await callAll(system, { count: ids.length, callers: plan.clients, call });
   const left = [...refused.values()].reduce((sum, each) => sum + each, 0);

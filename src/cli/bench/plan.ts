@@ -37,7 +37,7 @@ export function planOf(flags: BenchFlags, random: number): BenchPlan {
   const durationMs = typedDuration(flags.duration, "--duration");
   const count = Math.round((perSecond * durationMs) / 1000);
   if (count < 1 || count > limits.benchJobsMax) {
-    throw new PawlError("invalid", `--rate and --duration: expected 1 to ${limits.benchJobsMax} jobs together, got ${count}`);
+    throw new PawlError("invalid", `--rate and --duration: expected 1 to ${limits.benchJobsMax} jobs in total, got ${count}`);
   }
   const prefix = `bench-${Math.floor(random * 36 ** 6).toString(36).padStart(6, "0")}`;
   return {
@@ -75,6 +75,6 @@ export function daily(plan: BenchPlan, at: number, nowMs: number): NewJob {
 }
 
 function carried({ payloadBytes }: BenchPlan): Pick<NewJob, "job_type" | "payload" | "description"> {
-  const job = { job_type: "noop", description: "made by pawl bench" };
+  const job = { job_type: "noop", description: "created by pawl bench" };
   return payloadBytes < PAYLOAD_LEAST_BYTES ? job : { ...job, payload: { data: "x".repeat(payloadBytes - PAYLOAD_LEAST_BYTES) } };
 }

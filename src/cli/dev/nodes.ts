@@ -50,7 +50,7 @@ function watched(node: DevNode, child: ChildProcess): RunningDevNode {
     markGone();
   };
   child.once("error", (error) => end(error.message));
-  child.once("exit", (code, signal) => end(signal === null ? `ended with ${code}` : `killed by ${signal}`));
+  child.once("exit", (code, signal) => end(signal === null ? `exited with ${code}` : `killed by ${signal}`));
   child.stdin?.on("error", () => undefined);
   return running;
 }
@@ -62,7 +62,7 @@ export async function allReady(nodes: readonly RunningDevNode[], system: System,
     while (!isStopped() && !(await isReady(node))) {
       const dead = nodes.find((each) => each.ended !== undefined);
       if (dead) throw new PawlError("unavailable", `${dead.id} ${dead.ended}: ${logTail(dead)}`);
-      if (system.monotonicMs() > deadlineMs) throw new PawlError("unavailable", `${node.id} is not ready yet: ${logTail(node)}`);
+      if (system.monotonicMs() > deadlineMs) throw new PawlError("unavailable", `${node.id} didn't become ready in time: ${logTail(node)}`);
       await new Promise<void>((resolve) => system.after(limits.devPollMs, resolve));
     }
   }
@@ -82,7 +82,7 @@ async function isReady(node: RunningDevNode): Promise<boolean> {
 
 function logTail(node: DevNode): string {
   const lines = readFileSync(node.logFile, "utf8").trim().split("\n");
-  return `${lines.slice(-LOG_TAIL_LINES).join(" | ") || "it wrote no log"} (${node.logFile})`;
+  return `${lines.slice(-LOG_TAIL_LINES).join(" | ") || "its log is empty"} (${node.logFile})`;
 }
 
 /** Asks all to stop in order, and ends at once what has not after a bounded time. */

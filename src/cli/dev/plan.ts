@@ -113,7 +113,7 @@ function settingsText(folder: string, own: number, ports: readonly Ports[], { sh
     `enabled = ${container}`,
     ...(container ? [...given("socket", env["PAWL_CONTAINER_SOCKET"]), ...given("mounts", mounts)] : []),
     ...(hasInbox(env) ? ["\n[email]", ...given("inbox", join(folder, "inbox")), ...given("from", env["PAWL_EMAIL_FROM"])] : []),
-    "\n# What is tried out with http jobs runs on this machine.",
+    "\n# Let HTTP jobs call services on this machine.",
     "[http]",
     'allow_addresses = ["127.0.0.0/8", "::1/128"]',
     "\n[cluster]",
@@ -128,8 +128,8 @@ function portsBefore(folder: string, { nodes, dataDir }: DevOptions): Ports[] | 
   if (!existsSync(file)) return undefined;
   const { members } = clusterOf({ file, flags: {}, env: {} });
   if (members.length !== nodes) {
-    const fix = `give --nodes ${members.length} or another folder`;
-    throw new PawlError("config", `--data-dir: ${dataDir} holds a cluster of ${members.length}; ${fix}`);
+    const fix = `use --nodes ${members.length} or another folder`;
+    throw new PawlError("config", `--data-dir: ${dataDir} contains a ${members.length}-node cluster; ${fix}`);
   }
   return members.map((member) => ({ api: portOf(member.api), peer: member.peer.port }));
 }

@@ -47,7 +47,7 @@ export async function choosePorts({ nodes, port, before, ranges = RANGES }: Port
     const apis = held.slice(claims.length);
     const peers = await listenOnAll(before?.map(({ peer }) => peer) ?? from(ANY)).catch(async (error: unknown) => {
       await closeAll(held);
-      const need = "the nodes in this folder need that port to reach each other; stop what uses it, or use another folder";
+      const need = "the nodes in this folder need that port to reach each other; free the port, or use another folder";
       throw new PawlError("config", `--data-dir: ${messageOf(error)}; ${need}`, { cause: error });
     });
     const ports = peers.map((peer, at) => ({ api: portOf(apis[at] as Server), peer: portOf(peer) }));

@@ -10,7 +10,7 @@ export function sampleJobs(nowMs: number): NewJob[] {
   return [
     { job_id: "cron-every-5s", job_type: "noop", schedule: { cron: "*/5 * * * * *" }, description: "a cron expression with seconds" },
     { job_id: "every-2s", job_type: "noop", schedule: { every: "PT2S" }, payload: { duration_ms: 300 }, description: "an interval" },
-    { job_id: "once", job_type: "noop", schedule_time: formatInstant(nowMs + FIRST_RUN_MS), description: "a one-shot" },
+    { job_id: "once", job_type: "noop", schedule_time: formatInstant(nowMs + FIRST_RUN_MS), description: "a one-off job" },
     {
       job_id: "flaky-every-10s",
       job_type: "noop",

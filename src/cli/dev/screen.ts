@@ -66,8 +66,8 @@ function headLines(picture: Picture, paint: Paint): string[] {
 }
 
 function inboxText({ plan, newestMail: mail, invocation: { command } }: Picture): string {
-  if (!plan.hasInbox) return "off: mail is sent through the server in PAWL_EMAIL_URL";
-  if (mail === undefined) return "empty; mail from jobs and alerts is caught here, not sent";
+  if (!plan.hasInbox) return "off: email is sent through the server in PAWL_EMAIL_URL";
+  if (mail === undefined) return "empty; email from jobs and alerts is caught here, not sent";
   return `run \`${command} inbox ${mail.mail_id}\` to read "${mail.subject}"`;
 }
 
@@ -78,7 +78,7 @@ function suggestions(picture: Picture, paint: Paint): string[] {
     [`${command} job add --every 10s ${shell ? "-- echo hello" : "--type noop"}`, "add a job"],
     [`${command} job ls`, "list the jobs"],
     [`${command} worker`, "add a worker that runs jobs too"],
-    ...(leader !== undefined && canLoseOne(picture) ? [[`kill -9 ${leader.pid}`, "crash the leader; jobs go on"] as const] : []),
+    ...(leader !== undefined && canLoseOne(picture) ? [[`kill -9 ${leader.pid}`, "crash the leader; jobs keep running"] as const] : []),
   ];
   const width = Math.max(...rows.map(([typed]) => typed.length));
   return rows.map(([typed, effect]) => `  ${plain(typed.padEnd(width))}  ${paint("dim", `# ${effect}`)}`);

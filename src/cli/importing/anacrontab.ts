@@ -24,8 +24,8 @@ const days: ReadonlyMap<string, string> = new Map([
   ["@annually", "1 1 *"],
 ]);
 const NOTES = [
-  "anacron has no fixed times: these jobs start when it would on a machine that is always on, weekly ones on Monday and monthly ones " +
-    "on the 1st. After an outage, they catch up at any hour",
+  "anacron has no fixed times: these jobs start when anacron would start them on a machine that is always on. Weekly jobs run on " +
+    "Monday, monthly jobs on the 1st. After an outage, they catch up at any hour",
   "unlike with anacron -s, these jobs don't wait for each other",
 ];
 

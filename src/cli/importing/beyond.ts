@@ -48,8 +48,8 @@ export class JobsOfFile {
       const count = `${isComplete ? "" : "at least "}${others.length} ${others.length === 1 ? "job that isn't" : "jobs that aren't"}`;
       const shown = `${others.slice(0, IDS_SHOWN).join(", ")}${others.length > IDS_SHOWN ? ", ..." : ""}`;
       const apply = typeable(["pawl", "apply", file === "-" ? "FILE" : file, "--name", "NAME", "--prune"]);
-      const ways = `\`pawl job rm\` does. To have jobs removed when they leave a file, manage it with \`${apply}\``;
-      return [`the cluster has ${count} in this file: ${shown}. An import never removes a job; ${ways}`];
+      const ways = `use \`pawl job rm\`. To delete jobs when you remove them from a file, manage the file with \`${apply}\``;
+      return [`the cluster has ${count} in this file: ${shown}. An import never deletes jobs; ${ways}`];
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
       return [`couldn't look for jobs that aren't in this file: ${error.message}`];

@@ -42,7 +42,7 @@ export class CalendarsThere {
     if (!this.days.has(name)) this.days.set(name, await this.read(name));
     if (this.days.get(name) === undefined) return `schedule.calendar: there is no calendar ${name}; import it first`;
     if (scheduleOfJob(this.withDays(spec), hashText(job.job_id ?? "")).nextAfter(this.nowMs) !== undefined) return undefined;
-    return `schedule.calendar: no due time is left: all are on days off of ${name}`;
+    return `schedule.calendar: the job would never run: all its scheduled times are days off in ${name}`;
   }
 
   private async read(name: string): Promise<CalendarDays | undefined> {

@@ -103,8 +103,8 @@ function containerOf({ name, fields }: Service, { value, folder }: ComposeFile, 
   if (own !== undefined) return literal(own);
   const named = textIn(value, "name");
   const project = named ?? folder?.toLowerCase().replace(/[^a-z0-9_-]/g, "").replace(/^[_-]+/, "");
-  if (!project) refuseEntry(`the container's name depends on the Compose project's; ${RESOLVED}`);
+  if (!project) refuseEntry(`the container's name depends on the Compose project name; ${RESOLVED}`);
   const container = `${literal(project)}-${name}-1`;
-  if (named === undefined) note(`the container is assumed to be ${container}, after the file's folder; if it isn't, ${RESOLVED}`);
+  if (named === undefined) note(`the container is assumed to be ${container}, based on the file's folder; if it isn't, ${RESOLVED}`);
   return container;
 }

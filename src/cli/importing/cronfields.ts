@@ -58,7 +58,7 @@ export function meetsClockChange(hours: readonly number[], timezone: string): bo
 export function windowOf(years: readonly number[], timezone: string): YearWindow {
   const all = ascending(years);
   const [first = 0, last = 0] = [all[0], all.at(-1)];
-  if (last - first + 1 !== all.length) throw unreadable("a job can run in one range of years only; write a line for each year or range");
+  if (last - first + 1 !== all.length) throw unreadable("a job can have only one range of years; write a line for each year or range");
   const startOf = (year: number): number => instantOfLocal(Date.UTC(year, 0), timezone);
   return { start_at: formatInstant(startOf(first)), end_at: formatInstant(startOf(last + 1) - 1000) };
 }

@@ -21,9 +21,9 @@ export class CronSettings {
   set({ line, text }: SourceLine, name: string, value: string): string[] {
     const note = (why: string): string[] => [`line ${line}: ${text}: ${why}`];
     if (name === "MAILTO") {
-      return value === "" ? [] : note("not imported; to get mail about failures: `pawl alert add --on failed --email ADDRESS`");
+      return value === "" ? [] : note("not imported; to get an email when a job fails: `pawl alert add --on failed --email ADDRESS`");
     }
-    if (!/^[A-Za-z_]\w*$/.test(name) || name.startsWith("PAWL_")) return note("not imported: a job's environment can't have this name");
+    if (!/^[A-Za-z_]\w*$/.test(name) || name.startsWith("PAWL_")) return note("not imported: jobs can't set this environment variable");
     if (name === "SHELL") this.shell = value;
     else if (!ofCron.has(name)) this.variables.set(name, value);
     return [];

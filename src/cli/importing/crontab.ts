@@ -89,7 +89,7 @@ class Reader {
   brought(): Brought {
     const { jobs, refused, notes, users, formerIdsAt } = this;
     const counts = [...users].map(([user, count]) => `${user} (${count})`).join(", ");
-    const asUser = `not imported: the user column, which names ${counts}; commands run as the user of their node`;
+    const asUser = `not imported: the user column, which lists ${counts}; commands run as the node's user`;
     return { jobs, refused, notes: [...new Set(notes), ...(users.size === 0 ? [] : [asUser])], formerIdsAt };
   }
 
@@ -105,15 +105,15 @@ class Reader {
     else if (name === "RANDOM_DELAY") note("not imported: jobs start on time");
     else this.notes.push(...this.settings.set(origin, name, value));
     if (name === "TZ" && value !== (this.ownZone ?? this.options.timezone)) {
-      note("as in cron, this sets the time zone of the commands only; CRON_TZ sets that of the schedules");
+      note("as in cron, this only sets the time zone for commands; use CRON_TZ for schedules");
     }
   }
 
   private lineOf(text: string): CronLine {
-    if (anacronLineOf(text) !== undefined) throw unreadable("this is a line of an anacrontab; import it from a file of its own");
+    if (anacronLineOf(text) !== undefined) throw unreadable("this is an anacrontab line; import it from a separate file");
     const line = cronLineOf(text, this.options.userColumn === true && this.options.sixth === undefined);
     if (line !== undefined) return line;
-    if (!LOOKS_TIMED.test(text)) throw unreadable("neither a time with a command, nor NAME=value");
+    if (!LOOKS_TIMED.test(text)) throw unreadable("expected a schedule and a command, or NAME=value");
     throw unreadable(text.startsWith("@") ? "the command is missing" : "expected five time fields, like 0 9 * * 1-5, and a command");
   }
 
@@ -132,7 +132,7 @@ class Reader {
     if ("at_boot" in schedule && place === undefined) throw unreadable(NEEDS_A_PLACE);
     if (user !== "") this.users.set(user, (this.users.get(user) ?? 0) + 1);
     const note = (text: string): void => void this.notes.push(`line ${origin.line}: ${text}`);
-    if (wrapsAround(time)) note("a range runs backwards; Pawl wraps it around, but cron may never have run this line");
+    if (wrapsAround(time)) note("a range runs backward; Pawl wraps it around, but cron may never have run this line");
     if (DETACHES.test(command)) note(STOPS_DAEMONS);
     const job = {
       job_id: jobId, job_type: "shell", schedule, payload: this.settings.payloadOf(withInput(command)),

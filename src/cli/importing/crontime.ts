@@ -24,7 +24,7 @@ export type CronTimeOptions = {
 const LOWEST = [0, 0, 0, 1, 1, 0];
 const HIGHEST = [59, 59, 23, 31, 12, 6];
 const NAMES = "sun mon tue wed thu fri sat jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
-const OWN_DST_RULES = "where daylight saving time skips or repeats an hour, lines with a year follow Pawl's rules, not supercronic's";
+const OWN_DST_RULES = "when daylight saving time skips or repeats an hour, lines with a year follow Pawl's rules, not supercronic's";
 /** FreeBSD's. */
 const nicknames: ReadonlyMap<string, string> = new Map([["@every_minute", "* * * * *"], ["@every_second", "* * * * * *"]]);
 

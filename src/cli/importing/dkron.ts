@@ -29,7 +29,7 @@ export function isDkron(value: Fields): boolean {
 
 export function dkronJobOf(value: Fields, options: TranslationOptions, note: AddNote): Fields {
   const executor = textIn(value, "executor");
-  if (executor !== "shell" && executor !== "http") refuseEntry(`its executor is ${executor}; only shell and http can be imported`);
+  if (executor !== "shell" && executor !== "http") refuseEntry(`its \`executor\` is ${executor}; only shell and http can be imported`);
   const name = textIn(value, "name") || refuseEntry("it has no name");
   const parent = textIn(value, "parent_job") ?? "";
   const config = recordIn(value, "executor_config");
@@ -52,7 +52,7 @@ export function dkronJobOf(value: Fields, options: TranslationOptions, note: Add
   });
   const processors = Object.keys(recordIn(value, "processors"));
   if (processors.length > 0) note(`not imported: the processors ${processors.join(", ")}; \`pawl job logs\` shows a run's output`);
-  if (isSet(value["owner_email"])) note("not imported: owner_email; to get mail: `pawl alert add --on failed --email ADDRESS`");
+  if (isSet(value["owner_email"])) note("not imported: owner_email; to get email: `pawl alert add --on failed --email ADDRESS`");
   noteOthers(value, [...READ, ...DERIVED], note);
   return job;
 }
@@ -85,7 +85,7 @@ function timeOf(value: Fields, name: string, { serverZone, nowMs }: TranslationO
   const isIgnored = own !== undefined && rule.cron !== undefined && time.startsWith("@");
   if (isIgnored && own !== serverZone) note("Dkron ignores a job's timezone with a schedule like @daily, and so does the import");
   const isEphemeral = isTrue(textIn(value, "ephemeral"));
-  if (isEphemeral) note("ephemeral: the job ends after its first run, even if that run fails");
+  if (isEphemeral) note("ephemeral: the job finishes after its first run, even if that run fails");
   const bounds = { start_at: start, end_at: end, max_executions: isEphemeral ? 1 : undefined };
   const zoned = inGoZone(rule, isIgnored ? serverZone : (own ?? serverZone), DKRON.tool, note);
   return { schedule: present({ ...zoned, ...bounds }), misfire: { policy: "skip" } };
@@ -125,7 +125,7 @@ function commandOf(config: Fields, name: string, note: AddNote): Fields {
   const command = textIn(config, "command")?.trim() || refuseEntry("it has no command");
   const input = Buffer.from(textIn(config, "payload") ?? "", "base64");
   if (!isUtf8(input)) refuseEntry("its payload is binary, and a command's input must be text");
-  if (isSet(config["su"])) note("not imported: su; commands run as the user of their node");
+  if (isSet(config["su"])) note("not imported: su; commands run as the node's user");
   noteOthers(config, ["command", "shell", "env", "cwd", "timeout", "payload", "su", "mem_limit"], note, "executor_config.");
   return {
     payload: present({
@@ -165,12 +165,12 @@ function wordsOf(command: string): string[] {
 }
 
 function requestOf(config: Fields, note: AddNote): Fields {
-  if (isSet(config["tlsCertificateFile"])) refuseEntry("it sends a client certificate (tlsCertificateFile), which an http job can't");
+  if (isSet(config["tlsCertificateFile"])) refuseEntry("it sends a client certificate (tlsCertificateFile), which HTTP jobs don't support");
   const given = config["headers"];
   const headers = typeof given === "string" ? parseText(given || "[]", "executor_config.headers") : (given ?? []);
   if (!Array.isArray(headers)) refuseEntry('headers: expected a list like ["Accept: text/html"]');
   const codes = (textIn(config, "expectCode") ?? "").split(",").filter((code) => code.trim() !== "").map(Number);
-  if (codes.some(Number.isNaN)) refuseEntry("expectCode: expected statuses like 200,206");
+  if (codes.some(Number.isNaN)) refuseEntry("expectCode: expected status codes like 200,206");
   note("Dkron follows redirects, and Pawl doesn't");
   if (codes.length === 0) note("without expectCode, an error status counts as success, as in Dkron; status_codes changes that");
   if (isSet(config["expectBody"])) note("not imported: expectBody; only the status decides whether a run succeeded");

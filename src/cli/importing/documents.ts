@@ -20,7 +20,7 @@ export function readDocuments(text: string, name: string, options: TranslationOp
   const odd: RefusedEntry[] = [];
   for (const { line, value } of others.readWhole() ? [] : valuesIn(text, name)) {
     const origin = { line, text: labelOf(value) };
-    if (!isRecord(value)) odd.push({ ...origin, reason: "it is no job: a job is a set of fields like job_type and schedule" });
+    if (!isRecord(value)) odd.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
     else if (!others.readValue(value, origin)) own.push({ ...origin, job: value as NewJob });
   }
   const { jobs, refused, notes } = others.brought();
@@ -76,17 +76,17 @@ function whatIsWrong({ linePos }: YAMLError, text: string): string {
   const [{ line, col } = { line: 1, col: 1 }] = linePos ?? [];
   const own = text.split("\n")[line - 1] ?? "";
   const starred = /:\s+(\*\S*(?:\s+\S+){4,5})\s*$/.exec(own)?.[1];
-  if (starred !== undefined) return `line ${line}: a text that begins with * needs quotes in YAML: "${starred}"`;
-  if (/^\s*\t/.test(own)) return `line ${line}: YAML is indented with spaces, not with tabs`;
-  if (own.includes("\u00a0")) return `line ${line}: a space in it is a no-break space, as web pages have them; type it anew`;
-  return `line ${line}, column ${col}: not well-formed here: ${JSON.stringify(own.trim().slice(0, 80))}`;
+  if (starred !== undefined) return `line ${line}: a string that starts with * needs quotes in YAML: "${starred}"`;
+  if (/^\s*\t/.test(own)) return `line ${line}: YAML must be indented with spaces, not tabs`;
+  if (own.includes("\u00a0")) return `line ${line}: found a no-break space, as copied from web pages; retype it`;
+  return `line ${line}, column ${col}: syntax error: ${JSON.stringify(own.trim().slice(0, 80))}`;
 }
 
 /** Whole numbers come digit by digit, so that none is changed without a word. */
 function plainValue(value: unknown, name: string): unknown {
   if (typeof value === "bigint") {
     if (Number.isSafeInteger(Number(value))) return Number(value);
-    throw new PawlError("config", `${name}: ${value} has more digits than a JSON number keeps; write it as a text: "${value}"`);
+    throw new PawlError("config", `${name}: ${value} has too many digits for a JSON number; write it as a string: "${value}"`);
   }
   if (Array.isArray(value)) return value.map((item) => plainValue(item, name));
   if (!isRecord(value)) return value;

@@ -14,7 +14,7 @@ export function refuseEventBridge(value: Fields): never {
   const expression = textIn(value, "ScheduleExpression")?.trim();
   if (expression === undefined) {
     if ("EventPattern" in value) refuseEntry("this EventBridge rule reacts to events, and has no schedule");
-    refuseEntry("this list of EventBridge schedules has no times; import what `aws scheduler get-schedule` prints for each");
+    refuseEntry("this list of EventBridge schedules has no times; import the output of `aws scheduler get-schedule` for each");
   }
   const target = textIn(recordIn(value, "Target"), "Arn");
   const group = textIn(value, "GroupName") ?? "default";

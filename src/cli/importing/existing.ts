@@ -88,11 +88,11 @@ async function settleOne(
 ): Promise<Settled | RefusedLine> {
   try {
     if (wanted instanceof PawlError) throw wanted;
-    if (existing === undefined) return { ...line, message: "it existed, and was deleted meanwhile; import it again" };
+    if (existing === undefined) return { ...line, message: "it was deleted during the import; import it again" };
     const names = differences(wanted, existing);
     if (names.length === 0) return "unchanged";
     if (existing.managed_by) return { ...line, message: `it differs, and \`pawl apply --name ${existing.managed_by}\` manages it` };
-    if (!isUpdate) return { ...line, message: `it exists and differs in ${names.join(", ")}; --update changes that, --keep leaves it` };
+    if (!isUpdate) return { ...line, message: `it exists and differs in ${names.join(", ")}; use --update or --keep` };
     await change(client, existing, wanted, names);
     return "updated";
   } catch (error) {
@@ -104,7 +104,7 @@ async function settleOne(
 async function change({ jobs }: Client, existing: Job, wanted: NewJob, names: readonly (keyof NewJob)[]): Promise<void> {
   const { job_id: jobId } = existing;
   if (names.includes("namespace")) {
-    throw new PawlError("conflict", "namespace: a job keeps its own; remove it first, or give this one another id", { field: "namespace" });
+    throw new PawlError("conflict", "namespace: can't be changed; delete the job first, or use another id", { field: "namespace" });
   }
   if (wanted.alert) checkNotWidened(existing.namespace, existing.alert?.match?.namespace, wanted.alert.match?.namespace);
   const fields = names.filter((name) => name !== "paused");

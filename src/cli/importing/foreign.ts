@@ -5,7 +5,7 @@ import { isRecord, textIn } from "./fields.ts";
 import type { Fields } from "./fields.ts";
 
 const LIKE = '{"job_id": "report", "job_type": "http", "schedule": {"cron": "0 9 * * 1-5"}, "payload": {"url": "https://..."}}';
-const INSTEAD = `write a job as JSON on each line, like ${LIKE}`;
+const INSTEAD = `write one JSON job per line, like ${LIKE}`;
 
 /** The first line that isn't a comment opens one of ofelia's sections. */
 export function isOfeliaIni(text: string): boolean {
@@ -29,23 +29,23 @@ export function isEventBridge(value: Fields): boolean {
 /** What a value is that says when but not what, or runs where Pawl does not. */
 export function foreignValue(value: Fields): string | undefined {
   if ("job_type" in value) return undefined;
-  if (isEventBridge(value)) return "it is a schedule of Amazon EventBridge";
-  if ("httpTarget" in value || "pubsubTarget" in value) return `it is a job of Google Cloud Scheduler; ${INSTEAD}`;
-  if (typeof value["apiVersion"] === "string") return `it is a ${String(value["kind"])} of Kubernetes; only a CronJob is a job`;
-  if (isRecord(value["jobs"]) && ("on" in value || "name" in value)) return "it is a workflow of GitHub Actions, which needs its runners";
-  if (isRecord(value["services"])) return "this Docker Compose file has no ofelia jobs in the labels of its services";
+  if (isEventBridge(value)) return "it is an Amazon EventBridge schedule";
+  if ("httpTarget" in value || "pubsubTarget" in value) return `it is a Google Cloud Scheduler job; ${INSTEAD}`;
+  if (typeof value["apiVersion"] === "string") return `it is a Kubernetes ${String(value["kind"])}; only CronJobs can be imported`;
+  if (isRecord(value["jobs"]) && ("on" in value || "name" in value)) return "it is a GitHub Actions workflow, which needs GitHub's runners";
+  if (isRecord(value["services"])) return "this Docker Compose file has no ofelia jobs in its service labels";
   return undefined;
 }
 
 /** Patterns of texts, with what they are. */
 const texts: readonly (readonly [RegExp, string])[] = [
-  [/^\s*```/, "a piece of Markdown (remove the lines with ```)"],
+  [/^\s*```/, "Markdown (remove the lines with ```)"],
   [/^\s*(?:\/\/|\/\*)/, "JSON with comments (remove them)"],
-  [/(?!\s)\p{Cc}\[/u, "text with the colours of a terminal (save it without them)"],
-  [/^\s*<\?xml|^\s*<[A-Za-z]/, "XML, as Windows Task Scheduler writes it"],
-  [/^\[(?:Timer|Unit|Service)\]/m, "a unit of systemd"],
+  [/(?!\s)\p{Cc}\[/u, "text with terminal color codes (save it without them)"],
+  [/^\s*<\?xml|^\s*<[A-Za-z]/, "XML, such as a Windows Task Scheduler export"],
+  [/^\[(?:Timer|Unit|Service)\]/m, "a systemd unit"],
   [/^START_HOURS_RANGE|^\d+\s+\d+\s+[\w.-]+\s+\S+.*$/m, "an anacrontab, whose lines have no time of day"],
-  [/^(?:from|import) \S+/m, "a program in Python"],
+  [/^(?:from|import) \S+/m, "a Python program"],
 ];
 
 /** A table: several columns, as many in the second line, and no line of another form. */
@@ -60,7 +60,7 @@ export function refuseForeign(text: string, name: string): never {
   const known = texts.find(([pattern]) => pattern.test(text))?.[1];
   const columns = columnsOf(text);
   const what = known ?? (columns > 2 ? `a table with ${columns} columns (CSV)` : undefined);
-  if (what !== undefined) throw new PawlError("config", `${name} is ${what}, which import does not read; ${INSTEAD}`);
-  const read = "JSON, one job on each line or a list; YAML; a crontab (--crontab); Kubernetes CronJobs; Dkron jobs; ofelia's jobs";
-  throw new PawlError("config", `${name} is none of the formats that import reads: ${read}`);
+  if (what !== undefined) throw new PawlError("config", `${name} is ${what}, which can't be imported; ${INSTEAD}`);
+  const read = "JSON (one job per line, or a list); YAML; a crontab (--crontab); Kubernetes CronJobs; Dkron jobs; ofelia jobs";
+  throw new PawlError("config", `${name} isn't in a supported format: ${read}`);
 }

@@ -49,7 +49,7 @@ export function inGoZone(schedule: Schedule, timezone: string | undefined, tool:
     return schedule;
   }
   const zone = schedule.timezone ?? timezone;
-  if (zone === undefined) note(`${tool} uses its server's time zone here, which is assumed to be UTC; --tz names another one`);
+  if (zone === undefined) note(`${tool} uses its server's time zone here, which is assumed to be UTC; use --tz to change it`);
   if (zone === undefined || /^(?:Etc\/)?UTC$/.test(zone)) return { cron: schedule.cron };
   // The library follows the clock: a skipped time doesn't run, and a repeated one runs twice.
   return { cron: schedule.cron, timezone: zone, dst: { gap: "skip", overlap: "both" } };

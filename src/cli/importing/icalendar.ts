@@ -77,7 +77,7 @@ function parsedMoment(text: string, parameters = ""): Moment | undefined {
 
 function momentOf({ at, parameters, value }: CalendarProperty): Moment {
   const moment = parsedMoment(value, parameters);
-  if (moment === undefined) throw refusedAt(at, `there is no day ${value.slice(0, 40)}; expected one like 20271224 or 20271224T000000`);
+  if (moment === undefined) throw refusedAt(at, `invalid date ${value.slice(0, 40)}; expected one like 20271224 or 20271224T000000`);
   return moment;
 }
 
@@ -101,7 +101,7 @@ function wholeDaysOf(event: CalendarEvent, zone: string | undefined): WholeDays 
   // Daylight saving time makes a day an hour shorter or longer.
   const isDayLong = days > 0 && Math.abs(end.ms - start.ms - days * DAY_MS) <= HOUR_MS + 60_000;
   if (found !== undefined || zone !== undefined || !start.isUtc || !isDayLong) return found;
-  throw refusedAt(property.at, `the event lasts whole days from ${property.value.trim()}, in UTC; name the calendar's time zone with --tz`);
+  throw refusedAt(property.at, `the event lasts whole days from ${property.value.trim()}, in UTC; set the calendar's time zone with --tz`);
 }
 
 function endOf(event: CalendarEvent, start: Moment): Moment {

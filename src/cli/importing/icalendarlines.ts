@@ -23,7 +23,7 @@ export function contentOf(text: string): CalendarContent {
   const lines = propertiesOf(text);
   const [first] = lines;
   const isCalendar = first?.name === "BEGIN" && first.value.trim().toUpperCase() === "VCALENDAR";
-  if (!isCalendar) throw refusedAt(1, "an iCalendar file begins with BEGIN:VCALENDAR");
+  if (!isCalendar) throw refusedAt(1, "an iCalendar file must start with BEGIN:VCALENDAR");
   const events: { at: number; properties: Map<string, CalendarProperty[]> }[] = [];
   const open: string[] = [];
   const [named, defined]: [string[], string[]] = [[], []];
@@ -41,7 +41,7 @@ export function contentOf(text: string): CalendarContent {
     } else if (name === "X-WR-TIMEZONE") named.push(value.trim());
     else if (name === "TZID") defined.push(value.trim());
   }
-  if (open.length > 0) throw refusedAt(lines.at(-1)?.at ?? 1, `the file ends within ${open.at(-1)}, so it is incomplete`);
+  if (open.length > 0) throw refusedAt(lines.at(-1)?.at ?? 1, `the file is incomplete: it ends inside ${open.at(-1)}`);
   return { events, zones: [...named, ...(defined.length === 1 ? defined : [])] };
 }
 
@@ -55,7 +55,7 @@ function propertiesOf(text: string): CalendarProperty[] {
   return unfolded.map(({ at, whole }) => {
     // Parameters may have a colon between quotes.
     const [, name, parameters = "", value] = /^([\w-]+)(;(?:"[^"]*"|[^":])*)?:(.*)$/s.exec(whole) ?? [];
-    if (name === undefined || value === undefined) throw refusedAt(at, "expected a line of an iCalendar file, like SUMMARY:Christmas");
+    if (name === undefined || value === undefined) throw refusedAt(at, "expected an iCalendar line like SUMMARY:Christmas");
     return { at, name: name.toUpperCase(), parameters, value };
   });
 }

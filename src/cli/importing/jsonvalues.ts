@@ -66,9 +66,9 @@ export class JsonValues {
   end(): Uint8Array {
     const isBare = this.place === "bare";
     if (this.place !== "between" && !isBare) {
-      this.refuse(this.lines.at(-1) ?? 1, "what begins here does not end: a bracket or a quote is missing");
+      this.refuse(this.lines.at(-1) ?? 1, "the value that starts here isn't closed: a bracket or quote is missing");
     }
-    if (this.lists > 0) this.refuse(this.line, "the list does not end: a ] is missing");
+    if (this.lists > 0) this.refuse(this.line, "the list isn't closed: a ] is missing");
     return isBare ? Uint8Array.of(NEWLINE) : new Uint8Array(0);
   }
 
@@ -89,7 +89,7 @@ export class JsonValues {
   private begin(byte: number): number {
     if (byte <= SPACE || byte === COMMA) return 0;
     if (byte === OPEN_LIST) this.lists++;
-    if (byte === CLOSE_LIST && --this.lists < 0) this.refuse(this.line, "a ] without its [");
+    if (byte === CLOSE_LIST && --this.lists < 0) this.refuse(this.line, "a ] has no matching [");
     if (byte === OPEN_LIST || byte === CLOSE_LIST) return 0;
     this.lines.push(this.line);
     this.depth = 1;
@@ -113,7 +113,7 @@ export class JsonValues {
   }
 
   private inText(byte: number): number {
-    if (byte === NEWLINE) this.refuse(this.line - 1, 'a text does not end on its line: a " is missing, or \\n must stand for the new line');
+    if (byte === NEWLINE) this.refuse(this.line - 1, 'unterminated string: add the closing ", or write the line break as \\n');
     if (this.isEscaped) this.isEscaped = false;
     else if (byte === BACKSLASH) this.isEscaped = true;
     else if (byte === QUOTE) this.place = this.place === "text of an object" ? "object" : "bare";

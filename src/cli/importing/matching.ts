@@ -35,7 +35,7 @@ export async function placeNotes({ tags }: ImportPlace, client: Client): Promise
   const nodes = tags.length === 0 ? undefined : await ifPermitted(client.nodes.list());
   const fits = nodes?.some((node) => tags.every((tag) => node.tags.includes(tag) || nodeIn([tag]) === node.node_id)) ?? true;
   if (fits) return [];
-  const what = tags.length === 1 && nodeIn(tags) !== undefined ? `is called ${nodeIn(tags)}` : `is tagged ${tags.join(" and ")}`;
+  const what = tags.length === 1 && nodeIn(tags) !== undefined ? `is named ${nodeIn(tags)}` : `is tagged ${tags.join(" and ")}`;
   return [`no node ${what}, so these jobs won't run until one joins; \`pawl node ls\` lists nodes and their tags`];
 }
 

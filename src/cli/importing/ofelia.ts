@@ -32,7 +32,7 @@ export function ofeliaJobOf({ kind, name, settings }: OfeliaJob, setup: OfeliaSe
   if (kind === "job-service-run") refuseEntry("it runs as a Docker Swarm service, which Pawl can't start; change it to job-run");
   const known = SETTINGS.get(kind) ?? refuseEntry(`${kind} can't be imported; only job-exec, job-run and job-local can`);
   const unknown = [...settings.keys()].filter((key) => !known.includes(key) && !COMMON.includes(key) && !REPORTING.test(key));
-  if (unknown.length > 0) refuseEntry(`the import doesn't know what ${unknown.join(", ")} does in a ${kind}; remove it to go without`);
+  if (unknown.length > 0) refuseEntry(`${unknown.join(", ")} isn't supported in a ${kind}; remove it to import the job`);
   const schedule = inGoZone(scheduleOf(last(settings, "schedule") ?? "", setup), setup.timezone, "ofelia", note);
   const work = kind === "job-local" ? localOf(settings) : kind === "job-exec" ? execOf(settings) : runOf(settings, note);
   if (work["job_type"] === "shell") note(placeAdvice.ofelia);
@@ -49,7 +49,7 @@ export function ofeliaJobOf({ kind, name, settings }: OfeliaJob, setup: OfeliaSe
 }
 
 export function noteReporting(names: readonly string[], note: AddNote): void {
-  if (names.length > 0) note(`not imported: ${names.join(", ")}; see \`pawl alert add\` for messages and \`pawl job logs\` for output`);
+  if (names.length > 0) note(`not imported: ${names.join(", ")}; see \`pawl alert add\` for alerts and \`pawl job logs\` for output`);
 }
 
 function last(settings: OfeliaSettings, name: string): string | undefined {
@@ -68,7 +68,7 @@ function scheduleOf(text: string, { version }: OfeliaSetup): Schedule {
   if (isDeepStrictEqual(before, after)) return after;
   const [old, recent] = [before.cron ?? "", after.cron ?? ""];
   if (recent.split(" ").length === 5) {
-    refuseEntry(`five fields mean "${old}" up to ofelia 0.3 and "0 ${recent}" since 0.4; write the six that you mean, seconds first`);
+    refuseEntry(`five fields mean "${old}" up to ofelia 0.3 and "0 ${recent}" since 0.4; write all six fields, seconds first`);
   }
   return refuseEntry(`up to ofelia 0.3 both day fields must match, and since 0.4 one is enough; for the latter, write "${recent}"`);
 }
@@ -79,7 +79,7 @@ function localOf(settings: OfeliaSettings): Fields {
 }
 
 function execOf(settings: OfeliaSettings): Fields {
-  const container = last(settings, "container") ?? refuseEntry("it names no container");
+  const container = last(settings, "container") ?? refuseEntry("it has no container");
   return docker("exec", ...processFlags(settings), container, ...requiredWords(settings));
 }
 
@@ -101,16 +101,16 @@ function runOf(settings: OfeliaSettings, note: AddNote): Fields {
   const container = last(settings, "container");
   // As in ofelia, an existing container runs with the command and settings that it was created with.
   if (container !== undefined) return docker("start", "--attach", container);
-  const image = last(settings, "image") ?? refuseEntry("it names neither an image nor a container");
+  const image = last(settings, "image") ?? refuseEntry("it has no image or container");
   const command = wordsOf(last(settings, "command") ?? "");
   const volumes = (settings.get("volume") ?? []).map((text) => /^([^:]+):([^:]+)(?::(ro|rw))?$/.exec(text));
   const [isDeleted, isPulled] = [isOn(settings, "delete", "true"), isOn(settings, "pull", "true")];
-  if (isPulled) note("ofelia pulls the image for every run, but now it is only pulled if the node doesn't have it");
+  if (isPulled) note("ofelia pulls the image for every run, but Pawl pulls it only if the node doesn't have it");
   const special = ["network", "hostname", "volumes-from"];
   const beyond = [...special, "user"].find((name) => last(settings, name) !== undefined)
     ?? (isOn(settings, "tty") ? "tty" : !isDeleted ? "delete" : volumes.includes(null) ? "volume" : undefined);
   if (beyond !== undefined) {
-    note(`it becomes a \`docker run\` command, because a container job can't express its ${beyond} setting`);
+    note(`it becomes a \`docker run\` command, because container jobs don't support its ${beyond} setting`);
     const flags = [...special, "volume"].flatMap((name) => flagsOf(settings, name));
     return docker("run", ...(isDeleted ? ["--rm"] : []), ...processFlags(settings), ...flags, image, ...command);
   }

@@ -8,7 +8,7 @@ import type { Fields } from "./fields.ts";
 
 export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
 
-export const NEEDS_A_PLACE = "it runs when a machine boots, so say which: --node NAME, --every-node or --tag TAG";
+export const NEEDS_A_PLACE = "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG";
 /** Notes that are left out once a flag names the place. */
 export const placeAdvice = {
   ofelia: "it needs the machine that ofelia ran on; on a cluster, import with --node NAME",

@@ -26,7 +26,7 @@ export function readQuartzXml(xml: string, { serverZone }: TranslationOptions, i
       const timezone = field("time-zone") ?? serverZone;
       const window = { start: field("start-time"), end: field("end-time") };
       const flags = cronFlags(respelled([...fields, "*"].slice(0, 7)), window, timezone ?? "UTC", "second");
-      const zone = timezone === undefined ? ". Its server's time zone is assumed to be UTC; --tz names another one" : "";
+      const zone = timezone === undefined ? ". Its server's time zone is assumed to be UTC; use --tz to change it" : "";
       return refuseWithAdvice(WHY + zone, name, { ...flags, "--calendar": field("calendar-name") });
     });
     line += trigger.split("\n").length - 1;

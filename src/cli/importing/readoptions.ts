@@ -7,7 +7,7 @@ import { importPlaceOf } from "./place.ts";
 import type { Source } from "./source.ts";
 
 export function readOptionsOf(flags: ReadingFlags): CrontabOptions {
-  if (flags.seconds && flags.years) throw new PawlError("invalid", "give only one of --seconds and --years; both read lines of 7 fields");
+  if (flags.seconds && flags.years) throw new PawlError("invalid", "give only one of --seconds and --years; both read 7-field lines");
   return {
     timezone: flags.tz ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
     namedZone: flags.tz,
@@ -22,5 +22,5 @@ export function zoneNotes(source: Source, timezone: string): string[] {
   const jobs = "brought" in source ? source.brought.jobs : [];
   if (!jobs.some((job) => job.hasDefaultZone === true)) return [];
   const hasOwn = jobs.some(({ job, hasDefaultZone }) => hasDefaultZone !== true && (job.schedule?.cron ?? job.schedule?.any_of));
-  return [`${hasOwn ? "times without a zone of their own" : "times"} are in ${timezone}, this machine's time zone; --tz sets another`];
+  return [`${hasOwn ? "times without a zone of their own" : "times"} are in ${timezone}, this machine's time zone; use --tz to change it`];
 }

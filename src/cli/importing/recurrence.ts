@@ -43,7 +43,7 @@ export function recurringDays(text: string, { first, from, to, untilOf }: Recurr
   const [count] = numbersOf(parts, "COUNT", [1, 999_999], refused) ?? [];
   const untilText = parts.get("UNTIL");
   const until = untilText === undefined ? Number.POSITIVE_INFINITY : untilOf(untilText);
-  if (until === undefined) throw refused(`UNTIL has ${untilText}; expected a day like 20301231`);
+  if (until === undefined) throw refused(`UNTIL is ${untilText}; expected a date like 20301231`);
   const last = Math.min(until, to);
   const days: number[] = [];
   let left = count ?? Number.POSITIVE_INFINITY;
@@ -60,7 +60,7 @@ export function recurringDays(text: string, { first, from, to, untilOf }: Recurr
 
 function ruleOf(parts: ReadonlyMap<string, string>, first: number, refused: Refused): Rule {
   const frequency = parts.get("FREQ") ?? "";
-  if (!FREQUENCIES.includes(frequency)) throw refused(`the rule has FREQ=${frequency}; days off repeat daily, weekly, monthly or yearly`);
+  if (!FREQUENCIES.includes(frequency)) throw refused(`the rule has FREQ=${frequency}; expected DAILY, WEEKLY, MONTHLY or YEARLY`);
   const odd = [...parts.keys()].find((name) => !KNOWN.includes(name));
   if (odd !== undefined) throw refused(`the rule has ${odd}, which Pawl can't read; list the days in RDATE instead`);
   const months = numbersOf(parts, "BYMONTH", [1, 12], refused);

@@ -57,7 +57,7 @@ export async function rehearse(
       else for (const line of inWords(seen)) context.out.line(line);
     }
   }
-  const words = { new: "new", unchanged: "unchanged", differs: "differ from what exists", unknown: "read" };
+  const words = { new: "new", unchanged: "unchanged", differs: "changed", unknown: "read" };
   const told = [...counts].map(([state, count]) => `${count} ${words[state]}`);
   return { sum: [...told, ...(tally.refused > 0 ? [`${tally.refused} refused`] : [])].join(", "), jobs: all };
 }
@@ -111,7 +111,7 @@ async function refusedThere(lines: readonly Line[], client: Client | undefined, 
     for await (const { errors } of client.jobs.importLines(text(), { dryRun: true })) refused.push(...errors);
   } catch (error) {
     if (!(error instanceof PawlError) || error.field !== "dry_run") throw error;
-    tally.note("checked here alone: the server runs an older Pawl, which cannot try a list");
+    tally.note("checked locally only: the server is too old to dry-run an import");
     return undefined;
   }
   return refused.map((error) => ({ ...error, line: error.line - 1 + (lines[0]?.line ?? 1) }));

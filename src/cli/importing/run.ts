@@ -80,7 +80,7 @@ async function send(
       await take(step, tally, flags, client, context);
       shown.at(step.cursor - from);
     }
-    if (stop.signal.aborted) throw new PawlError("unavailable", "it was asked to stop");
+    if (stop.signal.aborted) throw new PawlError("unavailable", "the import was interrupted");
   } catch (error) {
     shown.end();
     throw brokenOff(error, file, flags, tally);
@@ -120,7 +120,7 @@ function wordsOf(tally: ImportTally, source: Source): Words {
   const bytes = "listed" in source ? source.listed.bytes : undefined;
   return (lines, perSecond) => {
     const { cursor, refused } = tally;
-    const rate = `${cursor} lines, ${Math.round(perSecond)} a second${refused === 0 ? "" : `, ${refused} refused`}`;
+    const rate = `${cursor} lines, ${Math.round(perSecond)} per second${refused === 0 ? "" : `, ${refused} refused`}`;
     if (bytes === undefined || bytes === 0 || tally.bytes === 0) return rate;
     const linesLeft = (cursor / tally.bytes) * (bytes - tally.bytes);
     const left = lines === 0 ? "" : `, ${Math.ceil(linesLeft / perSecond)} s left`;
@@ -145,5 +145,5 @@ function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, s
   const options = given.flatMap(([value, name]) => (!value ? [] : value === true ? [name] : [name, value]));
   const again = ["pawl", "job", "import", file, ...options, "--from", String(cursor)].map(typed).join(" ");
   const done = `everything up to line ${cursor} is done (submitted ${submitted}, refused ${refused})`;
-  return new PawlError(error.code, `${error.message}; ${done}. To go on: ${again}`, { outcome: error.outcome, cause: error });
+  return new PawlError(error.code, `${error.message}; ${done}. To continue: ${again}`, { outcome: error.outcome, cause: error });
 }

@@ -142,7 +142,7 @@ export async function wholeText(file: string, io: Context["io"], mend = (bytes: 
 }
 
 async function collected(
-  pieces: Pieces, name: string, otherwise = ", which only a list of jobs in JSON may have",
+  pieces: Pieces, name: string, otherwise = "; only a JSON list of jobs can be that large",
 ): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   let length = 0;
@@ -150,7 +150,7 @@ async function collected(
     length += piece.length;
     if (length > limits.importDocumentMaxBytes) {
       const most = `${limits.importDocumentMaxBytes} bytes`;
-      throw new PawlError("config", `${name} has more than ${most}${otherwise}`);
+      throw new PawlError("config", `${name} is larger than ${most}${otherwise}`);
     }
     all.push(piece);
   }

@@ -65,7 +65,7 @@ export class ImportTally {
   tell(flags: GlobalOptions, context: Context): void {
     const { submitted, refused, ended } = this;
     const others = Object.entries({ ...this.settled, ended }).filter(([, count]) => count > 0);
-    const counts = others.map(([name, count]) => `, ${name === "ended" ? "left out as ended" : name} ${count}`).join("");
+    const counts = others.map(([name, count]) => `, ${name === "ended" ? "already finished" : name} ${count}`).join("");
     const sum = `submitted ${submitted}${counts}${refused === 0 ? "" : `, refused ${refused}`}`;
     this.say(sum, { submitted, refused }, Object.fromEntries(others), flags, context);
   }

@@ -94,8 +94,8 @@ function triggersOf(timer: UnitReader, timezone: string, note: Note): Trigger[] 
   const spanOf = ({ key, value }: (typeof set)[number]): number => readSetting(key, value, finiteSpanMs);
   const events = named(["OnCalendar"]).map(({ key, value }) => readSetting(key, value, (text) => calendarEventOf(text, timezone)));
   const [intervals, boots] = [named(INTERVALS), named(AT_BOOT)];
-  if (set.length === 0) throw unreadable("it has no OnCalendar=, OnBootSec= or other setting that says when it runs");
-  if (intervals.length > 1) throw unreadable("it has several intervals that restart each other; keep one of them");
+  if (set.length === 0) throw unreadable("it has no OnCalendar=, OnBootSec= or other trigger");
+  if (intervals.length > 1) throw unreadable("it has several intervals that reset each other; keep only one");
   const triggers = calendarTriggers(events, timer, note);
   for (const interval of intervals) {
     const every = formatDuration(spanOf(interval));
@@ -104,7 +104,7 @@ function triggersOf(timer: UnitReader, timezone: string, note: Note): Trigger[] 
     triggers.push({ suffix: "interval", fields: { schedule, overlap: isAfterEnd ? "skip" : overlapOf(timer) } });
     const others = [...new Set(set.filter((each) => each !== interval).map(({ key }) => key))].join(" or ");
     if (boots.length > 0) note(`${boots.map(({ key }) => key).join(" and ")} only starts the interval, so there is no extra run at boot`);
-    else if (others !== "") note(`the interval doesn't restart with the runs of ${others}`);
+    else if (others !== "") note(`the interval isn't reset by runs from ${others}`);
   }
   for (const boot of intervals.length === 0 ? boots : []) {
     triggers.push({ suffix: "boot", fields: { schedule: { at_boot: true } }, delayMs: spanOf(boot) });
@@ -148,6 +148,6 @@ function jitterOf(timer: UnitReader, note: Note): Fields {
   const isFixed = timer.flag("Timer", "FixedRandomDelay") || delayMs === 0;
   if (delayMs + offsetMs < limits.jitterMinMs) return {};
   if (!isFixed) note("the random delay is chosen once, as with FixedRandomDelay=yes");
-  if (delayMs + offsetMs > limits.jitterMaxMs) note("the random delay is shortened to one day at most");
+  if (delayMs + offsetMs > limits.jitterMaxMs) note("the random delay is capped at one day");
   return { jitter: formatDuration(Math.min(delayMs + offsetMs, limits.jitterMaxMs)) };
 }

@@ -15,7 +15,7 @@ import { localText } from "../../schedule/zone.ts";
 export type Times = { readonly schedule: string; readonly next: readonly string[]; readonly notes: readonly string[] };
 
 const TIMES = 3;
-const EXAMPLES = "an H is a number that the job's id decides, and it gets that when it is made: these times are an example";
+const EXAMPLES = "these times are examples: H depends on the job's id, which is assigned when the job is created";
 
 /** What a definition with every default has as its time. */
 export function specOf({ schedule, schedule_time: time = "" }: NewJob): ScheduleSpec {
@@ -32,7 +32,7 @@ export function timesOf(spec: ScheduleSpec, jobId: string | undefined, text: str
   const isUnknown = spec.kind === "any" && spec.calendar !== undefined && spec.calendar.days === undefined;
   const notes = [
     jobId === undefined && isHashed(text) ? EXAMPLES : undefined,
-    isUnknown ? "the days off of its calendar are not known here" : undefined,
+    isUnknown ? "these times ignore its calendar, which isn't available here" : undefined,
     daysOffNote(spec, nowMs, found.at(-1)),
   ];
   const next = found.map((each) => localText(each, timezoneOf(spec)));

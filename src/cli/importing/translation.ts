@@ -40,7 +40,7 @@ export class Translations {
     try {
       const job = translate((text) => notes.push(text));
       const earlier = this.lineOfId.get(job["job_id"]);
-      if (earlier !== undefined) refuseEntry(`the job in line ${earlier} has the same name; rename one of them`);
+      if (earlier !== undefined) refuseEntry(`the job on line ${earlier} has the same name; rename one of them`);
       this.lineOfId.set(job["job_id"], origin.line);
       this.jobs.push({ ...origin, job: job as NewJob });
       if (!String(job["job_id"]).endsWith(origin.text)) notes.push(`its id is ${String(job["job_id"])}`);

@@ -86,7 +86,7 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   if (type === "forking") throw unreadable(`${unit.name} has Type=forking, and Pawl stops whatever a command leaves in the background`);
   if (service.flag("Service", "RemainAfterExit")) throw unreadable(`${unit.name} has RemainAfterExit=yes, so systemd runs it only once`);
   const root = ["RootDirectory", "RootImage"].find((key) => service.last("Service", key) !== undefined);
-  if (root !== undefined) throw unreadable(`${unit.name} has ${root}=, so its programs aren't those of the node`);
+  if (root !== undefined) throw unreadable(`${unit.name} has ${root}=, so it runs programs from another root file system`);
   const commandsOf = (key: string): UnitCommand[] => service.all("Service", key, (line) => unitCommandsOf(line, unit)).flat();
   if (commandsOf("ExecStart").length === 0) throw unreadable(`${unit.name} has no ExecStart=`);
   const { env, exports } = environmentOf(service, note);
@@ -97,7 +97,7 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   const [only] = steps;
   const argv = only !== undefined && steps.length === 1 && setUp.length + cleanUp.length === 0 ? argvOf(only) : undefined;
   const user = service.last("Service", "User");
-  if (user !== undefined) note(`User=${user} isn't imported; commands run as the user of their node`);
+  if (user !== undefined) note(`User=${user} isn't imported; commands run as the node's user`);
   return {
     job_type: "shell",
     payload: { ...(argv ? { argv } : { command: scriptOf(setUp, steps, cleanUp) }), ...(Object.keys(env).length > 0 && { env }), cwd },
@@ -125,7 +125,7 @@ function environmentOf(service: UnitReader, note: (text: string) => void): { rea
   const variables = [...new Map(pairs.flat())];
   const files = service.all("Service", "EnvironmentFile", (text) => {
     const path = unitText(text.replace(/^-/, ""), service.unit).shell;
-    if (/[*?[]/.test(text)) throw unreadable("wildcards aren't supported; name each file");
+    if (/[*?[]/.test(text)) throw unreadable("wildcards aren't supported; list each file");
     note(`sh reads ${text.replace(/^-/, "")} on the node, so a value with spaces or shell characters needs quotes there`);
     return text.startsWith("-") ? `test ! -e ${path} || . ${path}` : `. ${path}`;
   });

@@ -131,5 +131,5 @@ function dayFields(days: readonly number[], isFromEnd: boolean, weekdays: readon
   if (weekdays[0] === 0) return [dates, ["*/7", ...weekdays.slice(1).map(nameOf)].join(",")];
   if (!isFromEnd && days[0] === 1) return [`*/31,${cronListOf(days.slice(1))}`.replace(/,$/, ""), cronListOf(weekdays, nameOf)];
   if (weeks[0] !== 1) return [`*/31,${dates}`, inWeeks];
-  throw unreadable("a cron expression can't require these weekdays and these dates together; drop the weekday, and test it in the command");
+  throw unreadable("a cron expression can't require these weekdays and these dates together; drop the weekday and check it in the command");
 }

@@ -9,7 +9,7 @@ export function dockerForm(): Form {
     mode: 0o644,
     text: dockerfile,
     next: [
-      "docker build -t pawl .          # the single executable `pawl` lies beside the Dockerfile",
+      "docker build -t pawl .          # put the single executable `pawl` next to the Dockerfile first",
       "docker run -d --name pawl --restart unless-stopped --stop-timeout 45 \\",
       "  --network host --read-only -v pawl:/var/lib/pawl pawl",
       "docker exec pawl pawl cluster status",
@@ -17,8 +17,8 @@ export function dockerForm(): Form {
   };
 }
 
-const dockerfile = `# An image of the single executable \`pawl\`, which lies beside this file, and of the libraries that it loads.
-# There is nothing else in it, not even a shell: jobs that run commands need an image of your own.
+const dockerfile = `# Builds an image with the single executable \`pawl\` and its libraries. Put the executable next to this file.
+# The image contains nothing else, not even a shell. To run shell jobs, build your own image.
 FROM debian:12-slim AS system
 COPY --chmod=755 pawl /image/usr/local/bin/pawl
 RUN ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \\
@@ -30,7 +30,7 @@ COPY --from=system --chown=65532:65532 /data ${places.data}
 USER 65532:65532
 VOLUME ${places.data}
 
-# A node of its own, which this machine alone reaches; each setting of Pawl is such a variable. The last two are for \`docker exec\`.
+# A single node, reachable only from this machine. Every setting has an environment variable. The last two are for \`docker exec\`.
 ENV MALLOC_ARENA_MAX=2 \\
     PAWL_NODE_ID=node-a \\
     PAWL_CLUSTER_NAME=pawl \\

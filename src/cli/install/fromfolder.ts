@@ -55,11 +55,11 @@ const PURGE = "To replace it and delete its data, run `sudo pawl uninstall --pur
 
 export function readFolder(path: string, nowMs: number): MachineFolder {
   if (existsSync(join(path, "ca-key.pem"))) {
-    throw new PawlError("config", `--from: ${path} is the folder of the whole cluster; name this machine's folder inside it`);
+    throw new PawlError("config", `--from: ${path} is the whole cluster's folder; use this machine's folder inside it`);
   }
   const missing = FILES.find((name) => !existsSync(join(path, name)));
   if (missing !== undefined) {
-    throw new PawlError("config", `--from: ${join(path, missing)} is missing; name a machine's folder from \`pawl cluster init\``);
+    throw new PawlError("config", `--from: ${join(path, missing)} is missing; use a machine's folder from \`pawl cluster init\``);
   }
   const tls = loadTls(path) as TlsMaterial;
   const tokenFile = join(path, "admin.token");
@@ -125,7 +125,7 @@ async function refuseStrangers({ path, config: { node, cluster }, tls }: Machine
   const isStranger = trusted === undefined
     ? isNew && machine.has(`${places.data}/identity.json`)
     : !hangsOn(trusted, new X509Certificate(tls.cert));
-  if (isStranger) throw new PawlError("conflict", `this machine belongs to another cluster than ${path}. ${PURGE}`);
+  if (isStranger) throw new PawlError("conflict", `this machine belongs to a different cluster than ${path}. ${PURGE}`);
 }
 
 function receiptOf(machine: Machine): Receipt | undefined {
@@ -189,7 +189,7 @@ function executableSteps(machine: Machine, receipt: Receipt | undefined, left: s
   if (!machine.program.isPacked) return programSteps(machine);
   if (!machine.has(program)) return [{ what: `copy this program to ${program}`, run: () => machine.copyProgram(program) }];
   if (machine.isThisProgram(program)) return [];
-  if (receipt === undefined) throw new PawlError("conflict", `${program} is another build of Pawl; remove it and run this again`);
+  if (receipt === undefined) throw new PawlError("conflict", `${program} is a different build of Pawl; remove it and run this again`);
   left.push(`Kept ${program}, which differs from this program. To upgrade, replace it and restart the service.`);
   return [];
 }

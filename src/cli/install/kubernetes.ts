@@ -12,7 +12,7 @@ export function kubernetesForm(): Form {
     mode: 0o644,
     text: manifest,
     next: [
-      "make the Secret, as the first lines of pawl.yaml say, and write the name of your image into it",
+      "create the Secret as shown at the top of pawl.yaml, and set your image's name in that file",
       "kubectl apply -f pawl.yaml && kubectl rollout status statefulset/pawl",
       "kubectl exec pawl-0 -- pawl cluster status",
     ],
@@ -24,8 +24,8 @@ const certificates = ids.map((id) => `            - { key: ${id}.pem, path: ${id
             - { key: ca.pem, path: ${id}/ca.pem }
 `).join("");
 
-const manifest = `# Three nodes of Pawl. Before: an image (\`pawl install --for docker\`), whose name goes below, and this Secret.
-# Keep certs/: its authority signs later certificates.
+const manifest = `# A three-node Pawl cluster. First build an image (\`pawl install --for docker\`) and set its name below.
+# Then create the Secret with these commands. Keep certs/: you need its CA to sign future certificates.
 #
 #   export PAWL_CLUSTER_NAME=production
 #   export PAWL_CLUSTER_MEMBERS=${members}
@@ -34,7 +34,7 @@ const manifest = `# Three nodes of Pawl. Before: an image (\`pawl install --for 
 #   kubectl create secret generic pawl --from-file=admin.token --from-file=ca.pem=certs/pawl-0/ca.pem $(for id in ${ids.join(" ")}; do
 #     echo "--from-file=$id.pem=certs/$id/node.pem --from-file=$id-key.pem=certs/$id/node-key.pem"; done)
 #
-# Clients in the same namespace ask https://pawl-0.pawl:7500,https://pawl-1.pawl:7500 with this token and ca.pem.
+# Clients in the same namespace connect to https://pawl-0.pawl:7500,https://pawl-1.pawl:7500 with this token and ca.pem.
 apiVersion: v1
 kind: Service
 metadata:
@@ -42,7 +42,7 @@ metadata:
   labels: { app: pawl }
 spec:
   clusterIP: None
-  # They must find each other before any of them is ready.
+  # The pods must find each other before any of them is ready.
   publishNotReadyAddresses: true
   selector: { app: pawl }
   ports:
@@ -66,7 +66,7 @@ metadata:
 spec:
   serviceName: pawl
   replicas: ${ids.length}
-  # All at once at first: one alone is no majority, and never ready. Updates go one by one all the same.
+  # Start all pods at once: a single pod has no majority, so it never becomes ready. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: pawl }
@@ -113,7 +113,7 @@ spec:
             httpGet: { path: /livez, port: api, scheme: HTTPS }
             periodSeconds: 2
             failureThreshold: 60
-          # A node without a majority lives on; to start it anew would not help.
+          # A node without a majority still counts as live, because restarting it wouldn't help.
           livenessProbe:
             httpGet: { path: /livez, port: api, scheme: HTTPS }
             periodSeconds: 20
@@ -133,7 +133,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: ${places.data} }
             - { name: token, mountPath: /etc/pawl, readOnly: true }
-            # Each node has its own certificate. New ones count once the pod is made anew: kubectl rollout restart statefulset/pawl
+            # Each node has its own certificate. To load new ones, restart the pods: kubectl rollout restart statefulset/pawl
             - { name: certificates, mountPath: ${places.data}/tls, subPathExpr: $(PAWL_NODE_ID), readOnly: true }
       volumes:
         - name: token

@@ -150,8 +150,8 @@ export class Machine {
     const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout: serviceLimits.installCommandMs });
     if (status === 0) return;
     const said = (): string => stderr.trim().split("\n").slice(-STDERR_LINES).join(" ");
-    const why = error === undefined ? said() : signal === null ? "it cannot be started" : "it takes too long";
-    throw new PawlError("conflict", `\`${[command, ...args].join(" ")}\` failed: ${why}; do that by hand, then run this again`);
+    const why = error === undefined ? said() : signal === null ? "it couldn't be started" : "it timed out";
+    throw new PawlError("conflict", `\`${[command, ...args].join(" ")}\` failed: ${why}; run it manually, then run this again`);
   }
 }
 

@@ -13,7 +13,7 @@ export function openrcForm(program: ServiceSetup): Form {
 }
 
 /** bin/pawl sets it by itself, with more. */
-const ARENAS = `# glibc would keep memory that nothing uses.
+const ARENAS = `# Stop glibc from holding on to unused memory.
 export MALLOC_ARENA_MAX=2
 `;
 
@@ -26,7 +26,7 @@ function userLines(jobsUser: string | undefined): string {
 function script({ argv: [command, ...more], isPacked, jobsUser }: ServiceSetup): string {
   const first = more.map((word) => `${word} `).join("");
   return `#!/sbin/openrc-run
-# A node of Pawl, as \`pawl install\` writes it. Change what is set here in /etc/conf.d/pawl: an update leaves that alone.
+# A Pawl node, written by \`pawl install\`. Override these values in /etc/conf.d/pawl, which updates don't touch.
 
 name="Pawl"
 description="Pawl, a clustered job scheduler"
@@ -41,11 +41,11 @@ ${userLines(jobsUser)}
 : "\${umask:=${jobsUser === undefined ? "077" : "022"}}"
 : "\${respawn_delay:=3}"
 : "\${respawn_max:=0}"
-# To stop takes 30 s at most; what jobs have started is ended by Pawl.
+# Stopping takes up to 30 s. Pawl stops the processes that jobs started.
 : "\${retry:=TERM/45/KILL/5}"
 
-# Settings of this machine alone, and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
-# The file is read, not run, so a password may contain $ and other characters of the shell.
+# Per-machine settings and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
+# The file is read, not run, so a password may contain $ and other shell characters.
 if [ -r ${places.environment} ]; then
 	while read -r line || [ -n "$line" ]; do
 		line=\${line#export }
@@ -65,7 +65,7 @@ depend() {
 start_pre() {
 	checkpath -d -m 0700 -o "$command_user" ${places.data} /var/log/pawl || return 1
 	checkpath -f -m 0640 -o "root:\${command_user#*:}" ${places.token} || return 1
-	# What root has put there: certificates, a restored backup.
+	# Take ownership of files that root put there, such as certificates or a restored backup.
 	chown -R "$command_user" ${places.data}
 }
 `;

@@ -26,7 +26,7 @@ const HIDDEN = /^\/(home|root|run|tmp|var\/tmp)\//;
 export function kindOf(machine: Machine): Kind {
   if (machine.has("/run/systemd/system")) return "systemd";
   if (machine.has("/sbin/openrc-run")) return "openrc";
-  throw new PawlError("config", `neither systemd nor OpenRC runs here; choose with --for ${kinds.join(", --for ")}`);
+  throw new PawlError("config", `this machine runs neither systemd nor OpenRC; choose one of --for ${kinds.join(", --for ")}`);
 }
 
 export function formOf(kind: Kind, program: ServiceSetup): Form {
@@ -42,7 +42,7 @@ export function planOf(kind: Kind, machine: Machine): Plan {
   if (present === undefined) steps.push({ what: `write ${form.file}`, run: () => machine.write(form.file, form.text, form.mode) });
   const isOther = present !== undefined && present !== form.text;
   const difference = `pawl install --for ${kind} --print | diff ${form.file} -`;
-  const left = isOther ? [`${form.file} is left as it is; how it differs from the text above: ${difference}`] : [];
+  const left = isOther ? [`${form.file} was kept, but differs from the text above. To compare: ${difference}`] : [];
   return { form, steps, left, needsRoot: isService };
 }
 
@@ -51,7 +51,7 @@ export function programSteps(machine: Machine): readonly InstallStep[] {
   const odd = argv.find((path) => !/^[\w./+@-]+$/.test(path) || (!isPacked && HIDDEN.test(path)));
   if (odd !== undefined) {
     const instead = isPacked ? `move it to ${USUAL}` : "install Pawl for all users of this machine, or use its single executable";
-    throw new PawlError("config", `a service cannot use ${odd}; ${instead}, and run this again`);
+    throw new PawlError("config", `a service can't use ${odd}; ${instead}, and run this again`);
   }
   if (!HIDDEN.test(argv[0] ?? "") || machine.has(USUAL)) return [];
   return [{ what: `copy this program to ${USUAL}`, run: () => machine.copyProgram(USUAL) }];
@@ -62,10 +62,10 @@ function ownSteps(machine: Machine): readonly InstallStep[] {
   const steps = userSteps(machine, user, data);
   if (!machine.has(settings)) {
     const text = settingsOf(machine.nodeId);
-    steps.push({ what: `write ${settings}, for a node of its own`, run: () => machine.write(settings, text, 0o644) });
+    steps.push({ what: `write ${settings} for a single node`, run: () => machine.write(settings, text, 0o644) });
   }
   if (!machine.has(token)) {
-    steps.push({ what: `make ${token}, the admin's token, which root alone can read`, run: () => machine.makeToken(token) });
+    steps.push({ what: `create ${token}, the admin token, readable only by root`, run: () => machine.makeToken(token) });
   }
   return steps;
 }
@@ -87,7 +87,7 @@ export function userSteps(machine: Machine, user: string, home: string): Install
 }
 
 function settingsOf(id: string): string {
-  return `# Settings of this node; \`pawl start --help\` names all that there are.
+  return `# This node's settings. \`pawl start --help\` lists all settings.
 [node]
 id = "${id}"
 data_dir = "${places.data}"

@@ -13,17 +13,17 @@ export function systemdForm(program: ServiceSetup): Form {
 }
 
 /** bin/pawl sets it by itself, with more. */
-const ARENAS = `# glibc would keep memory that nothing uses.
+const ARENAS = `# Stop glibc from holding on to unused memory.
 Environment=MALLOC_ARENA_MAX=2
 `;
 
-const HARDENED = `# What follows also holds for commands and plugins of jobs.
-# Where they need more, write below [Service] of \`systemctl edit pawl\`:
-#   files elsewhere         ReadWritePaths=/srv/reports       in /home: ProtectHome=no
+const HARDENED = `# These restrictions also apply to the commands and plugins that jobs run.
+# If jobs need more, run \`systemctl edit pawl\` and add this under [Service]:
+#   other directories       ReadWritePaths=/srv/reports       in /home: ProtectHome=no
 #   shell.user              AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
-#                           and CapabilityBoundingSet= with the same
-#   container jobs          SupplementaryGroups=docker        as whoever may use Docker is root, the rest then holds back nobody
-#   sudo, or all there is   \`systemctl edit --full pawl\`, and no line from here to UMask
+#                           and CapabilityBoundingSet= with the same list
+#   container jobs          SupplementaryGroups=docker        Docker access equals root, so this defeats the other restrictions
+#   sudo, or everything     run \`systemctl edit --full pawl\` and delete the lines from here to UMask
 NoNewPrivileges=yes
 CapabilityBoundingSet=
 ProtectSystem=strict
@@ -48,17 +48,17 @@ UMask=0077
 
 /** A sandbox would also confine the jobs, and a process that may change its user can leave it anyway. */
 function forJobs(user: string): string {
-  return `# Shell jobs run as ${user}, and may do what that user may do, as under cron. They can't read the node's token, keys or data.
+  return `# Shell jobs run as ${user}, with that user's permissions, as in cron. They can't read the node's token, keys or data.
 # Pawl needs these capabilities to start and stop them. The jobs inherit none of them.
 AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
 UMask=0022
-# For the results and checkpoints of jobs.
+# Holds job results and checkpoints.
 RuntimeDirectory=pawl
 `;
 }
 
 function unit({ argv, isPacked, jobsUser }: ServiceSetup): string {
-  return `# A node of Pawl, as \`pawl install\` writes it. Change it with \`systemctl edit pawl\`: what stands there wins, and stays.
+  return `# A Pawl node, written by \`pawl install\`. To change it, use \`systemctl edit pawl\`: those overrides survive updates.
 
 [Unit]
 Description=Pawl, a clustered job scheduler
@@ -66,35 +66,35 @@ Wants=network-online.target
 After=network-online.target time-sync.target
 
 [Service]
-# Pawl says when it serves and, as long as its core answers, that it lives. The program systemd-notify says it, hence "all".
+# Pawl reports when it's ready, and pings the watchdog while its core responds. It does so through systemd-notify, hence "all".
 Type=notify
 NotifyAccess=all
 WatchdogSec=2min
 WatchdogSignal=SIGKILL
 ExecStart=${argv.join(" ")} start --config ${places.settings} --auth-admin-token-file \${CREDENTIALS_DIRECTORY}/admin.token
-# Only root can read the token. After a change of it: systemctl restart pawl
+# Only root can read the token. After changing it, run: systemctl restart pawl
 LoadCredential=admin.token:${places.token}
-# Settings of this machine alone, and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
+# Per-machine settings and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
 EnvironmentFile=-${places.environment}
 ${isPacked ? ARENAS : ""}
 User=${places.user}
 StateDirectory=pawl
 StateDirectoryMode=0700
-# What root has put there: certificates, a restored backup.
+# Take ownership of files that root put there, such as certificates or a restored backup.
 ExecStartPre=+/bin/chown -R ${places.user}: ${places.data}
 
-# A large state takes its time to load. To stop takes 30 s at most; what jobs have started is ended by Pawl.
+# Loading a lot of data can be slow. Stopping takes up to 30 s, and Pawl stops the processes that jobs started.
 TimeoutStartSec=infinity
 TimeoutStopSec=45
 KillMode=mixed
-# 2: the settings are wrong, and stay so.
+# Exit code 2 means invalid settings, which a restart won't fix.
 Restart=on-failure
 RestartSec=3
 RestartPreventExitStatus=2
 LimitNOFILE=65536
-# A job that takes too much memory ends alone.
+# If a job runs out of memory, the node keeps running.
 OOMPolicy=continue
-# Control groups for commands: nothing that they start is left behind.
+# Commands get their own cgroups, so they can't leave processes behind.
 Delegate=yes
 
 ${jobsUser === undefined ? HARDENED : forJobs(jobsUser)}

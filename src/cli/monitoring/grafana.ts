@@ -47,7 +47,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       series: [leaders("pawl_dead_letters", "jobs")], colors: zeroIsGood("orange"),
     },
     {
-      title: "Undelivered alerts", description: "Pawl's own alerts that don't get through. `pawl alert ls` shows why.",
+      title: "Undelivered alerts", description: "Pawl alerts that can't be delivered. `pawl alert ls` shows why.",
       series: [leaders("pawl_alerts_failing", "alerts")], colors: zeroIsGood("red"),
     },
     {
@@ -58,15 +58,15 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
   ],
   Runs: [
     {
-      title: "Runs by outcome", description: "Runs that end per second. A failed run has used up its retries.", unit: "ops",
+      title: "Runs by outcome", description: "Finished runs per second. A failed run has used up its retries.", unit: "ops",
       series: [[acrossReplicas(rate("pawl_executions_total"), "status"), "{{status}}"]],
     },
     {
-      title: "Start delay", description: "From the due time to the first attempt, for runs on members. Capped at 60 seconds.", unit: "s",
+      title: "Start delay", description: "From the scheduled time to the first attempt, for runs on members. Capped at 60 s.", unit: "s",
       series: [50, 95, 99].map((rank) => [percentile(rank / 100, of("pawl_start_lateness_seconds_bucket"), WINDOW), `p${rank}`]),
     },
     {
-      title: "Runs in progress", description: "Runs that haven't ended yet.",
+      title: "Runs in progress", description: "Runs that haven't finished yet.",
       series: ["running", "queued", "retrying"].map((state) => leaders(`pawl_executions_${state}`, state)),
     },
     {
@@ -78,7 +78,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       series: [[`max by (queue) (${of("pawl_queue_waiting")})`, "{{queue}}"]],
     },
     {
-      title: "Starts by queue", description: "Runs that start per second.", unit: "ops",
+      title: "Starts by queue", description: "Runs started per second.", unit: "ops",
       series: [[acrossReplicas(rate("pawl_queue_starts_total"), "queue"), "{{queue}}"]],
     },
   ],
@@ -97,7 +97,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
     },
     { title: "Memory", description: "Resident memory.", unit: "bytes", series: [[of("pawl_process_resident_memory_bytes"), NODE]] },
     {
-      title: "Event loop delay, p99", description: "Of the thread that runs the cluster. It rises when the node lacks CPU.", unit: "s",
+      title: "Event loop delay, p99", description: "Delay of the cluster thread. It rises when the node is short of CPU.", unit: "s",
       series: [p99ByNode("pawl_core_loop_delay_seconds_bucket")],
     },
     {
@@ -109,7 +109,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       series: [[`sum by (instance) (${of("pawl_stored_bytes")}) + sum by (instance) (${of("pawl_output_bytes")})`, NODE]],
     },
     {
-      title: "Disk write time, p99", description: "Until a write to the log is durable. Every start waits for one.", unit: "s",
+      title: "Disk write time, p99", description: "Time until a log write is durable. Every run waits for one to start.", unit: "s",
       series: [p99ByNode("pawl_log_write_seconds_bucket")],
     },
   ],

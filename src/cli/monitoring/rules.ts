@@ -52,7 +52,7 @@ export const prometheusRules: readonly PrometheusRule[] = [
     alert: "PawlPaused", severity: "warning", for: "1h",
     expr: `${fromLeader("pawl_paused")} == 1`,
     summary: `${CLUSTER} is paused, so no job starts.`,
-    description: "`pawl cluster status` shows who paused it and why. `pawl cluster resume` ends the pause.",
+    description: "`pawl cluster status` shows who paused it and why. `pawl cluster resume` resumes it.",
   },
   {
     alert: "PawlLateStarts", severity: "warning", for: "10m",
@@ -76,7 +76,7 @@ export const prometheusRules: readonly PrometheusRule[] = [
     alert: "PawlJobsFailing", severity: "warning", for: "5m",
     expr: `${fromLeader("pawl_dead_letters")} > 0`,
     summary: `Jobs in ${CLUSTER} whose last run failed: {{ $value }}.`,
-    description: "`pawl dead-letter ls` lists them. Fix the cause, then redrive them or put them aside.",
+    description: "`pawl dead-letter ls` lists them. Fix the cause, then redrive them or set them aside.",
   },
   {
     alert: "PawlHighFailureRate", severity: "warning", for: "10m",
@@ -100,7 +100,7 @@ export const prometheusRules: readonly PrometheusRule[] = [
     alert: "PawlDiskFull", severity: "critical", for: "1m",
     expr: "pawl_disk_full == 1",
     summary: `${NODE} refuses new jobs because its disk is nearly full.`,
-    description: "Free some space now, but don't delete files in the data directory. The node recovers by itself.",
+    description: "Free some space now, but don't delete files in the data directory. The node recovers automatically.",
   },
   {
     alert: "PawlCertificateExpiring", severity: "warning", for: "10m",

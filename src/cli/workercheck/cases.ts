@@ -121,7 +121,7 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
     const first = await stage.started(jobId);
     await restart(stage, worker);
     const second = await stage.started(jobId, 2);
-    expect(Number(second) > Number(first), `the job started again with token ${second} after ${first}; draw a new instance at each start`);
+    expect(Number(second) > Number(first), `the job started again with token ${second} after ${first}; use a new instance at each start`);
   },
 
   async "at-most-once"(stage, worker) {
@@ -129,7 +129,7 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
     await stage.started(jobId);
     await restart(stage, worker);
     await stage.until("the job ends as unknown", async () => {
-      expect(stage.startsOf(jobId).length === 1, "the job started a second time; draw a new instance at each start");
+      expect(stage.startsOf(jobId).length === 1, "the job started a second time; use a new instance at each start");
       return (await stage.runOf(jobId))?.status === "unknown";
     });
     await jobsComplete(stage, 1);
@@ -153,10 +153,10 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
     };
     const jobId = await stage.submit("job");
     const stale = await stage.started(jobId);
-    await stage.until("the cluster gives the worker up", async () => (await stage.runOf(jobId))?.status !== "running", 30_000);
+    await stage.until("the cluster gives up on the worker", async () => (await stage.runOf(jobId))?.status !== "running", 30_000);
     stage.fault = undefined;
     const run = await stage.completed(jobId, 2);
-    expect(run.fencing_token !== stale, "the stale result was taken");
+    expect(run.fencing_token !== stale, "the stale result was accepted");
   },
 
   async drain(stage) {
@@ -177,7 +177,7 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
     worker.kill("SIGTERM");
     await stage.until("the worker exits", () => worker.ended);
     expect(stage.confirmed.has(token), "the worker exited without reporting its attempt");
-    expect(stage.wasToldToLeave, "the worker exited before an answer had `leave`");
+    expect(stage.wasToldToLeave, "the worker exited before it received `leave`");
   },
 
   async "killed-member"(stage) {

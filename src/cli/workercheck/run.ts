@@ -25,7 +25,7 @@ export async function checkWorker(command: readonly string[], options: WorkerChe
   const { io, out } = context;
   const skipped = casesIn(options.skip, "--skip") ?? [];
   const names = (casesIn(options.only, "--only") ?? Object.keys(workerCases)).filter((name) => !skipped.includes(name));
-  if (names.length === 0) throw new PawlError("config", "--skip: no case is left");
+  if (names.length === 0) throw new PawlError("config", "--skip: no cases are left to run");
   const ending = new AbortController();
   onStopSignal(context, () => ending.abort());
   const verdicts: CaseVerdict[] = [];
@@ -49,7 +49,7 @@ function casesIn(list: string | undefined, flag: string): string[] | undefined {
   const names = list?.split(",").map((name) => name.trim());
   const unknown = names?.find((name) => !Object.hasOwn(workerCases, name));
   if (unknown === undefined) return names && [...new Set(names)];
-  throw new PawlError("config", `${flag}: there is no case ${JSON.stringify(unknown)}. The cases: ${Object.keys(workerCases).join(", ")}`);
+  throw new PawlError("config", `${flag}: there is no case ${JSON.stringify(unknown)}. Use one of: ${Object.keys(workerCases).join(", ")}`);
 }
 
 async function withCluster(

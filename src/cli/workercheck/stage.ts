@@ -143,7 +143,7 @@ export class Stage {
   }
 
   started(jobId: string, count = 1): Promise<string> {
-    return this.until(`the worker writes down start ${count} of the job`, () => this.startsOf(jobId)[count - 1]);
+    return this.until(`the worker records start ${count} of the job`, () => this.startsOf(jobId)[count - 1]);
   }
 
   async runOf(jobId: string): Promise<Execution | undefined> {
