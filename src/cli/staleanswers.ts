@@ -17,7 +17,7 @@ const readingCommands: ReadonlySet<string> = new Set([
 ]);
 
 const NO_MAJORITY = "the cluster has no majority";
-const WHO = "`pawl cluster status` shows which members are missing";
+const WHO = "`pawl cluster status` shows the missing nodes";
 
 /** Like "what node-a knew 12 s ago". */
 export function knowledgeText({ node, ageMs }: StaleAnswer): string {

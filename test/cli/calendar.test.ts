@@ -87,17 +87,17 @@ test("rules of each year are followed", () => {
 
 test("a file that cannot be taken whole is refused with the line", () => {
   const refusals: readonly (readonly [string, RegExp])[] = [
-    ["<html>", /^line 1: expected a line of an iCalendar file/],
-    ["X:1", /^line 1: an iCalendar file begins with BEGIN:VCALENDAR/],
-    [file().replace("END:VCALENDAR", ""), /^line 2: the file ends within VCALENDAR/],
+    ["<html>", /^line 1: expected an iCalendar line like/],
+    ["X:1", /^line 1: an iCalendar file must start with BEGIN:VCALENDAR/],
+    [file().replace("END:VCALENDAR", ""), /^line 2: the file is incomplete: it ends inside VCALENDAR/],
     [file(["DTSTART;VALUE=DATE:20260230"]), /^line 4: there is no day 20260230/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^line 5: the rule has FREQ=HOURLY; days off repeat daily/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^line 5: the rule has FREQ=HOURLY; expected DAILY, WEEKLY/],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYWEEKNO=20"]), /^line 5: the rule has BYWEEKNO/],
     [file(["DTSTART;VALUE=DATE:20260101", "EXRULE:FREQ=YEARLY"]), /^line 5: Pawl can't read EXRULE/],
     [file(["DTSTART;VALUE=DATE:20250101", "RRULE:FREQ=DAILY"]), /^line 3: with this event, the calendar has more than 4096 days off/],
     [file(["DTSTART;VALUE=DATE:2026-01-01"]), /^line 4: there is no day 2026-01-01; expected one like/],
     [file(["SUMMARY:Some day"]), /^line 3: the event has no DTSTART/],
-    [file(["DTSTART:20261224T230000Z", "DTEND:20261225T230000Z"]), /^line 4: .* name the calendar's time zone with --tz$/],
+    [file(["DTSTART:20261224T230000Z", "DTEND:20261225T230000Z"]), /^line 4: .* set the calendar's time zone with --tz$/],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYDAY=9XX"]), /^line 5: BYDAY has 9XX/],
     [file(["DTSTART;VALUE=DATE:20260101", "DURATION:P5000D"]), /more than 4096 days off/],
   ];

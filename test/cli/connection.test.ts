@@ -56,7 +56,7 @@ test("the token of pawl dev goes to no other server (N1)", (t) => {
   writeFileSync(join(dir, "token"), "of-dev");
   writeDevNote(env, { pid: process.pid, servers: ["http://127.0.0.1:1"], tokenFile: join(dir, "token") });
   for (const server of ["http://evil.example", "http://127.0.0.1:1,http://evil.example"]) {
-    assert.equal(refusal({ server }, env), "no token: give --token-file, PAWL_TOKEN or PAWL_TOKEN_FILE, or log in: `pawl login`");
+    assert.equal(refusal({ server }, env), "no token: set --token-file, PAWL_TOKEN or PAWL_TOKEN_FILE, or log in: `pawl login`");
   }
 });
 
@@ -69,7 +69,7 @@ test("a note whose process is gone, or that is damaged, counts as none (D1)", (t
     writeFileSync(join(env.HOME, ".pawl", "dev.json"), text);
     assert.equal(readDevNote(env), undefined, text);
   }
-  assert.match(refusal({}, env), /^no server: give --server or PAWL_SERVER/);
+  assert.match(refusal({}, env), /^no server: set --server or PAWL_SERVER/);
 });
 
 test("a note is taken away by its writer only", (t) => {
@@ -89,7 +89,7 @@ test("what is not a server or a token file is refused in one line", (t) => {
   }
   for (const [server, address] of [["7500:7500", "0.0.29.76"], ["https://10.1", "10.0.0.1"], ["0x0a000001", "10.0.0.1"]] as const) {
     const told = refusal({ server }, { PAWL_TOKEN: "x" });
-    assert.equal(told, `--server: "${server}" would be the address ${address}; write that, or the name of a host`);
+    assert.equal(told, `--server: "${server}" would be read as the address ${address}; use that address or a host name`);
   }
   assert.match(refusal({ server: "http://a", tokenFile: join(dir, "none") }, {}), /none cannot be read \(ENOENT\)/);
   assert.match(refusal({ server: "http://a", tokenFile: join(dir, "empty") }, {}), /empty is empty/);
@@ -162,6 +162,6 @@ test("who has the wrong token hears which one it was", async (t) => {
   const file = join(folder(t), "short");
   writeFileSync(file, "secret\n");
   const ran = await ranWith(["--server", server.url, "--token-file", file, "node", "ls"]);
-  const short = "and has 6 characters where a token has 16 at least";
-  assert.equal(ran.stderr, `pawl: this token is not known here; it is the one of --token-file ${file}, ${short}\n`);
+  const short = "and has only 6 characters (tokens have at least 16)";
+  assert.equal(ran.stderr, `pawl: this token is not known here; the token came from --token-file ${file}, ${short}\n`);
 });

@@ -49,7 +49,7 @@ test("a folder that was kept keeps its ports, its token and its number of nodes"
   await after.release();
   assert.deepEqual(after.nodes, before.nodes);
   assert.equal(after.token, before.token);
-  await assert.rejects(planDev({ nodes: 3, dataDir: dir, shell: false }), /holds a cluster of 2; give --nodes 2 or another folder/);
+  await assert.rejects(planDev({ nodes: 3, dataDir: dir, shell: false }), /contains a 2-node cluster; use --nodes 2 or another folder/);
 });
 
 test("a port that is taken is refused, and nothing is left", async (t) => {
@@ -108,7 +108,7 @@ test("the screen: nodes, the leader and how to kill it, and the newest attempts,
     "Pawl is running on this machine. Press Ctrl-C to stop it.",
     "Data       /tmp/x (deleted on exit; --data-dir keeps it)",
     "API token  /tmp/x/t",
-    "Inbox      empty; mail from jobs and alerts is caught here, not sent",
+    "Inbox      empty; email from jobs and alerts is caught here, not sent",
     "",
     "NODE    API                    PID  STATE",
     "node-a  http://127.0.0.1:7510  11   leader",
@@ -122,7 +122,7 @@ test("the screen: nodes, the leader and how to kill it, and the newest attempts,
     "  bin/pawl job add --every 10s -- echo hello  # add a job",
     "  bin/pawl job ls                             # list the jobs",
     "  bin/pawl worker                             # add a worker that runs jobs too",
-    "  kill -9 11                                  # crash the leader; jobs go on",
+    "  kill -9 11                                  # crash the leader; jobs keep running",
     "",
     "TIME          JOB   NODE    ATTEMPT  TOKEN  LATE  STATUS",
     "10:30:00 CET  tick  node-a  1        64     4 ms  running",

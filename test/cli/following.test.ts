@@ -55,7 +55,7 @@ test("a graph of a few jobs is a picture of what comes before and after", async 
     "    fetch     waiting    completed  success of fetch",
     "  extract     waiting    completed  success of extract, done",
     "    fetch     see above             success of fetch",
-    "and then run",
+    "followed by",
     "  report      waiting               success of load",
   ].join("\n")}\n`);
   assert.equal(stderr, "");

@@ -65,7 +65,7 @@ test("what is ambiguous or destructive sends nothing, and gets a hint", async (t
   const sent = await sender(t);
   const cases = {
     "job stop x": /pawl execution cancel.*pawl job pause.*pawl job rm/, "kill x": /pawl execution cancel/, "rm x": /pawl job rm JOB/,
-    "delete jobs --namespace a": /name the jobs to delete.*: pawl job rm --namespace a\n/, "job rm -n a": /unknown option '-n'/,
+    "delete jobs --namespace a": /specify the jobs to delete.*: pawl job rm --namespace a\n/, "job rm -n a": /unknown option '-n'/,
     "job pause -l a=b": /unknown option '-l'/, "job rm -A": /unknown option '-A'/, "job rm -f x": /--running/,
     "secret create s": /pawl secret set/, "run -- echo hi": /pawl job add -- echo hi\n/, "jobs -o yaml": /expected json or table/,
     "job lgos x": /did you mean `pawl job logs`/, "get node a": /`pawl node` has ls, drain/, "job add": /say what to run/,

@@ -92,7 +92,7 @@ test("after a break it goes on where it is told, or from any place before it, an
   backend.chunksLeft = 29;
   const broken = await run([path]);
   assert.equal(broken.code, 5, broken.stderr);
-  const [, from = ""] = /To go on: pawl job import \S+ --from (\d+)/.exec(broken.stderr) ?? [];
+  const [, from = ""] = /To continue: pawl job import \S+ --from (\d+)/.exec(broken.stderr) ?? [];
   assert.ok(Number(from) > 0 && Number(from) <= 29 * 512 && Number(from) % 512 === 0, broken.stderr);
   assert.equal(backend.jobs.size, 29 * 512);
   backend.chunksLeft = Number.POSITIVE_INFINITY;
@@ -109,7 +109,7 @@ test("a key of one's own is named in the command that goes on", async (t) => {
   assert.match((await run([path, "--key", "monday"])).stderr, /--key monday --from 0\n$/);
   const spaced = join(folder(t), "my jobs.ndjson");
   writeFileSync(spaced, list(1));
-  assert.match((await run([spaced])).stderr, /To go on: pawl job import '\S+\/my jobs.ndjson' --from 0\n$/);
+  assert.match((await run([spaced])).stderr, /To continue: pawl job import '\S+\/my jobs.ndjson' --from 0\n$/);
   backend.chunksLeft = Number.POSITIVE_INFINITY;
   assert.equal((await run([path, "--key", "monday", "--from", "0"])).code, 0);
   assert.equal(backend.jobs.size, 5_000);

@@ -144,13 +144,13 @@ test("a folder of another machine or cluster is refused before anything is chang
   const [{ out }, other] = [await adminOf(t, ...THREE), await adminOf(t, ...THREE)];
   const machine = machineOf(t);
   await assert.rejects(installed(machine, join(out, "web2")), /is for web2 at 10\.0\.0\.2, but this machine is web1/);
-  await assert.rejects(installed(machine, out), /folder of the whole cluster/);
+  await assert.rejects(installed(machine, out), /the whole cluster's folder/);
   assert.deepEqual([readdirSync(machine.path("/")), machine.ran], [["run"], []]);
   await installed(machine, join(out, "web1"));
-  await assert.rejects(installed(machine, join(other.out, "web1")), /belongs to another cluster/);
+  await assert.rejects(installed(machine, join(other.out, "web1")), /belongs to a different cluster/);
   const single = machineOf(t);
   single.put("/var/lib/pawl/identity.json", '{"cluster":"pawl","node":"web1","incarnation":1}');
-  await assert.rejects(installed(single, join(out, "web1")), /belongs to another cluster/);
+  await assert.rejects(installed(single, join(out, "web1")), /belongs to a different cluster/);
 });
 
 test("uninstall keeps the data unless it is to purge them", async (t) => {

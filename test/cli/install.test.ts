@@ -24,7 +24,7 @@ test("a service is made whole, with files that `pawl start` takes, and a second 
   assert.equal(loadConfig({ file: machine.path("/etc/pawl/pawl.toml"), flags, env: {} }).cluster.name, "pawl");
   assert.ok(said.includes(readFileSync(machine.path(UNIT), "utf8").split("\n")[3] as string), "it shows what it writes");
   const again = await machine.install({});
-  assert.deepEqual([/Already installed\. Next:/.test(again), again.includes("left as it is")], [true, false]);
+  assert.deepEqual([/Already installed\. Next:/.test(again), again.includes("was kept")], [true, false]);
   assert.equal(machine.ran.length, 1);
 });
 
@@ -34,7 +34,7 @@ test("what somebody has changed is left as it is, and named with how to see the 
   for (const [path, text] of Object.entries(own)) machine.put(path, text);
   const said = await machine.install({ yes: true });
   const difference = `pawl install --for systemd --print | diff ${UNIT} -`;
-  assert.ok(said.includes(`${UNIT} is left as it is; how it differs from the text above: ${difference}`));
+  assert.ok(said.includes(`${UNIT} was kept, but differs from the text above. To compare: ${difference}`));
   for (const [path, text] of Object.entries(own)) assert.equal(readFileSync(machine.path(path), "utf8"), text);
 });
 
@@ -64,8 +64,8 @@ test("the unit starts a program that its user can reach", async (t) => {
   assert.match(unit, /^ExecStart=\/usr\/bin\/node \/usr\/lib\/node_modules\/pawl\/bin\/pawl start /m);
   assert.doesNotMatch(unit, /MALLOC_ARENA_MAX/, "bin/pawl takes it for a sign that all else is set too");
   const lost = new Played(t, { argv: ["/home/anna/.nvm/node", "/home/anna/pawl/bin/pawl"], isPacked: false });
-  await assert.rejects(lost.install({ yes: true }), /a service cannot use \/home\/anna\/\.nvm\/node; install Pawl for all users/);
-  await assert.rejects(new Played(t, { has: [] }).install({}), /neither systemd nor OpenRC runs here; choose with --for/);
+  await assert.rejects(lost.install({ yes: true }), /a service can't use \/home\/anna\/\.nvm\/node; install Pawl for all users/);
+  await assert.rejects(new Played(t, { has: [] }).install({}), /this machine runs neither systemd nor OpenRC; choose one of --for/);
 });
 
 test("--print writes the file alone, and an unknown kind is refused", async () => {

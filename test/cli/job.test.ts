@@ -304,7 +304,7 @@ test("durations as people type them", () => {
 test("what only cron can say is named where an interval is typed", () => {
   const named = { "1 month": "@monthly", "year": "@yearly", "Monday": "0 9 * * MON" };
   for (const [text, cron] of Object.entries(named)) {
-    assert.throws(() => isoOfInterval(text, "--every"), { message: `--every: "${text}" is no fixed length; write --cron "${cron}"` });
+    assert.throws(() => isoOfInterval(text, "--every"), { message: `--every: "${text}" has no fixed length; use --cron "${cron}"` });
   }
 });
 

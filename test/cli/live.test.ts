@@ -130,8 +130,8 @@ test("a node that cannot start is told with its last words, and nothing is left 
   const node = { id: "node-a", api: "http://127.0.0.1:1", configFile: join(dir, "none.toml"), logFile: join(dir, "node-a.log") };
   const plan = { folder: dir, isTemporary: true, tokenFile: join(dir, "t"), token: "t", nodes: [node] };
   const nodes = startNodes(plan, process.env);
-  const said = /^PawlError: node-a ended with 2: pawl: .*none\.toml: cannot be read \(ENOENT\)/;
+  const said = /^PawlError: node-a exited with 2: pawl: .*none\.toml: cannot be read \(ENOENT\)/;
   await assert.rejects(allReady(nodes, stillSystem, () => false), said);
   await stopNodes(nodes, stillSystem);
-  assert.equal(nodes[0]?.ended, "ended with 2");
+  assert.equal(nodes[0]?.ended, "exited with 2");
 });

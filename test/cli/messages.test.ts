@@ -23,7 +23,7 @@ test("the API's refusals name the flag that was typed", async (t) => {
     "schedule preview @dayly": /^the expression: /,
     "job ls --last-status x": /^--last-status: /,
     "job add --type shell": /^say what to run/,
-    "job update a": /^say what to change/,
+    "job update a": /^specify what to change/,
     "schedule next @dayly": /^the expression: /,
   };
   for (const [line, message] of Object.entries(cases)) {

@@ -80,7 +80,7 @@ test("a login goes where it went, and is not silently preferred to a cluster tha
   here.startNode(1);
   assert.equal(here.found(), `${urlOf(9)} of-anna`);
   writeClusterNote(here.env, { ...here.note(2), name: "shop", folder: "/shop" });
-  assert.throws(() => here.found(), /the login of anna, or .* the cluster shop/);
+  assert.throws(() => here.found(), /your login as anna, or .* the cluster shop/);
   here.logIn(2);
   assert.equal(here.found(), `${urlOf(2)} of-anna`);
 });
@@ -124,9 +124,9 @@ test("login warns when an environment variable wins over it", async (t) => {
 test("a wrong scheme, port or CA is answered with what helps", () => {
   const cases = [
     ["https://a:1: unable to verify the first certificate; if the root CA is installed locally, try running Node.js", /PAWL_CA_FILE$/],
-    ["http://a:1: other side closed", /write https:\/\/$/],
-    ["http://a:1: Response does not match the HTTP/1.1 protocol (Expected HTTP/)", /not the one for other nodes$/],
-    ["https://a:1: error:0A000460:SSL routines:tlsv1 alert no application protocol\n", /not the one for other nodes$/],
+    ["http://a:1: other side closed", /use https:\/\/$/],
+    ["http://a:1: Response does not match the HTTP/1.1 protocol (Expected HTTP/)", /not the peer port$/],
+    ["https://a:1: error:0A000460:SSL routines:tlsv1 alert no application protocol\n", /not the peer port$/],
     ["https://a:1: other side closed", /^https:\/\/a:1: other side closed$/],
     ["https://a:1: self-signed certificate; https://b:2: connect ECONNREFUSED", /PAWL_CA_FILE; https:\/\/b:2: connect ECONNREFUSED$/],
   ] as const;

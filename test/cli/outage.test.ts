@@ -54,7 +54,7 @@ test("a terminal gets the stale answer of a reading command; a script gets it on
   assert.deepEqual([atTerminal.code, atTerminal.stdout.includes("mail"), atTerminal.stderr.includes("12 s ago")], [5, true, true]);
   assert.deepEqual(await ranWith(get, { env }), {
     code: 5, stdout: "",
-    stderr: "pawl: the cluster has no majority; `pawl cluster status` shows who is missing, and --stale what one node knows\n",
+    stderr: "pawl: the cluster has no majority; `pawl cluster status` shows the missing nodes, and --stale shows what one node knows\n",
   });
   assert.equal((await ranWith([...get, "--json"], { env, isTTY: true })).stdout, "");
   const asked = await ranWith([...get, "--stale", "--json"], { env });
@@ -70,7 +70,7 @@ test("a change never goes by a stale answer, and its message names no query para
   for (const argv of [["cluster", "remove", "b"], ["queue", "set", "mail", "--weight", "2"]]) {
     const { code, stderr } = await ranWith(argv, { env: server.env, isTTY: true });
     assert.ok(code === 5 || code === 3, stderr);
-    assert.match(stderr, /^pawl: the cluster has no majority; `pawl cluster status` shows who is missing( \(|\n)/);
+    assert.match(stderr, /^pawl: the cluster has no majority; `pawl cluster status` shows the missing nodes( \(|\n)/);
   }
   assert.deepEqual(server.asked.filter(({ url }) => url.includes("stale")), []);
   assert.equal((await ranWith(["cluster", "remove", "b", "--stale"], { env: server.env })).code, 2);

@@ -46,9 +46,9 @@ test("executions as a table, as JSON, and painted on a terminal", async (t) => {
   const argv = ["execution", "ls", "--job", "report", "--status", "queued"];
   const table = await ranWith(argv, { env: server.env });
   assert.deepEqual(table.stdout.split("\n"), [
-    "EXECUTION      JOB     SCHEDULED             STATUS    ATTEMPT  TOKEN  NODE    LATE  ERROR",
-    "c1-a           report  2026-11-21 09:30:00Z  retrying  2        128    node-a  4 ms  bad^[[31m thing",
-    "(7 due times)  report  2026-11-21 09:30:00Z  missed                                  misfire",
+    "RUN       JOB     SCHEDULED             STATUS    ATTEMPT  TOKEN  NODE    LATE  ERROR",
+    "c1-a      report  2026-11-21 09:30:00Z  retrying  2        128    node-a  4 ms  bad^[[31m thing",
+    "(7 runs)  report  2026-11-21 09:30:00Z  missed                                  misfire",
     "",
   ]);
   assert.equal(server.asked[0]?.url, "/api/v1/executions?status=queued&job_id=report&limit=51");
@@ -100,7 +100,7 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
   assert.deepEqual(await told("job", "ls"), ["none"]);
   assert.deepEqual((await told("job", "get", "a/b")).slice(0, 3), ["FIELD          VALUE", "job_id         report", "job_type       http"]);
   assert.deepEqual((await told("execution", "get", "c-1")).slice(-2), [
-    "attempts      1 retried on a, 250 ms, processor 31 ms, memory 5 MB: exit code 1",
+    "attempts      1 retried on a, 250 ms, CPU 31 ms, memory 5 MB: exit code 1",
     "              2 running on b",
   ]);
   assert.deepEqual(await told("node", "ls"), ["NODE    STATE  RUNNING  SLOTS  TAGS", "node-a  up     3        100    eu, gpu"]);
@@ -169,5 +169,5 @@ test("output that is followed goes where it came from, and how it ended to stder
 
 test("a record of one due time is in the singular", async (t) => {
   const server = await fakeServer(t, { "GET /api/v1/executions": { body: [{ ...range, range_count: 1 }] } });
-  assert.match((await ranWith(["execution", "ls"], { env: server.env })).stdout, /^\(1 due time\) /m);
+  assert.match((await ranWith(["execution", "ls"], { env: server.env })).stdout, /^\(1 run\) /m);
 });

@@ -83,6 +83,6 @@ test("that systemd cannot be told is said once, with what to do about it", async
   await until("a complaint", 10_000, () => service.complaints.length > 0);
   service.tick();
   await service.node.stop();
-  assert.match(String(service.complaints), /systemd-notify: it must be on the PATH/);
+  assert.match(String(service.complaints), /systemd-notify; put it on the PATH/);
   assert.equal(service.complaints.length, 1);
 });

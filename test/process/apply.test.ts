@@ -112,7 +112,7 @@ async function chains(project: Project): Promise<void> {
   assert.equal((await client.jobs.get("c3")).status, "paused");
   await project.apply(0, "--check");
   project.has(after("c3", "c2"), after("c2", "c3"), after("c4", "nowhere"));
-  assert.match(await project.apply(1, "--yes"), /would run after itself[^]*needs the job nowhere, which doesn't exist/);
+  assert.match(await project.apply(1, "--yes"), /would depend on itself[^]*needs the job nowhere, which doesn't exist/);
 }
 
 async function oneShotsAndSecrets(project: Project): Promise<void> {

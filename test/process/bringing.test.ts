@@ -167,7 +167,7 @@ async function namespaces(project: Project): Promise<void> {
   await imported(project, 0);
   assert.match(await imported(project, 0), /unchanged 2/);
   project.env = env;
-  assert.match(await imported(project, 1, "--update"), /namespace: a job keeps its own/);
+  assert.match(await imported(project, 1, "--update"), /namespace: can't be changed/);
   project.has({ job_id: "ours-told", namespace: "team", ...http, alert: { on: ["failed"] } });
   assert.match(await imported(project, 1, "--update"), /alert.match.namespace: the alert covers only team/);
   project.has(yearly("ours"), { job_id: "ours-told", ...http, alert: { on: ["failed"] } });

@@ -53,7 +53,7 @@ test("exit codes decide on a worker, and a warning shows everywhere", async (t) 
   assert.match(await pawl("job", "logs", "odd"), /said by odd/);
   assert.doesNotMatch(await pawl("job", "logs", "fine"), /said by/);
   for (const list of [["execution", "ls"], ["job", "history", "odd"]]) {
-    assert.match(await pawl(...list, "--status", "warned"), /^EXECUTION.*\n\S+ +odd .* warned .* exit code 1\n$/);
+    assert.match(await pawl(...list, "--status", "warned"), /^RUN .*\n\S+ +odd .* warned .* exit code 1\n$/);
   }
   assert.equal((await client.executions.page({ job_id: "fine", status: "warned" })).items.length, 0);
 });

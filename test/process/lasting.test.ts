@@ -122,7 +122,7 @@ test("a disk that runs out of inodes, then of bytes: the node says which, and go
       return message.test(node.process?.stderr ?? "");
     });
   };
-  await fillUntil(/disk is full \(0 MiB free\)\. This node starts again by itself/);
+  await fillUntil(/disk is full \(0 MiB free\)\. This node restarts automatically/);
   rmSync(filler);
   await answers(201);
   for (const id of kept) assert.equal((await client.jobs.get(id)).job_id, id);

@@ -68,7 +68,7 @@ test("nothing is stored of a file that is damaged or foreign, and it is named", 
   const many = `${JSON.stringify({ ...noop })}\n`.repeat(9_000);
   const cases: readonly (readonly [string | Uint8Array, RegExp])[] = [
     [Buffer.from(`${many}{"job_type":"noop","description":"größe"}`, "latin1"), /not UTF-8: line 9001 .*größe.* in Windows-1252/],
-    [`[${many.trimEnd().replaceAll("\n", ",\n")},{"job_id":`, /line 9000: what begins here does not end/],
+    [`[${many.trimEnd().replaceAll("\n", ",\n")},{"job_id":`, /line 9000: the value that starts here isn't closed/],
     ["job_id,job_type,cron\na,noop,* * * * *\n", /a table with 3 columns/],
   ];
   for (const [content, message] of cases) {
@@ -89,7 +89,7 @@ test("a second import changes nothing; --update changes what differs, --keep lea
   const other = JSON.stringify([jobs[0], { ...jobs[1], priority: "low", payload: null }, { ...noop, job_id: "c" }], undefined, 2);
   const refused = await bring(other);
   assert.deepEqual([refused.code, refused.stdout], [1, "submitted 1, unchanged 1, refused 1\n"]);
-  assert.equal(refused.stderr, "line 10: b: it exists and differs in priority, payload; --update changes that, --keep leaves it\n");
+  assert.equal(refused.stderr, "line 10: b: it exists and differs in priority, payload; use --update or --keep\n");
   assert.equal((await bring(other, "--keep")).stdout, "submitted 0, kept 3\n");
   const before = backend.changes.length;
   assert.deepEqual(await bring(other, "--update"), { code: 0, stdout: "submitted 0, updated 1, unchanged 2\n", stderr: "" });
@@ -123,7 +123,7 @@ test("a crontab is moved by one command, and what is not is named by line, text 
   const again = JSON.parse((await bring(text, "--tz", "Europe/Berlin", "--json")).stdout);
   assert.deepEqual([again.submitted, again.unchanged, again.refused, again.notes.length], [0, 1, 2, 1]);
   assert.equal(again.errors[0].text, "@reboot /opt/warm");
-  assert.match((await bring(text)).stderr, /note: times are in \S+, this machine's time zone; --tz sets another/);
+  assert.match((await bring(text)).stderr, /note: times are in \S+, this machine's time zone; use --tz to change it/);
 });
 
 test("a dry run shows each job with its next times, and changes nothing", async (t) => {
@@ -137,7 +137,7 @@ test("a dry run shows each job with its next times, and changes nothing", async 
   assert.match(stdout, /^line 1: a: exists and differs in priority\n/);
   assert.match(stdout, /\nline 3: c: new\n.*Europe\/Berlin.*2026-11-22 09:00.*11-23 09:00.*11-24 09:00.*\n {2}http GET http:\/\/127/);
   assert.match(stderr, /^line 2: prioritty: unknown field; did you mean priority\?\n$/);
-  assert.deepEqual([code, stdout.trimEnd().split("\n").at(-1)], [1, "1 differ from what exists, 1 new, 1 refused; nothing was changed"]);
+  assert.deepEqual([code, stdout.trimEnd().split("\n").at(-1)], [1, "1 changed, 1 new, 1 refused; nothing was changed"]);
   const told = JSON.parse((await bring(list, "--dry-run", "--json")).stdout);
   const seen = told.jobs.map(({ state, next }: { state: string; next: string[] }) => [state, next.length]);
   assert.deepEqual(seen, [["differs", 3], ["new", 3]]);
@@ -158,8 +158,8 @@ test("a dry run knows the days off of calendars, and that an id decides what an 
   ];
   const { stdout, stderr } = await bring(JSON.stringify(list), "--dry-run");
   assert.match(stdout, /a: new\n.*next Tue 2026-11-24 09:00.*\n {2}skipped .* de-by: Sun 2026-11-22, Mon 2026-11-23 \(Closed\)\n/);
-  assert.match(stdout, /without an id: new\n.*\n {2}an H is a number that the job's id decides/);
-  assert.match(stderr, /schedule\.calendar: no due time is left: all are on days off of de-by\n/);
+  assert.match(stdout, /without an id: new\n.*\n {2}these times are examples: H depends on the job's id/);
+  assert.match(stderr, /schedule\.calendar: the job would never run: all its scheduled times are days off in de-by\n/);
   assert.match(stderr, /schedule\.calendar: there is no calendar de-bx; import it first\n/);
 });
 

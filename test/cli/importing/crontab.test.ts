@@ -21,10 +21,10 @@ test("two hundred lines of a server: every line is a job, a setting, a comment, 
   const { jobs, refused, notes } = readCrontab(server, options);
   assert.equal(jobs.length, 159);
   assert.deepEqual(refused.map(({ line, text, reason }) => [line, text.split(" ")[0], reason]), [
-    [28, "@reboot", "it runs when a machine boots, so say which: --node NAME, --every-node or --tag TAG"],
-    [29, "@reboot", "it runs when a machine boots, so say which: --node NAME, --every-node or --tag TAG"],
+    [28, "@reboot", "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG"],
+    [29, "@reboot", "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG"],
     [198, "*/5", "expected five time fields, like 0 9 * * 1-5, and a command"],
-    [200, "run", "neither a time with a command, nor NAME=value"],
+    [200, "run", "expected a schedule and a command, or NAME=value"],
   ]);
   assert.deepEqual(notes.map((note) => note.split(": not")[0]), ['line 10: MAILTO="ops@example.com"', "line 191: RANDOM_DELAY=30"]);
   const said = new Set([...jobs, ...refused].map(({ line }) => line));
@@ -76,7 +76,7 @@ test("the user column of /etc is known by its users, or given", () => {
     [{ user: "root" }, { command: "cd / && run-parts /etc/cron.hourly", cwd: "~" }],
     [{ user: "www-data" }, { command: "/usr/bin/php cron.php", cwd: "~" }],
   ]);
-  assert.match(notes.join(), /user column, which names root \(1\), www-data \(1\); commands run as the user of their node/);
+  assert.match(notes.join(), /user column, which lists root \(1\), www-data \(1\); commands run as the node's user/);
   const own = readCrontab("0 0 * * * alice backup", { ...options, userColumn: true });
   assert.deepEqual(own.jobs[0]?.job.payload, { command: "backup", cwd: "~" });
   assert.deepEqual(jobsOf("0 0 * * * alice backup")[0]?.payload, { command: "alice backup", cwd: "~" });
@@ -138,7 +138,7 @@ test("more than five time fields are refused with both readings, and never becom
   assert.match(reasonOf("0 12 * * 1 2027,2029 /bin/poll", { sixth: "years" }), /one range of years/);
   assert.match(reasonOf("0 12 * * * 1 /bin/poll", { sixth: "years" }), /"1" isn't a year/);
   assert.match(reasonOf("* * * * * *", { sixth: "seconds" }), /the command is missing/);
-  assert.match(reasonOf("@monthly 15 cron.monthly run-parts /etc/cron.monthly"), /a line of an anacrontab/);
+  assert.match(reasonOf("@monthly 15 cron.monthly run-parts /etc/cron.monthly"), /is an anacrontab line/);
 });
 
 test("BSD's options and nicknames", () => {

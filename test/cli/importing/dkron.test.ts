@@ -72,12 +72,12 @@ test("schedules that aren't cron expressions, and the server's time zone", () =>
 
 test("what works differently is noted", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
-    [shell(), /assumed to be UTC; --tz/],
+    [shell(), /assumed to be UTC; use --tz/],
     [shell({ schedule: "@daily", timezone: "Asia/Tokyo" }), /Dkron ignores a job's timezone/],
     [shell({ schedule: "@every 1h" }), /not its starting point/],
     [shell({ processors: { files: { forward: "true" }, syslog: {} } }), /not imported: the processors files, syslog/],
     [shell({ owner_email: "a@example.com" }), /owner_email/],
-    [shell({ ephemeral: true }), /ends after its first run/],
+    [shell({ ephemeral: true }), /finishes after its first run/],
     [shell({ metadata: { "a b": "c" } }), /not imported: the label a b/],
     [shell({ colour: "red" }, { su: "www" }), /not imported: su;.*not imported: colour/s],
     [http({ tlsNoVerifyPeer: "true", debug: "true" }), /always checks certificates.*executor_config\.debug/s],
@@ -87,7 +87,7 @@ test("what works differently is noted", () => {
 
 test("what would do other work, or run at other times or elsewhere, is refused", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
-    [shell({ executor: "kafka" }), /^its executor is kafka/],
+    [shell({ executor: "kafka" }), /^its `executor` is kafka/],
     [shell({ tags: { role: "web:2" } }), /runs on 2 nodes at a time/],
     [shell({ parent_job: "first" }), /after its parent on every node/],
     [shell({ schedule: "@manually" }), /@manually/],

@@ -14,10 +14,10 @@ test("jobs of Pawl in YAML, and what YAML is mistaken in", () => {
     { line: 6, text: "b", job: { job_id: "b", payload: { n: 7 } } },
   ]);
   const cases: readonly (readonly [string, RegExp])[] = [
-    ["job_id: a\nschedule:\n  cron: */5 * * * *\n", /^f: line 3: a text that begins with \* needs quotes in YAML: "\*\/5 \* \* \* \*"$/],
-    ["a:\n\tb: 2", /^f: line 2: YAML is indented with spaces/], ["a:\u00a0b\nc: 1", /^f: line 1: .*no-break space/],
-    ["a: [1\nb: 2", /^f: line \d, column \d+: not well-formed here/],
-    ["n: 12345678901234567890", /^f: 12345678901234567890 has more digits .*"12345678901234567890"$/],
+    ["job_id: a\nschedule:\n  cron: */5 * * * *\n", /^f: line 3: a string that starts with \* needs quotes in YAML: "\*\/5 \* \* \* \*"$/],
+    ["a:\n\tb: 2", /^f: line 2: YAML must be indented with spaces/], ["a:\u00a0b\nc: 1", /^f: line 1: .*no-break space/],
+    ["a: [1\nb: 2", /^f: line \d, column \d+: syntax error/],
+    ["n: 12345678901234567890", /^f: 12345678901234567890 has too many digits .*"12345678901234567890"$/],
   ];
   for (const [wrong, message] of cases) assert.throws(() => read(wrong, undefined, "f"), { message, code: "config" });
 });
@@ -27,10 +27,10 @@ test("other formats are named, with what to do", () => {
   assert.ok(isForeign(rule) && !isForeign('{"job_type":"noop","ScheduleExpression":1}') && !isForeign('{"job_id":"a"}'));
   const texts: readonly (readonly [string, RegExp])[] = [
     ["job_id,job_type,cron\nping,http,*/5 * * * *\n", /a table with 3 columns \(CSV\)/], ["a;b;c;d\n1;2;3;4", /4 columns/],
-    ['<?xml version="1.0"?>\n<Task>', /XML, as Windows Task Scheduler/], ["[Unit]\n[Timer]\nOnCalendar=daily", /a unit of systemd/],
-    ["```json\n[]\n```", /a piece of Markdown \(remove/], ["// mine\n[]", /JSON with comments/], ["\u001b[1m*/5", /colours of a terminal/],
+    ['<?xml version="1.0"?>\n<Task>', /XML, such as a Windows Task Scheduler/], ["[Unit]\n[Timer]\nOnCalendar=daily", /a systemd unit/],
+    ["```json\n[]\n```", /is Markdown \(remove/], ["// mine\n[]", /JSON with comments/], ["\u001b[1m*/5", /terminal color codes/],
     ["1 5 cron.daily nice run-parts /etc/cron.daily", /an anacrontab/],
-    ["hello", /none of the formats that import reads: JSON, one job on each line/],
+    ["hello", /isn't in a supported format: JSON \(one job per line/],
   ];
   for (const [text, message] of texts) assert.throws(() => refuseForeign(text, "f"), { message, code: "config" });
 });

@@ -37,10 +37,10 @@ test("the text of a value stays, and its line is known", () => {
 
 test("what does not end is refused with the line on which it began", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['[\n{"a": 1},\n{"b": 2\n', /^f: line 3: what begins here does not end/],
-    ['[{"a": 1}\n', /^f: line 2: the list does not end: a \] is missing/],
-    ['{"a": "one\ntwo"}', /^f: line 1: a text does not end on its line/],
-    ["{}\n]", /^f: line 2: a \] without its \[/],
+    ['[\n{"a": 1},\n{"b": 2\n', /^f: line 3: the value that starts here isn't closed/],
+    ['[{"a": 1}\n', /^f: line 2: the list isn't closed: a \] is missing/],
+    ['{"a": "one\ntwo"}', /^f: line 1: unterminated string/],
+    ["{}\n]", /^f: line 2: a \] has no matching \[/],
   ];
   for (const [text, message] of cases) assert.throws(() => linesOf(text), { message, code: "config" });
 });

@@ -70,7 +70,7 @@ test("an image alone is enough, and the defaults that kubectl prints add no note
 
 test("what works differently is noted", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
-    [cronJob(), /server's time zone here, which is assumed to be UTC; --tz/],
+    [cronJob(), /server's time zone here, which is assumed to be UTC; use --tz/],
     [cronJob({}, { podFailurePolicy: { rules: [{}] } }), /not imported: podFailurePolicy/],
     [cronJob({}, {}, { serviceAccountName: "a", hostNetwork: true }), /not imported: serviceAccountName, hostNetwork/],
     [cronJob({}, {}, {}, { securityContext: { runAsUser: 7 } }), /not imported: securityContext/],
@@ -97,7 +97,7 @@ test("what would do other work, or run elsewhere, is refused", () => {
     [cronJob({}, {}, { volumes }, { volumeMounts: [{ name: "v", mountPath: "/v" }] }), /volume v \(persistentVolumeClaim\)/],
     [cronJob({}, {}, {}, { envFrom: [{ secretRef: { name: "s" } }] }), /envFrom/],
     [cronJob({}, {}, {}, { env: [{ name: "A", valueFrom: { fieldRef: {} } }] }), /variable A comes from a fieldRef/],
-    [cronJob({}, {}, {}, { env: [fromSecret], args: ["--key=$(KEY)"] }), /\$\(KEY\) puts a secret into a text/],
+    [cronJob({}, {}, {}, { env: [fromSecret], args: ["--key=$(KEY)"] }), /\$\(KEY\) puts a secret in a string/],
     [cronJob({}, {}, {}, { workingDir: "/app" }), /workingDir/],
     [cronJob({}, {}, {}, { resources: { limits: { "nvidia.com/gpu": 1 } } }), /needs nvidia\.com\/gpu/],
     [{ apiVersion: "v1", kind: "Pod" }, /it is a Pod/],
@@ -110,7 +110,7 @@ test("every entry of a list or of Helm's output is accounted for, by line", () =
   const other = good.replace("report", "other");
   const list = read(`apiVersion: v1\nkind: List\nitems:\n- ${good}\n- ${bad}\n- ${good}\n- ${other}\n`);
   assert.deepEqual([list.jobs.map(({ line }) => line), list.refused.map(({ line }) => line)], [[4, 7], [5, 6]]);
-  assert.match(list.refused[1]?.reason ?? "", /the job in line 4 has the same name/);
+  assert.match(list.refused[1]?.reason ?? "", /the job on line 4 has the same name/);
   assert.ok(list.notes.length > 0 && list.notes.every((note) => note.startsWith("lines 4, 7: ")));
   const helm = read(`---\n# Source: empty.yaml\n---\n${manifest}---\n`);
   assert.deepEqual([helm.jobs.map(({ line }) => line), helm.refused], [[4], []]);

@@ -77,7 +77,7 @@ test("--node and --tag place the jobs of every kind of file, and the dry run say
   assert.match((await bring("tab", "@daily /bin/a", "--dry-run")).stdout, /\n {2}\/bin\/a\n {2}runs on any one node\n/);
   const tried = await bring("tab", "@daily /bin/a", "--dry-run", "--node", "web1");
   assert.match(tried.stdout, /\n {2}runs on web1\n/);
-  assert.match(tried.stderr, /note: no node is called web1, so these jobs won't run/);
+  assert.match(tried.stderr, /note: no node is named web1, so these jobs won't run/);
   const list = lines({ job_id: "a", ...daily }, { job_id: "b", ...daily, placement: { tags: ["gpu"] } });
   const { stdout, stderr } = await run(["import", "-", "--tag", "web,eu", "--tag", "ssd"], `${list}\nnonsense\n`);
   assert.deepEqual([stdout, /\nline 3: the line is not valid JSON/.test(stderr)], ["submitted 2, refused 1\n", true]);
@@ -146,7 +146,7 @@ test("the note on this machine's time zone is only for lines that have none", as
   assert.equal((await bring("tab", "CRON_TZ=Asia/Tokyo\n0 9 * * * a", "--dry-run")).stderr, "");
   const mixed = await bring("tab", "CRON_TZ=Asia/Tokyo\n0 9 * * * a\nCRON_TZ=\n0 9 * * * b", "--dry-run");
   assert.match(mixed.stderr, /^note: times without a zone of their own are in /);
-  assert.match((await bring("tab", "TZ=Asia/Tokyo\n0 9 * * * a", "--dry-run", "--tz", "UTC")).stderr, /of the commands only; CRON_TZ/);
+  assert.match((await bring("tab", "TZ=Asia/Tokyo\n0 9 * * * a", "--dry-run", "--tz", "UTC")).stderr, /for commands; use CRON_TZ/);
 });
 
 test("an empty file is an error, and an empty list is not", async (t) => {

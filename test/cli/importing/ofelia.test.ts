@@ -57,7 +57,7 @@ test("what is unclear or can't run is refused", () => {
     [local("schedule = 0 1 * * *"), /five fields mean "0 1 \* \* \* \*" up to ofelia 0\.3 and "0 0 1 \* \* \*" since 0\.4/],
     [local("schedule = 0 0 4 */2 * 1"), /both day fields must match.*write "0 0 4 1-31\/2 \* 1"/],
     [local("schedule ="), /no schedule/],
-    [local("workdir = /app"), /doesn't know what workdir does/],
+    [local("workdir = /app"), /workdir isn't supported/],
     [local("no-overlap = perhaps"), /expected true or false/],
     [local("dir: /app"), /^line 4 isn't of the form name = value/],
     [local('dir = "/app'), /^line 4 has a double quote that isn't closed/],
@@ -109,7 +109,7 @@ test("the labels of a Compose file, by line", () => {
   const reasons = refused.map(({ line, reason }) => `${line} ${reason}`).join("\n");
   assert.match(reasons, /^23 it uses \$\{WHEN\}.*\n24 ofelia 0\.3 ignores it.*\n26 .* lacks the label ofelia\.enabled=true$/);
   assert.match(notes.join("\n"), /^line 11: not imported: ofelia\.slack-webhook;.*^line 15: .* assumed to be myshop-nginx-1/ms);
-  assert.match(read(compose, undefined, "standard input").refused[0]?.reason ?? "", /depends on the Compose project's/);
+  assert.match(read(compose, undefined, "standard input").refused[0]?.reason ?? "", /depends on the Compose project name/);
   assert.match(JSON.stringify(read(`name: web\n${compose}`, undefined, "standard input").jobs[1]), /"web-nginx-1"/);
   assert.match(onlyReason("services:\n  web:\n    image: nginx\n"), /has no ofelia jobs/);
 });
