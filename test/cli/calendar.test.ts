@@ -90,7 +90,7 @@ test("a file that cannot be taken whole is refused with the line", () => {
     ["<html>", /^line 1: expected an iCalendar line like/],
     ["X:1", /^line 1: an iCalendar file must start with BEGIN:VCALENDAR/],
     [file().replace("END:VCALENDAR", ""), /^line 2: the file is incomplete: it ends inside VCALENDAR/],
-    [file(["DTSTART;VALUE=DATE:20260230"]), /^line 4: there is no day 20260230/],
+    [file(["DTSTART;VALUE=DATE:20260230"]), /^line 4: invalid date 20260230/],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^line 5: the rule has FREQ=HOURLY; expected DAILY, WEEKLY/],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYWEEKNO=20"]), /^line 5: the rule has BYWEEKNO/],
     [file(["DTSTART;VALUE=DATE:20260101", "EXRULE:FREQ=YEARLY"]), /^line 5: Pawl can't read EXRULE/],

@@ -48,15 +48,15 @@ test("a graph of a few jobs is a picture of what comes before and after", async 
   const fake = await fakeServer(t, { "GET /api/v1/jobs/load/graph": { body: graph } });
   const { stdout, stderr } = await ranWith(["job", "graph", "load"], { env: fake.env });
   assert.equal(stdout, `${[
-    "JOB           STATUS     LAST RUN   NEEDS",
-    "load          waiting",
+    "JOB          STATUS     LAST RUN   NEEDS",
+    "load         waiting",
     "runs after",
-    "  clean       waiting               success of clean",
-    "    fetch     waiting    completed  success of fetch",
-    "  extract     waiting    completed  success of extract, done",
-    "    fetch     see above             success of fetch",
+    "  clean      waiting               success of clean",
+    "    fetch    waiting    completed  success of fetch",
+    "  extract    waiting    completed  success of extract, done",
+    "    fetch    see above             success of fetch",
     "followed by",
-    "  report      waiting               success of load",
+    "  report     waiting               success of load",
   ].join("\n")}\n`);
   assert.equal(stderr, "");
 });

@@ -100,7 +100,7 @@ test("what would do other work, or run elsewhere, is refused", () => {
     [cronJob({}, {}, {}, { env: [fromSecret], args: ["--key=$(KEY)"] }), /\$\(KEY\) puts a secret in a string/],
     [cronJob({}, {}, {}, { workingDir: "/app" }), /workingDir/],
     [cronJob({}, {}, {}, { resources: { limits: { "nvidia.com/gpu": 1 } } }), /needs nvidia\.com\/gpu/],
-    [{ apiVersion: "v1", kind: "Pod" }, /it is a Pod/],
+    [{ apiVersion: "v1", kind: "Pod" }, /it is a Kubernetes Pod/],
   ];
   for (const [file, reason] of rows) assert.match(onlyReason(file), reason);
 });
