@@ -95,7 +95,7 @@ test("a file that cannot be taken whole is refused with the line", () => {
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYWEEKNO=20"]), /^line 5: the rule has BYWEEKNO/],
     [file(["DTSTART;VALUE=DATE:20260101", "EXRULE:FREQ=YEARLY"]), /^line 5: Pawl can't read EXRULE/],
     [file(["DTSTART;VALUE=DATE:20250101", "RRULE:FREQ=DAILY"]), /^line 3: with this event, the calendar has more than 4096 days off/],
-    [file(["DTSTART;VALUE=DATE:2026-01-01"]), /^line 4: there is no day 2026-01-01; expected one like/],
+    [file(["DTSTART;VALUE=DATE:2026-01-01"]), /^line 4: invalid date 2026-01-01; expected one like/],
     [file(["SUMMARY:Some day"]), /^line 3: the event has no DTSTART/],
     [file(["DTSTART:20261224T230000Z", "DTEND:20261225T230000Z"]), /^line 4: .* set the calendar's time zone with --tz$/],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYDAY=9XX"]), /^line 5: BYDAY has 9XX/],
