@@ -1,5 +1,5 @@
-# An image of the single executable `pawl`, which lies beside this file, and of the libraries that it loads.
-# There is nothing else in it, not even a shell: jobs that run commands need an image of your own.
+# Builds an image with the single executable `pawl` and its libraries. Put the executable next to this file.
+# The image contains nothing else, not even a shell. To run shell jobs, build your own image.
 FROM debian:12-slim AS system
 COPY --chmod=755 pawl /image/usr/local/bin/pawl
 RUN ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \
@@ -11,7 +11,7 @@ COPY --from=system --chown=65532:65532 /data /var/lib/pawl
 USER 65532:65532
 VOLUME /var/lib/pawl
 
-# A node of its own, which this machine alone reaches; each setting of Pawl is such a variable. The last two are for `docker exec`.
+# A single node, reachable only from this machine. Every setting has an environment variable. The last two are for `docker exec`.
 ENV MALLOC_ARENA_MAX=2 \
     PAWL_NODE_ID=node-a \
     PAWL_CLUSTER_NAME=pawl \

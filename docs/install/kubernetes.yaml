@@ -1,5 +1,5 @@
-# Three nodes of Pawl. Before: an image (`pawl install --for docker`), whose name goes below, and this Secret.
-# Keep certs/: its authority signs later certificates.
+# A three-node Pawl cluster. First build an image (`pawl install --for docker`) and set its name below.
+# Then create the Secret with these commands. Keep certs/: you need its CA to sign future certificates.
 #
 #   export PAWL_CLUSTER_NAME=production
 #   export PAWL_CLUSTER_MEMBERS=pawl-0=pawl-0.pawl:7600/pawl-0.pawl:7500,pawl-1=pawl-1.pawl:7600/pawl-1.pawl:7500,pawl-2=pawl-2.pawl:7600/pawl-2.pawl:7500
@@ -8,7 +8,7 @@
 #   kubectl create secret generic pawl --from-file=admin.token --from-file=ca.pem=certs/pawl-0/ca.pem $(for id in pawl-0 pawl-1 pawl-2; do
 #     echo "--from-file=$id.pem=certs/$id/node.pem --from-file=$id-key.pem=certs/$id/node-key.pem"; done)
 #
-# Clients in the same namespace ask https://pawl-0.pawl:7500,https://pawl-1.pawl:7500 with this token and ca.pem.
+# Clients in the same namespace connect to https://pawl-0.pawl:7500,https://pawl-1.pawl:7500 with this token and ca.pem.
 apiVersion: v1
 kind: Service
 metadata:
@@ -16,7 +16,7 @@ metadata:
   labels: { app: pawl }
 spec:
   clusterIP: None
-  # They must find each other before any of them is ready.
+  # The pods must find each other before any of them is ready.
   publishNotReadyAddresses: true
   selector: { app: pawl }
   ports:
@@ -40,7 +40,7 @@ metadata:
 spec:
   serviceName: pawl
   replicas: 3
-  # All at once at first: one alone is no majority, and never ready. Updates go one by one all the same.
+  # Start all pods at once: a single pod has no majority, so it never becomes ready. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: pawl }
@@ -87,7 +87,7 @@ spec:
             httpGet: { path: /livez, port: api, scheme: HTTPS }
             periodSeconds: 2
             failureThreshold: 60
-          # A node without a majority lives on; to start it anew would not help.
+          # A node without a majority still counts as live, because restarting it wouldn't help.
           livenessProbe:
             httpGet: { path: /livez, port: api, scheme: HTTPS }
             periodSeconds: 20
@@ -107,7 +107,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/pawl }
             - { name: token, mountPath: /etc/pawl, readOnly: true }
-            # Each node has its own certificate. New ones count once the pod is made anew: kubectl rollout restart statefulset/pawl
+            # Each node has its own certificate. To load new ones, restart the pods: kubectl rollout restart statefulset/pawl
             - { name: certificates, mountPath: /var/lib/pawl/tls, subPathExpr: $(PAWL_NODE_ID), readOnly: true }
       volumes:
         - name: token

@@ -17,6 +17,7 @@ import { parseText } from "./json.ts";
 import { jobSpecOf } from "./parse.ts";
 import { newJob } from "./schemas.ts";
 import { bodyCheck } from "./validation.ts";
+import { shownRefusal } from "./storedrefusals.ts";
 
 /** A line that was refused; the field is told where it is known. */
 type Refusal = { readonly code: ErrorCode; readonly message: string; readonly field?: string | undefined };
@@ -135,5 +136,5 @@ export function resultsOf(read: ReadChunk, reply: BulkReply, all: boolean): Resu
 }
 
 function shown({ code, message, field }: Refusal): object {
-  return { code, message, ...(field === undefined ? {} : { field }), outcome: "rejected" };
+  return { code, message: shownRefusal(message), ...(field === undefined ? {} : { field }), outcome: "rejected" };
 }

@@ -16,6 +16,7 @@ import { PREFIX, route } from "./registry.ts";
 import type { Result, Route } from "./registry.ts";
 import { asideQuery, deadLettersQuery, errorsQuery, noQuery, redrive, redrives } from "./schemas.ts";
 import type { DeadLettersQuery, RedrivesBody } from "./schemas.ts";
+import { shownRefusal } from "./storedrefusals.ts";
 
 export function deadLetterRoutes(backend: Backend): readonly Route[] {
   return [...listRoutes(backend), ...decisionRoutes(backend)];
@@ -115,7 +116,7 @@ async function redriveAll(backend: Backend, { jobs }: RedrivesBody, origin: Chan
     if (broken !== undefined) return;
     const error = await redriveOne(backend, job, { ...origin, key: origin.key && `${origin.key}#${name}` });
     if (error === undefined) redriven++;
-    else if (ofOne.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: error.message });
+    else if (ofOne.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: shownRefusal(error.message) });
     else if (broken === undefined || error.outcome === "unknown") broken = error;
   });
   if (broken !== undefined) {

@@ -16,6 +16,7 @@ import { PREFIX, route } from "./registry.ts";
 import type { Call, Result, Route } from "./registry.ts";
 import { backfill, newOperation, noQuery, readQuery } from "./schemas.ts";
 import type { BackfillBody, NewOperationBody } from "./schemas.ts";
+import { shownRefusal } from "./storedrefusals.ts";
 
 export function operationRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/operations`;
@@ -144,7 +145,7 @@ export function presentOperation(operation: OperationView): Json {
     dry_run: isDry, rate: rate ?? null,
     status: endedAtMs === 0 ? "running" : reason === undefined ? "done" : "cancelled", reason: reason ?? null,
     began_by: by.principal, began_at: formatInstant(beganAtMs), ended_at: endedAtMs === 0 ? null : formatInstant(endedAtMs),
-    done, refused, left, refusals: refusals.map(({ jobId, code, message }) => ({ job_id: jobId, code, message })),
+    done, refused, left, refusals: refusals.map(({ jobId, code, message }) => ({ job_id: jobId, code, message: shownRefusal(message) })),
     ...(of === undefined ? {} : { backfill: presentBackfill(of) }),
   };
 }

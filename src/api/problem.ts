@@ -7,6 +7,7 @@
 import { BugError, PawlError } from "../base/errors.ts";
 import type { ErrorCode, Outcome } from "../base/errors.ts";
 import { limits } from "../limits.ts";
+import { shownRefusal } from "./storedrefusals.ts";
 
 /** Status and title of every code; codes are part of the API, titles are for people. */
 export const problems: Readonly<Record<ErrorCode, { readonly status: number; readonly title: string }>> = {
@@ -113,7 +114,7 @@ export function problemOf(error: unknown, isChange: boolean): ProblemAnswer {
       type: `urn:pawl:problem:${known.code}`,
       title,
       status,
-      detail: known.message,
+      detail: shownRefusal(known.message),
       code: known.code,
       ...(known.field === undefined ? {} : { field: known.field }),
       ...(known instanceof InputError && known.errors.length > 1 ? { errors: known.errors } : {}),

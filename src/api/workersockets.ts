@@ -106,7 +106,7 @@ export class WorkerSockets {
     const caller = this.access.ofHeaders(headers, peer.remoteAddress ?? "");
     if (headers.origin !== undefined || caller.isBrowser) throw new PawlError("forbidden", "a browser can't be a worker");
     need(caller, "worker:run", "*");
-    if (this.isClosing) throw new PawlError("unavailable", "this node is stopping; use another node");
+    if (this.isClosing) throw new PawlError("unavailable", "this node is stopping; try another node");
     this.door.needReady();
     if (!this.connections.attached(peer)) throw new PawlError("overloaded", "this node is at its worker limit; use another node");
     this.sockets.handleUpgrade(request, socket, head, (opened) => {

@@ -37,7 +37,7 @@ export function judge(state: State, change: Plannable, isKnown: () => boolean): 
   // A checkpoint goes into the log without its actor, so apply could not hold it to a repetition.
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
-  if (rights === undefined) throw new PawlError("unauthorized", "invalid token");
+  if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
   const judgement = new Judgement(state, rights, principal);
   if (change.kind === "save") return judgement.mayReport(change.executionId);
   const event = judgement.of(change);

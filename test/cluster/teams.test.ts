@@ -100,7 +100,7 @@ test("each team has the figures and queues of its own jobs", async () => {
   assert.equal(await cluster.queues(), "default 0+0, reports 1+2, sales 1+0");
   assert.equal(await cluster.queues(teams.reports), "reports 1+2");
   assert.equal(await cluster.queues(teams.sales), "sales 1+0");
-  await assert.rejects(async () => cluster.figures(99), /invalid token/);
+  await assert.rejects(async () => cluster.figures(99), /token is unknown/);
 });
 
 test("each team is told when its own jobs are due, and which of them", async () => {

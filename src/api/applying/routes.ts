@@ -25,6 +25,7 @@ import type { ItemDecision } from "./decide.ts";
 import { appliedAnswer, appliedQuery, beginAnswer, beginBody, planAnswer, planBody, stepsAnswer, stepsBody } from "./shapes.ts";
 import { checkName, wantedOf } from "./wanted.ts";
 import type { WantedItem } from "./wanted.ts";
+import { shownRefusal } from "../storedrefusals.ts";
 
 export function applyRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/apply/{apply_name}`;
@@ -210,5 +211,5 @@ function refusalOf(work: Promise<void>): Promise<PawlError | undefined> {
 }
 
 function shown({ code, message, outcome }: PawlError): ItemError {
-  return { code, message, outcome };
+  return { code, message: shownRefusal(message), outcome };
 }

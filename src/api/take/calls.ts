@@ -29,7 +29,7 @@ type Request = { readonly id: number; ended: CallVerdict | undefined };
 
 /** The attempt is over, so that its checkpoint is of no use. */
 const OBSOLETE: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found"]);
-const STOPPING = "this node is stopping; use another node";
+const STOPPING = "this node is stopping; try another node";
 
 export class TakeCalls {
   private readonly parts: TakeParts;

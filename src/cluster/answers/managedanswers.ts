@@ -22,7 +22,7 @@ type Asked = ManagedQuestion & { readonly reader?: number | undefined };
 export async function managedAnswer(state: State, cold: ColdPages, read: Read, query: Asked): Promise<ManagedAnswer> {
   const { reader = 0, set } = query;
   const rights = reader === 0 ? everything : state.principals.rightsOf(reader);
-  if (rights === undefined) throw new PawlError("unauthorized", "invalid token");
+  if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
   const row = findSet(state, set);
   if (row?.counts.some(([namespace]) => !rights.may("jobs:read", namespace)) === true) {
     throw new PawlError("forbidden", `the name ${set} manages objects that you can't access; choose another name`);

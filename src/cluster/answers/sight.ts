@@ -46,7 +46,7 @@ export function narrowed(state: State, query: Query, answer: Answer): Answer {
 
 function rightsOf(state: State, reader: number): Rights {
   const rights = state.principals.rightsOf(reader);
-  if (rights === undefined) throw new PawlError("unauthorized", "invalid token");
+  if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
   return rights;
 }
 
@@ -92,7 +92,7 @@ function withoutSearches(operations: readonly OperationView[], reader: number): 
 
 /** For who asks what a job has done. */
 export function noJob(jobId: string): PawlError {
-  return new PawlError("not_found", `job ${jobId} not found`);
+  return new PawlError("not_found", `there is no job ${jobId}`);
 }
 
 class Sight {

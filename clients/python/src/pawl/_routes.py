@@ -20,7 +20,7 @@ class JobsRoutes:
     def submit(self, body: types.NewJob, *, idempotency_key: Optional[str] = None) -> types.JobsSubmitResponse:
         """POST /api/v1/jobs
 
-        Submits a job; one as GET shows it is taken too, without what only answers have
+        Submits a job. Also accepts a job as GET returns it, and ignores the read-only fields
         """
         call = Call("POST", "/api/v1/jobs", body=json_body(body), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -34,7 +34,7 @@ class JobsRoutes:
             payload: Optional[bool] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
-        Jobs by page. A page may be shorter than its limit, even empty: there is more for as long as the header Link names a next page
+        Lists jobs. A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/jobs", query={"consistency": consistency, "limit": limit, "status": status, "last_status": last_status,
                 "job_type": job_type, "queue": queue, "namespace": namespace, "job_ids": job_ids, "prefix": prefix, "label": label,
@@ -46,7 +46,7 @@ class JobsRoutes:
             idempotency_key: Optional[str] = None) -> types.JobsUpdateResponse:
         """PUT /api/v1/jobs/{job_id}
 
-        Changes what is named, also inside of objects; null takes back what was set. A job as GET shows it is taken too
+        Updates the given fields, including nested ones; null resets a field. Also accepts a job as GET returns it
         """
         call = Call("PUT", f"/api/v1/jobs/{segment(job_id)}", headers={"If-Match": if_match}, body=json_body(body),
                 key=key_or_new(idempotency_key))
@@ -56,7 +56,7 @@ class JobsRoutes:
             idempotency_key: Optional[str] = None) -> types.JobsCancelResponse:
         """DELETE /api/v1/jobs/{job_id}
 
-        Cancels a job and what is queued of it; running executions end by themselves unless running=cancel
+        Cancels a job and its queued executions. Running executions continue unless running=cancel
         """
         call = Call("DELETE", f"/api/v1/jobs/{segment(job_id)}", query={"running": running, "dependants": dependants},
                 key=key_or_new(idempotency_key))
@@ -65,7 +65,7 @@ class JobsRoutes:
     def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.Job:
         """GET /api/v1/jobs/{job_id}
 
-        One job, a one-shot with its execution's status
+        Returns a job. A one-off job has the status of its execution
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}", query={"consistency": consistency})
         return self._caller.json(call)
@@ -74,7 +74,7 @@ class JobsRoutes:
             cache_control: Optional[str] = None) -> types.JobGraph:
         """GET /api/v1/jobs/{job_id}/graph
 
-        Which jobs it runs after and which run after it, and so on; the nearest 1000
+        Returns the jobs upstream and downstream of a job, up to the nearest 1000
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/graph", query={"consistency": consistency},
                 headers={"Cache-Control": cache_control})
@@ -83,7 +83,7 @@ class JobsRoutes:
     def pause(self, job_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsPauseResponse:
         """POST /api/v1/jobs/{job_id}/pause
 
-        Stops a job from becoming due
+        Pauses a job, so that it no longer becomes due
         """
         call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/pause", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -91,7 +91,7 @@ class JobsRoutes:
     def resume(self, job_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsResumeResponse:
         """POST /api/v1/jobs/{job_id}/resume
 
-        Ends a pause
+        Resumes a paused job
         """
         call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/resume", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -100,7 +100,7 @@ class JobsRoutes:
             idempotency_key: Optional[str] = None) -> types.JobsTriggerResponse:
         """POST /api/v1/jobs/{job_id}/trigger
 
-        Runs a job now, beside its schedule; the body is optional and sets inputs for this run
+        Runs a job now, in addition to its schedule. The optional body sets inputs for this run
         """
         call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/trigger", body=fields_body({}, {"inputs": inputs}),
                 key=key_or_new(idempotency_key))
@@ -131,7 +131,7 @@ class JobsRoutes:
             types.JobsSubmitManyLine2]]:
         """POST /api/v1/jobs/batch
 
-        Submits a list of jobs, and answers line by line while it comes
+        Submits jobs in bulk, and streams a result for each line
         """
         call = Call("POST", "/api/v1/jobs/batch", query={"results": results, "dry_run": dry_run}, key=key_or_new(idempotency_key))
         return _streams.batch(self._caller, call, jobs)
@@ -142,8 +142,8 @@ class JobsRoutes:
             datetime]] = None, cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/jobs/{job_id}/executions
 
-        Executions of one job, newest first. A page may be shorter than its limit, even empty: there is more for as long as the header
-        Link names a next page
+        Lists a job's executions, newest first. A page can be shorter than its limit, or even empty. Keep going while the Link header
+        has a next page
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/executions", query={"consistency": consistency, "limit": limit,
                 "status": status, "job_type": job_type, "from": from_, "to": to}, headers={"Cache-Control": cache_control})
@@ -153,7 +153,7 @@ class JobsRoutes:
             from_: Optional[Union[str, datetime]] = None, to: Optional[Union[str, datetime]] = None) -> types.JobsOccurrencesResponse:
         """GET /api/v1/jobs/{job_id}/occurrences
 
-        Due times of a job, oldest first: past ones with what became of them, and the next ones; of each up to the limit
+        Lists a job's past scheduled times with their outcomes, then its next ones, oldest first. The limit applies to each
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/occurrences", query={"consistency": consistency, "limit": limit, "from": from_,
                 "to": to})
@@ -163,7 +163,7 @@ class JobsRoutes:
             timezone: Optional[str] = None) -> types.JobsWhyResponse:
         """GET /api/v1/jobs/{job_id}/why
 
-        Why the job did or did not run at a time, or will; without `at` why it does not run now: a code, the cause, the next step
+        Explain why a job did, didn't or will run at a given time, or without `at`, why it isn't running now
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/why", query={"consistency": consistency, "at": at, "timezone": timezone})
         return self._caller.json(call)
@@ -171,7 +171,7 @@ class JobsRoutes:
     def revisions(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.JobsRevisionsResponse:
         """GET /api/v1/jobs/{job_id}/revisions
 
-        Who changed the job, when and how, newest first: its present revision and up to 20 earlier ones
+        Lists who changed the job, when and how, newest first: the current revision and up to 20 before it
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/revisions", query={"consistency": consistency})
         return self._caller.json(call)
@@ -180,7 +180,7 @@ class JobsRoutes:
             to: Optional[int] = None) -> types.JobsDiffResponse:
         """GET /api/v1/jobs/{job_id}/diff
 
-        The fields that differ between two revisions of the job
+        Lists the fields that differ between two revisions of the job
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/diff", query={"consistency": consistency, "from": from_, "to": to})
         return self._caller.json(call)
@@ -188,7 +188,7 @@ class JobsRoutes:
     def rollback(self, job_id: str, *, to: int, idempotency_key: Optional[str] = None) -> types.JobsUpdateResponse:
         """POST /api/v1/jobs/{job_id}/rollback
 
-        Makes a new revision with the fields of an earlier one, and leaves a pause as it is. Takes If-Match, as PUT does
+        Creates a new revision from an earlier one, without pausing or resuming the job. Accepts If-Match, like PUT
         """
         call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/rollback", body=fields_body({"to": to}, {}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -198,7 +198,7 @@ class JobsRoutes:
             idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
         """POST /api/v1/jobs/{job_id}/backfill
 
-        Begins to run past due times by the present schedule, oldest first; its answer is an operation
+        Starts a backfill of past scheduled times, oldest first, using the current schedule. Returns an operation
         """
         call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/backfill", body=fields_body({"from": from_}, {"to": to, "only": only,
                 "max_concurrent": max_concurrent, "dry_run": dry_run}), key=key_or_new(idempotency_key))
@@ -213,7 +213,7 @@ class ApplyRoutes:
             cursor: Optional[str] = None) -> types.ApplyGetResponse:
         """GET /api/v1/apply/{apply_name}
 
-        The last apply under a name, and a page of what it manages. A name that was never applied has version 0
+        Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0
         """
         call = Call("GET", f"/api/v1/apply/{segment(apply_name)}", query={"consistency": consistency, "cursor": cursor})
         return self._caller.json(call)
@@ -259,8 +259,8 @@ class ExecutionsRoutes:
             cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/executions
 
-        Executions by page: live ones, then the others, newest first; with node_id what runs there now. A page may be shorter than its
-        limit, even empty: there is more for as long as the header Link names a next page
+        Lists executions: live ones, then the rest, newest first. With node_id, those running on that node. A page can be shorter than
+        its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/executions", query={"consistency": consistency, "limit": limit, "status": status, "job_type": job_type,
                 "from": from_, "to": to, "job_id": job_id, "node_id": node_id}, headers={"Cache-Control": cache_control})
@@ -269,7 +269,7 @@ class ExecutionsRoutes:
     def get(self, execution_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.Execution:
         """GET /api/v1/executions/{execution_id}
 
-        One execution, with those of its attempts that the node that is asked remembers
+        Returns an execution, with the attempts that this node remembers
         """
         call = Call("GET", f"/api/v1/executions/{segment(execution_id)}", query={"consistency": consistency})
         return self._caller.json(call)
@@ -285,7 +285,7 @@ class ExecutionsRoutes:
     def verify(self, execution_id: str, *, fencing_token: str) -> types.ExecutionsVerifyResponse:
         """POST /api/v1/executions/{execution_id}/verify
 
-        Whether a fencing token is the newest of its execution, for targets that must not act for an attempt that was replaced
+        Checks whether a fencing token is its execution's newest, so that a target can reject a superseded attempt
         """
         call = Call("POST", f"/api/v1/executions/{segment(execution_id)}/verify", body=fields_body({"fencing_token": fencing_token}, {}))
         return self._caller.json(call)
@@ -293,7 +293,7 @@ class ExecutionsRoutes:
     def logs(self, execution_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> builtins.list[types.Output]:
         """GET /api/v1/executions/{execution_id}/logs
 
-        Output of an execution: plain text, or JSON by attempt and stream with Accept: application/json; as it comes with follow
+        Returns an execution's output as text, or by attempt and stream with Accept: application/json. `follow` streams it
         """
         call = Call("GET", f"/api/v1/executions/{segment(execution_id)}/logs", query={"consistency": consistency})
         return self._caller.json(call)
@@ -301,7 +301,7 @@ class ExecutionsRoutes:
     def follow(self, execution_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> Iterator[dict[str, Any]]:
         """GET /api/v1/executions/{execution_id}/logs
 
-        Output of an execution: plain text, or JSON by attempt and stream with Accept: application/json; as it comes with follow
+        Returns an execution's output as text, or by attempt and stream with Accept: application/json. `follow` streams it
         """
         call = Call("GET", f"/api/v1/executions/{segment(execution_id)}/logs", query={"consistency": consistency})
         return _streams.output(self._caller, call)
@@ -310,7 +310,7 @@ class ExecutionsRoutes:
             idempotency_key: Optional[str] = None) -> types.ExecutionsCheckpointResponse:
         """POST /api/v1/executions/{execution_id}/checkpoint
 
-        Saves how far an attempt has got, up to 4096 bytes, once a second: the next attempt begins with it
+        Saves a checkpoint for the next attempt to start from: up to 4096 bytes, at most once a second
         """
         call = Call("POST", f"/api/v1/executions/{segment(execution_id)}/checkpoint", body=fields_body({"checkpoint": checkpoint},
                 {"fencing_token": fencing_token}), key=key_or_new(idempotency_key))
@@ -319,7 +319,7 @@ class ExecutionsRoutes:
     def heartbeat(self, execution_id: str, *, fencing_token: Optional[str] = None) -> types.ExecutionsHeartbeatResponse:
         """POST /api/v1/executions/{execution_id}/heartbeat
 
-        Says that an attempt is alive, where its job has a heartbeat_timeout; cancelling: it is to stop
+        Sends a heartbeat, for a job with a heartbeat_timeout. If the response has `cancelling`, the attempt must stop
         """
         call = Call("POST", f"/api/v1/executions/{segment(execution_id)}/heartbeat", body=fields_body({}, {"fencing_token": fencing_token}))
         return self._caller.json(call)
@@ -327,7 +327,7 @@ class ExecutionsRoutes:
     def redrive(self, execution_id: str, *, idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
         """POST /api/v1/executions/{execution_id}/redrive
 
-        Runs an execution once more that failed, if it is the newest of its job
+        Redrives a failed execution, if it is its job's latest
         """
         call = Call("POST", f"/api/v1/executions/{segment(execution_id)}/redrive", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -342,8 +342,8 @@ class DeadLettersRoutes:
             cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
-        Jobs whose newest execution failed for good, by id; the header Pawl-Total counts what the caller may see. A page may be shorter
-        than its limit, even empty: there is more for as long as the header Link names a next page
+        Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. A page can be shorter than its limit,
+        or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
                 "error": error, "prefix": prefix}, headers={"Cache-Control": cache_control})
@@ -354,7 +354,7 @@ class DeadLettersRoutes:
             cache_control: Optional[str] = None) -> types.DeadLettersErrorsResponse:
         """GET /api/v1/dead-letters/errors
 
-        The same by error, the most frequent first; numbers in their texts do not tell errors apart
+        Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together
         """
         call = Call("GET", "/api/v1/dead-letters/errors", query={"consistency": consistency, "namespace": namespace, "error": error,
                 "prefix": prefix}, headers={"Cache-Control": cache_control})
@@ -364,7 +364,7 @@ class DeadLettersRoutes:
             idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveManyResponse:
         """POST /api/v1/dead-letters/redrive
 
-        Runs many once more, each at most once; those that were refused are named
+        Redrives many dead letters, each at most once, and lists those that were refused
         """
         call = Call("POST", "/api/v1/dead-letters/redrive", body=fields_body({"jobs": jobs}, {}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -373,7 +373,7 @@ class DeadLettersRoutes:
             idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
         """POST /api/v1/dead-letters/{job_id}/redrive
 
-        Runs a job once more whose newest execution failed; with its id only if it still is that one
+        Redrives a job whose last execution failed. With an execution id, only if that is still the last one
         """
         call = Call("POST", f"/api/v1/dead-letters/{segment(job_id)}/redrive", body=fields_body({}, {"execution_id": execution_id}),
                 key=key_or_new(idempotency_key))
@@ -383,7 +383,7 @@ class DeadLettersRoutes:
             idempotency_key: Optional[str] = None) -> types.DeadLettersPutAsideResponse:
         """DELETE /api/v1/dead-letters/{job_id}
 
-        Puts a failure aside, about which nothing more is to be done; the job itself goes on
+        Sets a dead letter aside without running it again. The job itself continues
         """
         call = Call("DELETE", f"/api/v1/dead-letters/{segment(job_id)}", query={"reason": reason, "execution_id": execution_id},
                 key=key_or_new(idempotency_key))
@@ -398,7 +398,7 @@ class AlertsRoutes:
             cache_control: Optional[str] = None) -> builtins.list[types.AlertState]:
         """GET /api/v1/alerts
 
-        All alerts: what each reports, when it last did, and whether its messages are undelivered or were late
+        Lists alerts: what each reports, when it last did, and whether its messages are undelivered or were late
         """
         call = Call("GET", "/api/v1/alerts", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
@@ -406,7 +406,7 @@ class AlertsRoutes:
     def mute(self, job_id: str, *, for_: Optional[str], idempotency_key: Optional[str] = None) -> types.AlertsMuteResponse:
         """POST /api/v1/alerts/{job_id}/mute
 
-        An alert forgets what happens for a while
+        Mutes an alert for a while. Events during that time are dropped
         """
         call = Call("POST", f"/api/v1/alerts/{segment(job_id)}/mute", body=fields_body({"for": for_}, {}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -414,7 +414,7 @@ class AlertsRoutes:
     def test(self, job_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsTriggerResponse:
         """POST /api/v1/alerts/{job_id}/test
 
-        Sends a message that says that it is a test; what becomes of it is told by its execution
+        Sends a test message. Its execution shows whether it was delivered
         """
         call = Call("POST", f"/api/v1/alerts/{segment(job_id)}/test", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -427,7 +427,7 @@ class InboxRoutes:
     def list(self, *, after: Optional[int] = None) -> builtins.list[types.InboxListResponseItem]:
         """GET /api/v1/inbox
 
-        The mails that were caught instead of sent, newest first, without their texts
+        Lists the emails that were caught instead of sent, newest first, without text
         """
         call = Call("GET", "/api/v1/inbox", query={"after": after})
         return self._caller.json(call)
@@ -435,7 +435,7 @@ class InboxRoutes:
     def get(self, mail_id: str) -> types.InboxGetResponse:
         """GET /api/v1/inbox/{mail_id}
 
-        One mail of the inbox, with its text
+        Returns an email from the inbox, with its text
         """
         call = Call("GET", f"/api/v1/inbox/{segment(mail_id)}")
         return self._caller.json(call)
@@ -448,7 +448,7 @@ class SchedulesRoutes:
     def preview(self, body: types.SchedulePreview) -> types.SchedulePreviews:
         """POST /api/v1/schedules/preview
 
-        Next due times of up to a thousand schedules, and each in words; a wrong schedule is an error in its place
+        Previews up to 1,000 schedules: their next times, and each in words. An invalid schedule gets an error in its place
         """
         call = Call("POST", "/api/v1/schedules/preview", body=json_body(body))
         return self._caller.json(call)
@@ -462,7 +462,7 @@ class AuthRoutes:
             cookie: Optional[bool] = None) -> types.AuthLoginResponse:
         """POST /api/v1/auth/login
 
-        Logs in by name and password, by a code that is good once, or by the admin's token. A browser gets a cookie
+        Logs in with a name and password, a one-time code, or the admin token. A browser gets a cookie
         """
         call = Call("POST", "/api/v1/auth/login", body=fields_body({}, {"name": name, "password": password, "code": code, "token": token,
                 "cookie": cookie}))
@@ -471,7 +471,7 @@ class AuthRoutes:
     def logout(self) -> types.AuthLogoutResponse:
         """POST /api/v1/auth/logout
 
-        Logs out: the login that is sent ends, at every node
+        Logs out: ends this login on every node
         """
         call = Call("POST", "/api/v1/auth/logout")
         return self._caller.json(call)
@@ -479,7 +479,7 @@ class AuthRoutes:
     def change_password(self, *, password: str, new_password: str) -> types.AuthLoginResponse:
         """POST /api/v1/auth/password
 
-        Sets another password for oneself. All logins end, and the answer has a new one
+        Changes your own password. Ends all your logins, and returns a new one
         """
         call = Call("POST", "/api/v1/auth/password", body=fields_body({"password": password, "new_password": new_password}, {}))
         return self._caller.json(call)
@@ -487,7 +487,7 @@ class AuthRoutes:
     def me(self) -> types.AuthMeResponse:
         """GET /api/v1/auth/me
 
-        Who asks, what they may do, and whom they ask
+        Returns the caller, their permissions, and the cluster they are calling
         """
         call = Call("GET", "/api/v1/auth/me")
         return self._caller.json(call)
@@ -495,7 +495,7 @@ class AuthRoutes:
     def create_code(self, *, valid_minutes: Optional[int] = None) -> types.AuthCreateCodeResponse:
         """POST /api/v1/auth/codes
 
-        Makes a code by which one browser can sign in once, at this node, as the caller
+        Creates a one-time code that logs a browser in as the caller, at this node
         """
         call = Call("POST", "/api/v1/auth/codes", body=fields_body({}, {"valid_minutes": valid_minutes}))
         return self._caller.json(call)
@@ -537,7 +537,7 @@ class UsersRoutes:
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> builtins.list[types.UsersListResponseItem]:
         """GET /api/v1/users
 
-        Users, by name, and what each may do
+        Lists users and their grants, by name
         """
         call = Call("GET", "/api/v1/users", query={"consistency": consistency})
         return self._caller.json(call)
@@ -546,7 +546,7 @@ class UsersRoutes:
             idempotency_key: Optional[str] = None) -> types.UsersCreateResponse:
         """POST /api/v1/users
 
-        Makes a user, with a code that is good for one login, which sets the password
+        Creates a user, and returns a one-time code for setting their password
         """
         call = Call("POST", "/api/v1/users", body=fields_body({"name": name}, {"grants": grants, "rate": rate}),
                 key=key_or_new(idempotency_key))
@@ -555,7 +555,7 @@ class UsersRoutes:
     def get(self, user: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.UsersListResponseItem:
         """GET /api/v1/users/{user}
 
-        One user
+        Returns a user
         """
         call = Call("GET", f"/api/v1/users/{segment(user)}", query={"consistency": consistency})
         return self._caller.json(call)
@@ -564,7 +564,7 @@ class UsersRoutes:
             idempotency_key: Optional[str] = None) -> types.UsersListResponseItem:
         """PUT /api/v1/users/{user}
 
-        Changes what a user may do: the grants that are named take the place of all that he has
+        Updates a user. The given grants replace all existing ones
         """
         call = Call("PUT", f"/api/v1/users/{segment(user)}", body=fields_body({"rate": rate}, {"grants": grants}),
                 key=key_or_new(idempotency_key))
@@ -573,7 +573,7 @@ class UsersRoutes:
     def remove(self, user: str, *, idempotency_key: Optional[str] = None) -> types.GroupsRemoveResponse:
         """DELETE /api/v1/users/{user}
 
-        Takes a user away, with his tokens; nothing by him gets in any more
+        Deletes a user and revokes their tokens and logins
         """
         call = Call("DELETE", f"/api/v1/users/{segment(user)}", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -581,7 +581,7 @@ class UsersRoutes:
     def create_code(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersCreateResponse:
         """POST /api/v1/users/{user}/code
 
-        A code that is good for one login, which sets a new password
+        Creates a one-time code with which the user sets a new password
         """
         call = Call("POST", f"/api/v1/users/{segment(user)}/code", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -589,7 +589,7 @@ class UsersRoutes:
     def logout(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersListResponseItem:
         """POST /api/v1/users/{user}/logout
 
-        Ends all logins of a user, whose password stays: a machine of his was lost
+        Logs a user out everywhere, such as after a lost laptop. The password stays
         """
         call = Call("POST", f"/api/v1/users/{segment(user)}/logout", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -602,7 +602,7 @@ class TokensRoutes:
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> builtins.list[types.TokensListResponseItem]:
         """GET /api/v1/tokens
 
-        Tokens, by name: one's own, and those with grants that one may give
+        Lists your own tokens and those whose grants you can give
         """
         call = Call("GET", "/api/v1/tokens", query={"consistency": consistency})
         return self._caller.json(call)
@@ -611,7 +611,7 @@ class TokensRoutes:
             own: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.TokensCreateResponse:
         """POST /api/v1/tokens
 
-        Makes a token for a program, or with own for oneself; it is told in this answer alone
+        Creates a token for a program, or with `own` a personal one. Only this response contains it
         """
         call = Call("POST", "/api/v1/tokens", body=fields_body({"name": name}, {"grants": grants, "expires": expires, "rate": rate,
                 "own": own}), key=key_or_new(idempotency_key))
@@ -620,7 +620,7 @@ class TokensRoutes:
     def remove(self, token: str, *, idempotency_key: Optional[str] = None) -> types.GroupsRemoveResponse:
         """DELETE /api/v1/tokens/{token}
 
-        Ends a token; one's own also by its name without the user's
+        Revokes a token. For a personal token of yours, you can omit the user name
         """
         call = Call("DELETE", f"/api/v1/tokens/{segment(token)}", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -635,8 +635,8 @@ class AuditRoutes:
             limit: Optional[int] = None) -> Iterator[types.AuditListItem]:
         """GET /api/v1/audit
 
-        Who changed what, when and from where, newest first. A page may be shorter than its limit, even empty: there is more for as long
-        as the header Link names a next page
+        Lists audit records, newest first: who changed what, when and from where. A page can be shorter than its limit, or even empty.
+        Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/audit", query={"consistency": consistency, "book": book, "principal": principal, "from": from_,
                 "to": to, "limit": limit})
@@ -651,8 +651,8 @@ class QueuesRoutes:
             cache_control: Optional[str] = None) -> Iterator[types.Queue]:
         """GET /api/v1/queues
 
-        Queues, by name. Who may see some namespaces only gets the queues of their jobs, and is told how many of these run and wait. A
-        page may be shorter than its limit, even empty: there is more for as long as the header Link names a next page
+        Lists queues by name. Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs. A
+        page can be shorter than its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/queues", query={"consistency": consistency, "limit": limit}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
@@ -660,7 +660,7 @@ class QueuesRoutes:
     def get(self, queue: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.Queue:
         """GET /api/v1/queues/{queue}
 
-        One queue. Who may see some namespaces only gets the queues of their jobs, and is told how many of these run and wait
+        Returns a queue. Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs
         """
         call = Call("GET", f"/api/v1/queues/{segment(queue)}", query={"consistency": consistency})
         return self._caller.json(call)
@@ -668,7 +668,7 @@ class QueuesRoutes:
     def set(self, queue: str, body: types.QueueChange, *, idempotency_key: Optional[str] = None) -> types.Queue:
         """PUT /api/v1/queues/{queue}
 
-        Sets what is named of a queue, and makes it if there is none; null takes back what was set
+        Creates a queue or updates the given settings; null resets a setting
         """
         call = Call("PUT", f"/api/v1/queues/{segment(queue)}", body=json_body(body), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -676,7 +676,7 @@ class QueuesRoutes:
     def remove(self, queue: str, *, idempotency_key: Optional[str] = None) -> types.QueuesRemoveResponse:
         """DELETE /api/v1/queues/{queue}
 
-        Takes back what was set of a queue; its jobs stay in it, and so does a pause
+        Resets a queue's settings. Its jobs stay in it, and a paused queue stays paused
         """
         call = Call("DELETE", f"/api/v1/queues/{segment(queue)}", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -684,7 +684,7 @@ class QueuesRoutes:
     def pause(self, queue: str, *, reason: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.QueuesPauseResponse:
         """POST /api/v1/queues/{queue}/pause
 
-        Nothing more of a queue starts; what runs goes on, what is due waits
+        Pauses a queue. Running attempts continue, and due runs wait
         """
         call = Call("POST", f"/api/v1/queues/{segment(queue)}/pause", body=fields_body({}, {"reason": reason}),
                 key=key_or_new(idempotency_key))
@@ -693,7 +693,7 @@ class QueuesRoutes:
     def resume(self, queue: str, *, idempotency_key: Optional[str] = None) -> types.QueuesResumeResponse:
         """POST /api/v1/queues/{queue}/resume
 
-        Ends the pause of a queue
+        Resumes a queue
         """
         call = Call("POST", f"/api/v1/queues/{segment(queue)}/resume", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -707,7 +707,7 @@ class NamespacesRoutes:
             cache_control: Optional[str] = None) -> builtins.list[types.NamespacesListResponseItem]:
         """GET /api/v1/namespaces
 
-        Namespaces, by name, with how many jobs each has and may have
+        Lists namespaces by name, with each one's job count and limit
         """
         call = Call("GET", "/api/v1/namespaces", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
@@ -715,7 +715,7 @@ class NamespacesRoutes:
     def set(self, namespace: str, *, jobs_max: Optional[int], idempotency_key: Optional[str] = None) -> types.NamespacesListResponseItem:
         """PUT /api/v1/namespaces/{namespace}
 
-        Sets how many jobs a namespace may have; null takes that back. Jobs that are there stay
+        Sets a namespace's job limit; null removes it. Existing jobs are kept
         """
         call = Call("PUT", f"/api/v1/namespaces/{segment(namespace)}", body=fields_body({"jobs_max": jobs_max}, {}),
                 key=key_or_new(idempotency_key))
@@ -732,7 +732,7 @@ class OperationsRoutes:
             idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
         """POST /api/v1/operations
 
-        Begins to pause, resume, cancel, trigger or redrive all jobs that are selected; its answer says by which id to ask for it
+        Starts an operation that pauses, resumes, cancels, triggers or redrives the selected jobs, and returns its id
         """
         call = Call("POST", "/api/v1/operations", body=fields_body({"action": action, "select": select}, {"all": all, "rate": rate,
                 "dry_run": dry_run, "running": running, "dependants": dependants}), key=key_or_new(idempotency_key))
@@ -742,7 +742,7 @@ class OperationsRoutes:
             cache_control: Optional[str] = None) -> builtins.list[types.JobsBackfillResponse]:
         """GET /api/v1/operations
 
-        Operations that go on, or ended within a day, newest first; who may see some namespaces only gets his own
+        Lists operations running or finished in the last day, newest first. Callers limited to some namespaces see only their own
         """
         call = Call("GET", "/api/v1/operations", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
@@ -750,7 +750,7 @@ class OperationsRoutes:
     def get(self, operation_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.JobsBackfillResponse:
         """GET /api/v1/operations/{operation_id}
 
-        How far an operation is
+        Returns an operation's progress
         """
         call = Call("GET", f"/api/v1/operations/{segment(operation_id)}", query={"consistency": consistency})
         return self._caller.json(call)
@@ -758,7 +758,7 @@ class OperationsRoutes:
     def cancel(self, operation_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
         """POST /api/v1/operations/{operation_id}/cancel
 
-        Ends an operation where it is; what it has done stays
+        Stops an operation. What it has already done is not undone
         """
         call = Call("POST", f"/api/v1/operations/{segment(operation_id)}/cancel", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -771,7 +771,7 @@ class NodesRoutes:
     def drain(self, node_id: str, *, reason: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.NodesDrainResponse:
         """POST /api/v1/nodes/{node_id}/drain
 
-        Gives a node nothing new, until it is resumed; what runs there goes on, and leadership moves to another one
+        Drains a node: it gets no new work until resumed. Running attempts continue, and leadership moves to another member
         """
         call = Call("POST", f"/api/v1/nodes/{segment(node_id)}/drain", body=fields_body({}, {"reason": reason}),
                 key=key_or_new(idempotency_key))
@@ -780,7 +780,7 @@ class NodesRoutes:
     def resume(self, node_id: str, *, idempotency_key: Optional[str] = None) -> types.NodesResumeResponse:
         """POST /api/v1/nodes/{node_id}/resume
 
-        Lets a node that drains take new work again
+        Resumes a drained node
         """
         call = Call("POST", f"/api/v1/nodes/{segment(node_id)}/resume", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -789,7 +789,7 @@ class NodesRoutes:
             cache_control: Optional[str] = None) -> builtins.list[types.Node]:
         """GET /api/v1/nodes
 
-        Nodes that run executions
+        Lists the nodes that run executions
         """
         call = Call("GET", "/api/v1/nodes", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
@@ -802,7 +802,7 @@ class ClusterRoutes:
     def pause(self, *, reason: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.ClusterPauseResponse:
         """POST /api/v1/cluster/pause
 
-        Nothing starts anywhere, until it is resumed; what runs goes on, what is due waits
+        Pauses the cluster: nothing starts until it is resumed. Running attempts continue, and due runs wait
         """
         call = Call("POST", "/api/v1/cluster/pause", body=fields_body({}, {"reason": reason}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -810,7 +810,7 @@ class ClusterRoutes:
     def resume(self, *, idempotency_key: Optional[str] = None) -> types.ClusterResumeResponse:
         """POST /api/v1/cluster/resume
 
-        Ends the pause of the cluster
+        Resumes the cluster
         """
         call = Call("POST", "/api/v1/cluster/resume", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -818,7 +818,7 @@ class ClusterRoutes:
     def rotate_key(self, *, idempotency_key: Optional[str] = None) -> types.ClusterRotateKeyResponse:
         """POST /api/v1/cluster/key
 
-        Replaces the key that protects secrets, and seals them anew; every member must be reachable
+        Rotates the cluster key and re-encrypts all secrets. Every member must be reachable
         """
         call = Call("POST", "/api/v1/cluster/key", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -827,7 +827,7 @@ class ClusterRoutes:
             cache_control: Optional[str] = None) -> types.Cluster:
         """GET /api/v1/cluster
 
-        Members, leader and log of the cluster
+        Returns the cluster's members, leader and log status
         """
         call = Call("GET", "/api/v1/cluster", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
@@ -835,7 +835,7 @@ class ClusterRoutes:
     def confirm_clock(self, *, idempotency_key: Optional[str] = None) -> types.ClusterConfirmClockResponse:
         """POST /api/v1/cluster/clock/confirm
 
-        Says that the leader's clock is right, after a gap so long that it waits for that
+        Confirms the leader's clock, when the leader is waiting for that after a long gap
         """
         call = Call("POST", "/api/v1/cluster/clock/confirm", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -843,7 +843,7 @@ class ClusterRoutes:
     def lower_clock(self, *, idempotency_key: Optional[str] = None) -> types.ClusterLowerClockResponse:
         """POST /api/v1/cluster/clock/lower
 
-        Sets the cluster's clock back to the wall clocks, after a wrong one had moved it ahead
+        Resets the cluster's clock to the wall clocks, after a wrong clock moved it ahead
         """
         call = Call("POST", "/api/v1/cluster/clock/lower", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -851,7 +851,7 @@ class ClusterRoutes:
     def grow(self, *, jobs: int, idempotency_key: Optional[str] = None) -> types.ClusterGrowResponse:
         """POST /api/v1/cluster/grow
 
-        Raises the limit of jobs, once every member has room for that many
+        Raises the job limit, once every member has room for that many jobs
         """
         call = Call("POST", "/api/v1/cluster/grow", body=fields_body({"jobs": jobs}, {}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -859,7 +859,7 @@ class ClusterRoutes:
     def add(self, body: types.NewMember, *, idempotency_key: Optional[str] = None) -> types.Cluster:
         """POST /api/v1/cluster/members
 
-        Adds a member, at first as a learner
+        Adds a member, initially as a learner
         """
         call = Call("POST", "/api/v1/cluster/members", body=json_body(body), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -877,7 +877,7 @@ class ClusterRoutes:
     def promote(self, member_id: str, *, idempotency_key: Optional[str] = None) -> types.Cluster:
         """POST /api/v1/cluster/members/{member_id}/promote
 
-        Makes a learner that has caught up a voter
+        Promotes a learner that has caught up to voter
         """
         call = Call("POST", f"/api/v1/cluster/members/{segment(member_id)}/promote", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -885,7 +885,7 @@ class ClusterRoutes:
     def demote(self, member_id: str, *, force: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.Cluster:
         """POST /api/v1/cluster/members/{member_id}/demote
 
-        Makes a voter a learner that is promoted again when it has caught up
+        Demotes a voter to learner. It is promoted again once it has caught up
         """
         call = Call("POST", f"/api/v1/cluster/members/{segment(member_id)}/demote", query={"force": force}, key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -893,7 +893,7 @@ class ClusterRoutes:
     def transfer(self, *, to: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.Cluster:
         """POST /api/v1/cluster/transfer
 
-        Hands leadership to a member, or to the voter that is furthest
+        Transfers leadership to a given member, or to the most up-to-date voter
         """
         call = Call("POST", "/api/v1/cluster/transfer", body=fields_body({}, {"to": to}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -901,7 +901,7 @@ class ClusterRoutes:
     def backup(self) -> Iterator[bytes]:
         """GET /api/v1/cluster/backup
 
-        A backup of the state that the node which is asked has applied, without history
+        Downloads a backup of this node's applied state, without history
         """
         call = Call("GET", "/api/v1/cluster/backup")
         return _streams.download(self._caller, call)
@@ -915,8 +915,8 @@ class SecretsRoutes:
             namespace: Optional[str] = None) -> Iterator[types.SecretsListItem]:
         """GET /api/v1/secrets
 
-        Secrets by namespace and name, without their values. A page may be shorter than its limit, even empty: there is more for as long
-        as the header Link names a next page
+        Lists secrets by namespace and name, without their values. A page can be shorter than its limit, or even empty. Keep going while
+        the Link header has a next page
         """
         call = Call("GET", "/api/v1/secrets", query={"consistency": consistency, "limit": limit, "namespace": namespace})
         return self._caller.pages(call)
@@ -925,7 +925,7 @@ class SecretsRoutes:
             namespace: Optional[str] = None) -> types.SecretsListItem:
         """GET /api/v1/secrets/{secret}
 
-        One secret, without its value
+        Returns a secret, without its value
         """
         call = Call("GET", f"/api/v1/secrets/{segment(secret)}", query={"consistency": consistency, "namespace": namespace})
         return self._caller.json(call)
@@ -934,7 +934,7 @@ class SecretsRoutes:
             "stale"]] = None, idempotency_key: Optional[str] = None) -> types.SecretsSetResponse:
         """PUT /api/v1/secrets/{secret}
 
-        Sets a secret, which jobs of its namespace use from their next start on; no answer ever holds the value
+        Sets a secret. Jobs in its namespace use it from their next start. The API never returns the value
         """
         call = Call("PUT", f"/api/v1/secrets/{segment(secret)}", query={"consistency": consistency}, body=fields_body({"value": value},
                 {"namespace": namespace}), key=key_or_new(idempotency_key))
@@ -958,7 +958,7 @@ class CalendarsRoutes:
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> builtins.list[types.CalendarsListResponseItem]:
         """GET /api/v1/calendars
 
-        Calendars by name, each with its next holidays
+        Lists calendars by name, each with its next holidays
         """
         call = Call("GET", "/api/v1/calendars", query={"consistency": consistency})
         return self._caller.json(call)
@@ -966,7 +966,7 @@ class CalendarsRoutes:
     def get(self, calendar: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.CalendarsGetResponse:
         """GET /api/v1/calendars/{calendar}
 
-        One calendar with all its dates
+        Returns a calendar and its dates
         """
         call = Call("GET", f"/api/v1/calendars/{segment(calendar)}", query={"consistency": consistency})
         return self._caller.json(call)
@@ -976,7 +976,7 @@ class CalendarsRoutes:
             idempotency_key: Optional[str] = None) -> types.CalendarsGetResponse:
         """PUT /api/v1/calendars/{calendar}
 
-        Sets all days off of a calendar, and makes it if there is none; due times of the jobs that name it follow
+        Creates a calendar or replaces its days off. Jobs that use it are rescheduled
         """
         call = Call("PUT", f"/api/v1/calendars/{segment(calendar)}", body=fields_body({}, {"dates": dates, "weekend": weekend}),
                 key=key_or_new(idempotency_key))
@@ -985,7 +985,7 @@ class CalendarsRoutes:
     def remove(self, calendar: str, *, idempotency_key: Optional[str] = None) -> types.CalendarsRemoveResponse:
         """DELETE /api/v1/calendars/{calendar}
 
-        Deletes a calendar that no job names
+        Deletes a calendar that no job uses
         """
         call = Call("DELETE", f"/api/v1/calendars/{segment(calendar)}", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -999,10 +999,9 @@ class WorkersRoutes:
             cache_control: Optional[str] = None) -> types.WorkersDemandResponse:
         """GET /api/v1/workers/demand
 
-        How many slots of workers with these tags are wanted, for those who start and stop machines. Counted are jobs that ask for tags
-        and are content with these, or without `tags` those that ask for none: what runs, what waits for a slot, and what is due in the
-        coming whole minutes by a forecast, which may be half a minute old, with millions of jobs some minutes. An answer is kept for 5
-        s
+        Returns how many worker slots with these tags are needed, for autoscaling. It counts jobs whose required tags these satisfy, or
+        without `tags`, jobs that require none. That includes runs in progress, runs waiting for a slot, and runs forecast for the
+        coming whole minutes. The forecast can be 30 s old, or a few minutes with millions of jobs. Responses are cached for 5 s
         """
         call = Call("GET", "/api/v1/workers/demand", query={"tags": tags, "types": types, "ahead": ahead},
                 headers={"Cache-Control": cache_control})
@@ -1044,7 +1043,7 @@ class Routes:
     def events(self, *, after: Optional[str] = None) -> Iterator[dict[str, Any]]:
         """GET /api/v1/events
 
-        Events as they happen; resumes after Last-Event-ID, or after the parameter
+        Streams events. Resumes after Last-Event-ID, or after the `after` parameter
         """
         call = Call("GET", "/api/v1/events", query={"after": after})
         return _streams.events(self._caller, call)
@@ -1052,8 +1051,8 @@ class Routes:
     def live(self) -> Iterator[dict[str, Any]]:
         """GET /api/v1/live
 
-        How things stand, once a second, as server-sent events named live. Counted is what is in the namespaces that the caller may see;
-        slots, members and pauses are the cluster's
+        Streams the status once a second, as server-sent events named live. Counts cover the namespaces that the caller can see; slots,
+        members and pauses are cluster-wide
         """
         call = Call("GET", "/api/v1/live")
         return _streams.live(self._caller, call)
@@ -1062,8 +1061,8 @@ class Routes:
             step_minutes: Optional[int] = None, cache_control: Optional[str] = None) -> types.ActivityResponse:
         """GET /api/v1/activity
 
-        How many executions started and ended, by steps of whole minutes; steps in which nothing happened are left out. Counted is what
-        is in the namespaces that the caller may see
+        Counts started and finished executions in steps of whole minutes, omitting empty steps. Counts cover the namespaces that the
+        caller can see
         """
         call = Call("GET", "/api/v1/activity", query={"from": from_, "to": to, "step_minutes": step_minutes},
                 headers={"Cache-Control": cache_control})
@@ -1073,8 +1072,8 @@ class Routes:
             queue: Optional[str] = None, cache_control: Optional[str] = None) -> types.ForecastResponse:
         """GET /api/v1/forecast
 
-        How many jobs are due in each coming minute, up to a week ahead; minutes in which none is are left out. Counted is what is in
-        the namespaces that the caller may see
+        Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. Counts cover the namespaces that the
+        caller can see
         """
         call = Call("GET", "/api/v1/forecast", query={"from": from_, "to": to, "queue": queue}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
@@ -1082,7 +1081,7 @@ class Routes:
     def openapi(self) -> dict[str, Any]:
         """GET /api/v1/openapi.json
 
-        This document
+        Returns this document
         """
         call = Call("GET", "/api/v1/openapi.json")
         return self._caller.json(call)
@@ -1090,7 +1089,7 @@ class Routes:
     def metrics(self) -> str:
         """GET /metrics
 
-        Metrics for Prometheus
+        Returns Prometheus metrics
         """
         call = Call("GET", "/metrics")
         return self._caller.text(call)
@@ -1098,7 +1097,7 @@ class Routes:
     def livez(self) -> types.LivezResponse:
         """GET /livez
 
-        Whether this process should be left running
+        Liveness check: whether this process should keep running
         """
         call = Call("GET", "/livez")
         return self._caller.json(call)
@@ -1106,7 +1105,7 @@ class Routes:
     def readyz(self) -> types.LivezResponse:
         """GET /readyz
 
-        Whether this node should be sent requests
+        Readiness check: whether this node should receive requests
         """
         call = Call("GET", "/readyz")
         return self._caller.json(call)

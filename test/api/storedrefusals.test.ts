@@ -1,0 +1,32 @@
+// Refusals that the replicated state stores in old words reach the caller in today's words.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { shownRefusal } from "../../src/api/storedrefusals.ts";
+import { PawlError } from "../../src/base/errors.ts";
+import { ask, face } from "./harness.ts";
+
+test("stored refusals are reworded, and others are left alone", () => {
+  const rows = [
+    ["anna may see this job, but not change it so", "anna can see this job, but isn't allowed to make this change"],
+    ["there are 100 alerts, which is all that fit; delete one", "the limit of 100 alerts has been reached; delete one"],
+    ["9 jobs run after a, which is all that can", "the limit of 9 jobs that run after a has been reached"],
+    ["shop has as many jobs as it may have, 2; delete some", "the namespace shop has reached its limit of 2 jobs; delete some"],
+    ["job a has run and ended (completed); choose another job_id", "job a has already finished (completed); choose another job_id"],
+    [
+      "schedule.calendar: no due time is left: all are on days off of x",
+      "schedule.calendar: no runs are left, because all fall on days off in x",
+    ],
+    ["all 5 live executions are in use; retry when some have ended", "the limit of 5 unfinished runs was reached; try again later"],
+    ['there is no queue "job a has run and ended"', 'there is no queue "job a has run and ended"'],
+  ] as const;
+  for (const [stored, shown] of rows) assert.equal(shownRefusal(stored), shown);
+});
+
+test("the API answers in today's words", async (t) => {
+  const { api, backend } = await face();
+  t.after(() => api.close());
+  backend.failure = new PawlError("unprocessable", "depends_on: there is no job a; make it first", { field: "depends_on" });
+  const answer = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule: { every: "PT1M" } });
+  assert.equal(answer.json<{ detail: string }>().detail, "depends_on: there is no job a; create it first");
+});
