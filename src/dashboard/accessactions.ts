@@ -12,9 +12,9 @@ type MadeCode = { readonly name: string; readonly code: string | null };
 
 /** A link and a command by which somebody signs in for the first time. */
 export function toldCode({ name, code }: MadeCode, origin: string): Done {
-  if (code === null) return { text: `${name} has a code, but its text was lost on the way here: make another one.` };
+  if (code === null) return { text: `${name} has a new code, but the response that contained it was lost. Create another one.` };
   return {
-    text: `${name} can sign in once with this, within an hour`,
+    text: `${name} can log in with this link once, within an hour`,
     once: {
       name: "The link",
       secret: `${origin}/login#${code}`,
@@ -24,20 +24,21 @@ export function toldCode({ name, code }: MadeCode, origin: string): Done {
 }
 
 const OF_GRANTS =
-  "Roles are viewer, submitter, operator and admin. Write one for each namespace, or @* for all: submitter@reports viewer@*";
+  "Roles are viewer, submitter, operator and admin. Enter one per namespace, or use @* for all, like submitter@reports viewer@*";
 
 export function userActions({ name: own, grants }: User): { readonly set: Action; readonly code: Action; readonly remove: Action } {
   return {
     set: {
       name: "set-user",
-      label: "Change rights",
+      label: "Edit grants",
+      title: "Edit the grants of",
       permission: "access:admin",
       asks: [{ name: "grants", label: "Grants", value: grants.join(" "), hint: "submitter@reports", says: mayWords }],
-      about: `${OF_GRANTS}. What is written here takes the place of all that ${own} had, at once.`,
+      about: `${OF_GRANTS}. These replace all of ${own}'s current grants immediately.`,
       command: (name, typed) => ["pawl", "user", "set", name, ...grantOptions(typed?.["grants"] ?? grants.join(" "))],
       call: async (name, typed = {}) => {
         const next = grantsIn(typed["grants"] ?? "");
-        await change(`Changing ${name}`, "PUT", user(name), { grants: next });
+        await change(`Updating ${name}`, "PUT", user(name), { grants: next });
         return { text: `${name} ${mayWords(next.join(" ")).replace(/^M/, "m")}.` };
       },
     },
@@ -46,17 +47,17 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       label: "New code",
       permission: "access:admin",
       command: (name) => ["pawl", "user", "code", name],
-      call: async (name) => toldCode(await change<MadeCode>(`Making a code for ${name}`, "POST", `${user(name)}/code`), location.origin),
+      call: async (name) => toldCode(await change<MadeCode>(`Creating a code for ${name}`, "POST", `${user(name)}/code`), location.origin),
     },
     remove: {
       name: "delete-user",
       label: "Delete",
       permission: "access:admin",
-      warning: "Nothing by this user or by tokens of its own gets in any more. Jobs that it made stay.",
+      warning: "This user and their personal tokens lose access. The jobs they created are kept.",
       command: (name) => ["pawl", "user", "rm", name],
       call: async (name) => {
         await change(`Deleting ${name}`, "DELETE", user(name));
-        return { text: `${name} is deleted.` };
+        return { text: `${name} was deleted.` };
       },
     },
   };
@@ -73,11 +74,11 @@ export function removingToken({ owner }: AccessToken, me: string | undefined): A
     name: "delete-token",
     label: "Delete",
     permission: owner !== null && owner === me ? undefined : "access:admin",
-    warning: "Programs that use it are refused at once.",
+    warning: "Programs that use it lose access immediately.",
     command: (name) => ["pawl", "token", "rm", name],
     call: async (name) => {
       await change(`Deleting the token ${name}`, "DELETE", `/tokens/${encodeURIComponent(name)}`);
-      return { text: `The token ${name} is deleted.` };
+      return { text: `The token ${name} was deleted.` };
     },
   };
 }
@@ -93,8 +94,8 @@ export function secretActions({ namespace }: Pick<Secret, "namespace">): { reado
       name: "set-secret",
       label: "Replace",
       permission: "secrets:write",
-      asks: [{ name: "value", label: "New value", note: "Nobody sees it again, here or elsewhere", isNeeded: true, isHidden: true }],
-      about: "Jobs get the new value from their next attempt on.",
+      asks: [{ name: "value", label: "New value", note: "It can't be viewed after you save it", isNeeded: true, isHidden: true }],
+      about: "Jobs use the new value from their next attempt.",
       command: (name) => ["pawl", "secret", "set", name, "--namespace", namespace],
       call: async (name, typed = {}) => {
         const value = secretIn(typed["value"] ?? "");
@@ -106,11 +107,11 @@ export function secretActions({ namespace }: Pick<Secret, "namespace">): { reado
       name: "delete-secret",
       label: "Delete",
       permission: "secrets:write",
-      warning: "Jobs that refer to it fail until it is set again.",
+      warning: "Jobs that use it will fail until it is set again.",
       command: (name) => ["pawl", "secret", "rm", name, "--namespace", namespace],
       call: async (name) => {
         await change(`Deleting ${name}`, "DELETE", `/secrets/${encodeURIComponent(name)}?namespace=${encodeURIComponent(namespace)}`);
-        return { text: `${name} is deleted.` };
+        return { text: `${name} was deleted.` };
       },
     },
   };

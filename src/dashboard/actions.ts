@@ -65,8 +65,8 @@ export type Action = {
 
 const job = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
 
-export function startedRun(jobId: string, executionId: string, text = `${jobId} runs now.`): Done {
-  return { text, link: { text: "Look at it", address: to(["executions", executionId]) }, started: { jobId, executionId } };
+export function startedRun(jobId: string, executionId: string, text = `Started a run of ${jobId}.`): Done {
+  return { text, link: { text: "View run", address: to(["executions", executionId]) }, started: { jobId, executionId } };
 }
 
 export const jobActions = {
@@ -89,7 +89,7 @@ export const jobActions = {
     command: (id) => ["pawl", "job", "pause", id],
     call: async (id) => {
       const done = await change<OfManaged>(`Pausing ${id}`, "POST", `${job(id)}/pause`);
-      return { text: `${id} is paused: it misses its due times until it is resumed.${managedText(done)}` };
+      return { text: `${id} is paused. It misses its scheduled runs until you resume it.${managedText(done)}` };
     },
   },
   resume: {
@@ -100,23 +100,23 @@ export const jobActions = {
     command: (id) => ["pawl", "job", "resume", id],
     call: async (id) => {
       const done = await change<OfManaged>(`Resuming ${id}`, "POST", `${job(id)}/resume`);
-      return { text: `${id} runs again when it is due.${managedText(done)}` };
+      return { text: `${id} was resumed and will run when it is due.${managedText(done)}` };
     },
   },
   delete: {
     name: "delete",
     label: "Delete",
     permission: "jobs:write",
-    warning: "It never runs again, and what is queued of it is cancelled. What runs now ends by itself.",
+    warning: "The job won't run again, and its queued runs are cancelled. Runs in progress can finish.",
     command: (id) => ["pawl", "job", "rm", id],
     call: async (id) => {
       const done = await change<OfManaged>(`Deleting ${id}`, "DELETE", job(id));
-      return { text: `${id} is deleted.${managedText(done)}` };
+      return { text: `${id} was deleted.${managedText(done)}` };
     },
   },
 } satisfies Record<string, Action>;
 
-const CANCELLING = "A cancelled run isn't retried, and what it has done so far stays done.";
+const CANCELLING = "A cancelled run isn't retried, and the work it has already done isn't undone.";
 
 export const executionActions = {
   cancel: {
@@ -128,7 +128,7 @@ export const executionActions = {
     command: (id) => ["pawl", "execution", "cancel", id],
     call: async (id) => {
       const { status } = await change<{ status: string }>(`Cancelling ${id}`, "POST", `/executions/${encodeURIComponent(id)}/cancel`);
-      return { text: status === "cancelled" ? "It is cancelled." : "It is being cancelled: its node has been told." };
+      return { text: status === "cancelled" ? "The run was cancelled." : "Cancelling the run. Its node has been notified." };
     },
   },
 } satisfies Record<string, Action>;
@@ -149,7 +149,7 @@ export const operationActions = {
     command: (id) => ["pawl", "operation", "cancel", id],
     call: async (id) => {
       await change(`Stopping operation ${id}`, "POST", `/operations/${encodeURIComponent(id)}/cancel`);
-      return { text: "It is stopped where it was: what it has done stays." };
+      return { text: "The operation was stopped. The changes it already made are kept." };
     },
   },
 } satisfies Record<string, Action>;
@@ -157,24 +157,24 @@ export const operationActions = {
 export const memberActions = {
   lead: {
     name: "lead",
-    label: "Let it lead",
+    label: "Make leader",
     permission: "cluster:operate",
     isOfAll: true,
     command: (id) => ["pawl", "cluster", "transfer", id],
     call: async (id) => {
-      await change(`Handing leadership to ${id}`, "POST", "/cluster/transfer", { to: id });
-      return { text: `${id} leads, or is about to.` };
+      await change(`Transferring leadership to ${id}`, "POST", "/cluster/transfer", { to: id });
+      return { text: `${id} is the leader, or will be shortly.` };
     },
   },
   promote: {
     name: "promote",
-    label: "Give it a vote",
+    label: "Promote to voter",
     permission: "cluster:admin",
     isOfAll: true,
     command: (id) => ["pawl", "cluster", "promote", id],
     call: async (id) => {
-      await change(`Giving ${id} a vote`, "POST", `/cluster/members/${encodeURIComponent(id)}/promote`);
-      return { text: `${id} votes.` };
+      await change(`Promoting ${id}`, "POST", `/cluster/members/${encodeURIComponent(id)}/promote`);
+      return { text: `${id} is now a voter.` };
     },
   },
   remove: {
@@ -182,17 +182,17 @@ export const memberActions = {
     label: "Remove",
     permission: "cluster:admin",
     isOfAll: true,
-    warning: "It is no member any more, and its data can't come back into this cluster.",
+    warning: "The node will no longer be a member, and can't rejoin this cluster with its current data.",
     command: (id) => ["pawl", "cluster", "remove", id],
     call: async (id) => {
       await change(`Removing ${id}`, "DELETE", `/cluster/members/${encodeURIComponent(id)}`);
-      return { text: `${id} is removed, or is on its way out.` };
+      return { text: `${id} was removed, or will be shortly.` };
     },
   },
 } satisfies Record<string, Action>;
 
 const why: readonly Blank[] = [
-  { name: "reason", label: "Why?", hint: "the warehouse is down", note: "Shown to all who ask why something waits" },
+  { name: "reason", label: "Reason", hint: "the warehouse is down", note: "Shown to anyone who checks why a run is waiting" },
 ];
 
 function reasonIn({ reason = "" }: Typed = {}): { readonly option: readonly string[]; readonly body: { readonly reason?: string } } {
@@ -209,11 +209,11 @@ export const queueActions = {
     permission: "settings:write",
     isOfAll: true,
     asks: why,
-    about: "Nothing more of it starts until it is resumed. What runs goes on, what is due waits.",
+    about: "No runs start in this queue until you resume it. Runs in progress continue, and new ones wait.",
     command: (name, typed) => ["pawl", "queue", "pause", name, ...reasonIn(typed).option],
     call: async (name, typed) => {
       await change(`Pausing ${name}`, "POST", `${queue(name)}/pause`, reasonIn(typed).body);
-      return { text: `${name} is paused: what is due there waits.` };
+      return { text: `${name} is paused. Its runs will wait.` };
     },
   },
   resume: {
@@ -224,7 +224,7 @@ export const queueActions = {
     command: (name) => ["pawl", "queue", "resume", name],
     call: async (name) => {
       await change(`Resuming ${name}`, "POST", `${queue(name)}/resume`);
-      return { text: `${name} starts again what is due.` };
+      return { text: `${name} was resumed.` };
     },
   },
 } satisfies Record<string, Action>;
@@ -234,21 +234,21 @@ export function settingQueue(present: Queue): Action {
   const { weight = "", most = "", rate = "", burst = "" } = settingsOf(present);
   return {
     name: "set-queue",
-    label: "Change",
+    label: "Update",
     permission: "settings:write",
     isOfAll: true,
     asks: [
-      { name: "weight", label: "Weight", value: weight, hint: "1", note: "Its share of the starts while other queues have some, too" },
-      { name: "most", label: "At once", value: most, hint: "no limit", note: "How many of it run at the same time" },
-      { name: "rate", label: "Rate", value: rate, hint: "no limit", note: "How many may start in a time, like 100/1m" },
-      { name: "burst", label: "More at once after a quiet time", value: burst, hint: "none" },
+      { name: "weight", label: "Weight", value: weight, hint: "1", note: "Its share of starts when other queues have runs waiting too" },
+      { name: "most", label: "Concurrency limit", value: most, hint: "no limit", note: "Maximum number of runs at once" },
+      { name: "rate", label: "Rate limit", value: rate, hint: "no limit", note: "Maximum starts per period, like 100/1m" },
+      { name: "burst", label: "Burst", value: burst, hint: "none", note: "Extra starts allowed at once after an idle period" },
     ],
     command: (name, typed = {}) => ["pawl", "queue", "set", name, ...queueOptions(present, typed)],
     call: async (name, typed = {}) => {
       const changes = queueChange(present, typed);
-      if (Object.keys(changes).length === 0) return { text: `Nothing was to be changed of ${name}.` };
-      await change(`Changing ${name}`, "PUT", queue(name), changes);
-      return { text: `${name} is changed.` };
+      if (Object.keys(changes).length === 0) return { text: `No changes to ${name}.` };
+      await change(`Updating ${name}`, "PUT", queue(name), changes);
+      return { text: `${name} was updated.` };
     },
   };
 }
@@ -262,11 +262,11 @@ export const nodeActions = {
     permission: "cluster:operate",
     isOfAll: true,
     asks: why,
-    about: "It is given nothing new and hands leadership over. What runs there goes on. Stop it when nothing runs there any more.",
+    about: "The node gets no new runs and hands over leadership. Runs in progress continue. Stop the node once they have finished.",
     command: (id, typed) => ["pawl", "node", "drain", id, ...reasonIn(typed).option],
     call: async (id, typed) => {
       await change(`Draining ${id}`, "POST", `${node(id)}/drain`, reasonIn(typed).body);
-      return { text: `${id} is given nothing new.` };
+      return { text: `${id} gets no new runs.` };
     },
   },
   resume: {
@@ -277,7 +277,7 @@ export const nodeActions = {
     command: (id) => ["pawl", "node", "resume", id],
     call: async (id) => {
       await change(`Resuming ${id}`, "POST", `${node(id)}/resume`);
-      return { text: `${id} takes new work again.` };
+      return { text: `${id} is accepting runs again.` };
     },
   },
 } satisfies Record<string, Action>;
@@ -287,14 +287,15 @@ export const clusterActions = {
   pause: {
     name: "pause-cluster",
     label: "Pause everything",
+    title: "Pause everything in",
     permission: "cluster:operate",
     isOfAll: true,
     asks: why,
-    about: "Nothing starts anywhere until the cluster is resumed. What runs goes on, what is due waits.",
+    about: "No runs start until you resume the cluster. Runs in progress continue, and new ones wait.",
     command: (_, typed) => ["pawl", "cluster", "pause", ...reasonIn(typed).option],
     call: async (_, typed) => {
       await change("Pausing the cluster", "POST", "/cluster/pause", reasonIn(typed).body);
-      return { text: "The cluster is paused: nothing starts." };
+      return { text: "The cluster is paused. No runs will start." };
     },
   },
   resume: {
@@ -305,7 +306,7 @@ export const clusterActions = {
     command: () => ["pawl", "cluster", "resume"],
     call: async () => {
       await change("Resuming the cluster", "POST", "/cluster/resume");
-      return { text: "What is due starts again." };
+      return { text: "The cluster was resumed." };
     },
   },
 } satisfies Record<string, Action>;
@@ -323,29 +324,29 @@ export function letterActions(seen: Seen): { readonly redrive: Action; readonly 
       call: async (id) => {
         const path = `${letter(id)}/redrive`;
         const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id} again`, "POST", path, toRedrive(id, seen));
-        return startedRun(id, started, `${id} runs again, and what waits for it goes on after it.`);
+        return startedRun(id, started, `${id} is running again. Jobs waiting for it will follow.`);
       },
       callMany: (ids, tell) => redriveMany(ids, seen, tell),
     },
     putAside: {
       name: "put-aside",
-      label: "Put aside",
+      label: "Set aside",
       permission: "jobs:trigger",
       asks: [
         {
           name: "reason",
-          label: "Why?",
+          label: "Reason",
           hint: "the supplier sent the prices again",
-          note: "Stands at the execution that failed",
+          note: "Shown on the failed run",
           isNeeded: true,
         },
       ],
-      about: "Nothing more is to be done about this failure. The job itself goes on as it is scheduled.",
+      about: "This marks the failure as handled. The job keeps running on its schedule.",
       command: (id, typed) => ["pawl", "dead-letter", "aside", id, "--reason", typed?.["reason"]?.trim() || "..."],
       call: async (id, typed) => {
         const query = new URLSearchParams({ ...reasonIn(typed).body, ...toPutAside(id, seen) }).toString();
-        await change(`Putting ${id} aside`, "DELETE", `${letter(id)}${query === "" ? "" : `?${query}`}`);
-        return { text: `The failure of ${id} is put aside.` };
+        await change(`Setting ${id} aside`, "DELETE", `${letter(id)}${query === "" ? "" : `?${query}`}`);
+        return { text: `The failure of ${id} was set aside.` };
       },
     },
   };
@@ -362,7 +363,7 @@ export const alertActions = {
     call: async (id) => {
       const { execution_id: started } = await change<{ execution_id: string }>(`Testing ${id}`, "POST", `${alert(id)}/test`);
       return {
-        text: `${id} sends a message that says it is a test.`,
+        text: `${id} is sending a test message.`,
         link: { text: "Did it arrive?", address: to(["executions", started]) },
       };
     },
@@ -374,17 +375,17 @@ export const alertActions = {
     command: (id) => ["pawl", "alert", "mute", id, "1h"],
     call: async (id) => {
       await change(`Muting ${id}`, "POST", `${alert(id)}/mute`, { for: "PT1H" });
-      return { text: `${id} says nothing for an hour, and forgets what happens in it.` };
+      return { text: `${id} is muted for an hour. Events during that time are dropped.` };
     },
   },
   unmute: {
     name: "unmute-alert",
-    label: "Let it speak",
+    label: "Unmute",
     permission: "settings:write",
     command: (id) => ["pawl", "alert", "unmute", id],
     call: async (id) => {
-      await change(`Letting ${id} speak`, "POST", `${alert(id)}/mute`, { for: null });
-      return { text: `${id} tells again what happens.` };
+      await change(`Unmuting ${id}`, "POST", `${alert(id)}/mute`, { for: null });
+      return { text: `${id} is no longer muted.` };
     },
   },
 } satisfies Record<string, Action>;

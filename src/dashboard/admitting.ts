@@ -23,14 +23,14 @@ export function grantOf({ role, space }: Granted): string {
 export function mayWords(text: string): string {
   try {
     const words = grantsIn(text).map(grantWords).join("; ");
-    return words === "" ? "May do nothing" : words.replace(/^m/, "M");
+    return words === "" ? "May not do anything" : words.replace(/^m/, "M");
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
 }
 
 function named(name: string): string {
-  if (name.trim() === "") throw new Error("Name: it is missing");
+  if (name.trim() === "") throw new Error("Name is required");
   return name.trim();
 }
 
@@ -39,7 +39,7 @@ const SECRET_NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/;
 /** A name that a path cannot have is told to be missing there. */
 export function secretName(typed: string): string {
   const name = named(typed);
-  if (!SECRET_NAME.test(name)) throw new Error("Name: write letters, digits, . _ and -, 63 at most, with a letter or digit at both ends");
+  if (!SECRET_NAME.test(name)) throw new Error("Name: use up to 63 letters, digits and . _ -, starting and ending with a letter or digit");
   return name;
 }
 
@@ -50,7 +50,7 @@ export function userBody(typed: NewUser): object {
 
 export function tokenBody(typed: NewToken): object {
   const expires = typed.ends.trim() === "" ? undefined : isoOf(typed.ends);
-  if (expires === undefined && typed.ends.trim() !== "") throw new Error("Ends after: write it like 90d");
+  if (expires === undefined && typed.ends.trim() !== "") throw new Error("Expires after: enter a duration, like 90d");
   const shared = { name: named(typed.name), ...(expires === undefined ? {} : { expires }) };
   return typed.isOwn ? { ...shared, own: true } : { ...shared, grants: grantsIn(grantOf(typed)) };
 }
@@ -76,6 +76,6 @@ export function userStanding({ has_password: hasPassword, code_expires_at: code,
 
 export function tokenStanding({ expires_at: end }: AccessToken, nowMs: number): Standing {
   const leftMs = end === null ? Infinity : Date.parse(end) - nowMs;
-  if (leftMs <= 0) return { state: "down", word: "Ended" };
-  return leftMs < SOON_MS ? { state: "retrying", word: "Ends soon" } : { state: "up", word: "Ready" };
+  if (leftMs <= 0) return { state: "down", word: "Expired" };
+  return leftMs < SOON_MS ? { state: "retrying", word: "Expires soon" } : { state: "up", word: "Ready" };
 }

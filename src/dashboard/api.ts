@@ -23,7 +23,7 @@ export class Problem extends Error {
   readonly isUnknown: boolean;
 
   constructor(status: number, body: Partial<ProblemBody>) {
-    super(body.detail ?? body.title ?? `the node answered ${status}`);
+    super(body.detail ?? body.title ?? `the node returned HTTP ${status}`);
     this.status = status;
     this.code = body.code ?? "io";
     this.field = body.field;
@@ -85,7 +85,7 @@ async function once<T>(path: string, { method = "GET", body, headers = {}, signa
   })) as T & Partial<ProblemBody>;
   if (response.status === 401 && !path.startsWith("/auth/")) {
     signedOut.value = true;
-    throw new Problem(401, { ...told, detail: "you are signed out" });
+    throw new Problem(401, { ...told, detail: "you are logged out" });
   }
   if (!response.ok) throw new Problem(response.status, told);
   const age = response.headers.get("pawl-staleness-ms");
@@ -135,7 +135,7 @@ export async function change<T>(
           open.delete(name);
           throw error;
         }
-        if (Date.now() > untilMs) throw new Error("nobody can say whether this was done. Asking for it again does not do it twice.");
+        if (Date.now() > untilMs) throw new Error("Pawl couldn't confirm this change. You can safely send it again.");
         doubtful.value = { what, isLost: isMaybeDone };
         await pause(Math.min(AGAIN_MOST_MS, AGAIN_FIRST_MS * 2 ** retries));
       }

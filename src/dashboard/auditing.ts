@@ -13,67 +13,67 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "user.create": "added the user",
   "user.delete": "deleted the user",
   "user.password": "set a new password for",
-  "user.code": "made a code to sign in for",
-  "user.logout": "ended a login of",
-  "dashboard.code": "made a link to sign in to the dashboard",
+  "user.code": "created a login code for",
+  "user.logout": "ended a session of",
+  "dashboard.code": "created a dashboard login link",
   "token.logout": "ended a dashboard session of the token",
-  "token.create": "made the token",
+  "token.create": "created the token",
   "token.delete": "deleted the token",
   "group.create": "mapped the group",
   "group.delete": "removed the grants of the group",
   "secret.put": "set the secret",
   "secret.delete": "deleted the secret",
-  "secret.reseal": "encrypted anew the secret",
-  "queue.set": "changed the queue",
+  "secret.reseal": "re-encrypted the secret",
+  "queue.set": "updated the queue",
   "queue.delete": "reset the queue",
   "drain.set": "drained",
-  "drain.delete": "let work again",
+  "drain.delete": "resumed the node",
   "pause.set": "paused the cluster",
   "pause.delete": "resumed the cluster",
-  "namespace.set": "changed the bounds of",
-  "namespace.delete": "took away the bounds of",
+  "namespace.set": "changed the limits of",
+  "namespace.delete": "removed the limits of",
   "member.add": "added the member",
   "member.remove": "removed the member",
-  "member.promote": "gave a vote to",
-  "member.demote": "took the vote from",
-  "cluster.transfer": "handed leadership to",
+  "member.promote": "promoted the member",
+  "member.demote": "demoted the member",
+  "cluster.transfer": "transferred leadership to",
   "cluster.clock": "set the cluster's clock",
-  "cluster.grow": "raised the limit of jobs to",
-  "cluster.backup": "made a backup",
+  "cluster.grow": "raised the job limit to",
+  "cluster.backup": "created a backup",
   "cluster.key": "changed the cluster's key",
-  "cluster.admin_file": "replaced the admin's token at",
-  "job.create": "made",
-  "job.update": "changed",
+  "cluster.admin_file": "replaced the admin token on",
+  "job.create": "created",
+  "job.update": "updated",
   "job.cancel": "deleted",
   "job.pause": "paused",
   "job.resume": "resumed",
   "job.trigger": "ran",
   "job.skip": "skipped a run of",
   "job.backfill": "backfilled",
-  "job.redrive": "ran again",
-  "job.put_aside": "put aside the failure of",
-  "alert.mute": "muted, or let speak,",
-  "execution.cancel": "cancelled the execution",
+  "job.redrive": "redrove",
+  "job.put_aside": "set aside the failure of",
+  "alert.mute": "muted or unmuted",
+  "execution.cancel": "cancelled the run",
 };
 
 const grantsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : []);
-const mays = (grants: readonly string[]): string => (grants.length === 0 ? "may do nothing" : listed(grants.map(grantWords)));
+const mays = (grants: readonly string[]): string => (grants.length === 0 ? "may not do anything" : listed(grants.map(grantWords)));
 
 /** "changed what carla may do: may look at jobs in reports, before: may do nothing". */
 export function whatWords({ action, target = "", namespace, count = 1, until, change = {} }: AuditRecord): string {
   const [before, after] = (change["grants"] ?? []).map(grantsOf);
-  if (action === "group.update") return `changed the group ${target}${after === undefined ? "" : `, whose members ${mays(after)}`}`;
+  if (action === "group.update") return `updated the group ${target}${after === undefined ? "" : `, whose members ${mays(after)}`}`;
   if (/^(user|token)\.update$/.test(action)) {
-    if (before?.join() === after?.join()) return `changed how ${target} signs in`;
-    return `changed what ${target} may do: ${mays(after ?? [])}; before: ${mays(before ?? [])}`;
+    if (before?.join() === after?.join()) return `changed how ${target} logs in`;
+    return `changed the grants of ${target}; now: ${mays(after ?? [])}; before: ${mays(before ?? [])}`;
   }
   const done = `${ACTIONS[action] ?? action} ${target}`.trim();
   if (action === "group.create") return `${done}, whose members ${mays(after ?? [])}`;
   if (action.endsWith(".create") && after !== undefined)
-    return `${done}, who ${mays(after)}`.replace(/^made the token (.*), who /, "made the token $1, which ");
+    return `${done}, who ${mays(after)}`.replace(/^created the token (.*), who /, "created the token $1, which ");
   // Of people it says only who may read the record.
   const where = namespace === undefined || /^(user|token)\./.test(action) ? "" : ` in ${namespace}`;
-  return count > 1 ? `${done} to ${until}, ${count.toLocaleString("en")} times${where}` : `${done}${where}`;
+  return count > 1 ? `${done} to ${until} (${count.toLocaleString("en")} in total)${where}` : `${done}${where}`;
 }
 
 type LinkedWords = {
@@ -105,7 +105,7 @@ export function linkedWords(record: AuditRecord): LinkedWords | undefined {
 
 /** "by login, from 10.0.0.9 at node-b" */
 export function wayWords({ via, from, node }: AuditRecord): string {
-  return [via ?? "admin token", from === undefined ? "" : `from ${from}`, node === undefined ? "" : `at ${node}`]
+  return [via ?? "admin token", from === undefined ? "" : `from ${from}`, node === undefined ? "" : `on ${node}`]
     .filter((part) => part !== "")
     .join(" ");
 }

@@ -7,7 +7,7 @@ import { count } from "./words.ts";
 export type Standing = { readonly state: string; readonly word: string };
 type GraphNode = Graph["nodes"][number];
 
-const WORDS: Readonly<Record<string, string>> = { unknown: "May have been done" };
+const WORDS: Readonly<Record<string, string>> = { unknown: "Outcome unknown" };
 /** What asks for somebody comes first. */
 const ORDER = ["failed", "unknown", "blocked", "running", "paused", "waiting"];
 
@@ -35,11 +35,11 @@ function standingOf(node: GraphNode, blocker: string): Standing {
   if (running > 0) return { state: "running", word: "Running" };
   if (isLoud(node)) return { state: last ?? status, word: WORDS[last ?? ""] ?? capital(last ?? status) };
   if (status === "paused") return { state: "paused", word: "Paused" };
-  if (blocker !== "" && status === "waiting") return { state: "blocked", word: `Waits for ${blocker}` };
+  if (blocker !== "" && status === "waiting") return { state: "blocked", word: `Waiting for ${blocker}` };
   if (last !== null) return { state: last, word: capital(last) };
   return status === "scheduled"
     ? { state: status, word: "Not yet run" }
-    : { state: status, word: status === "waiting" ? "Waits" : capital(status) };
+    : { state: status, word: status === "waiting" ? "Waiting" : capital(status) };
 }
 
 export function standings(graph: Graph): ReadonlyMap<string, Standing> {
@@ -56,7 +56,7 @@ export function together(all: readonly Standing[]): Standing {
   const [first] = groups;
   if (first === undefined) return { state: "scheduled", word: "" };
   if (groups.length === 1 && first[0] !== "blocked") return { state: first[0], word: `All ${(first[1][0]?.word ?? "").toLowerCase()}` };
-  const told = groups.slice(0, 2).map(([state, { length }]) => `${length.toLocaleString("en")} ${state === "blocked" ? "wait" : state}`);
+  const told = groups.slice(0, 2).map(([state, { length }]) => `${length.toLocaleString("en")} ${state}`);
   return { state: first[0], word: told.join(", ") };
 }
 
@@ -70,5 +70,5 @@ export function chainWords(graph: Graph, of: ReadonlyMap<string, Standing>): str
   const [failed, blocked] = ["failed", "blocked"].map((state) => states.filter((each) => each === state).length);
   const jobs = count(graph.nodes.length + graph.more, "job");
   if (!failed) return jobs;
-  return `${jobs}, ${failed} failed${blocked ? ` and ${blocked} ${blocked === 1 ? "waits" : "wait"} for that` : ""}`;
+  return `${jobs}, ${failed} failed${blocked ? ` and ${blocked} blocked` : ""}`;
 }

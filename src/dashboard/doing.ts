@@ -28,7 +28,7 @@ export function obstacle({ permission, isOfAll }: Pick<Action, "permission" | "i
   const lack = permission && lacking(rights.value, permission, isOfAll === true ? EVERY : spaces);
   if (lack !== undefined) return lack;
   if (lostSinceMs.value !== undefined) return "There is no connection to the node";
-  if (standing.value?.leaderId === null) return "No majority of the cluster can be reached: nothing can be changed now";
+  if (standing.value?.leaderId === null) return "The cluster has no majority, so you can't make changes right now";
   return undefined;
 }
 
@@ -50,8 +50,7 @@ export async function submit(asked: Question, typed: Typed): Promise<string | un
   const { action, ids, after } = asked;
   const isOpen = (): boolean => question.value === asked;
   const missing = action.asks?.find(({ name, isNeeded }) => isNeeded === true && (typed[name] ?? "").trim() === "");
-  if (missing !== undefined)
-    return missing.isHidden === true ? `${missing.label}: it is missing` : `${missing.label} Say it in a few words`;
+  if (missing !== undefined) return `${missing.label}: this field is required`;
   if (ids.length > 1) {
     await run(asked, typed);
     return undefined;
@@ -97,5 +96,5 @@ function told({ label }: Action, asked: number, errors: readonly string[], last:
   const shown = `${errors.slice(0, SHOWN_ERRORS).join("; ")}${errors.length > SHOWN_ERRORS ? "; and more" : ""}`;
   if (asked === 1) return { text: `${label}: ${shown}`, isBad: true };
   const done = `${label}: done for ${count(asked - errors.length, "job")}.`;
-  return errors.length === 0 ? { text: done } : { text: `${done} ${errors.length} refused: ${shown}`, isBad: true };
+  return errors.length === 0 ? { text: done } : { text: `${done} ${errors.length} rejected: ${shown}`, isBad: true };
 }

@@ -79,7 +79,10 @@ function ranked(hits: readonly Hit[], text: string): readonly Hit[] {
 }
 
 export function matching(hits: readonly Hit[], text: string): readonly Hit[] {
-  return hits.filter(({ name, detail = "" }) => `${name}\n${detail}`.toLowerCase().includes(text.toLowerCase()));
+  return hits.filter(({ kind, name, detail = "", address }) => {
+    // A page is also found by its address: Runs by "executions", Users by "people".
+    return `${name}\n${kind === "Page" ? address.slice(1) : detail}`.toLowerCase().includes(text.toLowerCase());
+  });
 }
 
 export type Lookup = {

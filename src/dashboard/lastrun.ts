@@ -24,7 +24,7 @@ export function lastRun(job: Pick<ListedJob, "status" | "detail" | "running" | "
   if (job.detail !== undefined) return { state: job.detail };
   // Who waits for others is only worth a word while it has not run, or cannot.
   if (job.waiting_for !== undefined && isHeldUp(job) && job.recent?.some(({ status }) => status === "running") !== true)
-    return { state: "queued", word: "Waits" };
+    return { state: "queued", word: "Waiting" };
   if (job.running > 0) return { state: "running" };
   if (job.status === "completed" && job.warning !== undefined) return { state: "warned" };
   if (ENDED.includes(job.status)) return { state: job.status };

@@ -49,7 +49,7 @@ function Discard({ answer }: { readonly answer: (isLeaving: boolean) => void }):
     "dialog",
     { ref: dialog, role: "alertdialog", "aria-labelledby": "discard", onCancel: () => answer(false) },
     h("h2", { id: "discard" }, "Discard your changes?"),
-    h("p", null, "What you entered here isn't saved yet."),
+    h("p", null, "Your changes haven't been saved."),
     h(
       "div",
       { class: "acts" },

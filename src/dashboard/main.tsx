@@ -59,7 +59,7 @@ const pages: readonly Page[] = [
   { path: ["jobs", "*"], show: Job },
   { path: ["jobs", "*", "edit"], show: Edit },
   { path: ["new"], show: New },
-  { path: ["executions"], show: Executions, title: "Executions" },
+  { path: ["executions"], show: Executions, title: "Runs" },
   { path: ["executions", "*"], show: Execution },
   { path: ["failures"], show: Failures, title: "Failures" },
   { path: ["queues"], show: Queues, title: "Queues" },
@@ -71,7 +71,7 @@ const pages: readonly Page[] = [
   { path: ["nodes", "*"], show: Node },
   { path: ["cluster"], show: Cluster, title: "Cluster" },
   { path: ["wall"], show: Wall },
-  { path: ["people"], show: People, title: "People", isOfAccount: true },
+  { path: ["people"], show: People, title: "Users", isOfAccount: true },
   { path: ["secrets"], show: Secrets, title: "Secrets", isOfAccount: true, permission: "secrets:write" },
   { path: ["audit"], show: Audit, title: "Audit", isOfAccount: true, permission: "audit:read" },
   { path: ["settings"], show: Settings, title: "Settings", isOfAccount: true },
@@ -134,7 +134,7 @@ function Bar() {
           </span>
           <kbd>{navigator.userAgent.includes("Mac") ? "⌘K" : "Ctrl K"}</kbd>
         </button>
-        <button type="button" class="plain zone" title="In which zone times are shown: change it (Alt+T)" onClick={otherZone}>
+        <button type="button" class="plain zone" title="Switch the time zone (Alt+T)" onClick={otherZone}>
           {zoneWord.value}
         </button>
         {lostSinceMs.value === undefined ? <State state="up" word="Live" /> : <State state="down" word="Not live" />}
@@ -151,9 +151,9 @@ function Bar() {
 function Nowhere() {
   return (
     <Head title="Not found">
-      There is no such page.{" "}
+      Page not found.{" "}
       <span>
-        <a href={to([])}>To the overview</a>
+        <a href={to([])}>Go to the overview</a>
       </span>
     </Head>
   );
@@ -165,7 +165,7 @@ function Open() {
   if (error !== undefined && error !== null) {
     return (
       <Head title="Failed">
-        This page failed.{" "}
+        This page couldn't be displayed.{" "}
         <span>
           {String(error)}{" "}
           <button type="button" onClick={reset}>
@@ -186,7 +186,7 @@ function App() {
       <main>
         <h1 class="unseen">Pawl</h1>
         <p class="why" role="alert">
-          The node does not answer yet: {refusal.value}. Asking again…
+          The node isn't responding yet: {refusal.value}. Retrying…
         </p>
       </main>
     );
@@ -200,7 +200,7 @@ function App() {
   return (
     <>
       <button type="button" class="skip" onClick={() => document.getElementById("main")?.focus()}>
-        To the content
+        Skip to content
       </button>
       <Bar />
       <ClusterPause />

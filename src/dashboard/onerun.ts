@@ -65,7 +65,7 @@ export function undoSkip(at?: string): Action {
     command: (id) => ["pawl", "job", "skip", id, "--undo", ...atOption(at)],
     call: async (id) => {
       await change(`Undoing a skip of ${id}`, "DELETE", `${pathOf(id)}/skip${at === undefined ? "" : `?at=${encodeURIComponent(at)}`}`);
-      return { text: `${id} will run then.` };
+      return { text: `${id} will run as scheduled.` };
     },
   };
 }
@@ -78,7 +78,7 @@ function atOption(at: string | undefined): readonly string[] {
 export function lastWords({ schedule, running, skips, executions_made: made = 0 }: Job): string {
   const goesOn = schedule?.after_end === true && running > 0 && made < (schedule.max_executions ?? Infinity);
   if (goesOn) return `It is due again ${isoWords(schedule.every ?? "")} after this run ends.`;
-  return skips === undefined ? "It does not run again." : "Its last run will be skipped.";
+  return skips === undefined ? "It won't run again." : "Its last run will be skipped.";
 }
 
 /** One line for each input: "month", or "region=eu" with a default. */

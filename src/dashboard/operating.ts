@@ -68,15 +68,15 @@ export function selectionWords(select: Operation["select"]): string {
   const pairs = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
   const parts = [
     ...(pairs.length === 0 ? [] : [`with ${pairs.join(" and ")}`]),
-    ...(prefix === undefined ? [] : [`whose id begins with ${prefix}`]),
+    ...(prefix === undefined ? [] : [`whose ID starts with ${prefix}`]),
     ...(search === undefined ? [] : [`that contain "${search}"`]),
     ...(status === undefined ? [] : [`that are ${status}`]),
     ...(last === undefined ? [] : [`whose last result is ${last}`]),
     ...(owner === undefined ? [] : [`owned by ${owner}`]),
-    ...(start === undefined ? [] : [`due next${from ? ` from ${from}` : ""}${to ? ` until ${to}` : ""}`]),
-    ...(type === undefined ? [] : [`of the type ${type}`]),
-    ...(queue === undefined ? [] : [`in the queue ${queue}`]),
-    ...(namespace === undefined ? [] : [`in the namespace ${namespace}`]),
+    ...(start === undefined ? [] : [`next due${from ? ` from ${from}` : ""}${to ? ` until ${to}` : ""}`]),
+    ...(type === undefined ? [] : [`of type ${type}`]),
+    ...(queue === undefined ? [] : [`in queue ${queue}`]),
+    ...(namespace === undefined ? [] : [`in namespace ${namespace}`]),
   ];
   return parts.length === 0 ? "all jobs" : `jobs ${parts.join(", ")}`;
 }
@@ -86,8 +86,8 @@ const WORDS: Readonly<Record<Operation["action"], readonly [string, string, stri
   resume: ["Resume", "Resuming", "Resumed"],
   cancel: ["Delete", "Deleting", "Deleted"],
   trigger: ["Run", "Starting", "Started"],
-  redrive: ["Run again", "Starting again", "Started again"],
-  backfill: ["Run", "Running", "Ran"],
+  redrive: ["Run again", "Redriving", "Redrove"],
+  backfill: ["Backfill", "Backfilling", "Backfilled"],
 };
 
 /** "Pause", "Pausing". */
@@ -100,18 +100,18 @@ export function actionWords(action: Operation["action"]): readonly [string, stri
 export function toldOf(operation: Operation): Readonly<Record<"state" | "text" | "far" | "refused", string>> {
   const { action, select, status, done, left, refused, refusals, reason, backfill } = operation;
   const [, doing, did] = WORDS[action];
-  const whom = backfill === undefined ? selectionWords(select) : `past due times of ${backfill.job_id}`;
-  const one = backfill === undefined ? "job" : "due time";
-  const number = done === 0 ? `no ${one}` : count(done, one);
+  const whom = backfill === undefined ? selectionWords(select) : `past runs of ${backfill.job_id}`;
+  const one = backfill === undefined ? "job" : "run";
+  const number = done === 0 ? `no ${one}s` : count(done, one);
   const [first] = refusals;
-  const why = first === undefined ? "" : `${refused === 1 ? ":" : ", the first:"} ${first.job_id}: ${first.message}`;
+  const why = first === undefined ? "" : `${refused === 1 ? ":" : ", starting with"} ${first.job_id}: ${first.message}`;
   const end = reason === null ? "" : `. It ended early: ${reason}`;
   const isGoing = status === "running";
   return {
     state: status === "done" ? (done === 0 && refused > 0 ? "failed" : "completed") : status,
     text: isGoing ? `${doing} ${whom}` : `${did} ${number}${end}`,
-    far: isGoing ? `${done.toLocaleString("en")} done, ${left.toLocaleString("en")} left to look at` : whom.replace(/^jobs /, ""),
-    refused: refused === 0 ? "" : `${refused.toLocaleString("en")} refused${why}`,
+    far: isGoing ? `${done.toLocaleString("en")} done, ${left.toLocaleString("en")} left to check` : whom.replace(/^jobs /, ""),
+    refused: refused === 0 ? "" : `${refused.toLocaleString("en")} rejected${why}`,
   };
 }
 

@@ -12,11 +12,11 @@ type Reason = { readonly reason: string; readonly count: number };
 const reasons: Readonly<Record<string, string>> = {
   slot: "for a free slot",
   self: "for an earlier run of the same job",
-  key: "for others with the same key",
-  queue: "since the queue is full",
-  rate: "for the rate of the queue",
+  key: "for runs with the same concurrency key",
+  queue: "for the queue's concurrency limit",
+  rate: "for the queue's rate limit",
   paused: "for a pause to end",
-  placement: "for a node that may run it",
+  placement: "for a matching node",
 };
 
 export function waitingIn(queues: readonly Queue[]): number | undefined {
@@ -43,8 +43,8 @@ export function reasonWords(found: readonly Reason[]): string {
 
 export function rateWords(rate: Queue["rate_limit"]): string {
   if (rate === null) return "";
-  const burst = rate.burst === 0 ? "" : `, ${rate.burst} more at once`;
-  return `${rate.count.toLocaleString("en")} in ${spelled(isoWords(rate.per), true)}${burst}`;
+  const burst = rate.burst === 0 ? "" : `, burst ${rate.burst}`;
+  return `${rate.count.toLocaleString("en")} per ${spelled(isoWords(rate.per))}${burst}`;
 }
 
 /** A queue's settings as they are typed, and as the command line takes them: "" is none. */
@@ -72,11 +72,11 @@ export function queueChange(queue: Queue, typed: Typed): Record<string, unknown>
   };
   const [weight, most, rate, burst] = ["weight", "most", "rate", "burst"].map(anew);
   const isWithoutRate = (typed["rate"] ?? "").trim() === "";
-  if (isWithoutRate && burst !== undefined && burst !== "") throw new Error("More at once: there is no rate that it could exceed");
-  const more = burst === undefined || isWithoutRate ? {} : { burst: numberIn(burst, "More at once") };
+  if (isWithoutRate && burst !== undefined && burst !== "") throw new Error("Burst: set a rate limit first");
+  const more = burst === undefined || isWithoutRate ? {} : { burst: numberIn(burst, "Burst") };
   const changes = {
     ...(weight === undefined ? {} : { weight: numberIn(weight, "Weight") }),
-    ...(most === undefined ? {} : { max_concurrent: numberIn(most, "At once") }),
+    ...(most === undefined ? {} : { max_concurrent: numberIn(most, "Concurrency limit") }),
     ...(rate === undefined ? (Object.keys(more).length === 0 ? {} : { rate_limit: more }) : { rate_limit: rateIn(rate, more) }),
   };
   return changes;
@@ -85,14 +85,14 @@ export function queueChange(queue: Queue, typed: Typed): Record<string, unknown>
 function numberIn(text: string, label: string): number | null {
   if (text === "") return null;
   if (/^\d{1,9}$/.test(text)) return Number(text);
-  throw new Error(`${label}: write a number, or nothing for none`);
+  throw new Error(`${label}: enter a number, or leave it empty`);
 }
 
 function rateIn(text: string, more: object): object | null {
   if (text === "") return null;
   const [, starts, time = ""] = /^(\d{1,9})\s*\/\s*(.+)$/.exec(text) ?? [];
   const per = isoOf(/^[\dPp]/.test(time) ? time : `1${time}`);
-  if (starts === undefined || per === undefined) throw new Error("Rate: write a number and a time, like 100/1m");
+  if (starts === undefined || per === undefined) throw new Error("Rate limit: enter a number and a period, like 100/1m");
   return { count: Number(starts), per, ...more };
 }
 
@@ -108,6 +108,6 @@ export function queueOptions(queue: Queue, typed: Typed): readonly string[] {
 
 /** "2 run at once, of all jobs with the key customer-7". */
 export function limitWords(most: number | undefined, key: string | undefined, overlap: string): string {
-  if (key !== undefined) return `${most ?? 1} of all jobs with the key ${key}`;
-  return most === undefined ? (overlap === "allow" ? "any number" : "1") : count(most, "execution");
+  if (key !== undefined) return `${most ?? 1} across all jobs with the key ${key}`;
+  return most === undefined ? (overlap === "allow" ? "none" : "1") : count(most, "run");
 }

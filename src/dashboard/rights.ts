@@ -30,39 +30,39 @@ export function listed(words: readonly string[]): string {
 }
 
 const ROLES: Readonly<Record<string, string>> = {
-  viewer: "may look at jobs and what they wrote",
-  submitter: "may change and run jobs",
-  operator: "may change and run jobs, set secrets and mute alerts",
-  admin: "may let others in, and do everything with jobs",
+  viewer: "may view jobs and their output",
+  submitter: "may edit and run jobs",
+  operator: "may edit and run jobs, set secrets and mute alerts",
+  admin: "may manage access and do everything with jobs",
 };
 /** What `admin@*` and `operator@*` may do beyond that. */
 const OF_ALL: Readonly<Record<string, string>> = {
-  operator: "may change and run jobs everywhere, set secrets, pause queues and drain nodes",
+  operator: "may edit and run jobs everywhere, set secrets, pause queues and drain nodes",
   admin: "may do everything",
 };
 
 const PERMISSIONS: Readonly<Record<Permission, string>> = {
-  "jobs:read": "may look at jobs",
-  "jobs:write": "may change jobs",
+  "jobs:read": "may view jobs",
+  "jobs:write": "may edit jobs",
   "jobs:trigger": "may run jobs",
-  "jobs:payload": "may see what jobs send and run",
-  "executions:read": "may look at executions",
-  "executions:cancel": "may cancel executions",
-  "executions:verify": "may ask whether an execution still counts",
-  "executions:report": "may say how far an execution has got",
-  "logs:read": "may read what jobs wrote",
-  "schedules:preview": "may ask when a schedule is due",
-  "events:read": "may follow what happens",
-  "cluster:read": "may look at the cluster",
+  "jobs:payload": "may view job payloads",
+  "executions:read": "may view runs",
+  "executions:cancel": "may cancel runs",
+  "executions:verify": "may check whether a run is still valid",
+  "executions:report": "may report a run's progress",
+  "logs:read": "may read job output",
+  "schedules:preview": "may preview schedules",
+  "events:read": "may follow events",
+  "cluster:read": "may view the cluster",
   "cluster:operate": "may pause the cluster and drain nodes",
-  "cluster:admin": "may add and remove members, and make backups",
-  "metrics:read": "may read the metrics",
-  "api:read": "may read the description of the API",
-  "settings:write": "may change queues and mute alerts",
+  "cluster:admin": "may add and remove members, and create backups",
+  "metrics:read": "may read metrics",
+  "api:read": "may read the API description",
+  "settings:write": "may edit queues and mute alerts",
   "secrets:write": "may set secrets",
-  "access:admin": "may say who may do what",
-  "audit:read": "may read who did what",
-  "shell:write": "may make jobs that run commands",
+  "access:admin": "may manage access",
+  "audit:read": "may read the audit log",
+  "shell:write": "may create jobs that run commands",
   "worker:run": "may run jobs as a worker",
 };
 
@@ -82,13 +82,13 @@ export function grantsIn(text: string): readonly string[] {
   if (wrong === undefined) return [...new Set(grants)];
   const [what = "", namespace] = wrong.split("@");
   const isKnown = Object.hasOwn(ROLES, what) || (permissions as readonly string[]).includes(what);
-  if (isKnown && namespace === undefined) throw new Error(`${wrong}: say where, like ${what}@reports, or ${what}@* for all namespaces`);
-  if (isKnown) throw new Error(`${wrong}: a namespace has a to z, 0 to 9 and -, or is * for all`);
-  throw new Error(`${wrong}: write a role and a namespace, like submitter@reports; roles are ${Object.keys(ROLES).join(", ")}`);
+  if (isKnown && namespace === undefined) throw new Error(`${wrong}: add a namespace, like ${what}@reports, or ${what}@* for all`);
+  if (isKnown) throw new Error(`${wrong}: a namespace can contain only a-z, 0-9 and -; use * for all namespaces`);
+  throw new Error(`${wrong}: enter a role and a namespace, like submitter@reports; roles are ${Object.keys(ROLES).join(", ")}`);
 }
 
 /** Why somebody cannot give these, or take them away. */
 export function grantObstacle(rights: Rights, grants: readonly string[]): string | undefined {
   const beyond = grants.find((each) => !rights.mayGrant(each));
-  return beyond === undefined ? undefined : `You cannot give or take ${beyond}: you lack a part of it yourself`;
+  return beyond === undefined ? undefined : `You can't grant or revoke ${beyond}: it includes permissions that you don't have`;
 }

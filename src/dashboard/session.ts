@@ -128,6 +128,6 @@ export async function signOut(): Promise<void> {
     me.value = undefined;
     signedOut.value = true;
   } catch (error) {
-    refusal.value = `You are still signed in: ${textOf(error)}`;
+    refusal.value = `You are still logged in: ${textOf(error)}`;
   }
 }

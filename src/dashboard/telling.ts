@@ -8,12 +8,12 @@ import type { Alert } from "./types.ts";
 import { isoWords, typeable } from "./words.ts";
 
 export const EVENTS: Readonly<Record<string, string>> = {
-  failed: "failed for good",
-  recovered: "works again",
-  warned: "completed with a warning",
-  missed: "missed a due time",
+  failed: "fails its last attempt",
+  recovered: "recovers",
+  warned: "completes with a warning",
+  missed: "misses a run",
   overdue: "is overdue",
-  cluster: "the cluster has trouble",
+  cluster: "the cluster has a problem",
 };
 
 const HOSTS: readonly (readonly [RegExp, string])[] = [
@@ -56,8 +56,8 @@ export function standingOf({ error, paused, muted_until: muted, pending, told_at
   if (paused) return { state: "paused", word: "Paused" };
   if (muted !== null) return { state: "paused", word: "Muted" };
   if (late !== undefined) return { state: "missed", word: "Delivered late" };
-  if (pending > 0) return { state: "queued", word: `${pending} to tell` };
-  return told === null ? { state: "scheduled", word: "Nothing told yet" } : { state: "completed", word: "Ready" };
+  if (pending > 0) return { state: "queued", word: `${pending} to send` };
+  return told === null ? { state: "scheduled", word: "Nothing sent yet" } : { state: "completed", word: "Ready" };
 }
 
 /** What is typed to make an alert; "" is nothing. */
@@ -80,11 +80,11 @@ export function nameFor(kind: AlertKind, taken: readonly string[]): string {
 
 /** The job that it becomes, or what is missing. */
 export function definitionOf({ kind, target, on, after, pattern, id }: NewAlert): object {
-  if (target.trim() === "") throw new Error(`${kinds[kind].asks}: it is missing`);
-  if (on.length === 0) throw new Error("Choose at least one thing to tell of");
+  if (target.trim() === "") throw new Error(`${kinds[kind].asks} is required`);
+  if (on.length === 0) throw new Error("Choose at least one event");
   const isOverdue = on.includes("overdue");
   const iso = isoOf(after);
-  if (isOverdue && iso === undefined) throw new Error("Overdue after: write it like 30m or 1h 30m");
+  if (isOverdue && iso === undefined) throw new Error("Overdue after: enter a duration, like 30m or 1h 30m");
   return {
     ...(id.trim() === "" ? {} : { job_id: id.trim() }),
     ...alertForms[kind](target.trim()),

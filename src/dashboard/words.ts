@@ -47,9 +47,9 @@ export function fromNow(atMs: number, nowMs: number): string {
 
 const reasons: Readonly<Record<string, string>> = {
   overlap: "an earlier run was still waiting or running",
-  capacity: "too many others were waiting",
-  misfire: "the cluster was away, or busy, when it was due",
-  "its node was lost": "its node went away while it ran: it may have been done",
+  capacity: "too many other runs were waiting",
+  misfire: "the cluster was down or busy at the scheduled time",
+  "its node was lost": "its node was lost during the run, so the outcome is unknown",
 };
 
 /** Why an execution ended as it did; "" where there is nothing to tell. */

@@ -24,20 +24,22 @@ test("users and tokens are made as the command makes them", () => {
     [tokenCommand(everywhere), "pawl token add ci --grant 'submitter@*'"],
   ] as const;
   for (const [made, wanted] of rows) assert.deepEqual(made, wanted);
-  assert.throws(() => userBody({ ...typed, name: " " }), { message: "Name: it is missing" });
+  assert.throws(() => userBody({ ...typed, name: " " }), { message: "Name is required" });
   assert.throws(() => userBody({ ...typed, space: "Not Here" }), /./);
-  assert.throws(() => tokenBody({ ...typed, ends: "soon" }), { message: "Ends after: write it like 90d" });
+  assert.throws(() => tokenBody({ ...typed, ends: "soon" }), { message: "Expires after: enter a duration, like 90d" });
 });
 
 test("a secret has a name that jobs can refer to", () => {
   assert.equal(secretName(" Stripe_key.2 "), "Stripe_key.2");
-  for (const name of ["", "my key", "-a", "a-", "a/b", "a".repeat(64)]) assert.throws(() => secretName(name), /^Error: Name: /);
+  for (const name of ["", "my key", "-a", "a-", "a/b", "a".repeat(64)]) {
+    assert.throws(() => secretName(name), /^Error: Name(: use| is required)/);
+  }
 });
 
 test("grants are told in words while they are typed, and what is wrong with them", () => {
-  assert.equal(mayWords("jobs:write@reports viewer@shop"), "May change jobs in reports; may look at jobs and what they wrote in shop");
-  assert.equal(mayWords(" "), "May do nothing");
-  assert.match(mayWords("jobs:write"), /^jobs:write: say where/);
+  assert.equal(mayWords("jobs:write@reports viewer@shop"), "May edit jobs in reports; may view jobs and their output in shop");
+  assert.equal(mayWords(" "), "May not do anything");
+  assert.match(mayWords("jobs:write"), /^jobs:write: add a namespace/);
 });
 
 test("it shows who has not come in yet, and what ends soon", () => {
@@ -48,8 +50,8 @@ test("it shows who has not come in yet, and what ends soon", () => {
     [userStanding({ ...user, code_expires_at: "2026-02-12T10:30:00Z" }, nowMs), "Has a code"],
     [userStanding({ ...user, code_expires_at: "2026-02-12T09:30:00Z" }, nowMs), "Needs a new code"],
     [tokenStanding(token, nowMs), "Ready"],
-    [tokenStanding({ ...token, expires_at: "2026-03-12T10:00:00Z" }, nowMs), "Ends soon"],
-    [tokenStanding({ ...token, expires_at: "2026-02-12T10:00:00Z" }, nowMs), "Ended"],
+    [tokenStanding({ ...token, expires_at: "2026-03-12T10:00:00Z" }, nowMs), "Expires soon"],
+    [tokenStanding({ ...token, expires_at: "2026-02-12T10:00:00Z" }, nowMs), "Expired"],
   ] as const;
   for (const [{ word }, wanted] of rows) assert.equal(word, wanted);
 });
@@ -58,21 +60,22 @@ test("a record says in words what was done", () => {
   const record: AuditRecord = { number: 1, at: "", book: "access", principal: "ben", action: "", previous: "", hash: "" };
   const grants = (before: string[], after: string[]): Pick<AuditRecord, "change"> => ({ change: { grants: [before, after] } });
   const rows: readonly (readonly [Partial<AuditRecord>, string])[] = [
-    [{ action: "user.create", target: "carla", ...grants([], ["jobs:read@a"]) }, "added the user carla, who may look at jobs in a"],
-    [{ action: "token.create", target: "ci", ...grants([], []) }, "made the token ci, which may do nothing"],
+    [{ action: "user.create", target: "carla", ...grants([], ["jobs:read@a"]) }, "added the user carla, who may view jobs in a"],
+    [{ action: "token.create", target: "ci", ...grants([], []) }, "created the token ci, which may not do anything"],
     [
       { action: "user.update", target: "carla", ...grants(["jobs:read@a"], ["jobs:write@a", "jobs:read@a"]) },
-      "changed what carla may do: may change jobs in a and may look at jobs in a; before: may look at jobs in a",
+      "changed the grants of carla; now: may edit jobs in a and may view jobs in a; before: may view jobs in a",
     ],
-    [{ action: "user.update", target: "carla", ...grants(["viewer@a"], ["viewer@a"]) }, "changed how carla signs in"],
+    [{ action: "user.update", target: "carla", ...grants(["viewer@a"], ["viewer@a"]) }, "changed how carla logs in"],
     [{ action: "user.password", target: "carla", namespace: "a" }, "set a new password for carla"],
     [{ action: "secret.put", target: "stripe", namespace: "shop" }, "set the secret stripe in shop"],
     [{ action: "pause.set", change: { pause: [null, {}] } }, "paused the cluster"],
-    [{ action: "job.create", target: "a-21", count: 1200, until: "a-1220", namespace: "shop" }, "made a-21 to a-1220, 1,200 times in shop"],
+    [{ action: "job.create", target: "a-21", count: 1200, until: "a-1220", namespace: "shop" },
+      "created a-21 to a-1220 (1,200 in total) in shop"],
     [{ action: "new.thing", target: "<b>" }, "new.thing <b>"],
   ];
   for (const [fields, wanted] of rows) assert.equal(whatWords({ ...record, ...fields }), wanted);
-  assert.equal(wayWords({ ...record, via: "login", from: "10.0.0.9", node: "node-b" }), "login from 10.0.0.9 at node-b");
+  assert.equal(wayWords({ ...record, via: "login", from: "10.0.0.9", node: "node-b" }), "login from 10.0.0.9 on node-b");
   assert.equal(wayWords(record), "admin token");
 });
 

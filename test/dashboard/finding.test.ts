@@ -13,6 +13,7 @@ import { signIn } from "./ways.ts";
 const JOBS = 100_000;
 /** Every 70th job belongs to one customer. */
 const OF_ACME = Math.ceil(JOBS / 70);
+const PAGES = [["executions", "/executions"], ["people", "/people"], ["wall", "/wall"]];
 const RARE = { job_type: "noop", schedule: { cron: "0 0 29 2 *" } };
 
 type Scene = { readonly page: BrowserPage; readonly client: Client; readonly changes: string[] };
@@ -36,19 +37,19 @@ async function fill(client: Client): Promise<void> {
 async function typing({ page, changes }: Scene): Promise<void> {
   const { keyboard } = page.tab;
   await page.open("/jobs/report");
-  await page.sees(/report has not run yet/);
+  await page.sees(/report hasn't run yet/);
   await page.tab.getByRole("button", { name: "Run now" }).focus();
   await keyboard.type("report Report prepare");
   await keyboard.press("Alt+p");
   await page.sees(/report is paused.*Resume|Resume.*report is paused/);
   assert.deepEqual([changes, new URL(page.tab.url()).pathname], [["/jobs/report/pause"], "/jobs/report"]);
   await page.press("Resume");
-  await page.sees(/runs again when it is due/);
+  await page.sees(/was resumed and will run when it is due/);
 
   await page.open("/settings");
   await page.tab.getByLabel("Use single-key shortcuts").uncheck();
   await page.open("/queues");
-  await page.sees(/Nobody waits/);
+  await page.sees(/No runs are waiting/);
   await keyboard.type("n/");
   assert.deepEqual([new URL(page.tab.url()).pathname, await page.count("dialog")], ["/queues", 0]);
   await keyboard.press("Control+k");
@@ -83,7 +84,7 @@ async function searching({ page }: Scene): Promise<void> {
   await page.tab.getByRole("searchbox").fill("other-99999");
   await page.sees(/(?<!least )1 job found.*sync-other-99999/);
   const said = await page.tab.evaluate<string[]>("[...said]");
-  assert.deepEqual(said.filter((text) => !text.startsWith("At least 1 ")), ["Looking…", "1 job found."]);
+  assert.deepEqual(said.filter((text) => !text.startsWith("At least 1 ")), ["Loading…", "1 job found."]);
   await page.tab.unrouteAll();
 }
 
@@ -123,9 +124,9 @@ async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
 
 async function sixAgain({ page }: Scene): Promise<void> {
   await page.open("/failures");
-  await page.tab.getByLabel("Select all that are shown").check();
+  await page.tab.getByLabel("Select all shown").check();
   await page.tab.getByRole("region", { name: "Selected failures" }).getByRole("button", { name: "Run again" }).click();
-  await page.sees(/Run again 6 jobs\?/);
+  await page.sees(/Run 6 jobs again\?/);
   assert.equal(await page.count("dialog input"), 0);
   await page.press("Run again");
   await page.sees(/done for 6 jobs/);
@@ -165,7 +166,7 @@ async function palette({ page, client, changes }: Scene): Promise<void> {
   await page.open("/cluster");
   await page.sees(/node-a/);
   // Thousands of ids contain "other-1", and the job with exactly that id is the last of them.
-  for (const [text, path] of [["other-1", "/jobs/other-1"], [run, `/executions/${run}`], ["de-a", "/nodes/node-a"], ["wall", "/wall"]]) {
+  for (const [text, path] of [["other-1", "/jobs/other-1"], [run, `/executions/${run}`], ["de-a", "/nodes/node-a"], ...PAGES]) {
     await find(`${text}\n`);
     await page.tab.waitForURL(`**${path}`);
   }
@@ -186,14 +187,14 @@ async function palette({ page, client, changes }: Scene): Promise<void> {
   const cut = `[...document.querySelectorAll("#hits :is(b, .s)")].filter((each) => each.scrollWidth > each.clientWidth).length`;
   assert.equal(await page.tab.evaluate(cut), 0, "no name or state is cut off");
   await page.tab.getByRole("combobox").fill("broken");
-  await page.tab.getByRole("option", { name: "broken-3" }).getByTitle("Show its actions").click();
+  await page.tab.getByRole("option", { name: "broken-3" }).getByTitle("Show actions").click();
   await page.press("Delete");
   await page.sees(/Delete broken-3\?.*Type broken-3/);
-  await page.press("Leave it");
+  await page.press("Cancel");
   await page.press("Find");
   await keyboard.type("defau");
   await page.press("Pause");
-  await page.sees(/Pause default.*Why\?/);
+  await page.sees(/Pause default.*Reason/);
   assert.deepEqual(changes, ["/jobs/sync-other-20/pause"]);
 }
 
@@ -202,12 +203,12 @@ async function asViewer({ page, client, changes }: Scene): Promise<void> {
   await page.tab.context().clearCookies();
   await page.open(`/login#${code}`);
   await page.write("New password", "long enough to pass");
-  await page.press("Sign in");
+  await page.press("Log in");
   await page.press("Jobs");
   await page.sees(/1 job\./);
   await page.press("Find");
   await page.tab.keyboard.type("r");
-  await page.tab.getByRole("option", { name: "report" }).getByTitle("Show its actions").click();
+  await page.tab.getByRole("option", { name: "report" }).getByTitle("Show actions").click();
   assert.equal(await page.tab.getByRole("option", { name: "other" }).count(), 0);
   await page.tab.getByRole("button", { name: "Run now" }).click({ force: true });
   await page.sees(/Run now: Needs jobs:trigger in finance/);

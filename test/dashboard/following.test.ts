@@ -27,10 +27,10 @@ test("who waits for a failure is told for whom, all along the chain; who runs be
   };
   const words = [...standings(graph)].map(([id, { state, word }]) => `${id}: ${state}: ${word}`);
   assert.deepEqual(words, [
-    "a: failed: Failed", "b: blocked: Waits for a", "c: blocked: Waits for b", "page: completed: Completed", "d: running: Running",
+    "a: failed: Failed", "b: blocked: Waiting for a", "c: blocked: Waiting for b", "page: completed: Completed", "d: running: Running",
   ]);
   const all = [...standings(graph).values()];
-  assert.deepEqual(together(all), { state: "failed", word: "1 failed, 2 wait" });
+  assert.deepEqual(together(all), { state: "failed", word: "1 failed, 2 blocked" });
   assert.deepEqual(together(all.slice(3, 4)), { state: "completed", word: "All completed" });
 });
 
@@ -38,8 +38,8 @@ test("a job that waits for others as it should is shown by its last run", () => 
   const job = { status: "waiting", running: 0 } as const;
   const recent: RecentRun[] = [{ execution_id: "x", scheduled_at: "", status: "completed", took_ms: 1 }];
   assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a" } }).state, "completed");
-  assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a, which failed" } }).word, "Waits");
-  assert.equal(lastRun({ ...job, recent: [], waiting_for: { reason: "upstream", text: "waits for a" } }).word, "Waits");
+  assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a, which failed" } }).word, "Waiting");
+  assert.equal(lastRun({ ...job, recent: [], waiting_for: { reason: "upstream", text: "waits for a" } }).word, "Waiting");
 });
 
 test("errors that differ in numbers alone are looked for by what they share", () => {
@@ -82,7 +82,7 @@ test("an alert that could not be delivered says so before all else", () => {
     [{ error: "gone", paused: true }, "Not delivered"], [{ paused: true }, "Paused"],
     [{ muted_until: "2026-02-12T10:42:18Z", pending: 2 }, "Muted"],
     [{ late: { delivered_at: "2026-02-12T10:42:18Z", waited_ms: 7_000, error: null }, pending: 2 }, "Delivered late"],
-    [{ pending: 2 }, "2 to tell"], [{}, "Nothing told yet"], [{ told_at: "2026-02-12T10:42:18Z" }, "Ready"],
+    [{ pending: 2 }, "2 to send"], [{}, "Nothing sent yet"], [{ told_at: "2026-02-12T10:42:18Z" }, "Ready"],
   ] as const;
   for (const [more, word] of rows) assert.equal(standingOf({ ...alert, ...more }).word, word);
 });

@@ -20,7 +20,7 @@ const pathOf = ({ tab }: BrowserPage): string => new URL(tab.url()).pathname;
 
 async function save(page: BrowserPage, id: string): Promise<void> {
   await page.press("Save");
-  await page.sees(new RegExp(`${id} is changed`));
+  await page.sees(new RegExp(`${id} was updated`));
 }
 
 async function unsaved(page: BrowserPage): Promise<void> {
@@ -32,7 +32,7 @@ async function unsaved(page: BrowserPage): Promise<void> {
     () => page.press("Queues"),
     () => tab.evaluate("history.back()"),
     () => tab.locator("h1").click().then(() => tab.keyboard.type("gq")),
-    () => page.press("admin").then(() => page.press("Sign out")),
+    () => page.press("admin").then(() => page.press("Log out")),
   ];
   for (const [at, leave] of ways.entries()) {
     await leave();
@@ -48,9 +48,9 @@ async function unsaved(page: BrowserPage): Promise<void> {
   }
   await page.write("Type", "noop");
   await tab.context().clearCookies();
-  await page.press("Make it");
+  await page.press("Create");
   await page.write("Admin token", TOKEN);
-  await page.press("Sign in");
+  await page.press("Log in");
   await until("it is signed in again", WITHIN_MS, async () => (await page.count("dialog[open]")) === 0);
   assert.equal(await fieldOf(page, "Description").inputValue(), "half");
   await tab.evaluate("history.back()");
@@ -64,14 +64,14 @@ async function otherForms(page: BrowserPage): Promise<void> {
   const { keyboard } = page.tab;
   await page.open("/cluster");
   await page.press("Pause everything");
-  await page.write("Why?", "half");
+  await page.write("Reason", "half");
   for (let round = 0; round < 2; round++) {
     await keyboard.press("Escape");
     await page.sees(QUESTION);
     await keyboard.press("Escape");
     await page.sees(/^(?!.*Discard your)/);
   }
-  assert.equal(await fieldOf(page, "Why?").inputValue(), "half");
+  assert.equal(await fieldOf(page, "Reason").inputValue(), "half");
   await keyboard.press("Escape");
   await page.press("Discard");
   await until("no dialog is open", WITHIN_MS, async () => (await page.count("dialog")) === 0);
@@ -93,16 +93,16 @@ async function otherForms(page: BrowserPage): Promise<void> {
 type Wrong = readonly [label: string, text: string, error: RegExp];
 const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
   http: [
-    ["Id", "my job", /without spaces/], ["Id", "taken", /already exists/], ["Namespace", "A B", /lowercase/], ["URL", "", /can't be empty/],
+    ["ID", "my job", /without spaces/], ["ID", "taken", /already exists/], ["Namespace", "A B", /lowercase/], ["URL", "", /can't be empty/],
     ["URL", "report", /absolute http/], ["Headers", "Host: a", /^Host: can't be set/], ["Inputs", "a".repeat(99), /name/],
     ["Description", "a".repeat(1_025), /limit is 1024/], ["Owner", "a".repeat(129), /limit is 128/], ["Cron expression", "", /empty/],
     ["Cron expression", "0 0 30 2 *", /never/], ["Time zone", "Berlin", /Europe\/Berlin\?/], ["Number of runs", "0", /1 /],
-    ["Not after, in Europe/Berlin", "2020-01-01T00:00", /no runs are left/i], ["Spread over", "900d", /1 s and 1 d, not 900 d/],
+    ["Not after (Europe/Berlin)", "2020-01-01T00:00", /no runs are left/i], ["Spread over", "900d", /1 s and 1 d, not 900 d/],
     ["Calendar of days off", "nope", /no calendar/], ["Calendar of days off", "a b", /"a b"/], ["Attempts", "0", /1 to 1000/],
-    ["Second attempt after", "99d", /30 days/], ["Time limit of an attempt", "1 month", /like 10m/],
-    ["Failed when silent for", "5 ms", /between/], ["HTTP statuses", "404=fine", /"fine"/], ["Keep output for", "0s", /between/],
-    ["Labels", "a!=b", /^a!: /], ["Run at once, at most", "0", /1 to/], ["Shares that limit with jobs of the key", "a".repeat(129), /128/],
-    ["Queue", "a b", /letters/], ["Only on nodes with the tags", "a".repeat(300), /300 characters/],
+    ["First retry after", "99d", /30 days/], ["Timeout per attempt", "1 month", /like 10m/],
+    ["Heartbeat timeout", "5 ms", /between/], ["HTTP statuses", "404=fine", /"fine"/], ["Keep output for", "0s", /between/],
+    ["Labels", "a!=b", /^a!: /], ["Concurrency limit", "0", /1 to/], ["Concurrency key", "a".repeat(129), /128/],
+    ["Queue", "a b", /letters/], ["Node tags", "a".repeat(300), /300 characters/],
   ],
   shell: [["Command", "", /can't be empty/], ["Output encoding", "klingon", /encoding/], ["Exit codes", "999=ok", /"999"/]],
 };
@@ -116,11 +116,11 @@ async function errorAt(page: BrowserPage, label: string): Promise<string> {
 
 async function wrongInput(page: BrowserPage): Promise<void> {
   await page.open("/new");
-  await page.write("Id", "my job");
+  await page.write("ID", "my job");
   await page.write("Cron expression", "61 * * * *");
   assert.match(await errorAt(page, "Cron expression"), /61/);
-  assert.match(await errorAt(page, "Id"), /without spaces/);
-  await page.write("Id", "");
+  assert.match(await errorAt(page, "ID"), /without spaces/);
+  await page.write("ID", "");
   await page.write("Cron expression", YEARLY.cron);
   await page.press("Window");
   for (const [type, rows] of Object.entries(WRONG)) {
@@ -130,7 +130,7 @@ async function wrongInput(page: BrowserPage): Promise<void> {
       const field = fieldOf(page, label);
       const before = await field.inputValue();
       await field.fill(text);
-      await page.press("Make it");
+      await page.press("Create");
       await field.and(page.tab.locator(":focus")).waitFor();
       assert.match(await errorAt(page, label), error, label);
       await field.fill(before);
@@ -144,7 +144,7 @@ async function wrongInput(page: BrowserPage): Promise<void> {
   await page.tab.keyboard.press("Enter");
   assert.match(await errorAt(page, "And after"), /nobody/);
   await page.write("Runs on", "every");
-  await page.press("Make it");
+  await page.press("Create");
   assert.match(await errorAt(page, "Runs on"), /can't run on every node/);
   assert.deepEqual(await findingsOn(page), []);
   await page.press("All fields as JSON");
@@ -156,14 +156,14 @@ async function wrongInput(page: BrowserPage): Promise<void> {
 
 async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
   await page.open("/new");
-  await page.write("Id", "report");
+  await page.write("ID", "report");
   await page.write("URL", TARGET);
   await page.write("Method", "POST");
   await page.write("Body", '{"month": 11}');
   await page.write("Cron expression", YEARLY.cron);
   await page.sees(/Sent as JSON/);
-  await page.press("Make it");
-  await page.sees(/report is made/);
+  await page.press("Create");
+  await page.sees(/report was created/);
   const { payload, schedule } = await client.jobs.get("report");
   assert.deepEqual([payload, schedule?.timezone], [{ method: "POST", url: TARGET, body: '{"month": 11}' }, "Europe/Berlin"]);
   const rows = page.tab.locator("section:has(> header h2:text-is('Definition')) dt:visible");
@@ -172,13 +172,13 @@ async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
 
   await page.press("Edit");
   await page.write("How often", "once");
-  await page.write("At, in Europe/Berlin", "");
+  await page.write("At (Europe/Berlin)", "");
   await page.tab.keyboard.type("07\n");
-  await page.sees(/At, in Europe\/Berlin: what is typed there can't be read/);
-  await page.write("At, in Europe/Berlin", "2099-07-01T09:00");
+  await page.sees(/Not saved\. “At \(Europe\/Berlin\)” has an invalid value/);
+  await page.write("At (Europe/Berlin)", "2099-07-01T09:00");
   await page.write("Attempts", "5");
   await page.tab.keyboard.press("Enter");
-  await page.sees(/report is changed/);
+  await page.sees(/report was updated/);
   assert.equal((await client.jobs.get("report")).schedule_time, "2099-07-01T07:00:00.000Z");
   await page.sees(/Retries ?5 attempts/);
 }
@@ -188,7 +188,7 @@ async function newerFields(page: BrowserPage, client: Client): Promise<void> {
     [{ "Runs on": "every", "Exit codes": "1=warn 3=give-up" }, { every_node: true, exit_codes: "1=warn 3=give-up" }],
     [{ "How often": "boot" }, { schedule: { at_boot: true } }],
     [
-      { "How often": "every", Every: "3d", "Count the interval": "end", Inputs: "month\nregion=eu", "Second attempt after": "1.5 s" },
+      { "How often": "every", Every: "3d", "Count the interval": "end", Inputs: "month\nregion=eu", "First retry after": "1.5 s" },
       { schedule: { every: "P3D", after_end: true }, inputs: { month: "", region: "eu" } },
     ],
   ];
@@ -218,8 +218,8 @@ async function conflict(page: BrowserPage, client: Client): Promise<void> {
   await page.write("Owner", "me");
   await client.jobs.update("shared", { payload: { url: TARGET, headers: { "x-team": "theirs" } }, owner: "them" });
   await page.press("Save");
-  await page.sees(/Somebody else changed it meanwhile.*your changes replace theirs in owner\./);
-  await page.press("Go on from theirs");
+  await page.sees(/Someone else changed this job while you were editing.*they overwrite the other changes to owner\./);
+  await page.press("Reapply my changes");
   assert.equal(await fieldOf(page, "Headers").inputValue(), "x-team: theirs");
   await save(page, "shared");
   const { payload, owner } = await client.jobs.get("shared");

@@ -62,7 +62,7 @@ export async function findingsBeforeMidnight(page: BrowserPage): Promise<readonl
     await route.fulfill({ json: { ...real, steps: [{ at, count: 1_000_000 }], busiest: [] } });
   });
   await page.open("/");
-  await page.sees(/Coming.*00:08.*1,000,000/);
+  await page.sees(/Upcoming.*00:08.*1,000,000/);
   const found = await findingsOn(page);
   await page.tab.unrouteAll({ behavior: "wait" });
   return found;

@@ -67,7 +67,7 @@ async function lastNight({ page }: Scene): Promise<void> {
   await morning.open("/");
   await morning.sees(/Last night: 2 jobs failed between 18:00 and 08:00, 1 has recovered/);
   await morning.press("2 jobs failed");
-  await morning.sees(/3 failed executions/);
+  await morning.sees(/3 failed runs/);
   await morning.tab.close();
 }
 
@@ -75,7 +75,7 @@ async function oneSince({ page }: Scene): Promise<void> {
   const since = (): Promise<string | null> => page.tab.locator("tr:has-text('broken') td.when time").getAttribute("datetime");
   const onOverview = await since();
   await page.press("Failures");
-  await page.sees(/failed for good/);
+  await page.sees(/failed with no retries left/);
   assert.equal(await since(), onOverview);
 }
 
@@ -84,11 +84,11 @@ async function waiting({ page, client }: Scene): Promise<void> {
   const overdue = { job_type: "noop", queue: "slow", schedule_time: inHours(0) };
   await Promise.all(Array.from({ length: 4 }, () => client.jobs.submit(overdue)));
   await page.open("/");
-  await page.sees(/1 job needs you\. The other 100,0\d\d run on time\. A limit or a pause holds back 3 runs\./);
+  await page.sees(/1 job needs you\. The other 100,0\d\d run on time\. A limit or a pause is holding back 3 runs\./);
   await client.jobs.submit({ job_id: "train", job_type: "noop", schedule: { every: "PT1S" }, placement: { tags: ["gpu"] } });
   await page.sees(/2 jobs need you.*1 job is due, but no node can run it\. train: No node has the tag gpu/);
   await page.tab.locator("rect.hit").last().click();
-  await page.sees(/Runs behind the bar.*Completed/);
+  await page.sees(/Runs in this bar.*Completed/);
   await looksRight(page, "overview");
   await client.jobs.cancel("train");
   await page.sees(/^(?!.*no node can run).*1 job needs you/);
@@ -100,7 +100,7 @@ async function forecast({ page }: Scene): Promise<void> {
   await page.sees(/ 44 extract \(\+31 after it\) and 12 more starts/);
   assert.doesNotMatch(await page.text(), /ticker/);
   await page.open("/?span=24h");
-  await page.sees(/Coming(?!.*ticker).* 13 lonely.* 44 extract/);
+  await page.sees(/Upcoming(?!.*ticker).* 13 lonely.* 44 extract/);
 }
 
 async function oneTable({ page, home }: Scene): Promise<void> {
@@ -112,7 +112,8 @@ async function oneTable({ page, home }: Scene): Promise<void> {
   assert.equal(taken.status, 200, await taken.text());
   for (const address of ["/nodes", "/cluster"]) {
     await page.open(address);
-    await page.sees(/survives 1 more failure.*3 members and 1 worker take work.*Members.*node-c.*Workers.*by-curl.*resize HTTP worker/);
+    await page.sees(/can survive 1 more failure.*3 members and 1 worker are accepting runs/);
+    await page.sees(/accepting runs.*Members.*node-c.*Workers.*by-curl.*resize HTTP worker/);
   }
   await looksRight(page, "cluster");
 }
@@ -131,7 +132,7 @@ async function wallAndElection({ page, nodes, client, home }: Scene): Promise<Re
     const members = real.members.map((member) => ({ ...member, healthy: member.id !== leader.id }));
     await route.fulfill({ json: { ...real, members, leader_id: null } });
   });
-  await page.sees(/A new leader is being chosen\. 2 of 3 voters can be reached, which is a majority/);
+  await page.sees(/A new leader is being elected\. 2 of 3 voters are reachable, which is a majority/);
   await page.tab.unrouteAll({ behavior: "wait" });
   await page.open("/wall");
   await page.sees(/1 job needs you.*2 jobs failed since 18:00.*Leave the wall/);
@@ -143,7 +144,7 @@ async function wallAndElection({ page, nodes, client, home }: Scene): Promise<Re
   await until("a new leader", WITHIN_MS, async () => ![null, leader.id].includes(await leaderId()));
   await heard;
   await page.sees(/1 job needs you/);
-  assert.deepEqual(await page.tab.evaluate("said.filter((text) => /No majority|no leader/.test(text))"), []);
+  assert.deepEqual(await page.tab.evaluate("said.filter((text) => /no majority|no leader/i.test(text))"), []);
   return leader;
 }
 
@@ -151,7 +152,7 @@ async function restart(t: TestContext, { page, home }: Scene, dead: RealNode): P
   dead.start();
   // A clean stop writes a checkpoint, so the node has only its history to count from.
   await home.kill("SIGTERM");
-  await page.sees(/Not live since \d\d:\d\d\. node-a doesn't answer/);
+  await page.sees(/Not live since \d\d:\d\d\. node-a isn't responding/);
   assert.equal(await page.count(".ribbon"), 0);
   home.start();
   await Promise.all([dead.ready(), home.ready()]);
@@ -169,7 +170,7 @@ async function restart(t: TestContext, { page, home }: Scene, dead: RealNode): P
   await page.tab.locator("rect.bad").first().waitFor();
   assert.equal(await page.count("rect.blank"), 0);
   await page.open(`/?span=8h&at=${new Date((counted[0] ?? 0) * 60_000).toISOString()}`);
-  await page.sees(/Runs behind the bar.*Failed broken.*exit code 3.*Needs you/);
+  await page.sees(/Runs in this bar.*Failed broken.*exit code 3.*Needs you/);
 }
 
 async function unknownAndSignedOut({ page }: Scene): Promise<void> {

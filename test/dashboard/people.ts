@@ -9,9 +9,9 @@ import { BrowserPage } from "./browsing.ts";
 const VALUE = "seven lamps beside the quay";
 
 async function toldOnce(page: BrowserPage): Promise<string> {
-  await page.sees(/is shown only now/);
+  await page.sees(/won't be shown again/);
   const text = await page.tab.locator("dialog[open] code").first().innerText();
-  await page.press("I have it");
+  await page.press("Done");
   return text;
 }
 
@@ -20,11 +20,11 @@ async function keepSecret(page: BrowserPage): Promise<void> {
   await page.open("/secrets");
   await page.write("Name", "stripe");
   await page.write("Value", "short");
-  await page.press("Set it");
+  await page.press("Save secret");
   await page.sees(/must be 8 to [\d,]+ bytes/);
   await page.write("Value", VALUE);
-  await page.press("Set it");
-  await page.sees(/stripe is set/);
+  await page.press("Save secret");
+  await page.sees(/stripe was saved/);
   await page.press("Replace");
   await page.write("New value", `${VALUE}!`);
   await page.press("Replace");
@@ -33,27 +33,27 @@ async function keepSecret(page: BrowserPage): Promise<void> {
   await page.press("Delete");
   await page.write("Type stripe", "stripe");
   await page.press("Delete");
-  await page.sees(/stripe is deleted/);
+  await page.sees(/stripe was deleted/);
 }
 
 async function limitNamespace(page: BrowserPage): Promise<void> {
   await page.press("Limit");
-  await page.write("Jobs at most", "many");
+  await page.write("Job limit", "many");
   await page.press("Limit");
-  await page.sees(/write a number, or nothing for no limit/);
-  await page.write("Jobs at most", "5000");
+  await page.sees(/enter a number, or leave it empty for no limit/);
+  await page.write("Job limit", "5000");
   await page.press("Limit");
-  await page.sees(/jobs? of 5,000.*may have 5,000 jobs/);
+  await page.sees(/jobs? of 5,000.*can have up to 5,000 jobs/);
 }
 
 export async function admit(t: TestContext, browser: Browser, page: BrowserPage, client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "ben-reports", job_type: "noop", namespace: "reports", schedule: { cron: "0 0 1 1 *" } });
   await page.open("/people");
   await page.write("Name", "ben");
-  await page.write("In the namespace", "reports");
+  await page.write("Namespace", "reports");
   await page.press("Add the user");
   const link = await toldOnce(page);
-  await page.sees(/Has a code ben may change and run jobs in reports/);
+  await page.sees(/Has a code ben may edit and run jobs in reports/);
   await limitNamespace(page);
   await keepSecret(page);
 
@@ -63,20 +63,20 @@ export async function admit(t: TestContext, browser: Browser, page: BrowserPage,
   await own.tab.goto(link);
   await own.sees(/Choose a password/);
   await own.write("New password", "short");
-  await own.press("Sign in");
+  await own.press("Log in");
   await own.sees(/10 characters or more/);
   await own.write("New password", VALUE);
-  await own.press("Sign in");
+  await own.press("Log in");
   await own.sees(/ben All is well\. 1 job runs on time/);
   await own.open("/jobs");
   await own.sees(/1 job\..*ben-reports/);
   await own.press("ben-reports");
   await own.press("Run now");
-  await own.sees(/ben-reports runs now/);
+  await own.sees(/Started a run of ben-reports/);
   await own.open("/forecast");
-  await own.sees(/Nothing is coming|1 start in a minute/);
+  await own.sees(/No upcoming runs|1 start in a minute/);
   await own.open("/queues");
-  await own.sees(/Nobody waits\..*reports/);
+  await own.sees(/No runs are waiting\..*reports/);
   await own.open("/cluster");
   await own.tab.getByRole("button", { name: "Drain" }).first().click({ force: true });
   await own.sees(/Drain: Needs cluster:operate in all namespaces/);
@@ -88,28 +88,28 @@ export async function admit(t: TestContext, browser: Browser, page: BrowserPage,
   await own.press("Delete");
   await own.write("Type ben:laptop", "ben:laptop");
   await own.press("Delete");
-  await own.sees(/ben:laptop is deleted/);
+  await own.sees(/ben:laptop was deleted/);
   await own.open("/settings");
   await own.press("Change your password");
-  await own.write("Present password", "wrong");
+  await own.write("Current password", "wrong");
   await own.write("New password", `${VALUE}!`);
-  await own.press("Change it");
+  await own.press("Change password");
   await own.sees(/wrong name or password/);
-  await own.write("Present password", VALUE);
-  await own.press("Change it");
-  await own.sees(/You have a new password/);
+  await own.write("Current password", VALUE);
+  await own.press("Change password");
+  await own.sees(/Your password was changed/);
   await own.press("ben");
-  await own.press("Sign out");
+  await own.press("Log out");
   await own.write("Password", "wrong");
-  await own.press("Sign in");
+  await own.press("Log in");
   await own.sees(/wrong name or password/);
   await own.write("Password", `${VALUE}!`);
-  await own.press("Sign in");
-  await own.sees(/Settings.*Signed in as ?ben/);
+  await own.press("Log in");
+  await own.sees(/Settings.*Logged in as ?ben/);
 
   await page.open("/audit");
-  await page.sees(/deleted the token ben:laptop.*deleted the secret stripe in default.*added the user ben, who may change and run jobs/);
+  await page.sees(/deleted the token ben:laptop.*deleted the secret stripe in default.*added the user ben, who may edit and run jobs/);
   const saved = page.tab.waitForEvent("download");
-  await page.press("Save as file");
+  await page.press("Download");
   assert.equal((await saved).suggestedFilename(), "audit-access.json");
 }

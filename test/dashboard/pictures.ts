@@ -11,9 +11,9 @@ const WORKED_MS = 120_000;
 const RUNS = 24;
 /** What comes after the rest of a page. */
 const WAITED: Readonly<Record<string, RegExp>> = {
-  overview: /Busy[^]*node-c/, job: /Why it failed[^]*Save as file[^]*Next times[^]*in \d/, chain: /count-store-1[^]*tell-suppliers/,
-  failures: /Save as file[^]*never[^]*load-warehouse[^]*argv/, cluster: /of \d+ ?[^]*node-c/, queues: /executions wait[^]*paused by admin/i,
-  people: /carla[^]*prometheus/,
+  overview: /Busy[^]*node-c/, job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/, chain: /count-store-1[^]*notify-suppliers/,
+  failures: /Download[^]*none on record[^]*load-warehouse[^]*argv/, cluster: /of \d+ ?[^]*node-c/,
+  queues: /runs are waiting[^]*paused by admin/i, people: /carla[^]*prometheus/,
 };
 
 function shell(line: string, schedule: object, description: string, team: string): object {
@@ -22,20 +22,20 @@ function shell(line: string, schedule: object, description: string, team: string
 }
 
 const jobs: Readonly<Record<string, object>> = {
-  "sync-orders": shell("sleep 0.$(date +%N | cut -c1)", { every: "PT2S" }, "Orders of the shops into the ledger", "shop"),
-  "warm-cache": shell("sleep 0.1", { every: "PT5S" }, "Keeps the start page quick", "web"),
+  "sync-orders": shell("sleep 0.$(date +%N | cut -c1)", { every: "PT2S" }, "Copies shop orders to the ledger", "shop"),
+  "warm-cache": shell("sleep 0.1", { every: "PT5S" }, "Keeps the home page fast", "web"),
   "import-prices": shell(
     "echo 'reading feed of 2,417 prices'; echo 'line 812: price is not a number: n/a' >&2; exit 2", { every: "PT15S" },
-    "Prices of the suppliers", "shop",
+    "Imports supplier prices", "shop",
   ),
   "rebuild-search": shell(
     "for i in $(seq 1 200); do echo \"shard $i of 200\"; sleep 3; done", { cron: "0 3 * * *" }, "Search index", "web",
   ),
-  "nightly-backup": shell("true", { cron: "30 1 * * *", timezone: "Europe/Berlin" }, "Databases to the other site", "platform"),
-  "send-invoices": shell("true", { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" }, "Invoices of the day before", "finance"),
-  "close-the-books": shell("true", { cron: "0 6 1 * *", timezone: "Europe/Berlin" }, "Month's end", "finance"),
+  "nightly-backup": shell("true", { cron: "30 1 * * *", timezone: "Europe/Berlin" }, "Backs up databases off-site", "platform"),
+  "send-invoices": shell("true", { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" }, "Sends yesterday's invoices", "finance"),
+  "close-the-books": shell("true", { cron: "0 6 1 * *", timezone: "Europe/Berlin" }, "Month-end close", "finance"),
   "rotate-logs": shell("true", { cron: "*/10 * * * *" }, "", "platform"),
-  "check-certificates": shell("true", { cron: "15 */6 * * *" }, "Warns a month before one ends", "platform"),
+  "check-certificates": shell("true", { cron: "15 */6 * * *" }, "Warns a month before expiry", "platform"),
 };
 
 function after(...ids: readonly string[]): object {
@@ -49,7 +49,7 @@ const chain: Readonly<Record<string, object>> = {
   ...Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`count-store-${i + 1}`, after("clean-orders")])),
   "load-warehouse": after("clean-prices", ...Array.from({ length: 40 }, (_, i) => `count-store-${i + 1}`)),
   "publish-report": after("load-warehouse"),
-  "tell-suppliers": after("load-warehouse"),
+  "notify-suppliers": after("load-warehouse"),
 };
 
 async function work(client: Client): Promise<{ readonly failed: string }> {
@@ -71,11 +71,11 @@ async function work(client: Client): Promise<{ readonly failed: string }> {
 
 /** Something to wait for in each queue. */
 async function share({ queues, jobs: { submit } }: Client): Promise<void> {
-  await queues.set("mails", { rate_limit: { count: 2, per: "PT1M" } });
+  await queues.set("emails", { rate_limit: { count: 2, per: "PT1M" } });
   await queues.set("etl", { weight: 3, max_concurrent: 1 });
   await queues.set("reports", { weight: 1 });
   await queues.pause("reports", "the warehouse is down");
-  const waiting = Object.entries({ mails: 12, etl: 4, reports: 3 }).flatMap(([queue, count]) => Array<string>(count).fill(queue));
+  const waiting = Object.entries({ emails: 12, etl: 4, reports: 3 }).flatMap(([queue, count]) => Array<string>(count).fill(queue));
   const now = new Date().toISOString();
   const payload = { argv: ["sleep", "60"] };
   await Promise.all(waiting.map((queue, i) => submit({ job_id: `${queue}-${i}`, job_type: "shell", payload, schedule_time: now, queue })));
@@ -102,7 +102,7 @@ test("pictures of the dashboard", { timeout: 10 * WORKED_MS }, async (t) => {
   const tab = await browser.newPage({ viewport: { width: 1160, height: 760 }, colorScheme: "light" });
   await tab.goto(nodes[0]?.api ?? "");
   await tab.getByLabel("Admin token").fill(TOKEN);
-  await tab.getByRole("button", { name: "Sign in" }).click();
+  await tab.getByRole("button", { name: "Log in" }).click();
   await tab.getByRole("navigation").first().waitFor();
   const folder = join(root, "docs", "pictures");
   mkdirSync(folder, { recursive: true });
@@ -116,7 +116,7 @@ test("pictures of the dashboard", { timeout: 10 * WORKED_MS }, async (t) => {
     await tab.goto(`${nodes[0]?.api}${address}`, { waitUntil: "load" });
     await until(`${address} is there`, WORKED_MS, async () => {
       const text = await tab.locator("main").innerText();
-      return !/Looking…|^$/.test(text) && (WAITED[name] ?? /./).test(text);
+      return !/Loading…|^$/.test(text) && (WAITED[name] ?? /./).test(text);
     });
     await tab.screenshot({ path: join(folder, `${name}.png`) });
   }

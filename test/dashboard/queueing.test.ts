@@ -29,7 +29,8 @@ test("a change names only what was typed anew, as the command does", () => {
 
 test("what is no number is told by the name of its field", () => {
   const rows = [
-    [{ weight: "much" }, /^Weight: /], [{ most: "-1" }, /^At once: /], [{ rate: "often" }, /^Rate: /], [{ burst: "5" }, /no rate/],
+    [{ weight: "much" }, /^Weight: /], [{ most: "-1" }, /^Concurrency limit: /], [{ rate: "often" }, /^Rate limit: /],
+    [{ burst: "5" }, /set a rate limit/],
   ] as const;
   for (const [typed, message] of rows) assert.throws(() => queueChange(bare, { ...settingsOf(bare), ...typed }), { message });
 });
@@ -40,8 +41,8 @@ test("what most wait for is told first, and what nobody knows is not told as non
     { ...bare, waiting: 4, waiting_by_reason: { slot: 4, paused: 0 } },
   ];
   assert.equal(waitingIn(queues), 7);
-  assert.equal(reasonWords(reasonsIn(queues)), "5 for a free slot, 2 for the rate of the queue");
+  assert.equal(reasonWords(reasonsIn(queues)), "5 for a free slot, 2 for the queue's rate limit");
   assert.equal(reasonWords(reasonsIn(queues.slice(1))), "for a free slot");
   assert.equal(waitingIn([...queues, { ...bare, waiting: null, waiting_by_reason: null }]), undefined);
-  assert.equal(rateWords(limited.rate_limit), "100 in 1 hour 30 minutes, 5 more at once");
+  assert.equal(rateWords(limited.rate_limit), "100 per 1 hour 30 minutes, burst 5");
 });

@@ -55,7 +55,7 @@ test("failures are counted in a row, runs that never began aside", () => {
   const job = { recent: runs, error: "exit code 1", retries: 2 };
   assert.equal(whatHappened(job), "2 times in a row: exit code 1");
   assert.equal(whatHappened({ ...job, recent: recent("failed", "completed") }), "3 attempts: exit code 1");
-  assert.match(whatHappened({ ...job, error: null, retries: 0, recent: recent("unknown") }), /it may have been done/);
+  assert.match(whatHappened({ ...job, error: null, retries: 0, recent: recent("unknown") }), /the outcome is unknown/);
   const { newest, first } = troubleOf(job);
   assert.deepEqual([newest?.execution_id, first?.execution_id], ["x-1", "x-3"]);
 });

@@ -32,7 +32,7 @@ test("each role and permission has words", () => {
     assert.match(grantWords(`${what}@reports`), /^may .* in reports$/);
     assert.match(grantWords(`${what}@*`), /^may .*(every|all namespaces)/);
   }
-  assert.equal(grantWords("jobs:write@reports"), "may change jobs in reports");
+  assert.equal(grantWords("jobs:write@reports"), "may edit jobs in reports");
   assert.equal(grantWords("admin@*"), "may do everything");
   assert.equal(grantWords("<b>@"), "<b>@");
 });
@@ -41,7 +41,7 @@ test("grants are taken as they are typed, or it is said what to type instead", (
   assert.deepEqual(grantsIn(" submitter@reports,viewer@*  viewer@* "), ["submitter@reports", "viewer@*"]);
   assert.deepEqual(grantsIn(""), []);
   const rows = [
-    ["viewer", /say where, like viewer@reports, or viewer@\* for all/], ["viewer@Reports", /a namespace has a to z/],
+    ["viewer", /add a namespace, like viewer@reports, or viewer@\* for all/], ["viewer@Reports", /a namespace can contain only a-z/],
     ["boss@reports", /roles are viewer, submitter, operator, admin/], ["toString@a", /roles are/],
   ] as const;
   for (const [typed, message] of rows) assert.throws(() => grantsIn(typed), { message });
@@ -51,6 +51,6 @@ test("nobody gives what he lacks", () => {
   const rights = rightsOf({ grants: ["admin@reports"] });
   assert.equal(grantObstacle(rights, ["submitter@reports"]), undefined);
   for (const beyond of ["viewer@*", "submitter@shop", "shell:write@reports"]) {
-    assert.ok(grantObstacle(rights, ["viewer@reports", beyond])?.startsWith(`You cannot give or take ${beyond}:`));
+    assert.ok(grantObstacle(rights, ["viewer@reports", beyond])?.startsWith(`You can't grant or revoke ${beyond}:`));
   }
 });

@@ -34,24 +34,24 @@ async function runAndCancel(page: BrowserPage, client: Client): Promise<void> {
   for (let runs = 0; runs < 4; runs++) await runToEnd(client, "export");
   await page.open("/jobs/export");
   await page.press("Run now");
-  await page.sees(/It has ended.*exported 7 rows/);
+  await page.sees(/Run finished.*exported 7 rows/);
   await until("the table has it", WITHIN_MS, async () => (await page.count("table.runs tbody tr")) === 5);
 
   await client.jobs.update("export", { payload: { argv: ["sh", "-c", "echo still exporting; sleep 600"] } });
   const { execution_id: id } = await client.jobs.trigger("export");
   await page.open("/jobs/export");
-  await page.sees(/Running now.*Slower than usual \(\d.*still exporting.*Executions.*Slower than usual/);
+  await page.sees(/Running now.*Slower than usual \(\d.*still exporting.*Runs.*Slower than usual/);
   await page.press("Cancel run");
   await page.sees(/export has been running for \d.*isn't retried/);
   await look(page);
-  await page.press("Leave it");
+  await page.press("Go back");
   await page.open("/executions?job=export");
   await page.sees(/Running.*Slower than usual/);
   await page.tab.keyboard.press("Control+k");
   await page.tab.keyboard.type(id);
   await page.press("Cancel run");
   await page.sees(/export has been running for \d/);
-  await page.press("Leave it");
+  await page.press("Go back");
   await page.open(`/executions/${id}`);
   await page.sees(/export is running.*Slower than usual/);
   await page.press("Cancel run");
@@ -76,7 +76,7 @@ async function nameFailure(page: BrowserPage, client: Client): Promise<void> {
   await page.sees(new RegExp(`backup failed after ${took}\\..*${SAID}.*Failed 1 .{0,30} ${took} `));
   await page.press("Run the job now");
   await page.tab.waitForURL((url) => !url.pathname.endsWith(id));
-  await page.sees(new RegExp(`${SAID}.*Started by hand`));
+  await page.sees(new RegExp(`${SAID}.*Started manually`));
 }
 
 async function boundRequests(page: BrowserPage, client: Client): Promise<void> {
@@ -152,7 +152,7 @@ async function showOthers(page: BrowserPage, client: Client): Promise<void> {
   await page.press("Run with");
   await page.write("region", "us");
   await page.press("Run");
-  await page.sees(/It completed with a warning.*with region=us.*exit code 24: 2 files vanished/);
+  await page.sees(/Completed with a warning.*with region=us.*exit code 24: 2 files vanished/);
 }
 
 /** The values of the column that claims to be sorted, after checking that they are. */

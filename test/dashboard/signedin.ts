@@ -33,7 +33,7 @@ export async function byLink(t: TestContext, browser: Browser, { nodes, client }
 
   const there = new BrowserPage(page.tab, other.api);
   await there.open("/settings");
-  await there.sees(/Signed in as ?admin/);
+  await there.sees(/Logged in as ?admin/);
 
   const before = await client.jobs.get(jobId);
   await page.tab.goto(await foreignPage(t));

@@ -46,7 +46,7 @@ test("runs that ended alike are one line, unless a change lies between them", ()
 
 test("an audit record links its target where a page shows it", () => {
   const linked = (action: string, target: string) => linkedWords({ action, target, namespace: "shop" } as AuditRecord);
-  assert.deepEqual(linked("job.update", "changed"), { before: "changed ", after: " in shop", path: ["jobs", "changed"], query: {} });
+  assert.deepEqual(linked("job.update", "updated"), { before: "updated ", after: " in shop", path: ["jobs", "updated"], query: {} });
   assert.deepEqual(linked("secret.put", "key")?.query, { namespace: "shop" });
   assert.deepEqual(linked("drain.set", "node-a")?.path, ["nodes", "node-a"]);
   const without = [linked("job.create", "500 jobs"), linked("jobs.pause", "team=a"), linked("user.delete", "ben")];

@@ -41,7 +41,7 @@ test("a job's story in a browser", async (t) => {
   const page = new BrowserPage(await (await browser.newContext({ viewport: { width: 1280, height: 900 } })).newPage(), node.api);
   await page.open("/jobs/report");
   await page.write("Admin token", TOKEN);
-  await page.press("Sign in");
+  await page.press("Log in");
 
   await t.test("shows changes between the runs, what the failures follow, and the drift", async () => {
     await page.sees(/2 runs failed .*anna changed it .*1 run completed .*anna changed it · revision 2 cron 0 6 1 1 \* to 30 6 1 1 \*/);
@@ -65,7 +65,7 @@ test("a job's story in a browser", async (t) => {
   });
   await t.test("rolls back, but not over somebody else's change", async () => {
     await page.press("Roll back to revision 1");
-    await page.sees(/This makes a new revision, which changes: .*cron 30 6 1 1 \* to 0 6 1 1 \*.*Managed by/);
+    await page.sees(/This creates a new revision with these changes: .*cron 30 6 1 1 \* to 0 6 1 1 \*.*Managed by/);
     assert.deepEqual(await findingsOn(page), []);
     await client.jobs.update("report", { owner: "ben" });
     await page.press("Roll back");
@@ -80,7 +80,7 @@ test("a job's story in a browser", async (t) => {
   await t.test("is reached from the audit page", async () => {
     await page.open("/audit?book=work");
     await page.tab.locator("table.audit a", { hasText: "anna" }).first().click();
-    await page.sees(/2 changes by 1 person/);
+    await page.sees(/2 changes by 1 user/);
     assert.deepEqual(await findingsOn(page), []);
     await page.press("report");
     await page.sees(/Story/);

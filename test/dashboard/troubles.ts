@@ -36,13 +36,13 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   const page = new BrowserPage(await tab.context().newPage(), await proxy.listen(t));
   await quietJob(client, "once");
   await page.open("/jobs/once");
-  await page.sees(/once has not run yet/);
+  await page.sees(/once hasn't run yet/);
   proxy.loses = "POST";
   await page.press("Run now");
-  await page.sees(/Running once: we don't know yet whether this was done/);
+  await page.sees(/Running once: not confirmed yet/);
   await until("it was asked again", WITHIN_MS, () => proxy.lost > 1);
   proxy.loses = undefined;
-  await page.sees(/once runs now/);
+  await page.sees(/Started a run of once/);
   assert.equal(await runsOf(client, "once"), 1);
   await page.tab.getByRole("button", { name: "Run now" }).dblclick();
   await until("it runs once more", WITHIN_MS, async () => (await runsOf(client, "once")) === 2);
@@ -51,17 +51,17 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   await page.write("Description", "kept");
   proxy.loses = "PUT";
   await page.press("Save");
-  await page.sees(/Changing once: we don't know yet/);
+  await page.sees(/Updating once: not confirmed yet/);
   proxy.loses = undefined;
-  await page.sees(/once is changed/);
+  await page.sees(/once was updated/);
   assert.equal((await client.jobs.get("once")).revision, 2);
 
   // Runs and revisions arrive separately, and each makes the page longer.
-  await page.sees(/Live.*started by hand.*2 runs completed.*created it/);
+  await page.sees(/Live.*started manually.*2 runs completed.*created it/);
   await page.sees(/changed it · revision 2/);
   const before = await places(page);
   proxy.cut(true);
-  await page.sees(/No connection since \d\d:\d\d:\d\d\. What you see is of then\. The same page at node-b, node-c/);
+  await page.sees(/No connection since \d\d:\d\d:\d\d\. This page may be out of date\. Open it on node-b, node-c/);
   assert.equal(await page.tab.getByRole("button", { name: "Run now" }).getAttribute("title"), "There is no connection to the node");
   assert.deepEqual(await places(page), before);
   await client.jobs.pause("once");
@@ -86,29 +86,29 @@ export async function killedLeader({ page, nodes, client }: Cluster): Promise<vo
     return now !== nodes[0] && now;
   });
   await page.open("/jobs/while-none-leads");
-  await page.sees(/has not run yet.*Live|Live.*has not run yet/);
+  await page.sees(/hasn't run yet.*Live|Live.*hasn't run yet/);
   await leader.kill("SIGKILL");
   await page.press("Run now");
-  await page.sees(/while-none-leads runs now/);
-  assert.doesNotMatch(await page.text(), /No majority|No connection/);
+  await page.sees(/Started a run of while-none-leads/);
+  assert.doesNotMatch(await page.text(), /no majority|No connection/i);
   assert.equal(await runsOf(client, "while-none-leads"), 1);
 }
 
 export async function noMajority({ page, nodes }: Cluster): Promise<void> {
   const running = nodes.slice(1).filter((node) => node.process?.isRunning === true);
   await Promise.all(running.map((node) => node.kill("SIGKILL")));
-  await page.sees(/No majority of the cluster can be reached since \d\d:\d\d:\d\d\. What you see is of then, and nothing can be changed/);
+  await page.sees(/The cluster has had no majority since \d\d:\d\d:\d\d\. This page may be out of date, and you can't make changes/);
   await page.press("Jobs");
   await page.sees(/jobs\..*once/);
   await page.press("once");
   const button = page.tab.getByRole("button", { name: "Run now" });
   await button.waitFor();
-  assert.match((await button.getAttribute("title")) ?? "", /No majority/);
+  assert.match((await button.getAttribute("title")) ?? "", /no majority/);
   assert.equal(await button.getAttribute("aria-disabled"), "true");
   for (const node of nodes.slice(1)) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
   await page.press("Run now");
-  await page.sees(/^(?!.*No majority).*once runs now/);
+  await page.sees(/^(?!.*[Nn]o majority).*Started a run of once/);
 }
 
 /** The last one: the client's token is not good any more afterwards. */
@@ -121,10 +121,10 @@ export async function otherToken({ page, nodes }: Cluster): Promise<void> {
   writeFileSync(join(dirname(node.configFile), "admin.token"), OTHER_TOKEN);
   await page.sees(/No connection since/);
   node.start();
-  await page.sees(/You are signed out/);
+  await page.sees(/You are logged out/);
   await page.write("Admin token", OTHER_TOKEN);
-  await page.press("Sign in");
+  await page.press("Log in");
   await page.press("Save");
-  await page.sees(/once is changed/);
+  await page.sees(/once was updated/);
   await page.sees(/typed before/);
 }

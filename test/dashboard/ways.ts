@@ -8,12 +8,12 @@ import type { BrowserPage, Page } from "./browsing.ts";
 
 export async function signIn(page: Page): Promise<void> {
   await page.open("/");
-  await page.sees(/Sign in to Pawl/);
+  await page.sees(/Log in to Pawl/);
   await page.write("Admin token", "wrong");
-  await page.press("Sign in");
+  await page.press("Log in");
   await page.sees(/this isn't the admin token/);
   await page.write("Admin token", TOKEN);
-  await page.press("Sign in");
+  await page.press("Log in");
   await page.sees(/[Nn]eeds you/);
 }
 
@@ -25,62 +25,65 @@ export function pagesWith({ failed, refused }: Failures): readonly (readonly [st
     ["/", /hostile ?exit code 3/],
     ["/jobs", /[34] jobs\..*hostile/],
     ["/jobs/hostile", /hostile failed at.*<img src=x.*team=<img src=x/],
-    ["/jobs/after-hostile", /It waits for hostile, which ?failed\..*Before and after it.*3 jobs, 2 failed and 1 waits for that/],
-    ["/jobs/hostile/edit", /Edit hostile.*Nothing changed/],
-    ["/new", /New job.*Make it/],
+    ["/jobs/after-hostile", /It is waiting for hostile, which ?failed\..*Dependencies.*3 jobs, 2 failed and 1 blocked/],
+    ["/jobs/hostile/edit", /Edit hostile.*No changes/],
+    ["/new", /New job.*Create/],
     ["/executions", /hostile.*exit code 3/],
     [`/executions/${failed}`, /hostile failed.*<\/pre><img src=x onerror=alert\(1\)>/],
     [`/executions/${refused}`, /failed.*<img src=x onerror=alert\(1\)>/],
-    ["/failures?job=hostile", /2 jobs ?failed for good.*exit code 3.*<img src=x.*Waits for it ?after-hostile.*Payload.*<img src=x/],
-    ["/alerts", /Nobody is told when a job fails.*Add an alert/],
-    ["/queues", /Nobody waits\..*default/],
+    [
+      "/failures?job=hostile",
+      /2 jobs ?failed with no retries left.*exit code 3.*<img src=x.*Blocked jobs ?after-hostile.*Payload.*<img src=x/,
+    ],
+    ["/alerts", /Nobody is notified when a job fails.*Add an alert/],
+    ["/queues", /No runs are waiting\..*default/],
     // At midnight, which on that day is not within 24 hours until an hour has passed.
     ["/forecast?hours=72", /3 starts in a minute/],
-    ["/nodes", /\d members? and 1 worker take work.*node-a.*hands.*gpu/],
-    ["/nodes/hands", /hands ?takes work.*Nothing runs there now.*keeps no data/],
+    ["/nodes", /\d members? and 1 worker are accepting runs.*node-a.*hands.*gpu/],
+    ["/nodes/hands", /hands ?is accepting runs.*Nothing is running on this node.*stores no data/],
     ["/cluster", /node-a/],
-    ["/people", /Only the admin can sign in.*Add a user/],
-    ["/secrets", /No secrets are kept yet.*Set a secret/],
-    ["/audit", /Nothing was changed|changed something/],
-    ["/settings", /Signed in as ?admin/],
+    ["/people", /Only the admin can log in.*Add a user/],
+    ["/secrets", /No secrets yet.*Set a secret/],
+    ["/audit", /No changes recorded|made a change/],
+    ["/settings", /Logged in as ?admin/],
   ];
 }
 
 export async function edit(page: Page, client: Client): Promise<void> {
   await page.open("/new");
-  await page.write("Id", "made-here");
+  await page.write("ID", "made-here");
   await page.write("Type", "container");
   await page.write("Image", "tool:1");
   await page.write("Command", "resize 'a");
-  await page.press("Make it");
-  await page.sees(/Command: what is typed there can't be read, so nothing is saved yet/);
+  await page.press("Create");
+  await page.sees(/Not saved\. “Command” has an invalid value/);
   await page.write("Command", "resize 'a b'");
-  await page.press("Make it");
+  await page.press("Create");
   await page.sees(/Container jobs are off/);
   await page.write("Type", "noop");
   await page.write("Cron expression", "0 7 * * 1-5");
   await page.write("Time zone", "Europe/Berlin");
-  await page.sees(/clocks there go (forward|back) by 1 h/);
+  await page.sees(/DST moves the clocks in that time zone (forward|back) by 1 h/);
   await page.write("Attempts", "two");
-  await page.press("Make it");
-  await page.sees(/Attempts: what is typed there can't be read, so nothing is saved yet/);
+  await page.press("Create");
+  await page.sees(/Not saved\. “Attempts” has an invalid value/);
   await page.write("Attempts", "2");
-  await page.press("Make it");
-  await page.sees(/made-here has not run yet.*Weekdays at 07:00, Berlin/);
+  await page.press("Create");
+  await page.sees(/made-here hasn't run yet.*Weekdays at 07:00, Berlin/);
   await page.write("At", "2026-01-02T07:00");
-  await page.press("Ask");
+  await page.press("Check");
   await page.sees(/made-here didn't exist yet: it was created at .*pawl job history made-here --earlier/);
 
   await page.press("Edit");
-  await page.sees(/Nothing changed/);
+  await page.sees(/No changes/);
   await page.write("Cron expression", "30 8 * * 1-5");
   await page.sees(/schedule\.cron ?0 7 \* \* 1-5 ?30 8 \* \* 1-5/);
   await client.jobs.update("made-here", { description: "by somebody else" });
   await page.press("Save");
-  await page.sees(/Somebody else changed it meanwhile/);
-  await page.press("Go on from theirs");
+  await page.sees(/Someone else changed this job while you were editing/);
+  await page.press("Reapply my changes");
   await page.press("Save");
-  await page.sees(/made-here is changed/);
+  await page.sees(/made-here was updated/);
   const { schedule, description } = await client.jobs.get("made-here");
   assert.deepEqual([schedule?.cron, description], ["30 8 * * 1-5", "by somebody else"]);
 }
@@ -89,111 +92,111 @@ export async function act(page: Page): Promise<void> {
   await page.press("Pause");
   await page.sees(/made-here is paused/);
   await page.press("Resume");
-  await page.sees(/runs again when it is due/);
+  await page.sees(/was resumed and will run when it is due/);
   await page.press("Run now");
-  await page.sees(/made-here runs now/);
+  await page.sees(/Started a run of made-here/);
   await page.press("Delete");
   await page.write("Type made-here", "made-here");
   await page.press("Delete");
-  await page.sees(/made-here is deleted/);
+  await page.sees(/made-here was deleted/);
 }
 
 /** Decides about two failures, and makes a job that runs after one of them. */
 export async function decide(page: Page, failed: string): Promise<void> {
   await page.open("/failures");
-  await page.press("Put aside");
-  await page.write("Why?", MARKUP);
-  await page.press("Put aside");
-  await page.sees(/1 job ?failed for good.*The failure of hostile is put aside/);
+  await page.press("Set aside");
+  await page.write("Reason", MARKUP);
+  await page.press("Set aside");
+  await page.sees(/1 job ?failed with no retries left.*The failure of hostile was set aside/);
   await page.open("/failures");
   await page.press("Run again");
-  await page.sees(/runs again, and what waits for it goes on after it/);
+  await page.sees(/is running again\. Jobs waiting for it will follow/);
   await page.open(`/executions/${failed}`);
-  await page.sees(/Put aside ?by admin (at|yesterday).* \d\d:\d\d(:\d\d)?: <img/);
+  await page.sees(/Set aside ?by admin (at|yesterday).* \d\d:\d\d(:\d\d)?: <img/);
 
   await page.open("/new");
-  await page.write("Id", "follows");
+  await page.write("ID", "follows");
   await page.write("Type", "noop");
   await page.write("How often", "after");
   await page.write("Runs after", "hostile");
   await page.press("Add");
-  await page.sees(/Not after hostile|And after/);
-  await page.press("Make it");
-  await page.sees(/follows has not run yet\. It waits for hostile, which ?failed.*Before and after it/);
+  await page.sees(/And after/);
+  await page.press("Create");
+  await page.sees(/follows hasn't run yet\. It is waiting for hostile, which ?failed.*Dependencies/);
 
   await page.open("/new");
-  await page.write("Id", "worded");
+  await page.write("ID", "worded");
   await page.write("Type", "noop");
   await page.write("How often", "words");
   await page.write("Schedule in words", "every mondy at noon");
   await page.sees(/Unknown word "mondy"/);
   await page.write("Schedule in words", "yearly on 1 March at noon");
   await page.sees(/At 12:00, the 1st, in March, UTC/);
-  await page.press("Make it");
-  await page.sees(/worded is made/);
+  await page.press("Create");
+  await page.sees(/worded was created/);
 }
 
 export async function tell(page: Page): Promise<void> {
   await page.open("/alerts");
-  await page.write("Tell by", "command");
+  await page.write("Notify by", "command");
   await page.write("Command", "exit 7");
-  await page.write("Name of the alert", "tell-me");
-  await page.press("Add it");
-  await page.sees(/any job: failed for good, works again.*tell-me is made/);
+  await page.write("Alert name", "tell-me");
+  await page.press("Add the alert");
+  await page.sees(/any job: fails its last attempt, recovers.*tell-me was created/);
   await page.press("Test");
-  await page.sees(/1 alert ?could not be delivered.*The alert tell-me could not be delivered: ?exit code 7/);
+  await page.sees(/1 alert ?couldn't be delivered.*The alert tell-me couldn't be delivered: ?exit code 7/);
   await page.open("/alerts");
   await page.press("Mute for an hour");
   await page.sees(/muted until/);
   await page.press("Delete");
   await page.write("Type tell-me", "tell-me");
   await page.press("Delete");
-  await page.sees(/tell-me is deleted/);
+  await page.sees(/tell-me was deleted/);
 }
 
 /** Limits a queue, and pauses it, a node and the cluster: each says who and why, and what it is that waits. */
 export async function share(page: Page, client: Client): Promise<void> {
   await client.queues.set("a-queue", { weight: 2 });
   await page.open("/queues");
-  await page.press("Change");
-  await page.write("Rate", "many");
-  await page.press("Change");
-  await page.sees(/write a number and a time, like 100\/1m/);
-  await page.write("Rate", "100/1m");
+  await page.press("Update");
+  await page.write("Rate limit", "many");
+  await page.press("Update");
+  await page.sees(/enter a number and a period, like 100\/1m/);
+  await page.write("Rate limit", "100/1m");
   await page.sees(/pawl queue set a-queue --rate 100\/1m/);
-  await page.press("Change");
-  await page.sees(/a-queue is changed/);
+  await page.press("Update");
+  await page.sees(/a-queue was updated/);
   const { weight, rate_limit: rate } = await client.queues.get("a-queue");
   assert.deepEqual([weight, rate], [2, { count: 100, per: "PT1M", burst: 0 }]);
 
   await page.press("Pause");
-  await page.write("Why?", MARKUP);
+  await page.write("Reason", MARKUP);
   await page.press("Pause");
   await page.sees(/a-queue is paused/);
   await client.jobs.submit({ job_id: "held", job_type: "noop", schedule_time: new Date().toISOString(), queue: "a-queue" });
-  await page.sees(/1 execution waits for a pause to end.*by admin at \d\d:\d\d: <img/);
+  await page.sees(/1 run is waiting for a pause to end.*by admin at \d\d:\d\d: <img/);
   await page.press("a-queue");
-  await page.sees(/Waits ?held ?Its queue a-queue is paused by admin: <img/);
+  await page.sees(/Waiting ?held ?Its queue a-queue is paused by admin: <img/);
   await page.press("held");
-  await page.sees(/held waits to start\. Its queue a-queue is paused by admin: <img/);
+  await page.sees(/held is waiting to start\. Its queue a-queue is paused by admin: <img/);
   await page.press("Queues");
   await page.press("Resume");
-  await page.sees(/Nobody waits/);
+  await page.sees(/No runs are waiting/);
 
   await page.press("Cluster");
   await page.press("Drain");
-  await page.write("Why?", "a new disk");
+  await page.write("Reason", "a new disk");
   await page.press("Drain");
-  await page.sees(/node-a gets nothing new\..*by admin at \d\d:\d\d: a new disk/);
+  await page.sees(/node-a gets no new runs\..*by admin at \d\d:\d\d: a new disk/);
   await page.press("Resume");
-  await page.sees(/^(?!.*gets nothing new).*node-a/);
+  await page.sees(/^(?!.*gets no new runs).*node-a/);
   await page.press("Pause everything");
-  await page.write("Why?", "a test");
+  await page.write("Reason", "a test");
   await page.press("Pause everything");
   await page.press("Overview");
-  await page.sees(/Nothing starts\. The cluster was paused by admin at \d\d:\d\d: a test/);
+  await page.sees(/No runs are starting\. The cluster was paused by admin at \d\d:\d\d: a test/);
   await page.press("Resume");
-  await page.sees(/^(?!.*Nothing starts).*Needs you/);
+  await page.sees(/^(?!.*No runs are starting).*Needs you/);
 }
 
 const MANY = 120;
@@ -209,7 +212,7 @@ export async function many(page: BrowserPage, client: Client): Promise<void> {
   await page.sees(/119 jobs with the same schedule.*Copy 120 commands.*pawl job update many-\d+ --jitter PT/);
   const all = async (action: string): Promise<void> => {
     await page.open("/jobs?label=batch%3Dmany");
-    await page.tab.getByLabel("Select all that are shown").check();
+    await page.tab.getByLabel("Select all shown").check();
     await page.press("Select all that match");
     await page.press(action);
   };
@@ -237,7 +240,7 @@ export async function byKeyboard(page: BrowserPage, client: Client): Promise<voi
   await keyboard.press("/");
   await keyboard.type("by-k");
   await keyboard.press("Enter");
-  await page.sees(/by-keys has not run yet/);
+  await page.sees(/by-keys hasn't run yet/);
   await keyboard.press("Alt+r");
-  await page.sees(/by-keys runs now/);
+  await page.sees(/Started a run of by-keys/);
 }

@@ -102,17 +102,17 @@ test("what a list of jobs is filtered by is one operation, as a request, a comma
     ],
     [
       { status: "paused", type: "http", queue: "mails" }, { status: "paused", queue: "mails", job_type: "http" },
-      "pawl job rm --status paused --queue mails --type http", "jobs that are paused, of the type http, in the queue mails",
+      "pawl job rm --status paused --queue mails --type http", "jobs that are paused, of type http, in queue mails",
     ],
     [
       { last: "failed", owner: "data", namespace: "shop" }, { last_status: "failed", owner: "data", namespace: "shop" },
       "pawl job rm --namespace shop --last-status failed --owner data",
-      "jobs whose last result is failed, owned by data, in the namespace shop",
+      "jobs whose last result is failed, owned by data, in namespace shop",
     ],
     [
       { due: "hour" }, { start_time: "1970-01-01T00:00:00.000Z/1970-01-01T01:00:00.000Z" },
       "pawl job rm --next-run 1970-01-01T00:00:00.000Z/1970-01-01T01:00:00.000Z",
-      "jobs due next from 1970-01-01 00:00 UTC until 1970-01-01 01:00 UTC",
+      "jobs next due from 1970-01-01 00:00 UTC until 1970-01-01 01:00 UTC",
     ],
   ] as const;
   for (const [filters, select, command, words] of rows) {
@@ -135,9 +135,9 @@ test("an operation is told while it goes on, and at its end with what was refuse
   const refused = { ...done, done: 0, refused: 2, refusals };
   const stopped = { ...done, status: "cancelled", reason: "cancelled by admin", done: 1 } satisfies Operation;
   assert.deepEqual([going, done, refused, stopped].map((each) => Object.values(toldOf(each))), [
-    ["running", "Pausing jobs with team=a", "1,200 done, 9 left to look at", ""],
+    ["running", "Pausing jobs with team=a", "1,200 done, 9 left to check", ""],
     ["completed", "Paused 1,200 jobs", "with team=a", ""],
-    ["failed", "Paused no job", "with team=a", "2 refused, the first: job-3: anna may not"],
+    ["failed", "Paused no jobs", "with team=a", "2 rejected, starting with job-3: anna may not"],
     ["cancelled", "Paused 1 job. It ended early: cancelled by admin", "with team=a", ""],
   ]);
   const shownAt = (at: string, hidden: readonly string[] = []): readonly unknown[] =>

@@ -36,14 +36,14 @@ export function Alerts() {
   };
   return (
     <>
-      <Head title="Alerts">{alerts === undefined ? "Looking…" : headline(alerts)}</Head>
+      <Head title="Alerts">{alerts === undefined ? "Loading…" : headline(alerts)}</Head>
       <Waiting asked={asked} what="Alerts" />
       <Undelivered alerts={alerts ?? []} />
       <Fresh fresh={held.fresh} gone={held.gone.size} show={held.show} />
       {rows.length === 0 ? null : <Table alerts={rows} gone={held.gone} defined={defined} again={again} />}
       {alerts === undefined ? null : <NewAlert taken={alerts.map(idOf)} after={again} />}
       <details class="commands">
-        <summary>As commands</summary>
+        <summary>CLI commands</summary>
         <Command text="pawl alert ls" />
         <Command text="pawl alert add --on failed --email ops@example.com" />
       </details>
@@ -79,19 +79,19 @@ function headline(alerts: readonly Alert[]) {
   if (alerts.length === 0)
     return (
       <>
-        Nobody is told when a job fails. <span>Add the first alert here.</span>
+        Nobody is notified when a job fails. <span>Add your first alert below.</span>
       </>
     );
   if (bad > 0)
     return (
       <>
-        <b class="failed">{count(bad, "alert")}</b> could not be delivered. <span>Nobody read {bad === 1 ? "it" : "them"}.</span>
+        <b class="failed">{count(bad, "alert")}</b> couldn't be delivered. <span>Nobody has received {bad === 1 ? "it" : "them"}.</span>
       </>
     );
   if (silent === alerts.length)
     return (
       <>
-        Nobody is told now. <span>{silent === 1 ? "The alert is" : `All ${silent} alerts are`} silent.</span>
+        Nobody is being notified. <span>{silent === 1 ? "The alert is" : `All ${silent} alerts are`} muted or paused.</span>
       </>
     );
   return (
@@ -99,10 +99,10 @@ function headline(alerts: readonly Alert[]) {
       {count(alerts.length - silent, "alert")} {alerts.length - silent === 1 ? "is" : "are"} ready.{" "}
       <span>
         {told === undefined ? (
-          "Nothing was to be told yet."
+          "There has been nothing to send yet."
         ) : (
           <>
-            The last message went out <Time at={told} relative />.
+            The last message was sent <Time at={told} relative />.
           </>
         )}
       </span>
@@ -121,7 +121,7 @@ function Table({ alerts, gone, defined, again }: TableProps) {
   return (
     <section>
       <table class="stack alerts">
-        <Columns ascending="Alert" names={["State", "Alert", "Tells", "When", "Told last", "Next"]} hasActions />
+        <Columns ascending="Alert" names={["State", "Alert", "Notifies", "When", "Last sent", "Next"]} hasActions />
         <tbody>
           {alerts.map((alert) => (
             <Row key={alert.job_id} alert={alert} defined={defined.get(alert.job_id)} isGone={gone.has(alert.job_id)} again={again} />

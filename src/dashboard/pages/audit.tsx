@@ -31,19 +31,19 @@ export function Audit() {
   const isOld = query.has("cursor");
   return (
     <>
-      <Head title="Audit">{asked.status === 403 ? "Who changed what." : rows === undefined ? "Looking…" : headline(rows, isOld)}</Head>
+      <Head title="Audit">{asked.status === 403 ? "Who changed what." : rows === undefined ? "Loading…" : headline(rows, isOld)}</Head>
       {asked.status === 403 ? null : <Filters query={query} />}
       <Waiting asked={asked} what="The audit log" />
-      {rows?.length === 0 ? <Empty>{query.size === 0 ? "Each change is written down here." : <None />}</Empty> : null}
+      {rows?.length === 0 ? <Empty>{query.size === 0 ? "Every change is recorded here." : <None />}</Empty> : null}
       {isOld ? null : <Fresh fresh={held.fresh} show={held.show} />}
       {rows === undefined || rows.length === 0 ? null : <Table records={rows} />}
       {asked.next === undefined ? null : (
         <p class="more">
-          <a href={to(["audit"], { ...Object.fromEntries(query), cursor: asked.next })}>Older ones</a>
+          <a href={to(["audit"], { ...Object.fromEntries(query), cursor: asked.next })}>Older records</a>
         </p>
       )}
       <details class="commands">
-        <summary>As commands</summary>
+        <summary>CLI commands</summary>
         <Command text={auditCommand(query)} />
       </details>
     </>
@@ -53,21 +53,21 @@ export function Audit() {
 function None() {
   return (
     <>
-      Nothing like that is written down. <a href={to(["audit"])}>Show all</a>
+      No records match. <a href={to(["audit"])}>Show all</a>
     </>
   );
 }
 
 function headline(records: readonly AuditRecord[], isOld: boolean) {
   const [newest] = records;
-  if (newest === undefined) return "Nothing was changed.";
+  if (newest === undefined) return "No changes recorded.";
   const who = new Set(records.map(({ principal }) => principal)).size;
-  if (isOld) return `${count(records.length, "older change")} by ${count(who, "person", "people")}.`;
+  if (isOld) return `${count(records.length, "older change")} by ${count(who, "user")}.`;
   return (
     <>
-      {newest.principal} changed something <Time at={newest.at} relative />.{" "}
+      {newest.principal} made a change <Time at={newest.at} relative />.{" "}
       <span>
-        {count(records.length, "change")} by {count(who, "person", "people")} here.
+        {count(records.length, "change")} by {count(who, "user")} on this page.
       </span>
     </>
   );
@@ -92,12 +92,12 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
       <input
         type="search"
         id="find"
-        placeholder="By whom"
-        aria-label="By whom"
+        placeholder="User or token"
+        aria-label="User or token"
         value={query.get("who") ?? ""}
         onChange={(event) => refine({ who: event.currentTarget.value.trim(), cursor: undefined })}
       />
-      <Filter label="Changes of" name="book" value={query.get("book") ?? ""} words={{ work: BOOKS.work }} any={BOOKS.access} />
+      <Filter label="Changes to" name="book" value={query.get("book") ?? ""} words={{ work: BOOKS.work }} any={BOOKS.access} />
       {when("from", "From")}
       {when("to", "To")}
       <span class="soft wide">{zoneWord.value}</span>
@@ -130,12 +130,12 @@ function Save({ query }: { readonly query: URLSearchParams }) {
   const press = (): void => {
     if (done !== undefined) return;
     save()
-      .catch((error: unknown) => (notice.value = { text: `Save as file: ${textOf(error)}`, isBad: true }))
+      .catch((error: unknown) => (notice.value = { text: `Download: ${textOf(error)}`, isBad: true }))
       .finally(() => tell(undefined));
   };
   return (
     <button type="button" class="end" aria-disabled={done !== undefined} onClick={press}>
-      {done === undefined ? "Save as file" : `${done.toLocaleString("en")} read…`}
+      {done === undefined ? "Download" : `${done.toLocaleString("en")} loaded…`}
     </button>
   );
 }

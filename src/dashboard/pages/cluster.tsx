@@ -22,7 +22,7 @@ const JOBS_GROWN_MAX = 100_000_000;
 const words: Readonly<Record<string, string>> = {
   up: "Up",
   catching_up: "Catching up",
-  snapshot: "Gets a snapshot",
+  snapshot: "Receiving a snapshot",
   regressed: "Lost data",
   unreachable: "Unreachable",
   no_leader: "No leader",
@@ -39,7 +39,7 @@ export function Cluster() {
   return (
     <>
       <Head title="Cluster" below={body === undefined ? null : <Pauses cluster={body} again={asked.again} />}>
-        {body === undefined ? "Looking…" : headline(body)}
+        {body === undefined ? "Loading…" : headline(body)}
       </Head>
       {nodes.body === undefined ? null : <p class="night">{capacity(nodes.body)}</p>}
       <Waiting asked={asked} what="The cluster" />
@@ -65,11 +65,11 @@ function Pauses({ cluster: { name, paused }, again }: { readonly cluster: Member
 
 function Draining({ node: { node_id: id, draining, running } }: { readonly node: WorkerNode }) {
   if (draining === null) return null;
-  const left = `${count(running, "execution")} still ${running === 1 ? "runs" : "run"} there.`;
+  const left = `${count(running, "run is", "runs are")} still in progress there.`;
   return (
     <p class="why calm">
-      <b>{id} gets nothing new.</b> It was drained <Halted halt={draining} />.{" "}
-      {running === 0 ? "Nothing runs there: it can be stopped." : left}
+      <b>{id} gets no new runs.</b> It was drained <Halted halt={draining} />.{" "}
+      {running === 0 ? "Nothing is running there, so you can stop it." : left}
     </p>
   );
 }
@@ -78,7 +78,7 @@ function Room({ cluster: { jobs, jobs_max: most } }: { readonly cluster: Members
   if (jobs === undefined || most === undefined) return null;
   const larger = Math.min(2 * most, JOBS_GROWN_MAX);
   return (
-    <Section title="Room for jobs" note={`${jobs.toLocaleString("en")} of ${most.toLocaleString("en")} in use`}>
+    <Section title="Job capacity" note={`${jobs.toLocaleString("en")} of ${most.toLocaleString("en")} in use`}>
       {larger === most ? (
         <p class="note soft">This is the most that one cluster can hold.</p>
       ) : (
@@ -96,7 +96,7 @@ function Room({ cluster: { jobs, jobs_max: most } }: { readonly cluster: Members
 function Adding() {
   return (
     <Section title="Add a member">
-      <p class="note soft">Start a node on the new machine that names this cluster, then tell the cluster of it:</p>
+      <p class="note soft">On the new machine, start a node with this cluster's name in its settings. Then add it to the cluster:</p>
       <Command text="pawl start --config node-d.toml --join" />
       <Command text="pawl cluster add node-d --peer 10.0.0.4:7600 --api https://10.0.0.4:7500" />
     </Section>
@@ -106,8 +106,8 @@ function Adding() {
 function Lost() {
   return (
     <p class="why">
-      Is its machine still there? Then start its node again: it catches up by itself. Is it gone for good? Add another member, then remove
-      this one.
+      If the unreachable member's machine still exists, restart its node and it will catch up. If it is permanently gone, add another
+      member, then remove this one.
     </p>
   );
 }
@@ -119,9 +119,9 @@ function headline({ members, leader_id: leader }: Members) {
   if (leader === null && spare >= 0)
     return (
       <>
-        A new leader is being chosen.{" "}
+        A new leader is being elected.{" "}
         <span>
-          {healthy} of {count(voters.length, "voter")} can be reached, which is a majority.
+          {healthy} of {count(voters.length, "voter")} {healthy === 1 ? "is" : "are"} reachable, which is a majority.
         </span>
       </>
     );
@@ -130,25 +130,26 @@ function headline({ members, leader_id: leader }: Members) {
       <>
         No majority.{" "}
         <span>
-          {healthy} of {count(voters.length, "voter")} can be reached: nothing is started or changed until more are back.
+          {healthy} of {count(voters.length, "voter")} {healthy === 1 ? "is" : "are"} reachable. Nothing can start or change until
+          more are back.
         </span>
       </>
     );
   const away = voters.filter((member) => !member.healthy).map(({ id }) => id);
-  const down = away.length === 0 ? "" : ` ${away.join(" and ")} ${away.length === 1 ? "is" : "are"} not well.`;
+  const down = away.length === 0 ? "" : ` ${away.join(" and ")} ${away.length === 1 ? "is" : "are"} unhealthy.`;
   if (spare > 0)
     return (
       <>
-        The cluster survives {count(spare, "more failure")}.{" "}
+        The cluster can survive {count(spare, "more failure")}.{" "}
         <span>
-          {leader} leads.{down}
+          {leader} is the leader.{down}
         </span>
       </>
     );
   return (
     <>
-      <b class="retrying">The next failure stops the cluster.</b>{" "}
-      <span>{voters.length === 1 ? "It has one voter; three survive the loss of one." : `${leader} leads.${down}`}</span>
+      <b class="retrying">One more failure will stop the cluster.</b>{" "}
+      <span>{voters.length === 1 ? "It has only one voter. With three, it can lose one." : `${leader} is the leader.${down}`}</span>
     </>
   );
 }
@@ -158,12 +159,12 @@ type TableProps = { readonly cluster: Members; readonly nodes: readonly WorkerNo
 function MemberTable({ cluster, nodes, again }: TableProps) {
   const { members, leader_id: leader } = cluster;
   return (
-    <Section title="Members" note={`Term ${cluster.term}, entry ${cluster.commit_index.toLocaleString("en")}, id ${cluster.cluster_id}`}>
+    <Section title="Members" note={`Term ${cluster.term}, entry ${cluster.commit_index.toLocaleString("en")}, ID ${cluster.cluster_id}`}>
       <table class="stack">
         <Columns
           ascending="Member"
-          names={["State", "Member", "Role", "Slots", "Tags", "Behind", "Clock", "Version", "API"]}
-          numbers={["Behind", "Clock"]}
+          names={["State", "Member", "Role", "Slots", "Tags", "Lag", "Clock", "Version", "API"]}
+          numbers={["Lag", "Clock"]}
           hasActions
         />
         <tbody>
@@ -183,7 +184,7 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
                     {id}
                   </a>
                 </td>
-                <td class="fit">{role === "leader" ? "leads" : role === "voter" ? "votes" : "learns"}</td>
+                <td class="fit">{role}</td>
                 <td class="slot">
                   {node === undefined ? null : (
                     <>
@@ -195,9 +196,9 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
                   )}
                 </td>
                 <td class="soft">{node?.tags.join(", ")}</td>
-                <td class="fit num later">{lag === null ? "" : lag === 0 ? "nothing" : count(lag, "entry", "entries")}</td>
+                <td class="fit num later">{lag === null ? "" : lag === 0 ? "none" : count(lag, "entry", "entries")}</td>
                 <td class={Math.abs(skew ?? 0) > SKEW_MS ? "fit num failed" : "fit num soft later"}>
-                  {skew === null ? "" : skew === 0 ? "right" : `${duration(Math.abs(skew))} ${skew > 0 ? "ahead" : "behind"}`}
+                  {skew === null ? "" : skew === 0 ? "in sync" : `${duration(Math.abs(skew))} ${skew > 0 ? "ahead" : "behind"}`}
                 </td>
                 <td class="fit soft later">{version}</td>
                 <td class="fit soft later">

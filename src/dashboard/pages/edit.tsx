@@ -68,8 +68,8 @@ function NewLike({ like }: { readonly like: string | null }) {
     fail(odd);
     if (odd !== undefined) return;
     try {
-      const { job_id: id } = await change<{ job_id: string }>("Making the job", "POST", "/jobs", withTime(fields ?? {}));
-      notice.value = { text: `${id} is made.` };
+      const { job_id: id } = await change<{ job_id: string }>("Creating the job", "POST", "/jobs", withTime(fields ?? {}));
+      notice.value = { text: `${id} was created.` };
       goSaved(to(["jobs", id]));
     } catch (failure) {
       fail(refuse(refusalsIn(failure)));
@@ -85,12 +85,12 @@ function NewLike({ like }: { readonly like: string | null }) {
           </a>
         }
       >
-        New job{like === null ? "" : ` like ${like}`}
+        New job{like === null ? "" : ` based on ${like}`}
       </Head>
       {fields === undefined ? null : <Form fields={fields} set={set} isNew isChanged={differences(first, fields).length > 0} />}
       <Save
         error={error}
-        label="Make it"
+        label="Create"
         save={save}
         back={to(["jobs"])}
         space={textIn(fields, "namespace") || undefined}
@@ -132,16 +132,16 @@ function Conflict({ was, mine, theirs, settle }: ConflictProps) {
   return (
     <div ref={box} class="why" role="alert" tabIndex={-1}>
       <p>
-        <b>Somebody else changed it meanwhile.</b> Nothing of yours is saved yet.
-        {replaced.length === 0 ? "" : ` If you go on, your changes replace theirs in ${replaced.join(", ")}.`}
+        <b>Someone else changed this job while you were editing.</b> Your changes haven't been saved.
+        {replaced.length === 0 ? "" : ` If you reapply them, they overwrite the other changes to ${replaced.join(", ")}.`}
       </p>
       <Changes title="What they changed" was={was} now={theirs} />
       <div class="acts">
         <button type="button" class="first" onClick={() => settle(true)}>
-          Go on from theirs, with my changes
+          Reapply my changes
         </button>
         <button type="button" onClick={() => settle(false)}>
-          Take theirs
+          Discard my changes
         </button>
       </div>
     </div>
@@ -171,13 +171,13 @@ export function Edit() {
     if (odd !== undefined || base === undefined || !isChanged) return;
     try {
       await change(
-        `Changing ${id}`,
+        `Updating ${id}`,
         "PUT",
         `/jobs/${encodeURIComponent(id)}`,
         changes,
         base.etag === undefined ? {} : { "if-match": base.etag },
       );
-      notice.value = { text: `${id} is changed.` };
+      notice.value = { text: `${id} was updated.` };
       goSaved(to(["jobs", id]));
     } catch (failure) {
       if (failure instanceof Problem && failure.status === 412) await read(id).then(meet, (next: unknown) => fail(textOf(next)));
@@ -200,7 +200,7 @@ export function Edit() {
       {theirs && base && fields ? <Conflict was={base.was} mine={fields} theirs={theirs.was} settle={settle} /> : null}
       <Save
         error={error}
-        label={isChanged ? "Save" : "Nothing changed"}
+        label={isChanged ? "Save" : "No changes"}
         save={save}
         back={to(["jobs", id])}
         isOff={!isChanged || theirs !== undefined}
@@ -246,7 +246,7 @@ function Save({
         {isBusy ? "Saving…" : label}
       </button>
       <a class="button" href={back}>
-        Leave it
+        Cancel
       </a>
       {why === undefined ? null : <span class="soft">{why}</span>}
     </div>
@@ -259,7 +259,7 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
   return (
     <Section title={title} note={count(found.length, "field")}>
       <table class="stack changes">
-        <Columns names={["Field", "Was", "Will be"]} />
+        <Columns names={["Field", "Before", "After"]} />
         <tbody>
           {found.map(({ field, was: before, now: after }) => (
             <tr key={field}>
@@ -290,7 +290,7 @@ function Same({ words, body }: { readonly words: readonly string[]; readonly bod
   }
   return (
     <details class="commands">
-      <summary>As a command</summary>
+      <summary>CLI command</summary>
       <Command text={text} />
     </details>
   );

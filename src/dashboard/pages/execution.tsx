@@ -36,7 +36,7 @@ export function Execution() {
   const trail = (
     <>
       <a class="bare" href={to(["executions"])}>
-        Executions
+        Runs
       </a>
       {run === undefined ? null : (
         <>
@@ -55,7 +55,7 @@ export function Execution() {
         <Head title={id} trail={trail}>
           {id}
         </Head>
-        <Waiting asked={asked} what={asked.status === 404 ? "It is no longer known, or never was" : "This execution"} />
+        <Waiting asked={asked} what={asked.status === 404 ? "This run doesn't exist, or is no longer in the history" : "This run"} />
       </>
     );
   return (
@@ -121,29 +121,29 @@ function Buttons({ run, again }: { readonly run: Run; readonly again: () => void
     <div class="acts">
       {isOpen(run) ? <Act {...shared} action={cancelRun(run, nowMs.value)} ids={[run.execution_id ?? ""]} after={again} /> : null}
       {wasOpen && !isOpen(run) ? (
-        <button type="button" aria-disabled="true" title="It has ended">
+        <button type="button" aria-disabled="true" title="This run has finished">
           Cancel run
         </button>
       ) : null}
       {isBad(run) && !wasOpen && run.put_aside === undefined ? <Act {...shared} action={redrive} /> : null}
       <Act {...shared} action={trigger} label={isBad(run) ? "Run the job now" : "Run the job again"} over={unready} />
       <a class="button" href={to(["jobs", run.job_id])}>
-        To the job
+        View job
       </a>
     </div>
   );
 }
 
 const words: Readonly<Record<Run["status"], string>> = {
-  completed: "was completed",
-  queued: "waits to start",
+  completed: "completed",
+  queued: "is waiting to start",
   running: "is running",
   missed: "was missed",
   skipped: "was skipped",
   cancelled: "was cancelled",
-  unknown: "may have been done",
+  unknown: "has an unknown outcome",
   failed: "failed",
-  scheduled: "is to come",
+  scheduled: "is scheduled",
   paused: "is paused",
 };
 
@@ -152,7 +152,7 @@ function took(run: Run): ComponentChildren {
   const ms = tookMs(run, nowMs.value);
   const isDue = end === null && !isForPast(run);
   if (ms === undefined) return isDue ? <span>, due {duration(Math.max(0, nowMs.value - Date.parse(run.scheduled_at)))} ago.</span> : ".";
-  const text = `${duration(ms)}${end === null ? " so far" : ""}${attempt > 1 ? `, in attempt ${attempt}` : ""}`;
+  const text = `${duration(ms)}${end === null ? " so far" : ""}${attempt > 1 ? `, on attempt ${attempt}` : ""}`;
   return <span>{status === "unknown" ? ". It was lost after" : end === null ? " for" : " after"} {text}.</span>;
 }
 
@@ -163,11 +163,11 @@ function Why({ run }: { readonly run: Run }) {
     return (
       <div class="why odd">
         <p>
-          <b>Look whether it was done.</b> Its node went away while it ran. Pawl did not start it again, since it must not be done twice.
+          <b>Check whether the work was done.</b> The node was lost during this run. Pawl didn't retry it, because it must not run twice.
         </p>
         <p class="soft">
-          Was it not? Run it again. Was it? Put it aside. Both is done{" "}
-          <a href={to(["failures"], { q: run.job_id, job: run.job_id })}>here</a>.
+          If it wasn't, run it again. If it was, set it aside. You can do either on the{" "}
+          <a href={to(["failures"], { q: run.job_id, job: run.job_id })}>Failures page</a>.
         </p>
       </div>
     );
@@ -193,7 +193,7 @@ function Facts({ run }: { readonly run: Run }) {
   const lateMs = first === null || first === undefined || isForPast(run) ? undefined : Date.parse(first) - Date.parse(run.scheduled_at);
   const rows: readonly FactRow[] = [
     [
-      run.kind === "trigger" ? "Started by hand" : run.kind === "backfill" ? "Backfill for" : run.kind === "redrive" ? "Was due" : "Due",
+      run.kind === "trigger" ? "Started manually" : run.kind === "backfill" ? "Backfill for" : run.kind === "redrive" ? "Was due" : "Due",
       <>
         <Time at={run.scheduled_at} seconds />
         {(run.range_count ?? 1) > 1 ? (
@@ -205,19 +205,19 @@ function Facts({ run }: { readonly run: Run }) {
       </>,
     ],
     [
-      "First start",
+      "First started",
       <>
         <Time at={first} seconds none={run.attempt > 0 ? "no longer known" : "none"} />
         {lateMs === undefined ? "" : `, ${duration(lateMs)} later`}
       </>,
     ],
-    ["End", <Time at={run.end_time} seconds none="not yet" />],
+    ["Ended", <Time at={run.end_time} seconds none="not yet" />],
     ...(next === undefined ? [] : [["Next attempt", <Time at={next} seconds />] as const]),
     ...decisions(run),
     ...Object.entries(run.inputs ?? {}).map(([name, value]) => [`Input ${name}`, <code key={name}>{value}</code>] as const),
     ["Node", run.node_id === null ? "none" : <a href={to(["nodes", run.node_id])}>{run.node_id}</a>],
     ["Type", run.job_type],
-    ["Execution", <code>{run.execution_id}</code>],
+    ["Run ID", <code>{run.execution_id}</code>],
     ["Fencing token", <code>{run.fencing_token ?? "none"}</code>],
   ];
   return (

@@ -54,13 +54,13 @@ export function Executions() {
   const by = status === "queued" || status === "running" ? "Due" : "Ended";
   return (
     <>
-      <Head title="Executions">{rows === undefined ? "Looking…" : headline(rows, asked.next !== undefined, status, job)}</Head>
+      <Head title="Runs">{rows === undefined ? "Loading…" : headline(rows, asked.next !== undefined, status, job)}</Head>
       <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
         <input
           type="search"
           id="find"
-          placeholder="Of the job"
-          aria-label="Of the job with this id"
+          placeholder="Job ID"
+          aria-label="Filter by job ID"
           value={job}
           onChange={(event) => refine({ job: event.currentTarget.value.trim(), cursor: undefined })}
         />
@@ -68,14 +68,14 @@ export function Executions() {
         <Filter label="Type" name="type" value={query.get("type") ?? ""} words={["http", "shell", "container", "noop"]} />
         <Filter label="Due" name="due" value={query.get("due") ?? ""} words={SINCE} any="any time" />
       </form>
-      <Waiting asked={asked} what="Executions" />
+      <Waiting asked={asked} what="Runs" />
       {rows?.length === 0 ? (
         <Empty>
           {query.size === 0 ? (
-            "Nothing has run yet. Here would be each run of each job."
+            "Nothing has run yet. Runs of all your jobs will appear here."
           ) : (
             <>
-              No execution is like that. <a href={to(["executions"])}>Show all</a>
+              No runs match. <a href={to(["executions"])}>Show all</a>
             </>
           )}
         </Empty>
@@ -85,7 +85,7 @@ export function Executions() {
       )}
       {asked.next === undefined ? null : (
         <p class="more">
-          <a href={to(["executions"], { ...Object.fromEntries(query), cursor: asked.next })}>Older ones</a>
+          <a href={to(["executions"], { ...Object.fromEntries(query), cursor: asked.next })}>Older runs</a>
         </p>
       )}
     </>
@@ -98,10 +98,10 @@ function headline(rows: readonly Execution[], isMore: boolean, status: string, j
   const going = rows.filter((run) => run.status === "running").length;
   const notes = [going === 0 ? "" : `${going} running`, bad === 0 ? "" : `${bad} went wrong`].filter((note) => note !== "").join(", ");
   if (status !== "")
-    return `${isMore ? "More than " : ""}${count(rows.length, `${status} execution`)}${of}.`;
+    return `${isMore ? "More than " : ""}${count(rows.length, `${status} run`)}${of}.`;
   return (
     <>
-      {isMore ? `The newest ${rows.length} executions` : count(rows.length, "execution")}
+      {isMore ? `The latest ${rows.length} runs` : count(rows.length, "run")}
       {of}. <span>{notes === "" ? "None went wrong." : `${notes}.`}</span>
     </>
   );

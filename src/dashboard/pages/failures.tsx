@@ -52,7 +52,7 @@ export function Failures() {
   const all = errors.body === undefined ? undefined : sumOf(errors.body);
   return (
     <>
-      <Head title="Failures">{all === undefined || errors.body === undefined ? "Looking…" : headline(all, errors.body, key !== "")}</Head>
+      <Head title="Failures">{all === undefined || errors.body === undefined ? "Loading…" : headline(all, errors.body, key !== "")}</Head>
       <Filters filters={filters} />
       <Waiting asked={asked} what="Failures" />
       {errors.body === undefined || errors.body.errors.length < 2 ? null : <ByError errors={errors.body} />}
@@ -65,8 +65,8 @@ export function Failures() {
       )}
       {asked.next === undefined ? null : (
         <p class="more soft">
-          These are the first {PAGE} by name{all === undefined ? "" : ` of ${all.toLocaleString("en")}`}. Choose an error, or select one to
-          act on all.
+          Showing the first {PAGE}{all === undefined ? "" : ` of ${all.toLocaleString("en")}`} by name. Filter by error, or select a job
+          and then all that match.
         </p>
       )}
       {picked.size === 0 ? null : <Bulk picked={picked} all={all ?? 0} filters={filters} pick={pick} again={allAgain} />}
@@ -78,12 +78,12 @@ export function Failures() {
 type Picking = { readonly picked: Seen; readonly pick: Dispatch<StateUpdater<Seen>>; readonly again: () => void };
 
 function headline(all: number, { errors }: DeadErrors, isFiltered: boolean) {
-  if (all === 0) return isFiltered ? "Nothing that failed is like that." : "Nothing waits for a decision.";
+  if (all === 0) return isFiltered ? "No failures match." : "No failures need your attention.";
   const [first] = errors;
-  const told = errors.length === 1 || first === undefined ? "" : ` ${errors.length} different errors, most often: ${first.error}`;
+  const told = errors.length === 1 || first === undefined ? "" : ` ${errors.length} different errors. The most common: ${first.error}`;
   return (
     <>
-      <b class="failed">{count(all, "job")}</b> failed for good{isFiltered ? " like that" : ""}. <span class="told">{told}</span>
+      <b class="failed">{count(all, isFiltered ? "matching job" : "job")}</b> failed with no retries left. <span class="told">{told}</span>
     </>
   );
 }
@@ -101,8 +101,8 @@ function Filters({ filters: { prefix, error, namespace } }: { readonly filters: 
   );
   return (
     <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
-      {field("q", "Job id begins with", prefix, "find")}
-      {field("error", "Error has the words", error)}
+      {field("q", "Job ID starts with", prefix, "find")}
+      {field("error", "Error contains", error)}
       {field("namespace", "Namespace", namespace)}
       {prefix + error + namespace === "" ? null : <a href={to(["failures"])}>Show all</a>}
     </form>
@@ -113,7 +113,7 @@ function ByError({ errors: { errors } }: { readonly errors: DeadErrors }) {
   const [isWhole, showAll] = useState(false);
   const hidden = isWhole ? 0 : Math.max(0, errors.length - SHOWN_ERRORS);
   return (
-    <Section title="By error" note="Numbers in their texts do not tell errors apart">
+    <Section title="By error" note="Errors that differ only in numbers are grouped">
       <Errors errors={errors.slice(0, errors.length - hidden)} />
       {hidden === 0 ? null : (
         <p class="more">
@@ -130,8 +130,9 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
   if (isFiltered) return null;
   return (
     <Empty>
-      A job whose newest run failed, with no attempt left, stands here until it works, or somebody runs it again or puts it aside.{" "}
-      <a href={to(["alerts"])}>Be told when that happens</a>
+      A job appears here when its latest run fails with no retries left. It stays until it succeeds, or you run it again or
+      set it aside.{" "}
+      <a href={to(["alerts"])}>Get notified of failures</a>
     </Empty>
   );
 }
@@ -148,7 +149,7 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
           <th class="pick">
             <input
               type="checkbox"
-              aria-label="Select all that are shown"
+              aria-label="Select all shown"
               checked={isAll}
               onChange={() => pick(new Map(isAll ? [] : letters.map((each) => [each.job_id, each])))}
             />
@@ -189,7 +190,7 @@ type RowProps = Picking & { readonly letter: DeadLetter; readonly isGone: boolea
 function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
   const { job_id: id, status, error, attempts, failures, failing_since: since } = letter;
   const actions = letterActions(new Map([[id, letter]]));
-  const over = isGone ? "Somebody has decided about it, or it works again" : undefined;
+  const over = isGone ? "This failure was already handled, or the job has recovered" : undefined;
   const flip = (): void =>
     pick((was) => {
       const now = new Map(was);
@@ -212,7 +213,7 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
       <td class="cut" title={error}>
         <button type="button" class="link opens" aria-expanded={isOpen} onClick={() => refine({ job: isOpen ? undefined : id })}>
           {attempts > 1 ? `${attempts} attempts: ` : ""}
-          {error === "" ? "no reason was told" : error}
+          {error === "" ? "no reason given" : error}
           <LastLine id={letter.execution_id} error={error} attempt={attempts} />
         </button>
       </td>
@@ -235,7 +236,7 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
   const ids = [...picked.keys()];
   const spaces = [...picked.values()].flatMap(({ namespace = [] }) => namespace);
   const { redrive, putAside } = letterActions(picked);
-  const warning = "Each of them runs once more, now.";
+  const warning = "Each of these jobs will run again now.";
   const more = async (): Promise<void> => {
     look(true);
     try {
@@ -251,7 +252,7 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
         <b role="status">{ids.length.toLocaleString("en")} selected</b>
         {ids.length >= all ? null : (
           <button type="button" class="plain link" onClick={() => void more()}>
-            {isLooking ? "Looking…" : `Select all ${all.toLocaleString("en")} that match`}
+            {isLooking ? "Loading…" : `Select all ${all.toLocaleString("en")} that match`}
           </button>
         )}
       </p>
@@ -269,7 +270,7 @@ function Commands({ filters: { prefix, error, namespace } }: { readonly filters:
   const options = Object.entries({ prefix, error, namespace }).flatMap(([name, value]) => (value === "" ? [] : [`--${name}`, value]));
   return (
     <details class="commands">
-      <summary>As commands</summary>
+      <summary>CLI commands</summary>
       <Command text={typeable(["pawl", "dead-letter", "ls", ...options])} />
       <Command text={typeable(["pawl", "dead-letter", "redrive", "--all", ...options])} />
     </details>

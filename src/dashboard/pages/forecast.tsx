@@ -29,7 +29,7 @@ export function Forecast() {
   return (
     <>
       <Head title="Forecast" below={<Lengths hours={hours} queue={queue} />}>
-        {asked.status === 403 ? "What is coming." : headline(body, busiest)}
+        {asked.status === 403 ? "Upcoming runs." : headline(body, busiest)}
       </Head>
       <Waiting asked={asked} what="The forecast" />
       {body === undefined || busiest === undefined || busiest.count === 0 ? null : (
@@ -40,7 +40,7 @@ export function Forecast() {
       )}
       {busiest?.count === 0 ? (
         <Empty>
-          Nothing is due in this time. <a href={to(["new"])}>Make a job</a>
+          Nothing is due in this period. <a href={to(["new"])}>Create a job</a>
         </Empty>
       ) : null}
     </>
@@ -48,8 +48,8 @@ export function Forecast() {
 }
 
 function headline(body: Coming | undefined, busiest: { readonly at: string; readonly count: number } | undefined) {
-  if (body === undefined || busiest === undefined) return "Looking…";
-  if (busiest.count === 0) return "Nothing is coming.";
+  if (body === undefined || busiest === undefined) return "Loading…";
+  if (busiest.count === 0) return "No upcoming runs.";
   const about = body.whole ? "" : "about ";
   const when = atMoment(Date.parse(busiest.at), nowMs.value, zone.value);
   const isTight = busiest.count > body.slots;
@@ -58,7 +58,7 @@ function headline(body: Coming | undefined, busiest: { readonly at: string; read
       Busiest {when}: {about}
       {count(busiest.count, "start")} in a minute.{" "}
       <span>
-        {isTight ? `There are ${body.slots} slots: long jobs may have to wait.` : `${body.slots} slots are enough for all at once.`}
+        {isTight ? `There are ${body.slots} slots, so some runs may have to wait.` : `${body.slots} slots are enough for all of them.`}
       </span>
     </>
   );
@@ -109,7 +109,7 @@ function Minutes({ coming, fromMs, hours, most }: MinutesProps) {
     rows.set(hour, [...(rows.get(hour) ?? []), { ...step, minute: since % 60 }]);
   }
   return (
-    <figure class="minutes" aria-label={`Starts by minute for ${hours} hours, an hour in each row`}>
+    <figure class="minutes" aria-label={`Starts per minute for ${hours} hours, one hour per row`}>
       {Array.from({ length: hours }, (_, hour) => {
         const steps = rows.get(hour) ?? [];
         const atMs = fromMs + hour * HOUR_MS;
@@ -144,11 +144,11 @@ function Minutes({ coming, fromMs, hours, most }: MinutesProps) {
 }
 
 function Busiest({ coming }: { readonly coming: Coming }) {
-  const note = coming.whole ? "A chain counts in the minute of its first job" : "An estimate, from a part of the jobs";
+  const note = coming.whole ? "A chain counts in the minute of its first job" : "Estimated from a sample of the jobs";
   return (
     <Section title="Busiest minutes" note={note}>
       <table class="stack">
-        <Columns descending="Starts" names={["Due", "From now", "Starts", "Among them"]} />
+        <Columns descending="Starts" names={["Due", "From now", "Starts", "Including"]} />
         <tbody>
           {notable(coming.busiest, coming).map(({ at, count: due, jobs }) => (
             <tr key={at}>

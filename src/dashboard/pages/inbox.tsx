@@ -20,13 +20,13 @@ export function Inbox() {
   return (
     <>
       <Head title="Inbox">
-        {mails === undefined ? "Inbox." : mails.length === 0 ? "No mail yet." : `${count(mails.length, "mail")}.`}{" "}
-        <span>Mail from jobs and alerts is caught here instead of being sent.</span>
+        {mails === undefined ? "Inbox." : mails.length === 0 ? "No email yet." : `${count(mails.length, "email")}.`}{" "}
+        <span>Email from jobs and alerts is captured here instead of being sent.</span>
       </Head>
       <Waiting asked={asked} what="Inbox" />
       {mails?.length === 0 ? (
         <section>
-          <Empty>To get a mail when a job fails:</Empty>
+          <Empty>To get an email when a job fails:</Empty>
           <Command text="pawl alert add --on failed --email you@example.com" />
         </section>
       ) : null}
@@ -41,7 +41,7 @@ function Mails({ mails }: { readonly mails: ListedMails }) {
       <table class="stack mails">
         <thead>
           <tr>
-            <th>Mail</th>
+            <th>Email</th>
             <th>Subject</th>
             <th>To</th>
             <th aria-sort="descending">Received</th>
@@ -75,10 +75,10 @@ export function Mail() {
   const { body: mail } = asked;
   return (
     <>
-      <Head title={`Mail ${id}`} trail={<a href={to(["inbox"])}>Inbox</a>}>
-        {mail === undefined ? `Mail ${id}` : mail.subject.trim() || "(no subject)"}
+      <Head title={`Email ${id}`} trail={<a href={to(["inbox"])}>Inbox</a>}>
+        {mail === undefined ? `Email ${id}` : mail.subject.trim() || "(no subject)"}
       </Head>
-      <Waiting asked={asked} what="Mail" />
+      <Waiting asked={asked} what="Email" />
       {mail === undefined ? null : (
         <section class="mail">
           <FactList
@@ -90,7 +90,7 @@ export function Mail() {
             ]}
           />
           <pre>{mail.text}</pre>
-          {mail.truncated ? <Empty>The rest was too long for the inbox.</Empty> : null}
+          {mail.truncated ? <Empty>This email was too long for the inbox and was truncated.</Empty> : null}
         </section>
       )}
     </>

@@ -40,7 +40,7 @@ export function Job() {
     </a>
   );
   if (job === undefined || chain === undefined) {
-    const what = asked.status === 404 ? "It was deleted, or never was" : "This job";
+    const what = asked.status === 404 ? "This job doesn't exist, or was deleted" : "This job";
     return (
       <>
         <Head title={id} trail={trail}>
@@ -71,7 +71,7 @@ export function Job() {
         <Story key={`story ${id}`} job={job} runs={history.body} again={again} />
         <div class="job-times">
           {job.schedule === null || !hasTimes(job) ? null : (
-            <Section title="Next times">
+            <Section title="Next runs">
               {job.schedule.after_end === true ? (
                 <NextAfterEnd job={job} />
               ) : (
@@ -153,7 +153,7 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
   if (job.alert !== undefined || job.depends_on !== undefined)
     return (
       <>
-        {job.job_id} {going || endOf(newest) || "has not run yet"}. <span>{follows(job)}</span>
+        {job.job_id} {going || endOf(newest) || "hasn't run yet"}. <span>{follows(job)}</span>
       </>
     );
   if (wait !== undefined && !runs.some(({ status }) => status === "running"))
@@ -161,7 +161,7 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
       <>
         {job.job_id}{" "}
         <a class="retrying" href={to(["queues"])}>
-          waits to start
+          is waiting to start
         </a>
         . <span>{waitText(wait)}.</span>
       </>
@@ -169,7 +169,7 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
   const next = job.next_run === null ? undefined : fromNow(Math.max(nowMs.value, Date.parse(job.next_run)), nowMs.value);
   const after =
     job.status === "paused"
-      ? "It is paused, and runs when resumed."
+      ? "It is paused until you resume it."
       : next === undefined
         ? job.schedule?.at_boot ? "It runs at the next boot." : lastWords(job)
         : `It runs ${newest === undefined && job.running === 0 ? "" : "again "}${next}.`;
@@ -177,13 +177,13 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
   if (going)
     return (
       <>
-        {job.job_id} {going}. <span>{wait === undefined ? after : `The next one is due. ${waitText(wait)}.`}</span>
+        {job.job_id} {going}. <span>{wait === undefined ? after : `The next run is due. ${waitText(wait)}.`}</span>
       </>
     );
   if (newest === undefined)
     return (
       <>
-        {job.job_id} has not run yet. <span>{after}</span>
+        {job.job_id} hasn't run yet. <span>{after}</span>
       </>
     );
   return (
@@ -195,11 +195,11 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
 
 /** When a job runs next that has no due times of its own. */
 function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run: awaited }: Definition): ComponentChildren {
-  if (status === "paused") return alert === undefined ? "It is paused, and runs when resumed." : "It is paused, and tells nobody.";
+  if (status === "paused") return alert === undefined ? "It is paused until you resume it." : "It is paused and sends no notifications.";
   if (alert !== undefined)
     return (
       <>
-        It is <a href={to(["alerts"])}>an alert</a>, and runs when there is something to tell.
+        It is <a href={to(["alerts"])}>an alert</a> and runs when there is something to report.
       </>
     );
   const open = upstreams.filter(({ met }) => !met);
@@ -214,7 +214,7 @@ function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run
   if (failed !== undefined && status === "waiting")
     return (
       <>
-        It waits for {failed.job_id}
+        It is waiting for {failed.job_id}
         {run}, which{" "}
         <a class="failed" href={isDecided ? to(["jobs", failed.job_id]) : to(["failures"], { q: failed.job_id, job: failed.job_id })}>
           failed
@@ -223,10 +223,10 @@ function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run
       </>
     );
   if (wait !== undefined && wait.reason !== "upstream") return `${waitText(wait)}.`;
-  if (!["scheduled", "waiting", "queued", "running"].includes(status)) return "It does not run again.";
+  if (!["scheduled", "waiting", "queued", "running"].includes(status)) return "It won't run again.";
   return (
     <>
-      It runs when {open.length === 1 ? `${open[0]?.job_id} has` : `${open.length} others have`} ended{run}.
+      It runs when {open.length === 1 ? `${open[0]?.job_id} has` : `${open.length} other jobs have`} finished{run}.
     </>
   );
 }
@@ -236,8 +236,8 @@ function endOf(newest: Execution | undefined): ComponentChildren {
   const when = atMoment(Date.parse(newest.end_time ?? newest.scheduled_at), nowMs.value, zone.value);
   const word = {
     failed: "failed",
-    completed: newest.warning === undefined ? "was completed" : "completed with a warning",
-    unknown: "ended, nobody knows how,",
+    completed: newest.warning === undefined ? "completed" : "completed with a warning",
+    unknown: "ended with an unknown outcome",
     cancelled: "was cancelled",
     missed: "was missed",
     skipped: "was skipped",

@@ -33,11 +33,11 @@ const STATES = {
   paused: "paused",
   queued: "queued",
   running: "running",
-  completed: "over: completed",
-  failed: "over: failed",
-  cancelled: "over: cancelled",
-  missed: "over: missed",
-  unknown: "over: unknown",
+  completed: "finished: completed",
+  failed: "finished: failed",
+  cancelled: "finished: cancelled",
+  missed: "finished: missed",
+  unknown: "finished: unknown",
 };
 const ENDINGS = ["completed", "failed", "unknown", "missed", "skipped", "cancelled"];
 const DUE = { hour: "within an hour", day: "within a day", week: "within a week" };
@@ -75,7 +75,7 @@ export function Jobs() {
   const operations = useOperations();
   const spaces = useSpaces(rows);
   const isKnown = rows !== undefined && !isStale && (rows.length > 0 || next === undefined);
-  const unknown = isLooking ? "Looking…" : error === undefined ? "None found so far." : "The jobs could not be listed.";
+  const unknown = isLooking ? "Loading…" : error === undefined ? "None found so far." : "The jobs couldn't be loaded.";
   const sorting = next === undefined ? { by, isReversed } : undefined;
   return (
     <div class="joblist" onPointerMove={operations.moved} onPointerDown={operations.moved}>
@@ -109,12 +109,12 @@ export function Jobs() {
 }
 
 function More({ shown, isLooking, more }: { readonly shown: number; readonly isLooking: boolean; readonly more: () => void }) {
-  if (isLooking) return <p class="more soft">Looking for more…</p>;
+  if (isLooking) return <p class="more soft">Searching for more…</p>;
   return (
     <p class="more soft">
       {shown === 0 ? "Not all jobs have been searched yet." : `${count(shown, "job")} shown. Only a complete list can be sorted.`}{" "}
       <button type="button" class="plain link" onClick={more}>
-        {shown === 0 ? "Keep looking" : "Show more"}
+        {shown === 0 ? "Keep searching" : "Show more"}
       </button>
     </p>
   );
@@ -188,8 +188,8 @@ function Filters({ filters, jobs, spaces, isStale }: FiltersProps) {
       <input
         type="search"
         id="find-job"
-        placeholder="Id, URL, command…"
-        aria-label="Search by id, description, owner, URL, command or label"
+        placeholder="ID, URL, command…"
+        aria-label="Search by ID, description, owner, URL, command or label"
         maxLength={SEARCH_MAX_CHARS}
         value={place.value.query.get("q") ?? ""}
         onInput={(event) => refine({ q: event.currentTarget.value })}
@@ -215,12 +215,12 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
   if (isFiltered)
     return (
       <Empty>
-        No job is like that. <a href={to(["jobs"])}>Show all</a>
+        No jobs match. <a href={to(["jobs"])}>Show all</a>
       </Empty>
     );
   return (
     <Empty>
-      Here would be your jobs. <a href={to(["new"])}>Make one</a>, or bring those of a crontab: <code>pawl job import crontab.txt</code>
+      No jobs yet. <a href={to(["new"])}>Create one</a>, or import a crontab: <code>pawl job import crontab.txt</code>
     </Empty>
   );
 }
@@ -258,7 +258,7 @@ function Table({ jobs, sorting, hasSpaces, gone, picked, pick }: TableProps) {
           <th class="pick">
             <input
               type="checkbox"
-              aria-label="Select all that are shown"
+              aria-label="Select all shown"
               checked={isAll}
               onChange={() => pick(new Set(isAll ? [] : jobs.map(idOf)))}
             />
@@ -299,7 +299,7 @@ function Table({ jobs, sorting, hasSpaces, gone, picked, pick }: TableProps) {
 
 /** When a job without a next time runs next. */
 function untimedWords({ status, schedule, running }: ListedJob): string {
-  if (status === "waiting") return "after others";
+  if (status === "waiting") return "after other jobs";
   if (schedule?.at_boot === true) return "at boot";
   return schedule?.after_end === true && running > 0 ? "after this run" : "none";
 }

@@ -37,7 +37,7 @@ export function Node() {
           {id}
         </Head>
         <Waiting asked={asked} what="This node" />
-        {asked.body === undefined ? null : <Empty>It is not there, or went more than ten minutes ago.</Empty>}
+        {asked.body === undefined ? null : <Empty>This node doesn't exist, or left more than ten minutes ago.</Empty>}
       </>
     );
   const action = node.draining === null ? nodeActions.drain : nodeActions.resume;
@@ -61,12 +61,12 @@ export function Node() {
 }
 
 function standing({ state, draining }: WorkerNode): ComponentChildren {
-  if (state === "down") return "is away.";
-  if (state === "leaving") return "ends what it runs, and leaves.";
-  if (draining === null) return "takes work.";
+  if (state === "down") return "is down.";
+  if (state === "leaving") return "is finishing its runs before it leaves.";
+  if (draining === null) return "is accepting runs.";
   return (
     <>
-      gets nothing new. It was drained <Halted halt={draining} />.
+      gets no new runs. It was drained <Halted halt={draining} />.
     </>
   );
 }
@@ -76,11 +76,11 @@ function Now({ id, running }: { readonly id: string; readonly running: number })
   const held = useHeld(useMemo(() => latestFirst(asked.body), [asked.body]), id, runId);
   const shown = held.rows?.length ?? 0;
   return (
-    <Section title={running === 0 ? "Runs there" : `${count(running, "execution")} there`}>
-      {asked.body === undefined ? <Waiting asked={asked} what="Executions" /> : null}
-      {asked.body !== undefined && shown === 0 ? <Empty>Nothing runs there now.</Empty> : null}
+    <Section title={running === 0 ? "Runs on this node" : `${count(running, "run")} on this node`}>
+      {asked.body === undefined ? <Waiting asked={asked} what="Runs" /> : null}
+      {asked.body !== undefined && shown === 0 ? <Empty>Nothing is running on this node.</Empty> : null}
       {shown === 0 ? null : <Runs held={held} by="Due" />}
-      {asked.next === undefined ? null : <p class="more soft">These are {MOST} of them.</p>}
+      {asked.next === undefined ? null : <p class="more soft">Only {MOST} are shown.</p>}
     </Section>
   );
 }
@@ -89,20 +89,20 @@ function Facts({ node }: { readonly node: WorkerNode }) {
   const { kind, slots, running, tags, types, version, offered, reserved } = node;
   const rows: readonly FactRow[] = [
     ["State", <NodeState node={node} />],
-    ["Kind", kind === "worker" ? "worker: keeps no data" : "member of the cluster"],
+    ["Kind", kind === "worker" ? "worker (stores no data)" : "cluster member"],
     ["Slots", `${running} of ${slots} busy`],
     ["Tags", tags.join(", ") || "none"],
-    ["Runs jobs of", types?.join(", ") ?? "not told"],
+    ["Job types", types?.join(", ") ?? "not reported"],
     ...(offered === null
       ? []
       : ([
-          ["Processors", `${reserved.cpu} of ${offered.cpu} reserved`],
+          ["CPUs", `${reserved.cpu} of ${offered.cpu} reserved`],
           ["Memory", `${reserved.memory_mb.toLocaleString("en")} of ${offered.memory_mb.toLocaleString("en")} MB reserved`],
         ] as const)),
     ["Version", versionWords(version)],
   ];
   return (
-    <Section title="What it is">
+    <Section title="Details">
       <FactList rows={rows} />
     </Section>
   );

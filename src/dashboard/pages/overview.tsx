@@ -58,7 +58,7 @@ export function Overview() {
       <Headline failing={failing} />
       {live.value?.jobs === 0 ? <FirstSteps /> : <LastNight />}
       {isWithheld.value ? (
-        <Empty>What starts, runs and comes is shown to who may look at the cluster.</Empty>
+        <Empty>The activity chart needs the permission cluster:read.</Empty>
       ) : (
         <>
           <Ribbon {...ribbon} running={lanes} said={(failing ?? []).flatMap(saidOf)} opens />
@@ -94,20 +94,20 @@ export function saidOf(job: FailingJob): readonly Said[] {
 
 function FirstSteps() {
   return (
-    <Section title="Begin here">
+    <Section title="Get started">
       <ol class="steps">
         <li>
           <b>
-            <a href={to(["new"])}>Make a job</a>
+            <a href={to(["new"])}>Create a job</a>
           </b>{" "}
           <span class="soft">in a form that shows when it will run.</span>
         </li>
         <li>
-          <b>Or in a terminal</b>
+          <b>Or use the command line</b>
           <Command text="pawl job add --every 10s --type noop" />
         </li>
         <li>
-          <b>Or bring the jobs that you have</b> <span class="soft">from cron:</span>
+          <b>Or import your existing jobs</b> <span class="soft">from cron:</span>
           <Command text="crontab -l | pawl job import -" />
         </li>
       </ol>
@@ -117,12 +117,12 @@ function FirstSteps() {
 
 function Headline({ failing: found }: { readonly failing: readonly ListedJob[] | undefined }) {
   const now = live.value;
-  if (isWithheld.value) return <Head title="Overview">{found === undefined ? "Looking…" : ownSentence(found.length)}</Head>;
+  if (isWithheld.value) return <Head title="Overview">{found === undefined ? "Loading…" : ownSentence(found.length)}</Head>;
   const failing = now === undefined ? 0 : needingAll(now, found);
   const title = failing === 0 ? "Overview" : `${count(failing, "job")} ${failing === 1 ? "needs" : "need"} you`;
   return (
     <Head title={title} below={now === undefined ? <p class="facts">&nbsp;</p> : <Facts now={now} />}>
-      {now === undefined ? "Looking…" : verdict(now, found, "#needs")}
+      {now === undefined ? "Loading…" : verdict(now, found, "#needs")}
     </Head>
   );
 }
@@ -165,10 +165,10 @@ function Facts({ now }: { readonly now: Live }) {
       )}
       <li>
         {lateMs === null ? (
-          <>{now.late_p99_ms === null ? "Nothing started" : "No late start"} in the last minute</>
+          <>{now.late_p99_ms === null ? "Nothing started" : "No late starts"} in the last minute</>
         ) : (
           <>
-            <b>{duration(lateMs)}</b> late at most<span class="wide">, in 99 of 100 starts</span>
+            <b>{duration(lateMs)}</b> late at most<span class="wide">, for 99% of starts</span>
           </>
         )}
       </li>
@@ -177,7 +177,7 @@ function Facts({ now }: { readonly now: Live }) {
           <b>
             {members.healthy} of {members.all}
           </b>{" "}
-          members<span class="wide">{leader === null || leader === ELECTING ? ", none leads" : `, ${leader} leads`}</span>
+          members<span class="wide">{leader === null || leader === ELECTING ? ", no leader" : `, leader ${leader}`}</span>
         </a>
       </li>
       <li class="wide">
@@ -213,7 +213,7 @@ export function useFailing() {
 
 const toFailures = (
   <a class="soft" href={to(["failures"])}>
-    Decide about them
+    Review failures
   </a>
 );
 
@@ -231,12 +231,12 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
     if (live.value?.jobs === 0 || live.value?.no_node !== undefined) return null;
     return (
       <Section title="Needs you">
-        <Empty>Nothing. A job whose newest run failed, or ended nobody knows how, would stand here.</Empty>
+        <Empty>Nothing right now. A job appears here when its latest run fails or has an unknown outcome.</Empty>
       </Section>
     );
   }
   return (
-    <Section title="Needs you" note="Newest run failed, or nobody can say how it ended" more={toFailures}>
+    <Section title="Needs you" note="Latest run failed, or its outcome is unknown" more={toFailures}>
       <table class="stack">
         <Columns descending="When" names={["State", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions />
         <tbody>
@@ -283,7 +283,7 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
       <td class="fit num">
         {newest?.status === "unknown" ? (
           <a class="button" href={to(["failures"], { q: id, job: id })}>
-            Decide
+            Review
           </a>
         ) : (
           <Act action={redrive} ids={[id]} spaces={job.namespace} after={again} look="small" label="Run again" />
@@ -306,7 +306,7 @@ function Running({ running }: { readonly running: readonly Execution[] }) {
         </a>
       }
     >
-      {running.length === 0 ? <Empty>Nothing runs now.</Empty> : null}
+      {running.length === 0 ? <Empty>Nothing is running.</Empty> : null}
       <ul class="times">
         {running.slice(0, RUNNING_MAX).map(({ execution_id: id, job_id: job, start_time: start }) => (
           <li key={id}>
@@ -340,18 +340,18 @@ function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
   const rows = [...near, ...peaks].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   return (
     <Section
-      title="Coming"
-      note="Next, and the busiest minutes"
+      title="Upcoming"
+      note="Next runs and busiest minutes"
       more={
         <a class="soft" href={to(["forecast"])}>
           Forecast
         </a>
       }
     >
-      {forecast !== undefined && rows.length === 0 ? <Empty>Nothing is due in the time shown.</Empty> : null}
+      {forecast !== undefined && rows.length === 0 ? <Empty>Nothing is due in the period shown.</Empty> : null}
       {rows.length === 0 ? null : (
         <table class="coming">
-          <Columns ascending="Due" names={["Due", "From now", "Starts", "Among them"]} numbers={["Starts"]} />
+          <Columns ascending="Due" names={["Due", "From now", "Starts", "Including"]} numbers={["Starts"]} />
           <tbody>
             {rows.map(({ at, count: due }) => (
               <tr key={at}>
@@ -401,7 +401,7 @@ function Nodes() {
                   <a class="bare" href={to(["nodes", id])} title={id}>
                     <b>{id}</b>
                   </a>{" "}
-                  <span class="soft">{standing.value?.leaderId === id ? "leads" : ""}</span>
+                  <span class="soft">{standing.value?.leaderId === id ? "leader" : ""}</span>
                 </td>
                 <td>
                   <Slots busy={running} of={slots} />

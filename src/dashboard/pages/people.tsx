@@ -25,17 +25,17 @@ export function People() {
   const mayGive = rights.value.mayAnywhere("access:admin");
   return (
     <>
-      <Head title="People">{headline(users.body, tokens.body, mayGive)}</Head>
+      <Head title="Users">{headline(users.body, tokens.body, mayGive)}</Head>
       {mayGive ? (
-        <Section title="Users" note="They sign in here and in a terminal">
+        <Section title="Users" note="They can log in to the dashboard and the command line">
           <Waiting asked={users} what="Users" />
-          {users.body?.length === 0 ? <Empty>Nobody yet: there is only the admin, who has the token in the file.</Empty> : null}
+          {users.body?.length === 0 ? <Empty>No users yet. Only the admin can log in, with the admin token.</Empty> : null}
           {users.body === undefined || users.body.length === 0 ? null : <Users users={users.body} again={users.again} />}
         </Section>
       ) : null}
-      <Section title="Tokens" note={mayGive ? "For programs, and for users' own commands" : "Your own, for commands and programs"}>
+      <Section title="Tokens" note={mayGive ? "For programs and users' own scripts" : "Your own, for scripts and programs"}>
         <Waiting asked={tokens} what="Tokens" />
-        {tokens.body?.length === 0 ? <Empty>None yet. A program gets one of its own, which may do no more than it needs.</Empty> : null}
+        {tokens.body?.length === 0 ? <Empty>No tokens yet. Give each program its own, with only the access it needs.</Empty> : null}
         {tokens.body === undefined || tokens.body.length === 0 ? null : <Tokens tokens={tokens.body} again={tokens.again} />}
       </Section>
       {mayGive && hasCompany ? <Groups after={users.again} /> : null}
@@ -43,7 +43,7 @@ export function People() {
       {mayGive ? <AddUser after={users.again} /> : null}
       {mayGive || (me.value?.via === "login" && me.value.company !== true) ? <AddToken after={tokens.again} /> : null}
       <details class="commands">
-        <summary>As commands</summary>
+        <summary>CLI commands</summary>
         <Command text="pawl user ls" />
         <Command text="pawl token ls" />
       </details>
@@ -55,14 +55,14 @@ function headline(users: readonly User[] | undefined, tokens: readonly AccessTok
   if (!mayGive)
     return (
       <>
-        You are {me.value?.name}. <span>You {(me.value?.grants ?? []).map(grantWords).join("; you ") || "may do nothing yet"}.</span>
+        You are {me.value?.name}. <span>You {(me.value?.grants ?? []).map(grantWords).join("; you ") || "have no permissions yet"}.</span>
       </>
     );
-  if (users === undefined || tokens === undefined) return "Looking…";
+  if (users === undefined || tokens === undefined) return "Loading…";
   if (users.length + tokens.length === 0)
     return (
       <>
-        Only the admin can sign in. <span>Add the first user here.</span>
+        Only the admin can log in. <span>Add your first user below.</span>
       </>
     );
   const programs = tokens.filter(({ owner }) => owner === null).length;
@@ -70,14 +70,14 @@ function headline(users: readonly User[] | undefined, tokens: readonly AccessTok
   return (
     <>
       {count(users.length, "user")}
-      {programs === 0 ? "" : ` and ${count(programs, "program")}`} can come in.{" "}
-      <span>{waiting === 0 ? "" : `${count(waiting, "user has", "users have")} not signed in yet.`}</span>
+      {programs === 0 ? "" : ` and ${count(programs, "program")}`} can log in.{" "}
+      <span>{waiting === 0 ? "" : `${count(waiting, "user has", "users have")} not logged in yet.`}</span>
     </>
   );
 }
 
 function May({ grants }: { readonly grants: readonly string[] }) {
-  if (grants.length === 0) return <span class="soft">may do nothing</span>;
+  if (grants.length === 0) return <span class="soft">no permissions</span>;
   return (
     <ul class="may">
       {grants.map((grant) => (
@@ -92,7 +92,7 @@ function May({ grants }: { readonly grants: readonly string[] }) {
 function Users({ users, again }: { readonly users: readonly User[]; readonly again: () => void }) {
   return (
     <table class="stack people">
-      <Columns ascending="User" names={["State", "User", "May do", "Made"]} hasActions />
+      <Columns ascending="User" names={["State", "User", "Permissions", "Created"]} hasActions />
       <tbody>
         {users.map((user) => {
           const { set, code, remove } = userActions(user);
@@ -131,7 +131,7 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
   const own = me.value?.name;
   return (
     <table class="stack people">
-      <Columns ascending="Token" names={["State", "Token", "May do", "Made", "Ends"]} hasActions />
+      <Columns ascending="Token" names={["State", "Token", "Permissions", "Created", "Expires"]} hasActions />
       <tbody>
         {tokens.map((token) => (
           <tr key={token.id}>
@@ -141,12 +141,12 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
             <td class="name" title={token.name}>
               <b>{token.name}</b>
             </td>
-            <td class="cut">{token.owner === null ? <May grants={token.grants} /> : `what ${token.owner} may`}</td>
+            <td class="cut">{token.owner === null ? <May grants={token.grants} /> : `same as ${token.owner}`}</td>
             <td class="fit soft later">
               <Time at={token.made_at} /> by {token.made_by}
             </td>
             <td class="fit when">
-              <span class="narrow">ends </span>
+              <span class="narrow">expires </span>
               <Time at={token.expires_at} none="never" />
             </td>
             <td class="fit num">

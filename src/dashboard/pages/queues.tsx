@@ -27,17 +27,17 @@ export function Queues() {
   return (
     <>
       <Head title="Queues">
-        {asked.status === 403 ? "Queues." : asked.body === undefined ? "Looking…" : headline(asked.body, asked.next !== undefined)}
+        {asked.status === 403 ? "Queues." : asked.body === undefined ? "Loading…" : headline(asked.body, asked.next !== undefined)}
       </Head>
       <Waiting asked={asked} what="Queues" />
       <Fresh fresh={fresh} gone={gone.size} show={show} />
       {rows.length === 0 ? null : <Table queues={rows} gone={gone} again={asked.again} />}
-      {asked.next === undefined ? null : <p class="more soft">These are the first {MOST} by name.</p>}
+      {asked.next === undefined ? null : <p class="more soft">Showing the first {MOST} by name.</p>}
       <details class="commands">
-        <summary>As commands</summary>
+        <summary>CLI commands</summary>
         <Command text="pawl queue ls" />
-        <p class="soft">A job that names a queue makes it, and so does who sets something of it:</p>
-        <Command text="pawl queue set mails --rate 100/1m --max-concurrent 20" />
+        <p class="soft">A queue is created when a job first uses it, or when you configure it:</p>
+        <Command text="pawl queue set emails --rate 100/1m --max-concurrent 20" />
       </details>
     </>
   );
@@ -46,19 +46,20 @@ export function Queues() {
 function headline(queues: readonly Queue[], isMore: boolean) {
   const waiting = waitingIn(queues);
   const running = queues.reduce((sum, queue) => sum + queue.running, 0);
-  const runs = `${count(running, "execution")} ${running === 1 ? "runs" : "run"}${isMore ? ` in the first ${MOST} queues` : ""}.`;
+  const runs = `${count(running, "run")} in progress${isMore ? ` in the first ${MOST} queues` : ""}.`;
   if (waiting === undefined)
     return (
       <>
-        What waits is not known now. <span>No node leads, or its leader is not heard. {runs}</span>
+        The number of waiting runs is unknown. <span>There is no leader, or it can't be reached. {runs}</span>
       </>
     );
   const stopped = queues.filter(({ paused }) => paused !== null).map(nameOf);
-  const pauses = stopped.length === 0 ? "" : ` ${stopped.length > 3 ? `${stopped.length} queues are` : `${stopped.join(", ")} is`} paused.`;
+  const verb = stopped.length === 1 ? "is" : "are";
+  const pauses = stopped.length === 0 ? "" : ` ${stopped.length > 3 ? `${stopped.length} queues` : stopped.join(", ")} ${verb} paused.`;
   if (waiting === 0)
     return (
       <>
-        Nobody waits.{" "}
+        No runs are waiting.{" "}
         <span>
           {runs}
           {pauses}
@@ -66,12 +67,12 @@ function headline(queues: readonly Queue[], isMore: boolean) {
       </>
     );
   const reasons = reasonsIn(queues);
-  const why = reasons.length === 0 ? "" : `${reasons.length > 1 ? ", most" : ""} ${reasonWords(reasons.slice(0, 1))}`;
+  const why = reasons.length === 0 ? "" : `${reasons.length > 1 ? ", mostly" : ""} ${reasonWords(reasons.slice(0, 1))}`;
   const oldest = queues.flatMap(({ oldest_due_at: at }) => (at === null ? [] : [Date.parse(at)]));
   return (
     <>
-      <b class="retrying">{count(waiting, "execution")}</b> {waiting === 1 ? "waits" : "wait"}
-      {why}. <span>The oldest for {duration(Math.max(0, nowMs.value - Math.min(...oldest)))}.</span>
+      <b class="retrying">{count(waiting, "run")}</b> {waiting === 1 ? "is" : "are"} waiting
+      {why}. <span>The oldest has waited {duration(Math.max(0, nowMs.value - Math.min(...oldest)))}.</span>
     </>
   );
 }
@@ -84,7 +85,7 @@ function Table({ queues, gone, again }: TableProps) {
       <table class="stack queues">
         <Columns
           ascending="Queue"
-          names={["State", "Queue", "Running", "Waiting", "For what", "Oldest due", "Rate", "Weight"]}
+          names={["State", "Queue", "Running", "Waiting", "Reason", "Oldest due", "Rate limit", "Weight"]}
           numbers={["Running", "Waiting", "Oldest due", "Weight"]}
           hasActions
         />
@@ -100,8 +101,8 @@ function Table({ queues, gone, again }: TableProps) {
 
 function stateOf({ paused, waiting, running }: Queue): { readonly state: string; readonly word: string } {
   if (paused !== null || (standing.value?.paused ?? null) !== null) return { state: "paused", word: "Paused" };
-  if ((waiting ?? 0) > 0) return { state: "queued", word: "Waits" };
-  return running > 0 ? { state: "running", word: "Runs" } : { state: "scheduled", word: "Quiet" };
+  if ((waiting ?? 0) > 0) return { state: "queued", word: "Waiting" };
+  return running > 0 ? { state: "running", word: "Running" } : { state: "scheduled", word: "Idle" };
 }
 
 type RowProps = { readonly queue: Queue; readonly isGone: boolean; readonly again: () => void };
@@ -122,11 +123,11 @@ function Row({ queue, isGone, again }: RowProps) {
       <td class="fit num">
         {running.toLocaleString("en")}
         {most === null ? "" : ` of ${most.toLocaleString("en")}`}
-        <span class="narrow soft"> run</span>
+        <span class="narrow soft"> running</span>
       </td>
       <td class="fit num">
         {waiting === null ? "?" : waiting.toLocaleString("en")}
-        <span class="narrow soft"> wait</span>
+        <span class="narrow soft"> waiting</span>
       </td>
       <td class="cut soft" title={paused?.reason}>
         {paused === null ? (

@@ -33,7 +33,7 @@ export function Secrets() {
   return (
     <>
       <Head title="Secrets">
-        {asked.status === 403 ? "Secrets." : secrets === undefined ? "Looking…" : headline(secrets, asked.next !== undefined)}
+        {asked.status === 403 ? "Secrets." : secrets === undefined ? "Loading…" : headline(secrets, asked.next !== undefined)}
       </Head>
       {space === "" && spaces.size < 2 ? null : (
         <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
@@ -41,12 +41,12 @@ export function Secrets() {
         </form>
       )}
       <Waiting asked={asked} what="Secrets" />
-      {secrets?.length === 0 ? <Empty>Jobs refer to passwords and keys by name, so that no answer and no output shows them.</Empty> : null}
+      {secrets?.length === 0 ? <Empty>Jobs refer to passwords and keys by name, so responses and output never show them.</Empty> : null}
       {secrets === undefined || secrets.length === 0 ? null : <Table secrets={secrets} again={asked.again} />}
-      {asked.next === undefined ? null : <p class="more soft">These are the first {PAGE}: choose a namespace.</p>}
+      {asked.next === undefined ? null : <p class="more soft">Showing the first {PAGE}. Choose a namespace to narrow the list.</p>}
       {asked.status === 403 ? null : <AddSecret after={asked.again} />}
       <details class="commands">
-        <summary>As commands</summary>
+        <summary>CLI commands</summary>
         <Command text={typeable(["pawl", "secret", "ls", ...(space === "" ? [] : ["--namespace", space])])} />
       </details>
     </>
@@ -58,17 +58,17 @@ function headline(secrets: readonly Secret[], isMore: boolean) {
   if (lost > 0)
     return (
       <>
-        <b class="failed">{count(lost, "secret")}</b> cannot be read.{" "}
+        <b class="failed">{count(lost, "secret")}</b> can't be decrypted.{" "}
         <span>
-          The cluster's key is another one than when {lost === 1 ? "it was" : "they were"} set: set {lost === 1 ? "it" : "them"} again.
+          The cluster key has changed since {lost === 1 ? "it was" : "they were"} set. Set {lost === 1 ? "it" : "them"} again.
         </span>
       </>
     );
-  if (secrets.length === 0) return "No secrets are kept yet.";
+  if (secrets.length === 0) return "No secrets yet.";
   return (
     <>
       {isMore ? `More than ${count(secrets.length, "secret")}` : count(secrets.length, "secret")}.{" "}
-      <span>Nobody can look at {secrets.length === 1 ? "its value" : "their values"}.</span>
+      <span>Nobody can view {secrets.length === 1 ? "its value" : "their values"}.</span>
     </>
   );
 }
@@ -78,7 +78,7 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
     <section>
       <table class="stack secrets">
         <Columns
-          ascending="Namespace" names={["State", "Secret", "Namespace", "Changed", "By", "Revision"]} numbers={["Revision"]} hasActions
+          ascending="Namespace" names={["State", "Secret", "Namespace", "Updated", "By", "Revision"]} numbers={["Revision"]} hasActions
         />
         <tbody>
           {secrets.map((secret) => {
@@ -123,20 +123,20 @@ function AddSecret({ after }: { readonly after: () => void }) {
   const add = async (): Promise<Notice> => {
     secretName(name);
     const value = secretIn(typed.value);
-    if (value === "") throw new Error("Value: it is missing");
+    if (value === "") throw new Error("Value is required");
     await change(`Setting ${name}`, "PUT", `/secrets/${encodeURIComponent(name)}`, { namespace, value });
     put({ name: "", value: "" });
-    return { text: `${name} is set. A job refers to it as {"$secret": "${name}"}.` };
+    return { text: `${name} was saved. To use it in a job, write {"$secret": "${name}"}.` };
   };
   const why = obstacle({ permission: "secrets:write" }, namespace);
   const command = typeable(["pawl", "secret", "set", name || "stripe", "--namespace", namespace]);
   return (
-    <Making title="Set a secret" id="add" label="Set it" add={add} after={after} why={why} command={command}>
+    <Making title="Set a secret" id="add" label="Save secret" add={add} after={after} why={why} command={command}>
       <Text label="Name" hint="stripe" value={typed.name} set={(text) => put({ name: text })} />
       <Text label="Namespace" hint={DEFAULT} value={typed.namespace} set={(text) => put({ namespace: text })} />
       <Text
         label="Value"
-        note="Nobody sees it again, here or elsewhere"
+        note="It can't be viewed after you save it"
         value={typed.value}
         set={(text) => put({ value: text })}
         isHidden

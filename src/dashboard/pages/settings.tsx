@@ -15,25 +15,25 @@ import type { Theme, ZoneChoice } from "../settings.ts";
 export function Settings() {
   const session = me.value;
   const connection: readonly FactRow[] = [
-    ["Signed in as", session?.name],
+    ["Logged in as", session?.name],
     ["Until", <Time at={session?.expires_at} none="the token is changed" />],
     ["Cluster", <>{session?.cluster.name} <span class="soft">{session?.cluster.id}</span></>],
     ["Node", <>{session?.node_id}, Pawl {session?.version}</>],
-    ["For programs", <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">Description of the API</a>],
+    ["API", <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">OpenAPI description</a>],
   ];
   return (
     <>
       <Head title="Settings">
-        Settings. <span>They are kept in this browser.</span>
+        Settings. <span>They are saved in this browser.</span>
       </Head>
       <div class="two">
         <div>
           <Choice<ZoneChoice>
-            label="Times"
+            label="Time zone"
             of={zoneChoice}
-            words={{ local: `This browser's zone, ${localZone}`, UTC: "UTC", job: "The zone of the job that is open, else UTC" }}
+            words={{ local: `This browser's (${localZone})`, UTC: "UTC", job: "The current job's, otherwise UTC" }}
           />
-          <Choice<Theme> label="Theme" of={theme} words={{ system: "As the system has it", light: "Light", dark: "Dark" }} />
+          <Choice<Theme> label="Theme" of={theme} words={{ system: "Same as the system", light: "Light", dark: "Dark" }} />
           <KeyList />
           <Holidays />
         </div>
@@ -41,7 +41,7 @@ export function Settings() {
           <FactList rows={connection} />
           <div class="acts save">
             <button type="button" onClick={() => void signOut()}>
-              Sign out
+              Log out
             </button>
           </div>
           {session?.via === "login" && session.company !== true ? <NewPassword /> : null}

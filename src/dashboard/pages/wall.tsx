@@ -20,7 +20,7 @@ function staleness() {
   return (
     <>
       <b class="failed">Not live since {moment(heardAtMs(), nowMs.value, zone.value)}.</b>{" "}
-      <span>{signedOut.value ? "The session has ended. Sign in again." : `${me.value?.node_id} doesn't answer. Trying again…`}</span>
+      <span>{signedOut.value ? "The session has ended. Log in again." : `${me.value?.node_id} isn't responding. Retrying…`}</span>
     </>
   );
 }
@@ -30,7 +30,7 @@ export function Wall() {
   const { found } = useFailing();
   const stale = staleness();
   const now = live.value;
-  const waiting = isWithheld.value ? "The wall needs the permission cluster:read." : "Looking…";
+  const waiting = isWithheld.value ? "The wall needs the permission cluster:read." : "Loading…";
   const ends = me.value?.expires_at;
   return (
     <div class={stale === undefined ? "wall" : "wall stale"}>

@@ -34,15 +34,15 @@ export function Account({ pages }: AccountProps) {
   const name = me.value?.name ?? "";
   return (
     <details ref={box} class="account" open={isOpen} onToggle={({ currentTarget: { open: now } }) => open(now)}>
-      <summary title={`Signed in as ${name}`}>{name}</summary>
-      <nav aria-label={`Signed in as ${name}`}>
+      <summary title={`Logged in as ${name}`}>{name}</summary>
+      <nav aria-label={`Logged in as ${name}`}>
         {pages.map(({ path, title }) => (
           <a key={title} href={to(path)} aria-current={here === path[0] ? "page" : undefined}>
             {title}
           </a>
         ))}
         <button type="button" class="plain" onClick={() => confirmLeaving(() => void signOut())}>
-          Sign out
+          Log out
         </button>
       </nav>
     </details>

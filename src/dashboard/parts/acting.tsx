@@ -51,7 +51,7 @@ export function Commands({
 }) {
   return (
     <details class="commands">
-      <summary>As commands</summary>
+      <summary>CLI commands</summary>
       {[...actions.map((action) => commandText(action, id)), ...others].map((text) => (
         <Command key={text} text={text} />
       ))}
@@ -70,10 +70,13 @@ function Sure(asked: Question) {
   const { action, ids } = asked;
   const [typed, type] = useState("");
   const wanted = ids.length === 1 ? (ids[0] ?? "") : String(ids.length);
+  const target = ids.length === 1 ? wanted : count(ids.length, "job");
+  // The target goes before an adverb: "Run 6 jobs again?"
+  const title = `${action.label.replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
   const isTyped = needsTyping(action.name, ids.length);
   return (
     <FormDialog
-      title={`${action.label} ${ids.length === 1 ? wanted : count(ids.length, "job")}?`}
+      title={title}
       command={ids.length === 1 ? commandText(action, wanted) : undefined}
       label={action.label}
       isReady={!isTyped || typed.trim() === wanted}
@@ -84,7 +87,7 @@ function Sure(asked: Question) {
       {isTyped ? (
         <label class="field">
           <span>
-            Type <b>{wanted}</b> to go on
+            Type <b>{wanted}</b> to confirm
           </span>
           <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => type(event.currentTarget.value)} />
         </label>
@@ -110,7 +113,7 @@ export function Notices() {
     <div class="notices" role="status">
       {on === undefined || on.of < 2 ? null : (
         <p class="notice">
-          {on.done} of {on.of} done: keep this page open…
+          {on.done} of {on.of} done. Keep this page open…
         </p>
       )}
       {said === undefined || said.once !== undefined ? null : (
@@ -140,7 +143,7 @@ function Once({ text, name, secret, others = [] }: OnlyOnce & { readonly text: s
   return (
     <dialog ref={dialog} onCancel={(event) => event.preventDefault()} aria-labelledby="once">
       <h2 id="once">{text}</h2>
-      <p>{name} is shown only now: copy it before you close this.</p>
+      <p>{name} won't be shown again. Copy it before you close this dialog.</p>
       <Command text={secret} />
       {others.map(({ label, text: same }) => (
         <div key={label}>
@@ -150,7 +153,7 @@ function Once({ text, name, secret, others = [] }: OnlyOnce & { readonly text: s
       ))}
       <div class="acts">
         <button type="button" class="first" onClick={close}>
-          I have it
+          Done
         </button>
       </div>
     </dialog>

@@ -23,12 +23,12 @@ export function Attempts({ run }: { readonly run: Execution }) {
       <thead>
         <tr>
           <th>State</th>
-          <th class="num" aria-sort="ascending">Try</th>
+          <th class="num" aria-sort="ascending">Attempt</th>
           <th class="at">Started</th>
           <th>Timeline</th>
           <th>Took</th>
           <th class="at">Node</th>
-          <th class="at">Why</th>
+          <th class="at">Error</th>
         </tr>
       </thead>
       <tbody>
@@ -38,7 +38,7 @@ export function Attempts({ run }: { readonly run: Execution }) {
         {next === undefined ? null : (
           <tr>
             <td class="fit">
-              <State state="retrying" word="To come" />
+              <State state="retrying" word="Upcoming" />
             </td>
             <td class="fit num">{run.attempt + 1}</td>
             <td class="fit at">

@@ -70,14 +70,14 @@ export function Behind({ scale, steps }: { readonly scale: Scale; readonly steps
     </>
   );
   return (
-    <Section title="Runs behind the bar" id="behind" more={more}>
+    <Section title="Runs in this bar" id="behind" more={more}>
       <p class="soft">{note}</p>
       <Waiting asked={{ body, error, status: undefined }} what="Runs" />
-      {body?.length === 0 ? <Empty>No run of that time was found.</Empty> : null}
+      {body?.length === 0 ? <Empty>No runs found in this period.</Empty> : null}
       {body?.length ? <Runs held={{ rows: body, fresh: 0, gone: new Set(), show: () => undefined }} by="State" /> : null}
       {isWhole === false ? (
         <p class="more">
-          There are more. <a href={to(["executions"], { from: iso(fromMs), to: iso(toMs) })}>All runs that were due then</a>
+          There are more. <a href={to(["executions"], { from: iso(fromMs), to: iso(toMs) })}>View all runs due in this period</a>
         </p>
       ) : null}
     </Section>

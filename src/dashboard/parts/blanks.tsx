@@ -26,7 +26,7 @@ export function Blanks({ asked }: { readonly asked: Question }) {
       title={`${action.title ?? label} ${ids.length === 1 ? id : count(ids.length, "job")}`}
       error={error}
       command={ids.length === 1 ? commandText(action, id, typed) : undefined}
-      label={isBusy ? "Doing it…" : label.replace(/ with…$/, "")}
+      label={isBusy ? "Working…" : label.replace(/ with…$/, "")}
       isReady={!isBusy}
       submit={send}
       close={() => (question.value = undefined)}

@@ -22,8 +22,8 @@ const bulk: readonly (readonly [ManyAction, Action])[] = [
 ];
 /** What one job bears, many started by mistake may not. */
 const MANY: Readonly<Record<string, string>> = {
-  trigger: "All of them start at once, due or not.",
-  delete: "They never run again, and what is queued of them is cancelled. What runs now ends by itself.",
+  trigger: "All of these jobs start now, whether or not they are due.",
+  delete: "These jobs won't run again, and their queued runs are cancelled. Runs in progress can finish.",
 };
 /** So many are changed one by one, and quickly. */
 const FEW = 100;
@@ -63,7 +63,7 @@ export function Bulk({ picked, jobs, isMore, filters, pick, again, begun }: Bulk
     <>
       <div class="bulk" role="region" aria-label="Selected jobs">
         <p>
-          <b role="status">{isWhole ? "All that match are" : picked.size.toLocaleString("en")} selected</b>
+          <b role="status">{isWhole ? "All matching jobs" : picked.size.toLocaleString("en")} selected</b>
           {isAll ? null : (
             <button type="button" class="plain link" onClick={all}>
               Select all that match

@@ -12,10 +12,10 @@ import { Section } from "./frame.tsx";
 type CareProps = { readonly fields: Fields; readonly change: Change };
 
 const OVERLAPS = {
-  skip: "that run is skipped",
-  queue: "that run waits",
-  cancel_running: "the run before is asked to stop",
-  allow: "both run",
+  skip: "skip the new run",
+  queue: "queue the new run",
+  cancel_running: "cancel the previous run",
+  allow: "run both",
 };
 
 export function Care({ fields, change }: CareProps) {
@@ -26,7 +26,7 @@ export function Care({ fields, change }: CareProps) {
     change({ retry: Object.keys(all).length === 0 ? undefined : all });
   };
   return (
-    <Section title="If it fails, or takes long">
+    <Section title="Retries and timeouts">
       <div class="fields">
         <Numeral
           label="Attempts"
@@ -36,37 +36,37 @@ export function Care({ fields, change }: CareProps) {
           set={(attempts) => setRetry("max_attempts", attempts)}
         />
         <Span
-          label="Second attempt after"
+          label="First retry after"
           hint="1s"
           field="retry.initial_delay"
           value={textIn(retry, "initial_delay")}
           set={(iso) => setRetry("initial_delay", iso)}
         />
         <Span
-          label="Time limit of an attempt"
+          label="Timeout per attempt"
           hint="1h"
           field="timeout"
           value={textIn(fields, "timeout")}
           set={(iso) => change({ timeout: iso })}
         />
         <Span
-          label="Failed when silent for"
+          label="Heartbeat timeout"
           field="heartbeat_timeout"
-          hint="never"
+          hint="none"
           value={textIn(fields, "heartbeat_timeout")}
           set={(iso) => change({ heartbeat_timeout: iso })}
         />
         <Choice
-          label="Due while it still runs"
+          label="If it is still running when due"
           field="overlap"
           value={textIn(fields, "overlap") || (fields["depends_on"] === undefined ? "skip" : "queue")}
           words={OVERLAPS}
           set={(overlap) => change({ overlap })}
         />
         <Choice
-          label="Nobody knows how it ended"
+          label="If the outcome is unknown"
           value={textIn(fields, "delivery") || "at_least_once"}
-          words={{ at_least_once: "start it again", at_most_once: "never start it twice" }}
+          words={{ at_least_once: "run it again", at_most_once: "never run it twice" }}
           set={(delivery) => change({ delivery })}
         />
         <Codes fields={fields} change={change} />
@@ -88,10 +88,10 @@ export function Sharing({ fields, change }: CareProps) {
   const isAtBoot = isObject(fields["schedule"]) && fields["schedule"]["at_boot"] === true;
   const text = (name: string) => (typed: string) => change({ [name]: typed.trim() === "" ? undefined : typed.trim() });
   return (
-    <Section title="Beside others">
+    <Section title="Limits and placement">
       <div class="fields">
         <Numeral
-          label="Run at once, at most"
+          label="Concurrency limit"
           hint="1"
           field="max_concurrent"
           value={fields["max_concurrent"]}
@@ -99,12 +99,13 @@ export function Sharing({ fields, change }: CareProps) {
         />
         <Text
           field="concurrency_key"
-          label="Shares that limit with jobs of the key"
+          label="Concurrency key"
+          note="Jobs with the same key share the limit"
           hint="customer-7"
           value={textIn(fields, "concurrency_key")}
           set={text("concurrency_key")}
         />
-        <Text label="Queue" field="queue" hint="that of its namespace" value={textIn(fields, "queue")} set={text("queue")} />
+        <Text label="Queue" field="queue" hint="the namespace's queue" value={textIn(fields, "queue")} set={text("queue")} />
         <Tags fields={fields} change={change} />
         <Choice
           label="Runs on"
@@ -114,9 +115,9 @@ export function Sharing({ fields, change }: CareProps) {
           set={(every) => change({ every_node: every === "" ? undefined : true })}
         />
         <Choice
-          label="What it gives back"
+          label="Result"
           value={fields["keep_result"] === true ? "kept" : ""}
-          words={{ "": "is not kept", kept: "is kept for jobs after it" }}
+          words={{ "": "don't keep", kept: "keep for dependent jobs" }}
           set={(kept) => change({ keep_result: kept !== "" })}
         />
       </div>
@@ -135,7 +136,7 @@ function Tags({ fields, change }: CareProps) {
     const isNone = words.length === 0 && placement["mode"] === undefined;
     change({ placement: isNone ? undefined : { ...placement, tags: words } });
   };
-  return <Text label="Only on nodes with the tags" field="placement.tags" hint="any node" value={text} set={put} />;
+  return <Text label="Node tags" field="placement.tags" hint="any node" value={text} set={put} />;
 }
 
 type SpanProps = {
@@ -156,7 +157,7 @@ export function Span({ value, set, ...others }: SpanProps) {
     else if (isoOf(typed) !== undefined) set(isoOf(typed));
   };
   const isOdd = text.trim() !== "" && isoOf(text) === undefined;
-  return <Text {...others} value={text} set={put} odd={isOdd ? "Write it like 10m or 1h 30m" : undefined} />;
+  return <Text {...others} value={text} set={put} odd={isOdd ? "Enter a duration, like 10m or 1h 30m" : undefined} />;
 }
 
 type ChoiceProps = {
@@ -187,6 +188,6 @@ function Labels({ fields, change }: CareProps) {
     const labels = labelsOf(typed);
     if (labels !== undefined) change({ labels: Object.keys(labels).length === 0 && fields["labels"] === undefined ? undefined : labels });
   };
-  const odd = labelsOf(text) === undefined ? "Write them like team=billing" : undefined;
+  const odd = labelsOf(text) === undefined ? "Enter labels like team=billing" : undefined;
   return <Text label="Labels" field="labels" hint="team=billing, tier=1" value={text} set={put} odd={odd} />;
 }

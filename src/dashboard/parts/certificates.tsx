@@ -15,12 +15,12 @@ export function EndingCertificates({ cluster }: { readonly cluster: Cluster | un
       {ending.map(({ id, file, expires_at: at }) => (
         <p key={id}>
           <b>
-            {file === "ca.pem" ? "The authority of" : "The certificate of"} {id} ends
+            {file === "ca.pem" ? "The CA certificate on" : "The certificate of"} {id} expires
           </b>{" "}
           <Time at={at} worded />.
         </p>
       ))}
-      <p>Make new ones where the authority is kept, and copy each node its own:</p>
+      <p>Create new certificates on the machine that has the CA, then copy each one to its node:</p>
       <Command text={first.renew_with} />
       {first.file === "node.pem" ? (
         <p>

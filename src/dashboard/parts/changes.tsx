@@ -15,7 +15,7 @@ export function Changes({ changes, more }: Differences): ComponentChildren {
     <ul class="changes">
       {changes.map(({ field, from, to, hidden }) => (
         <li key={field}>
-          {hidden === true ? "the payload, which you may not see" : <>{fieldWords(field)} <Value of={from} /> to <Value of={to} /></>}
+          {hidden === true ? "the payload, which you can't view" : <>{fieldWords(field)} <Value of={from} /> to <Value of={to} /></>}
         </li>
       ))}
       {more === undefined ? null : <li class="soft">and {more} more</li>}

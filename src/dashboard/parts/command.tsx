@@ -9,7 +9,7 @@ export function Copy({ text, label = "Copy" }: { readonly text: string; readonly
     const done = navigator.clipboard?.writeText(text) ?? Promise.reject(new Error("no clipboard"));
     done.then(
       () => say("Copied"),
-      () => say("Select it"),
+      () => say("Copy it manually"),
     );
   };
   return (

@@ -32,24 +32,24 @@ export function Container({ fields, change }: ContainerProps) {
       <Command words={wordsIn(payload)} set={putWords("command")} />
       {variables === undefined ? null : (
         <Lines
-          label="Variables"
+          label="Environment variables"
           field="payload.env"
           hint="MODE=fast"
           told={variables}
           read={variablesOf}
           set={(env) => put("env", Object.keys(env).length === 0 ? undefined : env)}
-          odd="Write each on a line of its own, like MODE=fast"
+          odd="Enter one per line, like MODE=fast"
         />
       )}
       <Numeral
-        label="Memory, in MiB"
+        label="Memory (MiB)"
         field="payload.memory_mb"
         hint="any"
         value={need("memory_mb")}
         set={(mib) => change(withNeed(fields, "memory_mb", mib))}
       />
       <Numeral
-        label="Processors"
+        label="CPUs"
         field="payload.cpu"
         hint="any"
         value={need("cpu")}
@@ -57,12 +57,12 @@ export function Container({ fields, change }: ContainerProps) {
         hasParts
       />
       <Text
-        label="Secret for its registry"
+        label="Registry secret"
         field="payload.registry"
         hint="none"
         value={textIn(payload["registry"], "$secret")}
         set={(name) => put("registry", name.trim() === "" ? undefined : { $secret: name.trim() })}
-        note="It holds user:password"
+        note="The name of a secret that contains user:password"
       />
     </>
   );
@@ -86,7 +86,7 @@ function Command({ words, set, isEntrypoint = false }: CommandProps & { readonly
     <Text
       label={isEntrypoint ? "Entrypoint" : "Command"}
       field={isEntrypoint ? "payload.entrypoint" : "payload.command"}
-      hint="that of the image"
+      hint="the image's default"
       value={text}
       set={put}
       odd={wordsOf(text) === undefined ? "A quotation mark is missing" : undefined}

@@ -29,7 +29,7 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
     <div>
       <Section title="On each node">
         {nodes.length === 0 ? (
-          <Empty>No node matches it yet.</Empty>
+          <Empty>No node matches this job yet.</Empty>
         ) : (
           <table class="stack">
             <thead>
@@ -39,7 +39,7 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
                 <th>Copy</th>
                 <th>Started</th>
                 <th class="num">Took</th>
-                <th>Why</th>
+                <th>Reason</th>
               </tr>
             </thead>
             <tbody>
@@ -83,7 +83,7 @@ function RunCells({ job, why }: { readonly job: ListedJob | undefined; readonly 
 export function CopyOf({ parent }: { readonly parent: string }): ComponentChildren {
   return (
     <p class="about">
-      This is one node's copy of <a href={to(["jobs", parent])}>{parent}</a>. To change or delete it, go there.
+      This is one node's copy of <a href={to(["jobs", parent])}>{parent}</a>. Edit or delete it there.
     </p>
   );
 }

@@ -19,10 +19,10 @@ import { Time } from "./time.tsx";
 import { inputLines } from "../onerun.ts";
 
 const overlaps: Readonly<Record<string, string>> = {
-  skip: "the new run is skipped",
-  queue: "the newest run waits",
-  cancel_running: "the run before is asked to stop",
-  allow: "both run",
+  skip: "skip the new run",
+  queue: "queue the newest run",
+  cancel_running: "cancel the previous run",
+  allow: "run both",
 };
 
 /** What makes it due that is no time. */
@@ -51,7 +51,7 @@ export function About({ job }: { readonly job: Definition }) {
   };
   const rows: readonly FactRow[] = [
     [
-      job.alert !== undefined ? "Tells when a job" : job.depends_on === undefined ? "Schedule" : "Runs after",
+      job.alert !== undefined ? "Notifies when a job" : job.depends_on === undefined ? "Schedule" : "Runs after",
       job.alert !== undefined || job.depends_on !== undefined ? (
         <Others job={job} />
       ) : (
@@ -101,19 +101,19 @@ function settingsOf(job: Definition): readonly Setting[] {
   const { retry, misfire, labels, owner, overlap } = job;
   const isDefault = (...names: readonly string[]): boolean => names.every((name) => hasDefault(job, name));
   const usualOverlap = (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null ? "allow" : "skip";
-  const retries = retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, the second after ${isoWords(retry.initial_delay)}`;
-  const caughtUp = `${misfire.policy === "fire_once" ? "the newest is made up" : "each is made up"}, within ${isoWords(misfire.within)}`;
-  const restarts = job.delivery === "at_most_once" ? "it is not started again" : "it is started again";
+  const retries = retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, first retry after ${isoWords(retry.initial_delay)}`;
+  const caughtUp = `${misfire.policy === "fire_once" ? "catch up the latest" : "catch up all"}, within ${isoWords(misfire.within)}`;
+  const restarts = job.delivery === "at_most_once" ? "never run it twice" : "run it again";
   const hasLabels = Object.keys(labels).length > 0;
   return [
     ["Retries", retries, isDefault("retry")],
-    ["Time limit", `${isoWords(job.timeout)} for each attempt`, isDefault("timeout")],
-    ["Still running when due", overlaps[overlap] ?? overlap, overlap === usualOverlap],
-    ["Run at once", limitWords(job.max_concurrent, job.concurrency_key, overlap), isDefault("max_concurrent", "concurrency_key")],
+    ["Timeout", `${isoWords(job.timeout)} per attempt`, isDefault("timeout")],
+    ["If still running when due", overlaps[overlap] ?? overlap, overlap === usualOverlap],
+    ["Concurrency limit", limitWords(job.max_concurrent, job.concurrency_key, overlap), isDefault("max_concurrent", "concurrency_key")],
     ["Queue", <a href={to(["queues"])}>{job.queue}</a>, job.queue === job.namespace],
-    ["Due while the cluster was away", misfire.policy === "skip" ? "is missed" : caughtUp, isDefault("misfire")],
-    ["If nobody knows how it ended", restarts, isDefault("delivery")],
-    ["Where", whereWords(job), job.placement.tags.length === 0 && job.resources === undefined && job.every_node !== true],
+    ["Missed runs", misfire.policy === "skip" ? "don't catch up" : caughtUp, isDefault("misfire")],
+    ["If the outcome is unknown", restarts, isDefault("delivery")],
+    ["Runs on", whereWords(job), job.placement.tags.length === 0 && job.resources === undefined && job.every_node !== true],
     ["Priority", job.priority, isDefault("priority")],
     ["Namespace", job.namespace, isDefault("namespace")],
     ["Owner", owner === undefined ? "none" : <a href={to(["jobs"], { owner })}>{owner}</a>, owner === undefined],
@@ -146,8 +146,8 @@ function whereWords({ placement: { tags, mode }, resources: { cpu, memory_mb: me
   const which = tags.length === 1 ? `the tag ${first}` : `${mode === "all" ? "all" : "any"} of ${tags.join(", ")}`;
   const isNamed = tags.length === 1 && first.startsWith("node:");
   const nodes = tags.length === 0 ? all : isNamed ? first.replace(":", " ") : `${some} with ${which}`;
-  const needs = [cpu === undefined ? [] : count(cpu, "processor"), memory === undefined ? [] : `${memory} MiB`].flat();
-  return needs.length === 0 ? nodes : `${nodes} with ${needs.join(" and ")} left`;
+  const needs = [cpu === undefined ? [] : count(cpu, "CPU"), memory === undefined ? [] : `${memory} MiB`].flat();
+  return needs.length === 0 ? nodes : `${nodes} with ${needs.join(" and ")} free`;
 }
 
 /** What it does when it runs: the command, or the request. */

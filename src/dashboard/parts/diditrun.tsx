@@ -22,7 +22,7 @@ export function DidItRun({ id }: { readonly id: string }) {
   const path = `/jobs/${encodeURIComponent(id)}`;
   const look = async (atMs: number | undefined): Promise<void> => {
     const number = ++newest.current;
-    if (atMs === undefined) return say({ text: "Choose a day and a time." });
+    if (atMs === undefined) return say({ text: "Choose a date and time." });
     const found = await whyAt(path, atMs).catch((error: unknown) => ({ text: textOf(error) }));
     // Who has asked again meanwhile is not told of another time.
     if (number === newest.current) say(found);
@@ -40,7 +40,7 @@ export function DidItRun({ id }: { readonly id: string }) {
           At <input type="datetime-local" value={when} onInput={(event) => type(event.currentTarget.value)} />
         </label>
         <span class="soft">{zoneWord.value}</span>
-        <button>Ask</button>
+        <button>Check</button>
       </form>
       <PastTimes path={path} pick={(at) => void look(Date.parse(at))} />
       {answer === undefined ? null : <Told {...answer} />}
@@ -65,7 +65,7 @@ function PastTimes({ path, pick }: { readonly path: string; readonly pick: (at: 
       or at{" "}
       <select value="" onChange={(event) => pick(event.currentTarget.value)}>
         <option value="" disabled>
-          a past due time
+          a past scheduled time
         </option>
         {past.map(({ at, status }) => (
           <option key={at} value={at}>{`${moment(Date.parse(at), nowMs.value, zone.value, true)}: ${status}`}</option>
@@ -88,7 +88,7 @@ function Told({ why, text }: Answered) {
       {run === undefined || run === null || run.execution_id === null ? null : (
         <>
           {" "}
-          <a href={to(["executions", run.execution_id])}>Look at it</a>
+          <a href={to(["executions", run.execution_id])}>View run</a>
         </>
       )}
       {why === undefined ? null : (

@@ -33,7 +33,7 @@ export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["error
   const withLines = errors.map(({ error }) => error).filter(wantsLine).slice(0, GROUPS_MAX);
   return (
     <table class="stack errors">
-      <Columns descending="Jobs" names={["Jobs", "Error", "Newest", "Among them"]} numbers={["Jobs"]} />
+      <Columns descending="Jobs" names={["Jobs", "Error", "Latest", "Including"]} numbers={["Jobs"]} />
       <tbody>
         {errors.map(({ error, count, newest_at: newest, jobs }) => (
           <tr key={error}>
@@ -42,7 +42,7 @@ export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["error
             </td>
             <td class="cut" title={error}>
               <a class="bare" href={to(["failures"], { error: partOf(error) })}>
-                {error === "" ? "No reason was told" : error}
+                {error === "" ? "No reason given" : error}
               </a>
               {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
             </td>

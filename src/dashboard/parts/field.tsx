@@ -30,7 +30,7 @@ function onScreen(refusals: readonly FieldRefusal[]): ReturnType<typeof placeRef
 export function refusalsIn(failure: unknown): readonly FieldRefusal[] {
   const detail = textOf(failure);
   if (!(failure instanceof Problem)) return [{ field: "", detail }];
-  if (failure.code === "exists") return [{ field: "job_id", detail: "A job with this id already exists" }];
+  if (failure.code === "exists") return [{ field: "job_id", detail: "A job with this ID already exists" }];
   return failure.errors ?? [{ field: failure.field ?? "", detail }];
 }
 
@@ -40,7 +40,7 @@ export function refuse(refusals: readonly FieldRefusal[]): string | undefined {
   refused.value = placed;
   const wrong = fieldsShown().filter((each) => placed.has(each.dataset["field"] ?? ""));
   goTo(wrong[0] ?? null);
-  const named = wrong.length === 0 ? [] : [`Nothing is saved yet. Check ${wrong.map((each) => `“${labelOf(each)}”`).join(", ")}.`];
+  const named = wrong.length === 0 ? [] : [`Not saved. Check ${wrong.map((each) => `“${labelOf(each)}”`).join(", ")}.`];
   return [...named, ...others].join(" ") || undefined;
 }
 
@@ -60,7 +60,7 @@ export function unreadable(): string | undefined {
   const odd = document.querySelector<HTMLElement>(".editor [data-odd]");
   if (odd === null) return undefined;
   goTo(odd);
-  return `${odd.dataset["odd"]}: what is typed there can't be read, so nothing is saved yet`;
+  return `Not saved. “${odd.dataset["odd"]}” has an invalid value.`;
 }
 
 function goTo(element: HTMLElement | null): void {
@@ -159,7 +159,7 @@ export function Text({ value, set, hint, list, type = "text", odd, isHidden = fa
     ) : (
       <input {...attributes} {...shared} {...checks} type={type} list={list} />
     );
-  return <Field {...others} text={value} odd={odd ?? (isHalf ? "Fill in all of it, the day and the time" : undefined)} control={control} />;
+  return <Field {...others} text={value} odd={odd ?? (isHalf ? "Enter both a date and a time" : undefined)} control={control} />;
 }
 
 type AreaProps = Pick<TextProps, "label" | "field" | "note" | "odd" | "value" | "set" | "hint">;
@@ -196,8 +196,8 @@ function InstantIn({ zone, label, value, set, ...others }: InstantProps & { read
     if (atMs !== undefined) set(new Date(atMs).toISOString());
     else if (typed === "") set(undefined);
   };
-  const odd = text !== "" && read(text) === undefined ? "Write the year with four digits" : undefined;
-  return <Text {...others} label={`${label}, in ${zone}`} type="datetime-local" value={text} set={put} odd={odd} />;
+  const odd = text !== "" && read(text) === undefined ? "Enter a four-digit year" : undefined;
+  return <Text {...others} label={`${label} (${zone})`} type="datetime-local" value={text} set={put} odd={odd} />;
 }
 
 type NumeralProps = Pick<TextProps, "label" | "hint" | "note" | "field"> & {
@@ -220,5 +220,5 @@ export function Numeral({ value, set, hasParts = false, ...others }: NumeralProp
     if (typed.trim() === "" || read(typed) !== undefined) set(read(typed));
   };
   const isOdd = text.trim() !== "" && read(text) === undefined;
-  return <Text {...others} value={text} set={put} odd={isOdd ? `Write a ${hasParts ? "number, like 0.5" : "whole number"}` : undefined} />;
+  return <Text {...others} value={text} set={put} odd={isOdd ? `Enter a ${hasParts ? "number, like 0.5" : "whole number"}` : undefined} />;
 }

@@ -23,7 +23,7 @@ export function Followed({ run }: { readonly run: Execution }) {
       {savedAt === undefined ? null : (
         <Section title="Checkpoint">
           <p class="about">
-            Saved <Time at={savedAt} seconds />: the next attempt goes on from here.
+            Saved <Time at={savedAt} seconds />. The next attempt resumes from here.
           </p>
           <Json value={checkpoint} label="Checkpoint" />
         </Section>
@@ -43,9 +43,9 @@ function Json({ value, label }: { readonly value: unknown; readonly label: strin
 
 function Before({ upstream }: { readonly upstream: NonNullable<Execution["upstream"]> }) {
   return (
-    <Section title="It followed">
+    <Section title="Upstream runs">
       <table class="stack">
-        <Columns names={["State", "Job", "Execution", "Result"]} />
+        <Columns names={["State", "Job", "Run", "Result"]} />
         <tbody>
           {upstream.map(({ job_id: job, execution_id: id, status, result }) => {
             const told = result === undefined ? "" : JSON.stringify(result);
@@ -82,7 +82,7 @@ function LinkTo({ id }: { readonly id: string }) {
 
 function News({ news: { events, more } }: { readonly news: NonNullable<Execution["news"]> }) {
   return (
-    <Section title="It told">
+    <Section title="Events reported">
       <ul class="times">
         {events.map(({ event, at, job_id: job, execution_id: id, text }, i) => (
           <li key={i}>
@@ -105,13 +105,13 @@ type Rows = readonly (readonly [string, ComponentChildren])[];
 /** For the list of what happened. */
 export function decisions({ redrive_of: failed, for_run: first, put_aside: aside }: Execution): Rows {
   return [
-    ...(failed === undefined ? [] : [["Makes good", <LinkTo id={failed} />] as const]),
+    ...(failed === undefined ? [] : [["Redrive of", <LinkTo id={failed} />] as const]),
     ...(first === undefined ? [] : [["For run", <LinkTo id={first} />] as const]),
     ...(aside === undefined
       ? []
       : [
           [
-            "Put aside",
+            "Set aside",
             <>
               by {aside.by} <Time at={aside.at} worded />
               {aside.reason === "" ? "" : `: ${aside.reason}`}

@@ -50,14 +50,14 @@ export function Form({ fields, set, isNew = false, isChanged }: FormProps & { re
         <Section title="What">
           {isNew ? (
             <div class="pair">
-              <Text label="Id" hint="made by Pawl when empty" odd={oddId} {...text("job_id")} />
+              <Text label="ID" hint="generated if empty" odd={oddId} {...text("job_id")} />
               <Text label="Namespace" hint={ownSpace()} {...text("namespace")} />
             </div>
           ) : null}
           <What fields={fields} change={change} />
           <InputsField fields={fields} change={change} />
           <Text label="Description" {...text("description")} set={(description) => change({ description })} />
-          <Text label="Owner" hint="whom to ask" {...text("owner")} />
+          <Text label="Owner" hint="who to contact" {...text("owner")} />
         </Section>
         <Section title="When">
           <When fields={fields} change={change} isNew={isNew} />
@@ -144,12 +144,12 @@ function Encoding({ fields, change }: { readonly fields: Fields; readonly change
 type Schedule = NonNullable<Job["schedule"]>;
 const ways = {
   words: "In words",
-  cron: "At times (cron)",
-  every: "Every so often",
+  cron: "On a cron schedule",
+  every: "At an interval",
   once: "Once",
   after: "After other jobs",
   boot: "When a machine boots",
-  several: "By several schedules",
+  several: "On several schedules",
 } as const;
 type Way = keyof typeof ways;
 
@@ -179,11 +179,11 @@ function When({ fields, change, isNew }: WhenProps) {
     if (to === "boot") change({ ...none, schedule: { at_boot: true } });
     if (to === "after") change({ ...none, depends_on: [] });
   };
-  if (fields["alert"] !== undefined) return <p>It tells of what happens to others. What, is said in the JSON below.</p>;
+  if (fields["alert"] !== undefined) return <p>This job is an alert. Edit its events under “All fields as JSON”.</p>;
   if (upstreams !== undefined && !isNew)
     return (
       <>
-        <p>It runs after these. That never changes: copy it to a new job to have it otherwise.</p>
+        <p>It runs after these jobs. You can't change them, but you can copy it to a new job.</p>
         <After upstreams={upstreams} />
       </>
     );
@@ -209,12 +209,12 @@ function When({ fields, change, isNew }: WhenProps) {
           field="schedule_time"
           value={textIn(fields, "schedule_time")}
           set={(instant) => change({ schedule_time: instant })}
-          note="Without a time it runs as soon as it is made"
+          note="Leave empty to run it immediately"
         />
       )}
       {schedule === undefined || way === "boot" ? null : (
         <>
-          <h3 class="after">Next times</h3>
+          <h3 class="after">Next runs</h3>
           <NextTimes schedule={schedule} job={isJobId(id) ? id : place.value.parts[1]} hasWords />
         </>
       )}
@@ -234,7 +234,7 @@ function Json({ fields, set }: FormProps) {
     type(typed);
     try {
       const value: unknown = JSON.parse(typed);
-      if (typeof value !== "object" || value === null || Array.isArray(value)) throw new SyntaxError("a definition is an object");
+      if (typeof value !== "object" || value === null || Array.isArray(value)) throw new SyntaxError("a definition must be an object");
       fail(undefined);
       set(value as Fields);
     } catch (failure) {
@@ -254,7 +254,7 @@ function Json({ fields, set }: FormProps) {
       />
       {error === undefined ? null : (
         <small class="failed" role="alert">
-          Not yet JSON, so it does not count: {error}
+          Invalid JSON, so this edit isn't applied: {error}
         </small>
       )}
     </label>

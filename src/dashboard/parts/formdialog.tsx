@@ -48,7 +48,8 @@ export function FormDialog({ title, children, error, command, label, isReady, su
             {label}
           </button>
           <button type="button" onClick={close}>
-            Leave it
+            {/* Beside "Cancel run", a plain "Cancel" would be ambiguous. */}
+            {title.startsWith("Cancel") ? "Go back" : "Cancel"}
           </button>
         </div>
       </form>

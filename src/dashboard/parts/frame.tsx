@@ -55,7 +55,7 @@ export function Waiting({ asked, what }: { readonly asked: Pick<Asked<unknown>, 
   if (asked.status === 403)
     return (
       <Empty>
-        {what}: not shown, since {asked.error}.
+        {what}: not shown, because {asked.error}.
       </Empty>
     );
   if (asked.error !== undefined)
@@ -66,7 +66,7 @@ export function Waiting({ asked, what }: { readonly asked: Pick<Asked<unknown>, 
     );
   return asked.body === undefined ? (
     <p class="note soft" aria-busy="true">
-      Looking…
+      Loading…
     </p>
   ) : null;
 }

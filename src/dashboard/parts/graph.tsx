@@ -47,14 +47,14 @@ export function Chain({ graph, id }: GraphProps) {
   // Of a larger chain only the nearest jobs are known, and the slowest may be another.
   const isAllKnown = graph.more === 0 && jobs.size >= graph.nodes.length;
   return (
-    <Section title="Before and after it" note={chainWords(graph, of)}>
+    <Section title="Dependencies" note={chainWords(graph, of)}>
       <ChainTime estimate={estimate.current} slowest={isAllKnown ? slowest : undefined} />
       <div ref={box} class="chain">
         {picture === undefined ? null : <Drawn picture={picture} graph={graph} of={of} choose={choose} />}
       </div>
       {graph.more === 0 ? null : (
         <p class="soft">
-          {count(graph.more, "job")} farther away {graph.more === 1 ? "is" : "are"} not shown.
+          {count(graph.more, "job")} further along the chain {graph.more === 1 ? "is" : "are"} not shown.
         </p>
       )}
       <List graph={graph} id={id} of={of} chosen={chosen} choose={choose} />
@@ -75,7 +75,7 @@ function Drawn({ picture, graph, of, choose }: Choosing & { readonly picture: Pi
     open.set(key, { isOpen: isToCome || open.get(key)?.isOpen === true, on });
   }
   return (
-    <svg width={wide} height={high} viewBox={`0 0 ${wide} ${high}`} role="group" aria-label="Picture of the jobs before and after it">
+    <svg width={wide} height={high} viewBox={`0 0 ${wide} ${high}`} role="group" aria-label="Dependency graph">
       {ways.map(({ key, path, isOnWay, near: [x, y] }) => {
         const { isOpen = false, on = "" } = open.get(key) ?? {};
         return (
@@ -130,7 +130,7 @@ function Boxed({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly 
   return (
     <button type="button" class={`${look} fold`} data-side={side} title="Show them in the list" onClick={() => choose(ids)}>
       <span class="names">
-        <b>{isFar ? `${more} ${side === "before" ? "earlier" : "later"} ones` : (time?.id ?? id)}</b>
+        <b>{isFar ? `${more} ${side === "before" ? "earlier" : "later"} jobs` : (time?.id ?? id)}</b>
         {isFar ? null : <span class="soft">and {more} more</span>}
       </span>
       {state}
@@ -147,7 +147,7 @@ function Took({ time }: { readonly time: JobTime | undefined }) {
 }
 
 const HANGS: Readonly<Record<string, string>> = { success: "succeeds", failure: "fails", completion: "ends" };
-const TITLES = { before: "It runs after", after: "These run after it", beside: "Others that hang together with them" } as const;
+const TITLES = { before: "Upstream jobs", after: "Downstream jobs", beside: "Other jobs in the chain" } as const;
 
 type ListProps = Choosing & GraphProps & { readonly of: Of; readonly chosen: readonly string[] | undefined };
 

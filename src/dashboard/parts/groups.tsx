@@ -23,7 +23,7 @@ function mapCommand(group: string, grants: string): string[] {
 }
 
 async function map(group: string, grants: string): Promise<Notice> {
-  if (group === "") throw new Error("Group: enter its name");
+  if (group === "") throw new Error("Group is required");
   await change(`Mapping ${group}`, "PUT", pathOf(group), { grants: grantsIn(grants) });
   return { text: `Members of ${group} ${mayWords(grants).replace(/^M/, "m")}.` };
 }
@@ -31,10 +31,11 @@ async function map(group: string, grants: string): Promise<Notice> {
 function changing({ grants }: MappedGroup): Action {
   return {
     name: "map-group",
-    label: "Change rights",
+    label: "Edit grants",
+    title: "Edit the grants of",
     permission: "access:admin",
     asks: [{ name: "grants", label: "Grants", value: grants.join(" "), hint: "submitter@reports", says: mayWords, isNeeded: true }],
-    about: "These grants replace the group's current ones, also for members who are signed in.",
+    about: "These grants replace the group's current ones, even for members who are already logged in.",
     command: (group, typed) => mapCommand(group, typed?.["grants"] ?? grants.join(" ")),
     call: (group, typed = {}) => map(group, typed["grants"] ?? ""),
   };
@@ -44,7 +45,7 @@ const unmapping: Action = {
   name: "unmap-group",
   label: "Remove",
   permission: "access:admin",
-  warning: "Its members lose these grants at once.",
+  warning: "Its members lose these grants immediately.",
   command: (group) => ["pawl", "access", "unmap", group],
   call: async (group) => {
     await change(`Removing ${group}`, "DELETE", pathOf(group));
@@ -58,9 +59,9 @@ export function Groups({ after }: { readonly after: () => void }) {
   const again = (): void => [asked.again, after].forEach((each) => each());
   return (
     <>
-      <Section title="Groups" note="People who sign in with their company account get the grants of their groups">
+      <Section title="Groups" note="Users who log in with their company account get the grants of their groups">
         <Waiting asked={asked} what="Groups" />
-        {asked.body?.length === 0 ? <Empty>No group is mapped, so nobody can sign in with a company account yet.</Empty> : null}
+        {asked.body?.length === 0 ? <Empty>No group is mapped, so nobody can log in with a company account yet.</Empty> : null}
         {asked.body === undefined || asked.body.length === 0 ? null : <GroupTable groups={asked.body} again={again} />}
       </Section>
       <MapGroup after={again} />
@@ -71,7 +72,7 @@ export function Groups({ after }: { readonly after: () => void }) {
 function GroupTable({ groups, again }: { readonly groups: readonly MappedGroup[]; readonly again: () => void }) {
   return (
     <table class="stack people">
-      <Columns ascending="Group" names={["Group", "May do", "Seen"]} hasActions />
+      <Columns ascending="Group" names={["Group", "Permissions", "Seen"]} hasActions />
       <tbody>
         {groups.map((row) => {
           const shared = { ids: [row.group], after: again, look: "small", over: grantObstacle(rights.value, row.grants) };

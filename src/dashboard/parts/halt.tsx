@@ -24,7 +24,7 @@ export function ClusterPause() {
       {halt === undefined ? null : (
         <div class="pause">
           <p title={halt.reason}>
-            <b>Nothing starts.</b> The cluster was paused <Halted halt={halt} />
+            <b>No runs are starting.</b> The cluster was paused <Halted halt={halt} />
           </p>
           <Act
             action={clusterActions.resume}

@@ -16,10 +16,10 @@ export function Holidays() {
   const { body: calendars } = useAnswer<ListedCalendar[]>("/calendars");
   if (calendars === undefined) return null;
   return (
-    <Section title="Holidays" note="Of the whole cluster">
+    <Section title="Holidays" note="Shared by the whole cluster">
       {calendars.length === 0 ? (
         <>
-          <p class="soft">Jobs that name a calendar do not run on its holidays. There is none yet; a file of holidays makes one:</p>
+          <p class="soft">Jobs that use a calendar don't run on its holidays. There are no calendars yet. To import one:</p>
           <Command text="pawl calendar import holidays holidays.ics --weekend SAT,SUN" />
         </>
       ) : (
@@ -44,9 +44,9 @@ function Calendar({ calendar: { name, days, weekend, next } }: { readonly calend
             <time dateTime={date}>{date}</time> {of}
           </div>
         ))}
-        {next.length === 0 ? <div class="failed">No holiday is left in it: import a newer file.</div> : null}
+        {next.length === 0 ? <div class="failed">This calendar has no future holidays. Import a newer file.</div> : null}
         <span class="soft">
-          {count(days, "holiday")} in all{off === "" ? "" : `, and all ${off}`}
+          {count(days, "holiday")} in total{off === "" ? "" : `, plus ${off}`}
         </span>
       </dd>
     </div>

@@ -43,17 +43,17 @@ function Ribbon({ path, fitting }: { readonly path: string; readonly fitting: Sp
   const coming = (next.body?.occurrences ?? []).filter(({ status }) => status === "scheduled").map(({ at }) => at);
   const usualMs = usual(runs);
   const bad = runs.filter(isBad);
-  const ahead = `${coming.length === COMING ? "more than " : ""}${coming.length} coming`;
+  const ahead = `${coming.length === COMING ? "more than " : ""}${coming.length} upcoming`;
   const told = `${count(runs.length, "run")}, of which ${bad.length} went wrong; ${ahead}`;
   const legend = (
     <>
       <span>
         <i class="k-past" />
-        how long each run took
+        run duration
       </span>
       <span>
         <i class="k-next" />
-        coming{usualMs === undefined ? "" : `, about ${duration(usualMs)} each`}
+        upcoming{usualMs === undefined ? "" : `, about ${duration(usualMs)} each`}
       </span>
       <span>
         <i class="k-bad" />
@@ -62,7 +62,7 @@ function Ribbon({ path, fitting }: { readonly path: string; readonly fitting: Sp
     </>
   );
   return (
-    <Plane label="Past runs, and those to come" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
+    <Plane label="Past and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
       <Bars steps={runSteps(scale, runs, coming, nowMs.value)} scale={scale} told={told} />
       <Names
         scale={scale}

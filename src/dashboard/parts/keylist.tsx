@@ -7,24 +7,24 @@ type KeyRow = readonly [key: string, does: string];
 
 const ALWAYS: readonly KeyRow[] = [
   ["Ctrl+K, ⌘K", "find anything, and act on it"],
-  ["Alt+R", "run the job that is open"],
+  ["Alt+R", "run the current job"],
   ["Alt+P", "pause or resume it"],
   ["Alt+T", "switch the time zone"],
 ];
 const SINGLE: readonly KeyRow[] = [
   ["/", "find a job"],
-  ["g, then o j e d q f a c p s", "go to overview, jobs, executions, failures, queues, forecast, alerts, cluster, people, settings"],
-  ["j k", "move in a table"],
+  ["g, then o j e d q f a c p s", "go to overview, jobs, runs, failures, queues, forecast, alerts, cluster, users, settings"],
+  ["j k", "move down or up in a table"],
   ["x", "select a row"],
-  ["n", "open the form for a new job"],
-  ["e", "open the form of the job that is open"],
+  ["n", "create a job"],
+  ["e", "edit the current job"],
   ["?", "show this list"],
 ];
 
 export function KeyList() {
   const isOn = hasSingleKeys.value;
   return (
-    <Section title="Keys">
+    <Section title="Keyboard shortcuts">
       <p class="choice">
         <label>
           <input type="checkbox" checked={isOn} onChange={() => (hasSingleKeys.value = !isOn)} /> Use single-key shortcuts

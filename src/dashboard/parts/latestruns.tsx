@@ -67,7 +67,7 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
   useEffect(() => {
     if (pinned?.isOwn === true && isListed) held.show();
   }, [pinned, isListed]);
-  if (history.error !== undefined && runs === undefined) return <Waiting asked={history} what="Executions" />;
+  if (history.error !== undefined && runs === undefined) return <Waiting asked={history} what="Runs" />;
   if (pinned === undefined) return <div aria-busy="true" />;
   const newest = runs?.find((run) => (now === undefined ? isOver(run) : run.execution_id === now));
   const { rows = [] } = held;
@@ -78,14 +78,14 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
       {isOld ? (
         <p class="fresh">
           <button type="button" onClick={() => pin(undefined)}>
-            A newer run {newest.status === "running" ? "is going" : isBad(newest) ? "went wrong" : "has ended"}
+            A newer run {newest.status === "running" ? "is in progress" : isBad(newest) ? "went wrong" : "has finished"}
           </button>
         </p>
       ) : null}
       {pinned.id && <Shown key={pinned.id} id={pinned.id} isOwn={pinned.isOwn === true} job={job} times={times} again={again} />}
-      <Section title="Executions" more={<a class="soft" href={to(["executions"], { job: id })}>All</a>}>
+      <Section title="Runs" more={<a class="soft" href={to(["executions"], { job: id })}>All</a>}>
         {rows.length === 0 ? (
-          <Empty>It has not run yet.</Empty>
+          <Empty>This job hasn't run yet.</Empty>
         ) : (
           <Runs held={held} by="Ended" ofJob most={isWhole ? Infinity : FIRST_ROWS} timesOf={() => times} />
         )}
@@ -120,25 +120,25 @@ function Shown({ id, isOwn, ...others }: DetailProps & { readonly id: string; re
   }, [isOwn, isThere]);
   return (
     <div ref={box} class="one-run">
-      {isThere ? <Detail run={run} {...others} /> : <Waiting asked={asked} what="This execution" />}
+      {isThere ? <Detail run={run} {...others} /> : <Waiting asked={asked} what="This run" />}
     </div>
   );
 }
 
 function titleOf(run: Execution): string {
   if (isOpen(run)) return run.status === "running" ? "Running now" : "Waiting to start";
-  if (run.status === "unknown") return "How did it end?";
-  return isBad(run) ? "Why it failed" : run.warning === undefined ? "It has ended" : "It completed with a warning";
+  if (run.status === "unknown") return "Outcome unknown";
+  return isBad(run) ? "Why it failed" : run.warning === undefined ? "Run finished" : "Completed with a warning";
 }
 
 function Detail({ run, job, times, again }: DetailProps & { readonly run: Execution }): ComponentChildren {
   const { execution_id: id, attempt, waiting_for: wait } = run;
   const ms = tookMs(run, nowMs.value);
-  const took = ms === undefined ? "" : `${isOpen(run) ? "for" : "after"} ${duration(ms)}${attempt > 1 ? `, in attempt ${attempt}` : ""}`;
+  const took = ms === undefined ? "" : `${isOpen(run) ? "for" : "after"} ${duration(ms)}${attempt > 1 ? `, on attempt ${attempt}` : ""}`;
   const why = wait === undefined ? whyOf(run) : waitText(wait);
   const inputs = Object.entries(run.inputs ?? {}).map((pair) => pair.join("="));
   return (
-    <Section title={titleOf(run)} more={<LinkToRun run={run} text="This execution" />}>
+    <Section title={titleOf(run)} more={<LinkToRun run={run} text="View run" />}>
       <p class="run-line">
         <State state={run.detail ?? run.status} />
         <span class="soft">{took}</span>

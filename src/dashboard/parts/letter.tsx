@@ -27,34 +27,35 @@ export function Letter({ letter }: { readonly letter: DeadLetter }) {
   const { body: ended } = run;
   const payload = definition.body?.payload;
   const rows: readonly FactRow[] = [
-    ["Fails since", since(letter)],
-    ["Worked last", good.body === undefined ? (good.error ?? "…") : <Time at={good.body[0]?.end_time} none="never, as far as known" />],
-    ["Was due", <Time at={letter.scheduled_at} seconds />],
+    ["Failing since", since(letter)],
+    ["Last success", good.body === undefined ? (good.error ?? "…") : <Time at={good.body[0]?.end_time} none="none on record" />],
+    ["Due", <Time at={letter.scheduled_at} seconds />],
     ["Next run", definition.body === undefined ? "…" : <Time at={definition.body.next_run} none="none" />],
-    ["Waits for it", graph.body === undefined ? (graph.error ?? "…") : <Waiting graph={graph.body} id={id} />],
+    ["Blocked jobs", graph.body === undefined ? (graph.error ?? "…") : <Waiting graph={graph.body} id={id} />],
   ];
   return (
     <div class="two letter">
       <div>
         <p class="why">
           <code>
-            {error === "" ? "No reason was told" : error}
+            {error === "" ? "No reason given" : error}
             <LastLine id={execution} error={error} attempt={letter.attempts} />
           </code>
         </p>
         {letter.status === "unknown" ? (
           <p>
-            <b>Look whether it was done.</b> Its node went away while it ran. Was it not? Run it again. Was it? Put it aside.
+            <b>Check whether the work was done.</b> The node was lost during this run. If the work wasn't done, run it again. If it was,
+            set it aside.
           </p>
         ) : null}
         {ended === undefined ? (
-          <p class="soft">{run.error ?? (execution === null ? "Nobody knows whether it ran." : "Looking…")}</p>
+          <p class="soft">{run.error ?? (execution === null ? "It is unknown whether it ran." : "Loading…")}</p>
         ) : (
           <>
             <Attempts run={ended} />
             <Outputs key={execution} run={ended} />
             <p class="more">
-              <LinkToRun run={ended} text="This execution" />
+              <LinkToRun run={ended} text="View run" />
             </p>
           </>
         )}
@@ -66,7 +67,7 @@ export function Letter({ letter }: { readonly letter: DeadLetter }) {
           {definition.body === undefined ? (definition.error ?? "…") : payload === null ? "none" : JSON.stringify(payload, null, 2)}
         </pre>
         <a class="soft" href={to(["jobs", id])}>
-          The job
+          View job
         </a>
       </div>
     </div>
@@ -86,7 +87,7 @@ function since({ failures, failing_since: at }: DeadLetter): ComponentChildren {
 function Waiting({ graph, id }: { readonly graph: Graph; readonly id: string }) {
   const found = new Set(blockedBy([id], graph).keys());
   found.delete(id);
-  if (found.size === 0) return <>nobody</>;
+  if (found.size === 0) return <>none</>;
   const named = [...found].slice(0, NAMED).map((each) => ({ job_id: each, count: 1 }));
   return (
     <>

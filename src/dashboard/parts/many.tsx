@@ -42,7 +42,7 @@ function useDryRun(what: ManyAction, select: Selection): Counted {
         found = (await ask<Operation>(path)).body;
       }
       if (isOpen) tell({ found, error: undefined });
-      else if (found.status === "running") await change("Counting no more", "POST", `${path}/cancel`);
+      else if (found.status === "running") await change("Cancelling the count", "POST", `${path}/cancel`);
     };
     look().catch((error: unknown) => isOpen && tell({ found: undefined, error: textOf(error) }));
     return () => {
@@ -69,7 +69,7 @@ export function Many({ what, action, select, managed, close, after }: ManyProps)
     try {
       const words = `${doing} ${selectionWords(select)}`;
       await change(words, "POST", "/operations", requestOf(what, select));
-      notice.value = { text: `${words}: the cluster goes on with it, also without this page.` };
+      notice.value = { text: `${words}. This continues even if you leave the page.` };
       close();
       after();
     } catch (failure) {
@@ -82,7 +82,7 @@ export function Many({ what, action, select, managed, close, after }: ManyProps)
       title={`${does} ${selectionWords(select)}?`}
       error={refusal ?? error}
       command={manyCommand(what, select)}
-      label={isBusy ? "Beginning…" : label}
+      label={isBusy ? "Starting…" : label}
       isReady={isReady}
       submit={begin}
       close={close}
@@ -94,7 +94,7 @@ export function Many({ what, action, select, managed, close, after }: ManyProps)
       {managed === "" || what === "trigger" ? null : <p>{managed}</p>}
       {!isTyped ? null : (
         <label class="field">
-          <span>Type the number of jobs to go on</span>
+          <span>Type the number of jobs to confirm</span>
           <input type="text" inputMode="numeric" value={typed} autocomplete="off" onInput={(event) => type(event.currentTarget.value)} />
         </label>
       )}
@@ -104,16 +104,16 @@ export function Many({ what, action, select, managed, close, after }: ManyProps)
 
 /** Why there is nothing to do. */
 const NONE: Readonly<Record<ManyAction, string>> = {
-  pause: "There is nothing to pause: they are paused already, or have ended.",
-  resume: "There is nothing to resume: none of them is paused.",
+  pause: "There is nothing to pause: these jobs are already paused or finished.",
+  resume: "There is nothing to resume: none of these jobs is paused.",
   cancel: "There is nothing to delete.",
-  trigger: "There is nothing to run: they have ended.",
+  trigger: "There is nothing to run: these jobs are finished.",
 };
 
 function countedText(what: ManyAction, found: Operation | undefined): string {
   if (found === undefined) return "Counting…";
   const { status, done, refused } = found;
   if (status === "running") return `Counting… ${done.toLocaleString("en")} so far`;
-  const others = refused === 0 ? "" : ` ${count(refused, "other")} would be refused: you lack the permission, or they are copies of a job.`;
+  const others = refused === 0 ? "" : ` ${count(refused, "other")} would be rejected: you lack permission, or they are copies of a job.`;
   return done === 0 ? `${NONE[what]}${others}` : `${count(done, "job")} ${done === 1 ? "matches" : "match"}.${others}`;
 }

@@ -15,15 +15,15 @@ function limiting({ jobs_max: most }: Namespace): Action {
     label: "Limit",
     permission: "access:admin",
     isOfAll: true,
-    asks: [{ name: "jobs", label: "Jobs at most", value: most === null ? "" : String(most), hint: "no limit" }],
-    about: "Jobs that are there stay. One more than that is refused.",
+    asks: [{ name: "jobs", label: "Job limit", value: most === null ? "" : String(most), hint: "no limit" }],
+    about: "Existing jobs are kept. New jobs over the limit are rejected.",
     command: (name, typed) => ["pawl", "namespace", "set", name, "--jobs", typed?.["jobs"]?.trim() || "none"],
     call: async (name, typed = {}) => {
       const text = typed["jobs"]?.trim() ?? "";
-      if (!/^\d*$/.test(text)) throw new Error("Jobs at most: write a number, or nothing for no limit");
+      if (!/^\d*$/.test(text)) throw new Error("Job limit: enter a number, or leave it empty for no limit");
       const next = text === "" ? null : Number(text);
       await change(`Limiting ${name}`, "PUT", `/namespaces/${encodeURIComponent(name)}`, { jobs_max: next });
-      return { text: next === null ? `${name} may have any number of jobs.` : `${name} may have ${count(next, "job")}.` };
+      return { text: next === null ? `${name} has no job limit.` : `${name} can have up to ${count(next, "job")}.` };
     },
   };
 }
@@ -31,7 +31,7 @@ function limiting({ jobs_max: most }: Namespace): Action {
 export function Namespaces() {
   const asked = useAnswer<Namespace[]>("/namespaces");
   return (
-    <Section title="Namespaces" note="How many jobs each has, and may have">
+    <Section title="Namespaces" note="Job counts and limits">
       <Waiting asked={asked} what="Namespaces" />
       <table class="stack">
         <Columns ascending="Namespace" names={["Namespace", "Jobs"]} hasActions />

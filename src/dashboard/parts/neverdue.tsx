@@ -9,7 +9,7 @@ export function NeverDue({ calendars = [] }: { readonly calendars: readonly List
       {calendars.map(({ name, never_due: { count, job_ids: ids } = { count: 0, job_ids: [] } }) =>
         ids.length === 0 ? null : (
           <p key={name} class="why">
-            <b>Never due any more, as all their times are on days off of {name}:</b>{" "}
+            <b>These jobs will never run, because all their scheduled times fall on days off in {name}:</b>{" "}
             {ids.map((id, at) => (
               <span key={id}>
                 {at === 0 ? "" : ", "}

@@ -27,7 +27,7 @@ export function AddUser({ after }: AfterProps) {
   const [typed, type] = useState<NewUser>({ name: "", role: "submitter", space: ownSpace() });
   const put = (changes: Partial<NewUser>): void => type((was) => ({ ...was, ...changes }));
   const add = async (): Promise<Notice> => {
-    const made = await change<{ name: string; code: string | null }>("Making the user", "POST", "/users", userBody(typed));
+    const made = await change<{ name: string; code: string | null }>("Creating the user", "POST", "/users", userBody(typed));
     put({ name: "" });
     return toldCode(made, location.origin);
   };
@@ -46,11 +46,11 @@ export function AddToken({ after }: AfterProps) {
   const [typed, type] = useState(first);
   const put = (changes: Partial<NewToken>): void => type((was) => ({ ...was, ...changes }));
   const add = async (): Promise<Notice> => {
-    const { name, token } = await change<MadeToken>("Making the token", "POST", "/tokens", tokenBody(typed));
+    const { name, token } = await change<MadeToken>("Creating the token", "POST", "/tokens", tokenBody(typed));
     put({ name: "" });
     if (token === null)
-      return { text: `${name} is made, but its text was lost on the way here: delete it and make another one.`, isBad: true };
-    return { text: `The token ${name} is made`, once: { name: "It", secret: token } };
+      return { text: `${name} was created, but the response that contained it was lost. Delete it and create another one.`, isBad: true };
+    return { text: `The token ${name} was created`, once: { name: "The token", secret: token } };
   };
   const why = typed.isOwn ? undefined : cannot(typed);
   return (
@@ -59,14 +59,14 @@ export function AddToken({ after }: AfterProps) {
         <label class="field">
           <span>For</span>
           <select value={typed.isOwn ? "own" : "program"} onChange={(event) => put({ isOwn: event.currentTarget.value === "own" })}>
-            <option value="own">myself: it may do what I may</option>
+            <option value="own">myself, with my permissions</option>
             <option value="program">a program</option>
           </select>
         </label>
       ) : null}
       <Text label="Name" hint={typed.isOwn ? "laptop" : "ci"} value={typed.name} set={(name) => put({ name })} />
       {typed.isOwn ? null : <Grant granted={typed} put={put} />}
-      <Text label="Ends after" hint="365d" value={typed.ends} set={(ends) => put({ ends })} />
+      <Text label="Expires after" hint="365d" value={typed.ends} set={(ends) => put({ ends })} />
     </Making>
   );
 }
@@ -91,7 +91,7 @@ export function Grant({ granted, put }: { readonly granted: Granted; readonly pu
         </select>
         <small class="soft">{mayWords(grantOf(granted))}</small>
       </label>
-      <Text label="In the namespace" hint="all" value={granted.space} set={(space) => put({ space })} />
+      <Text label="Namespace" hint="all" value={granted.space} set={(space) => put({ space })} />
     </>
   );
 }

@@ -26,12 +26,12 @@ export function NewAlert({ taken, after }: NewAlertProps) {
     fail(undefined);
     try {
       const { job_id: id } = await change<{ job_id: string }>(
-        "Making the alert",
+        "Creating the alert",
         "POST",
         "/jobs",
         definitionOf({ ...typed, id: typed.id.trim() || name }),
       );
-      notice.value = { text: `${id} is made. Press Test to see that its messages arrive.` };
+      notice.value = { text: `${id} was created. Click Test to check that its messages arrive.` };
       type({ ...FIRST, kind: typed.kind });
       after();
     } catch (failure) {
@@ -49,7 +49,7 @@ export function NewAlert({ taken, after }: NewAlertProps) {
       <form onSubmit={submit}>
         <div class="fields">
           <label class="field">
-            <span>Tell by</span>
+            <span>Notify by</span>
             <select value={typed.kind} onChange={(event) => put({ kind: event.currentTarget.value as AlertKind })}>
               {Object.entries(kinds).map(([kind, { label }]) => (
                 <option key={kind} value={kind}>
@@ -59,8 +59,8 @@ export function NewAlert({ taken, after }: NewAlertProps) {
             </select>
           </label>
           <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />
-          <Text label="Jobs like" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
-          <Text label="Name of the alert" hint={name} value={typed.id} set={(id) => put({ id })} />
+          <Text label="Jobs matching" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
+          <Text label="Alert name" hint={name} value={typed.id} set={(id) => put({ id })} />
         </div>
         <Events on={typed.on} put={put} />
         {typed.on.includes("overdue") ? (
@@ -71,7 +71,7 @@ export function NewAlert({ taken, after }: NewAlertProps) {
         <ErrorText error={error} />
         <div class="acts save">
           <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
-            {isBusy ? "Adding…" : "Add it"}
+            {isBusy ? "Adding…" : "Add the alert"}
           </button>
         </div>
         <Command text={alertCommand(typed)} />

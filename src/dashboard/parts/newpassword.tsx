@@ -12,13 +12,13 @@ export function NewPassword() {
   const [error, fail] = useState<string>();
   const [isBusy, busy] = useState(false);
   const save = async (): Promise<void> => {
-    if (typed.present === "" || typed.next === "") return fail("Type both, the present one and the new one.");
+    if (typed.present === "" || typed.next === "") return fail("Enter your current password and a new one.");
     busy(true);
     try {
       await changePassword(typed.present, typed.next);
       type({ present: "", next: "" });
       fail(undefined);
-      notice.value = { text: "You have a new password. You are signed out everywhere but here." };
+      notice.value = { text: "Your password was changed. You are logged out everywhere else." };
     } catch (failure) {
       fail(textOf(failure));
     }
@@ -34,7 +34,7 @@ export function NewPassword() {
       <form onSubmit={submit}>
         <input type="text" name="username" autocomplete="username" value={me.value?.name ?? ""} hidden readOnly />
         <label class="field">
-          <span>Present password</span>
+          <span>Current password</span>
           <input
             type="password"
             autocomplete="current-password"
@@ -54,7 +54,7 @@ export function NewPassword() {
         </label>
         <ErrorText error={error} />
         <div class="acts save">
-          <button aria-disabled={isBusy}>{isBusy ? "Asking…" : "Change it"}</button>
+          <button aria-disabled={isBusy}>{isBusy ? "Saving…" : "Change password"}</button>
         </div>
         <Command text="pawl password" />
       </form>

@@ -82,14 +82,14 @@ function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
     place(showUnplanned(times?.refusals ?? []));
     return () => void showUnplanned([]);
   }, [times]);
-  if (times === undefined) return <p class="note soft">Looking…</p>;
+  if (times === undefined) return <p class="note soft">Loading…</p>;
   if (times.refusals !== undefined)
     return (
       <p class="note failed" role="alert">
         {isAtField ? "None until you correct the schedule above." : times.refusals.map(({ detail }) => detail).join("; ")}
       </p>
     );
-  if (times.next.length === 0) return <p class="note failed">It is never due again.</p>;
+  if (times.next.length === 0) return <p class="note failed">This schedule has no future runs.</p>;
   const hasSeconds = times.next.some((at) => !at.includes(":00.000"));
   const shown = chosen.value;
   const city = zone.replace(/^.*\//, "").replaceAll("_", " ");
@@ -145,7 +145,7 @@ function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { 
   const way = change.minutes > 0 ? "forward" : "back";
   return (
     <p class="note soft">
-      On {date(change.atMs, zone)} clocks there go {way} by {duration(Math.abs(change.minutes) * 60_000)}.
+      On {date(change.atMs, zone)}, DST moves the clocks in that time zone {way} by {duration(Math.abs(change.minutes) * 60_000)}.
       {after === undefined ? "" : ` ${becomes(after, before, zone)}`}
     </p>
   );
@@ -155,6 +155,6 @@ function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { 
 function becomes(after: string, before: string | undefined, zone: string): string {
   const [there, utc] = [zone, "UTC"].map((each) => clock(Date.parse(after), each));
   if (before !== undefined && clock(Date.parse(before), zone) === there && clock(Date.parse(before), "UTC") !== utc)
-    return `It stays at ${there} there, which is ${utc} UTC from then on, not ${clock(Date.parse(before), "UTC")}.`;
-  return `First due after that: ${moment(Date.parse(after), nowMs.value, zone)} there, ${utc} UTC.`;
+    return `The job stays at ${there} local time, which will be ${utc} UTC instead of ${clock(Date.parse(before), "UTC")}.`;
+  return `First run after that: ${moment(Date.parse(after), nowMs.value, zone)} local time, ${utc} UTC.`;
 }

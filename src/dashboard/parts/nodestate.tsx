@@ -4,6 +4,6 @@ import type { WorkerNode } from "../types.ts";
 import { State } from "./state.tsx";
 
 export function NodeState({ node: { state, draining } }: { readonly node: WorkerNode }) {
-  if (state === "leaving") return <State state="retrying" word="Leaves" />;
+  if (state === "leaving") return <State state="retrying" word="Leaving" />;
   return draining !== null && state !== "down" ? <State state="paused" word="Drained" /> : <State state={state} />;
 }

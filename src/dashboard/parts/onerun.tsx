@@ -82,7 +82,7 @@ export function InputsField({ fields, change }: { readonly fields: Fields; reado
       told={inputLines(fields["inputs"] as Job["inputs"]).join("\n")}
       read={inputsOf}
       set={(inputs) => change({ inputs: Object.keys(inputs).length === 0 ? undefined : inputs })}
-      odd="Write one on each line: a name like month, or a name with its default like region=eu"
+      odd="Enter one per line: a name, like month, or a name and its default, like region=eu"
     />
   );
 }

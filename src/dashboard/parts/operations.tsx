@@ -61,7 +61,7 @@ export function Operations({ operations, begun, hide }: Shown) {
   const row = (operation: Operation) => <Row key={nameOf(operation)} operation={operation} begun={begun} hide={hide} />;
   const others = operations.slice(SHOWN_MAX);
   return (
-    <section class="operations" aria-label="Done to many jobs at once">
+    <section class="operations" aria-label="Bulk operations">
       <ul>{operations.slice(0, SHOWN_MAX).map(row)}</ul>
       {others.length === 0 ? null : (
         <details>

@@ -96,18 +96,18 @@ export function Outputs({ run }: { readonly run: Execution }) {
                 aria-current={attempt === shown ? "true" : undefined}
                 onClick={() => choose(attempt)}
               >
-                Try {attempt}
+                Attempt {attempt}
               </button>
             ))}
         {pieces.length === 0 ? null : (
           <a class="end" href={`/api/v1/executions/${encodeURIComponent(id)}/logs`} download={`${id}.txt`}>
-            Save as file
+            Download
           </a>
         )}
       </p>
-      {isCut ? <p class="soft">The beginning is no longer shown.</p> : null}
+      {isCut ? <p class="soft">Earlier output is no longer shown.</p> : null}
       {own.length === 0 ? (
-        <Empty>{isWhole ? "Nothing is kept: it wrote nothing, or its node was started anew since." : "It has written nothing yet."}</Empty>
+        <Empty>{isWhole ? "No output. The run wrote nothing, or its node has restarted since." : "No output yet."}</Empty>
       ) : (
         <Text key={shown} pieces={own} attempt={shown} />
       )}
@@ -141,7 +141,7 @@ function Text({ pieces, attempt }: { readonly pieces: readonly Piece[]; readonly
       {isAtEnd ? null : (
         <p>
           <button type="button" class="link" onClick={() => stay(true)}>
-            To the end
+            Jump to the end
           </button>
         </p>
       )}

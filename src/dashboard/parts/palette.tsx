@@ -64,8 +64,8 @@ function useResults(text: string, pages: readonly Hit[]): Results & { readonly i
 
 function statusOf({ text, hits, isDone, error }: Results): string {
   if (error !== undefined) return `The search failed: ${error}`;
-  if (text === "") return "Type any part of a job's id, description, owner, URL, command or label, a run's id, a node or a queue.";
-  if (!isDone) return "Looking…";
+  if (text === "") return "Type any part of a job's ID, description, owner, URL, command or label. Or type a run ID, node or queue.";
+  if (!isDone) return "Searching…";
   return hits.length === 0 ? "Nothing found." : `${count(hits.filter(({ kind }) => kind !== "List").length, "result")} shown.`;
 }
 
@@ -147,7 +147,7 @@ function Option({ hit, id, isChosen, open, choose }: OptionProps) {
     <li id={id} role="option" aria-selected={isChosen} onMouseDown={(event) => event.preventDefault()} onClick={() => open(hit)}>
       <span class="kind">{kind}</span> <b>{name}</b> <span class="detail">{detail}</span>
       {state === undefined ? null : <State {...state} />}
-      {actions.length === 0 ? null : <span class="choose" title="Show its actions" onClick={highlight} />}
+      {actions.length === 0 ? null : <span class="choose" title="Show actions" onClick={highlight} />}
     </li>
   );
 }

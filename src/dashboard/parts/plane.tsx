@@ -33,7 +33,7 @@ export function spanName(otherwise: SpanName): SpanName {
 function Spans({ names, chosen }: { readonly names: readonly SpanName[]; readonly chosen: SpanName }) {
   const { parts, query } = place.value;
   return (
-    <p class="span" role="group" aria-label="How much time is shown">
+    <p class="span" role="group" aria-label="Time range">
       {names.map((name) => (
         <a key={name} href={to(parts, { ...Object.fromEntries(query), span: name })} aria-current={name === chosen ? "true" : undefined}>
           {spans[name].label}

@@ -34,7 +34,7 @@ export function Request({ fields, change }: { readonly fields: Fields; readonly 
         told={headersIn(payload)}
         read={headersOf}
         set={putHeaders}
-        odd="Write each on a line of its own, like x-team: billing"
+        odd="Enter one per line, like x-team: billing"
       />
       {body === "" && ["GET", "HEAD"].includes(method) ? null : (
         <Area label="Body" field="payload.body" hint='{"month": 11}' value={body} set={putBody} note={bodyNote(body, payload)} />

@@ -46,11 +46,11 @@ export function Ribbon({ scale, chosen, steps, forecast, running, said, since, o
     <>
       <span>
         <i class="k-past" />
-        started, each {duration(scale.stepMs).replace(/^1 min$/, "minute")}
+        starts per {duration(scale.stepMs).replace(/^1 min$/, "minute")}
       </span>
       <span>
         <i class="k-next" />
-        coming
+        upcoming
       </span>
       {running.length === 0 ? null : (
         <span class="wide">
@@ -72,7 +72,7 @@ export function Ribbon({ scale, chosen, steps, forecast, running, said, since, o
     </>
   );
   return (
-    <Plane label="Past, now and what is coming" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
+    <Plane label="Past, current and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
       <Peak scale={scale} forecast={forecast} />
       <Bars steps={steps} scale={scale} told={toldOf(steps)} knownMs={knownMs}>
         {bars.map((atMs) => (
@@ -96,10 +96,10 @@ function toldOf(steps: readonly Step[]): string {
   const sum = (of: (step: Step) => number): number => steps.reduce((total, step) => total + of(step), 0);
   const started = count(
     sum((step) => step.up),
-    "execution",
+    "run",
   );
   const wrong = `${sum((step) => step.bad)} failed, ${sum((step) => step.odd)} unknown or missed`;
-  return `${started} started, ${wrong}; ${sum((step) => step.coming).toLocaleString("en")} are coming`;
+  return `${started} started, ${wrong}; ${sum((step) => step.coming).toLocaleString("en")} upcoming`;
 }
 
 /** The busiest minute that is coming, where there is room beside it. */

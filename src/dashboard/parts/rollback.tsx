@@ -36,7 +36,7 @@ export function Compare({ job, numbers }: { readonly job: Job; readonly numbers:
         ))}
       </div>
       <ErrorText error={error} />
-      {body?.changes.length === 0 ? <p>They have the same fields.</p> : body && <Changes {...body} />}
+      {body?.changes.length === 0 ? <p>These revisions are identical.</p> : body && <Changes {...body} />}
     </details>
   );
 }
@@ -55,11 +55,11 @@ export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {
     try {
       const condition = { "if-match": etag.replace(/\d+"$/, `${from}"`) };
       const done = await change<OfManaged>(`Rolling back ${id}`, "POST", `${jobPath(job)}/rollback`, { to }, condition);
-      notice.value = { text: `${id} has the fields of revision ${to} again.${managedText(done)}` };
+      notice.value = { text: `${id} was rolled back to revision ${to}.${managedText(done)}` };
       close();
     } catch (thrown) {
       const isLate = thrown instanceof Problem && thrown.status === 412;
-      refuse(isLate ? "Someone changed the job in the meantime. Close this, and look at their change first." : textOf(thrown));
+      refuse(isLate ? "Someone changed the job in the meantime. Close this dialog and review their change first." : textOf(thrown));
       busy(false);
     }
   };
@@ -73,7 +73,7 @@ export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {
       submit={submit}
       close={close}
     >
-      <p>{body?.changes.length === 0 ? "The job already has these fields." : "This makes a new revision, which changes:"}</p>
+      <p>{body?.changes.length === 0 ? "The job already has these fields." : "This creates a new revision with these changes:"}</p>
       {body && <Changes {...body} />}
       <Managed name={job.managed_by} />
     </FormDialog>

@@ -25,7 +25,7 @@ export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; reado
       <button type="button" onClick={show}>
         {fresh > 0 ? `${fresh} new` : ""}
         {fresh > 0 && gone > 0 ? ", " : ""}
-        {gone > 0 ? `${gone} no longer like that` : ""}
+        {gone > 0 ? `${gone} out of date` : ""}
       </button>
     </p>
   );
@@ -57,9 +57,9 @@ export function Runs({ held: { rows = [], fresh, gone, show }, by, ofJob = false
             {shared.hasEnd ? <th aria-sort="descending">Ended</th> : null}
             <th class="num minor">Late</th>
             <th class="num">Took</th>
-            <th class="num minor">Tries</th>
+            <th class="num minor">Attempts</th>
             <th class="minor">Node</th>
-            <th>Why</th>
+            <th>Reason</th>
           </tr>
         </thead>
         <tbody>
@@ -72,7 +72,7 @@ export function Runs({ held: { rows = [], fresh, gone, show }, by, ofJob = false
   );
 }
 
-const KINDS = { trigger: "started by hand", backfill: "backfill", redrive: "run again after a failure" } as const;
+const KINDS = { trigger: "started manually", backfill: "backfill", redrive: "redriven after a failure" } as const;
 
 function whyIn(run: Execution, rows: readonly Execution[]): string {
   const { waiting_for: wait, kind } = run;

@@ -10,7 +10,7 @@ import { Text } from "./field.tsx";
 export type Upstreams = NonNullable<Job["depends_on"]>;
 type On = NonNullable<Upstreams[number]["on"]>;
 
-export const ENDS: Readonly<Record<On, string>> = { success: "has succeeded", failure: "has failed", completion: "has ended, either way" };
+export const ENDS: Readonly<Record<On, string>> = { success: "has succeeded", failure: "has failed", completion: "has ended either way" };
 const FOUND_MAX = 20;
 const PAUSE_MS = 150;
 const SEARCHED = /^[\w.:-]{0,128}$/;
@@ -77,7 +77,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
             <button
               type="button"
               class="plain"
-              aria-label={`Not after ${id}`}
+              aria-label={`Remove ${id}`}
               onClick={() => put(upstreams.filter((each) => each.job_id !== id))}
             >
               Remove
@@ -87,7 +87,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
       </ul>
       {/* What was typed counts when somebody goes on, too. */}
       <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={onKeyDown}>
-        <Text label={label} field="depends_on" hint="a job's id" list="upstreams" value={typed} set={type} />
+        <Text label={label} field="depends_on" hint="job ID" list="upstreams" value={typed} set={type} />
         <button type="button" aria-disabled={typed.trim() === ""} onClick={() => add(typed.trim())}>
           Add
         </button>

@@ -21,13 +21,13 @@ function firstWay(): Way {
 
 /** What is sent, or what is still missing. */
 function proofOf(way: Way, { token, name, password, code, next }: Typed): Proof | string {
-  if (way === "token") return token.trim() === "" ? "Type the admin token." : { token: token.trim() };
+  if (way === "token") return token.trim() === "" ? "Enter the admin token." : { token: token.trim() };
   if (way === "password") {
-    if (name.trim() === "") return "Type your name.";
-    return password === "" ? "Type your password." : { name: name.trim(), password };
+    if (name.trim() === "") return "Enter your name.";
+    return password === "" ? "Enter your password." : { name: name.trim(), password };
   }
   const given = invitation.value?.code ?? code.trim();
-  if (given === "") return "Type the code that you were given.";
+  if (given === "") return "Enter your one-time code.";
   return next.length < SHORTEST ? `Choose a password of ${SHORTEST} characters or more.` : { code: given, password: next };
 }
 
@@ -61,7 +61,7 @@ export function SignIn({ again }: { readonly again: boolean }) {
   return (
     <dialog ref={dialog} class="signin" aria-labelledby="signin" onCancel={(event) => event.preventDefault()}>
       <form onSubmit={(event) => void submit(event)}>
-        <h2 id="signin">{invitation.value !== undefined ? "Choose a password" : again ? "You are signed out" : "Sign in to Pawl"}</h2>
+        <h2 id="signin">{invitation.value !== undefined ? "Choose a password" : again ? "You are logged out" : "Log in to Pawl"}</h2>
         <CompanyButton />
         <p class="soft">{aboutWay(way, again).replace(/^With/, companyUrl.value === undefined ? "With" : "Or with")}</p>
         {wrong === undefined ? null : (
@@ -72,17 +72,17 @@ export function SignIn({ again }: { readonly again: boolean }) {
         <Fields way={way} typed={typed} put={put} />
         <div class="acts">
           <button class={companyUrl.value === undefined ? "first" : undefined} aria-disabled={isAsking}>
-            {isAsking ? "Asking…" : "Sign in"}
+            {isAsking ? "Logging in…" : "Log in"}
           </button>
           {me.value === undefined || again ? null : (
             <button type="button" onClick={() => turn(way)}>
-              Stay signed in as {me.value.name}
+              Stay logged in as {me.value.name}
             </button>
           )}
         </div>
         <p class="soft">{help[way]}</p>
         <p class="soft">
-          Or sign in with{" "}
+          Or log in with{" "}
           {(Object.keys(OTHERS) as Way[])
             .filter((other) => other !== way)
             .map((other, i) => (
@@ -105,35 +105,35 @@ function CompanyButton() {
   return (
     <div class="acts">
       <button type="button" class="first" onClick={go}>
-        Sign in with your company account{hasUnsavedInput() ? ", in a new tab" : ""}
+        Log in with your company account{hasUnsavedInput() ? ", in a new tab" : ""}
       </button>
     </div>
   );
 }
 
 function aboutWay(way: Way, again: boolean): string {
-  if (invitation.value !== undefined) return "Your link is right. From now on you sign in with your name and this password.";
-  if (again) return "What you see stays as it is until you sign in again.";
-  if (way === "token") return "With the cluster's admin token, once for this browser.";
+  if (invitation.value !== undefined) return "Your link is valid. From now on, log in with your name and this password.";
+  if (again) return "This page won't update until you log in again.";
+  if (way === "token") return "With the cluster's admin token. You only need to enter it once in this browser.";
   return way === "password"
     ? "With your name and password."
-    : "With the code that you were given. It is good once, and you choose a password.";
+    : "With the one-time code you were given. You'll also choose a password.";
 }
 
 const help = {
   token: (
     <>
-      The token is in the file <code>admin.token</code> of a node's data directory. <code>pawl dev</code> prints where that is.
+      The token is in the file <code>admin.token</code> in a node's data directory. <code>pawl dev</code> prints its path.
     </>
   ),
   password: (
     <>
-      Forgotten? Whoever manages users gets you a one-time code: <code>pawl user code NAME</code>
+      Forgot your password? Ask an admin for a one-time code: <code>pawl user code NAME</code>
     </>
   ),
   code: (
     <>
-      Too old, or used? Whoever manages users gets you another one: <code>pawl user code NAME</code>
+      Code expired or already used? Ask an admin for a new one: <code>pawl user code NAME</code>
     </>
   ),
 };

@@ -22,8 +22,8 @@ export function Spreading({ minute: { at, count: due, jobs, spread } }: { readon
   return (
     <div class="spreading">
       <p>
-        Of the {count(due, "start")} <Time at={at} worded /> about {left.toLocaleString("en")} would be left, if these jobs were spread
-        over {isoWords(jitter)}, each always later by a time of its own:
+        Spreading these jobs over {isoWords(jitter)} would reduce the {count(due, "start")} <Time at={at} worded /> to about{" "}
+        {left.toLocaleString("en")}. Each job gets its own fixed delay:
       </p>
       {found
         .filter(({ command }) => commands.includes(command))
@@ -56,10 +56,10 @@ function Each({ id, count: together, jitter }: { readonly id: string; readonly c
   return (
     <>
       <p>
-        {id} and {count(together - 1, "job")} with the same schedule: each is changed by a command of its own.{" "}
+        {id} and {count(together - 1, "job")} with the same schedule each need their own command.{" "}
         {listed === undefined ? (
           <button type="button" class="plain link" aria-disabled={isLooking} onClick={() => isLooking || void find()}>
-            {isLooking ? "Looking…" : "List them"}
+            {isLooking ? "Loading…" : "List them"}
           </button>
         ) : (
           <Copy text={listed.text} label={`Copy ${count(listed.lines, "command")}`} />

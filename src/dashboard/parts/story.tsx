@@ -101,7 +101,7 @@ export function Story({ job, runs = [], again }: StoryProps & { readonly again: 
   };
   return (
     <Section id="story" title="Story" note={`Changes${runs.length === 0 ? "" : " and latest runs"}, newest first`} more={<span />}>
-      <Waiting asked={asked} what="Its revisions" />
+      <Waiting asked={asked} what="Revisions" />
       <ol class="story">
         {(asked.body === undefined ? [] : shown).map((line) =>
           "newest" in line
@@ -140,7 +140,7 @@ function ChangeLine({ of, button }: { readonly of: Revision; readonly button: Co
     <li class="change">
       <span class="soft"><Time at={at} none="earlier" /></span>
       <div>
-        <b>{authorWords(of)}</b> {action} it{isByMany ? " in an operation on many jobs" : ""}{" "}
+        <b>{authorWords(of)}</b> {action} it{isByMany ? " in a bulk operation" : ""}{" "}
         {revision === null ? null : <span class="soft">· revision {revision}{sameAs === undefined ? "" : `, same as ${sameAs}`}</span>}
         {truncated === true ? <p class="soft">Earlier revisions aren't kept.</p> : <Changes {...of} />}
       </div>

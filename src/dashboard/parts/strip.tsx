@@ -29,7 +29,7 @@ export function Strip({ runs }: { readonly runs: readonly (Execution | RecentRun
   for (const { status } of shown) sums.set(status, (sums.get(status) ?? 0) + 1);
   const told = [...sums].map(([status, n]) => `${n} ${status}`).join(", ");
   return (
-    <svg class="strip" viewBox="0 0 120 22" role="img" aria-label={`${count(shown.length, "last run")}: ${told || "none"}`}>
+    <svg class="strip" viewBox="0 0 120 22" role="img" aria-label={`${count(shown.length, "recent run")}: ${told || "none"}`}>
       {Array.from({ length: SLOTS - shown.length }, (_, i) => (
         <rect key={i} class="none" x={5 * i} y={13} width={4} height={1} />
       ))}

@@ -40,7 +40,7 @@ export function Times({ schedule, change }: { readonly schedule: Schedule; reado
           <legend>Schedule {at + 1}</legend>
           <RuleFields at={at} schedule={rule} set={(next) => put(several.map((each, place) => (place === at ? next : each)))} />
           <button type="button" class="after" onClick={() => put(several.filter((_, place) => place !== at))}>
-            Take it out
+            Remove
           </button>
         </fieldset>
       ))}
@@ -64,7 +64,7 @@ function Phrase({ schedule, set }: Part<Schedule>) {
         field="schedule.when"
         value={schedule.when ?? ""}
         set={(when) => set({ ...schedule, when })}
-        note="Like: every Monday at noon, every 15 minutes, in 2 hours"
+        note="For example: every Monday at noon, every 15 minutes, in 2 hours"
       />
       <Text
         label="Time zone"
@@ -135,14 +135,14 @@ function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
         hint="10m, 1h 30m, 2w"
         value={text}
         set={put}
-        odd={isoOf(text) === undefined ? "Write it like 10m or 1h 30m" : undefined}
+        odd={isoOf(text) === undefined ? "Enter a duration, like 10m or 1h 30m" : undefined}
       />
       {local || timezone !== undefined ? (
-        <Text label="At the local time of" field={own("timezone")} hint="Europe/Berlin" list="zones" value={timezone ?? ""} set={setZone} />
+        <Text label="In time zone" field={own("timezone")} hint="Europe/Berlin" list="zones" value={timezone ?? ""} set={setZone} />
       ) : null}
       {timezone === undefined || !isZone(timezone) ? null : (
         <Text
-          label="First day and time there"
+          label="First run, in that time zone"
           field={own("anchor")}
           type="datetime-local"
           value={anchor ?? ""}
@@ -155,7 +155,7 @@ function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
 }
 
 const BOUNDS = ["start_at", "end_at", "jitter", "max_executions"] as const;
-const HOLIDAYS = { skip: "it is left out", next: "it comes on the next working day", previous: "it comes on the working day before" };
+const HOLIDAYS = { skip: "skip the run", next: "run on the next working day", previous: "run on the previous working day" };
 
 function Bounds({ schedule, set }: Part<Schedule>) {
   const put = (name: (typeof BOUNDS)[number], value: string | number | undefined): void => {
@@ -179,7 +179,7 @@ function Bounds({ schedule, set }: Part<Schedule>) {
         field="schedule.max_executions"
         value={schedule.max_executions}
         set={(most) => put("max_executions", most)}
-        note="After so many the job has ended"
+        note="The job finishes after this many runs"
       />
       <Span
         label="Spread over"
@@ -187,7 +187,7 @@ function Bounds({ schedule, set }: Part<Schedule>) {
         field="schedule.jitter"
         value={schedule.jitter ?? ""}
         set={(iso) => put("jitter", iso)}
-        note="Of many jobs with one schedule each is due a bit later, always by the same time"
+        note="Delays each job by its own fixed amount, so jobs with the same schedule don't start together"
       />
       <DaysOff schedule={schedule} set={set} />
     </>
@@ -206,7 +206,7 @@ function DaysOff({ schedule, set }: Part<Schedule>) {
         list="calendars"
         value={calendar?.name ?? ""}
         set={(name) => set(name === "" ? others : { ...others, calendar: { ...calendar, name } })}
-        note={calendars.length === 0 ? "There is none yet: the settings tell how to make one" : undefined}
+        note={calendars.length === 0 ? "No calendars yet. The Settings page shows how to create one" : undefined}
       />
       <datalist id="calendars">
         {calendars.map(({ name }) => (
@@ -215,7 +215,7 @@ function DaysOff({ schedule, set }: Part<Schedule>) {
       </datalist>
       {calendar === undefined ? null : (
         <Choice
-          label="Due on a day off"
+          label="If due on a day off"
           value={calendar.on_holiday ?? "skip"}
           words={HOLIDAYS}
           set={(policy) => set({ ...others, calendar: { ...calendar, on_holiday: policy as keyof typeof HOLIDAYS } })}

@@ -25,19 +25,19 @@ export function Trouble() {
 function told(cluster: Cluster | undefined) {
   const lost = lostSinceMs.value;
   const doubt = doubtful.value;
-  if (doubt?.isLost === true) return `${doubt.what}: we don't know yet whether this was done. Asking again…`;
+  if (doubt?.isLost === true) return `${doubt.what}: not confirmed yet. Retrying…`;
   if (lost !== undefined)
     return (
       <>
-        No connection since {clock(lost, zone.value, true)}. What you see is of then. <Elsewhere cluster={cluster} />
+        No connection since {clock(lost, zone.value, true)}. This page may be out of date. <Elsewhere cluster={cluster} />
       </>
     );
   if (standing.value?.leaderId === null) {
     const since = asOfMs.value === undefined ? "" : ` since ${clock(asOfMs.value, zone.value, true)}`;
-    const why = standing.value.hasMajority ? "The cluster has had no leader" : "No majority of the cluster can be reached";
-    return `${why}${since}. What you see is of then, and nothing can be changed.`;
+    const why = standing.value.hasMajority ? "The cluster has had no leader" : "The cluster has had no majority";
+    return `${why}${since}. This page may be out of date, and you can't make changes.`;
   }
-  if (doubt !== undefined) return `${doubt.what}: no answer yet.`;
+  if (doubt !== undefined) return `${doubt.what}: no response yet.`;
   return refusal.value;
 }
 
@@ -49,7 +49,7 @@ function Elsewhere({ cluster }: { readonly cluster: Cluster | undefined }) {
   const address = to(parts, Object.fromEntries(query));
   return (
     <>
-      The same page at{" "}
+      Open it on{" "}
       {others.map(({ id, api }, i) => (
         <span key={id}>
           {i === 0 ? "" : ", "}

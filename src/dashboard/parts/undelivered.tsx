@@ -17,12 +17,12 @@ function Stuck({ job_id: id, error, undelivered }: Alert) {
   return (
     <p class="why">
       <b>
-        The alert <a href={address}>{id}</a> could not be delivered:
+        The alert <a href={address}>{id}</a> couldn't be delivered:
       </b>{" "}
       <code>{error}</code>
       {undelivered === undefined ? null : (
         <>
-          {count(undelivered.count, "event")} waiting since <Time at={undelivered.since} />. Pawl keeps trying.
+          {count(undelivered.count, "event")} waiting since <Time at={undelivered.since} />. Pawl keeps retrying.
         </>
       )}
     </p>

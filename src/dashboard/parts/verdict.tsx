@@ -30,15 +30,15 @@ const alarm = (address: string, text: string) => (
 /** `needs`: the address of the jobs that need somebody. */
 export function verdict(now: Live, failing: readonly ListedJob[] | undefined, needs: string) {
   const { members, jobs, leader_id: leader } = now;
-  if (leader === ELECTING) return said("A new leader is being chosen", "Runs that are due start in a moment.");
+  if (leader === ELECTING) return said("A new leader is being elected", "Runs that are due will start shortly.");
   if (leader === null) {
-    const why = isMajority(members) ? "The cluster has no leader" : "No majority of the cluster can be reached";
-    return said(alarm(to(["cluster"]), why), "Nothing starts until that changes.");
+    const why = isMajority(members) ? "The cluster has no leader" : "The cluster has no majority";
+    return said(alarm(to(["cluster"]), why), "No runs can start until it has one.");
   }
   const needy = needingAll(now, failing);
   const away = members.all - members.healthy;
   const held = heldBack(now);
-  const limited = held === 0 ? "" : ` A limit or a pause holds back ${count(held, "run")}.`;
+  const limited = held === 0 ? "" : ` A limit or a pause is holding back ${count(held, "run")}.`;
   const pace = isLate(now) ? ", but late" : " on time";
   const rest = (text: string): string => (now.paused ? "The cluster is paused." : `${text}${limited}`);
   if (needy > 0) {
@@ -46,11 +46,11 @@ export function verdict(now: Live, failing: readonly ListedJob[] | undefined, ne
     const text = others <= 0 ? "" : `The other ${count(others, "runs", "run")}${pace}.`;
     return said(alarm(needs, `${count(needy, "job needs", "jobs need")} you`), rest(text));
   }
-  if (jobs === 0) return said("Nothing is scheduled yet", [<a key="new" href={to(["new"])}>Make the first job</a>, "."]);
-  const absent = `${count(away, "member is", "members are")} away`;
-  if (away > 0) return said(alarm(to(["cluster"]), absent), rest(`The others do the work${pace}.`));
+  if (jobs === 0) return said("Nothing is scheduled yet", [<a key="new" href={to(["new"])}>Create your first job</a>, "."]);
+  const absent = `${count(away, "member is", "members are")} down`;
+  if (away > 0) return said(alarm(to(["cluster"]), absent), rest(`The others are running the jobs${pace}.`));
   if (now.paused) return said("The cluster is paused", "Runs wait until somebody resumes it.");
-  if (isLate(now)) return said("Jobs start late", rest("None of them needs you otherwise."));
+  if (isLate(now)) return said("Jobs are starting late", rest("Nothing else needs you."));
   return said("All is well", rest(`${count(jobs, "job runs", "jobs run")} on time.`));
 }
 

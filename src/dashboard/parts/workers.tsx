@@ -19,7 +19,7 @@ const idOf = ({ node_id: id }: WorkerNode): string => id;
 export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[]; readonly again: () => void }) {
   const { rows = [], fresh, gone, show } = useHeld(byName(nodes.filter(({ kind }) => kind === "worker"), idOf), "", idOf);
   return (
-    <Section title="Workers" note="They run jobs and keep no data">
+    <Section title="Workers" note="They run jobs and store no data">
       <Fresh fresh={fresh} gone={gone.size} show={show} />
       {rows.length === 0 ? null : <Table nodes={rows} gone={gone} again={again} />}
       <details class="commands">
@@ -33,7 +33,7 @@ export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[
 
 /** A worker that calls over HTTP is somebody's own program, and has no version of Pawl. */
 export function versionWords(version: string | null): string {
-  return version === "http" ? "HTTP worker" : (version ?? "not known");
+  return version === "http" ? "HTTP worker" : (version ?? "unknown");
 }
 
 export function capacity(nodes: readonly WorkerNode[]) {
@@ -45,15 +45,15 @@ export function capacity(nodes: readonly WorkerNode[]) {
   if (able.length === 0)
     return (
       <>
-        <b class="failed">No node takes work.</b> <span>Nothing starts until one does.</span>
+        <b class="failed">No node is accepting runs.</b> <span>Nothing can start until one does.</span>
       </>
     );
   const who = workers === 0 ? members : able.length === workers ? count(workers, "worker") : `${members} and ${count(workers, "worker")}`;
   return (
     <>
-      {who} {able.length === 1 ? "takes" : "take"} work.{" "}
+      {who} {able.length === 1 ? "is" : "are"} accepting runs.{" "}
       <span>
-        {count(busy, "execution")} {busy === 1 ? "runs" : "run"}, there are {count(slots, "slot")}.
+        {count(busy, "run")} in progress, {count(slots, "slot")} in total.
       </span>
     </>
   );
@@ -64,7 +64,7 @@ type TableProps = { readonly nodes: readonly WorkerNode[]; readonly gone: Readon
 function Table({ nodes, gone, again }: TableProps) {
   return (
     <table class="stack">
-      <Columns ascending="Worker" names={["State", "Worker", "Slots", "Tags", "Runs", "Version"]} hasActions />
+      <Columns ascending="Worker" names={["State", "Worker", "Slots", "Tags", "Job types", "Version"]} hasActions />
       <tbody>
         {nodes.map((node) => (
           <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
