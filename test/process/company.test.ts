@@ -13,7 +13,7 @@ import { CLIENT_SECRET, TestProvider, Visitor } from "../support/provider.ts";
 
 type Stage = RealCluster & { readonly provider: TestProvider; readonly first: RealNode; readonly env: Record<string, string> };
 
-const BUTTON = { name: /^Sign in with your company account/ };
+const BUTTON = { name: /^Log in with your company account/ };
 
 async function stage(t: TestContext): Promise<Stage> {
   const cluster = await layOut(t, ["a", "b", "c"]);
@@ -38,13 +38,13 @@ async function printed(pawl: Pawl): Promise<string> {
 async function changeAndRemove(page: Page, group: string, expire: () => Promise<void>): Promise<void> {
   const [row, dialog] = [page.getByRole("row", { name: group }), page.getByRole("dialog")];
   await page.reload();
-  await row.getByRole("button", { name: "Change rights" }).click();
+  await row.getByRole("button", { name: "Edit grants" }).click();
   await dialog.getByLabel("Grants").fill("operator@billing");
   await expire();
   await page.getByRole("button", { name: /in a new tab$/ }).click();
   await page.getByRole("button", BUTTON).waitFor({ state: "detached" });
   await page.context().pages()[1]?.close();
-  await dialog.getByRole("button", { name: "Change rights" }).click();
+  await dialog.getByRole("button", { name: "Edit grants" }).click();
   await row.getByText("billing").waitFor();
   await row.getByRole("button", { name: "Remove" }).click();
   await dialog.getByRole("textbox").fill(group);
@@ -86,7 +86,7 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
   await page.reload();
   await signedIn();
   await client.users.logout("anna");
-  await page.getByRole("heading", { name: "You are signed out" }).waitFor();
+  await page.getByRole("heading", { name: "You are logged out" }).waitFor();
   provider.fault = "down";
   await page.getByRole("button", BUTTON).click();
   await page.getByRole("dialog").getByText("can't use your company's provider").waitFor();
