@@ -38,7 +38,7 @@ export function Inbox() {
 function Mails({ mails }: { readonly mails: ListedMails }) {
   return (
     <section>
-      <table class="stack mails">
+      <table class="stack emails">
         <thead>
           <tr>
             <th>Email</th>

@@ -155,6 +155,6 @@ function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { 
 function becomes(after: string, before: string | undefined, zone: string): string {
   const [there, utc] = [zone, "UTC"].map((each) => clock(Date.parse(after), each));
   if (before !== undefined && clock(Date.parse(before), zone) === there && clock(Date.parse(before), "UTC") !== utc)
-    return `The job stays at ${there} local time, which will be ${utc} UTC instead of ${clock(Date.parse(before), "UTC")}.`;
-  return `First run after that: ${moment(Date.parse(after), nowMs.value, zone)} local time, ${utc} UTC.`;
+    return `The job stays at ${there} in that zone, which will be ${utc} UTC instead of ${clock(Date.parse(before), "UTC")}.`;
+  return `First run after that: ${moment(Date.parse(after), nowMs.value, zone)} in that zone, ${utc} UTC.`;
 }
