@@ -138,7 +138,7 @@ test("all that fit are run again, each named by its failure, page by page; those
 
 test("a failure is put aside with a reason", async (t) => {
   const fake = await fakeServer(t, { "DELETE /api/v1/dead-letters/a": { body: { status: "put_aside", job_id: "a" } } });
-  assert.equal((await ranWith(["dead-letter", "aside", "a", "--reason", "a known one"], { env: fake.env })).stdout, "put_aside a\n");
+  assert.equal((await ranWith(["dead-letter", "aside", "a", "--reason", "a known one"], { env: fake.env })).stdout, "set aside a\n");
   assert.match(fake.asked[0]?.url ?? "", /reason=a\+known\+one/);
   assert.equal((await ranWith(["dead-letter", "aside", "a"], { env: fake.env })).code, 2);
 });
