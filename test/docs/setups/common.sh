@@ -22,6 +22,8 @@ one_node() {
     --shell-enabled true --http-allow-addresses 127.0.0.0/8 --email-inbox /tmp/node/inbox --email-from pawl@localhost \
     "$@" > /tmp/node.log 2>&1
   await pawl cluster status || { cat /tmp/node.log; false; }
+  # A node offers its job types a moment later.
+  await prints noop pawl node ls --json
 }
 
 # `pawl dev` with these flags: three nodes and a few sample jobs.
