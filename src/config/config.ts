@@ -363,7 +363,7 @@ function shellOf(sources: Sources): Config["shell"] {
     return { enabled, account: accountOf(user.value) };
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
-    refuse(user.place, keys.shellUser, error.message, "use a dedicated user, and start the node as root (or see docs/running.md)");
+    refuse(user.place, keys.shellUser, error.message, "use a dedicated user, and start the node as root (see docs/commands.md)");
   }
 }
 

@@ -1,4 +1,4 @@
-// The manual's example (docs/running.md) in fast time: a job of an hour whose node is killed three times loses seconds, not the hour.
+// The manual's example (docs/retries.md) in fast time: a job of an hour whose node is killed three times loses seconds, not the hour.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
