@@ -3,7 +3,7 @@
 // `npm`, `sudo`, `crontab`, `ssh` and `scp` are stand-ins.
 
 import assert from "node:assert/strict";
-import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { ADMIN } from "../support/lan/lan.ts";
@@ -14,6 +14,8 @@ import type { Page } from "./pages.ts";
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
 const SETUPS = join(import.meta.dirname, "setups");
 const CLUSTER = { web1: "10.0.0.1", web2: "10.0.0.2", web3: "10.0.0.3", web4: "10.0.0.4" };
+/** A setup that names this folder of the repository finds a copy under ~/pawl. */
+const PYTHON = "clients/python";
 const LANGUAGES = ["bash", "python", "php", "ruby", "toml", "yaml", "sql"];
 /** A block is saved as a file if a comment at its top gives its name. */
 const FILE_NAME = /^(?:(?:#!|<\?php).*\n)?(?:<\?php )?(?:#|\/\/|--) ([\w/.-]+\.\w+)\n/;
@@ -97,6 +99,7 @@ export class Terminal {
       "install --global .") sudo install /var/built /usr/local/bin/pawl;;
       "run build:binary") install -D /var/built dist.binary/pawl;;
       *) exit 1;; esac`);
+    if (setupOf(this.page).includes(PYTHON)) cpSync(join(root, PYTHON), at(`${this.home}/pawl/${PYTHON}`), { recursive: true });
     if (machine === ADMIN) return;
     copyFileSync("/usr/bin/setpriv", at("/usr/local/bin/as"));
     chmodSync(at("/usr/local/bin/as"), 0o4755);
