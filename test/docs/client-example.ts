@@ -1,4 +1,4 @@
-// A program that speaks to a cluster, as docs/embedding.md shows it: it submits a job, and tells which ones failed.
+// Submits a job and lists failed runs.
 
 import { readFileSync } from "node:fs";
 import { createClient } from "pawl/client";

@@ -1,4 +1,4 @@
-// A program that embeds Pawl, as docs/embedding.md shows it: one job, one handler, no socket. The data directory is its argument.
+// An embedded node that doesn't serve the HTTP API.
 
 import { createNode } from "pawl";
 
