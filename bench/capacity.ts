@@ -140,20 +140,20 @@ function sizeText(mib: number): string {
 }
 
 const columns: readonly (readonly [head: string, cell: (needs: Needs) => string])[] = [
-  ["machines", ({ clusters }) => (clusters === 1 ? String(NODES) : `${clusters * NODES}, in ${clusters} clusters`)],
-  ["memory per node", ({ memoryMib }) => sizeText(memoryMib)],
-  ["disk per node", ({ diskMib }) => sizeText(diskMib)],
-  ["lateness p95", ({ latenessMs }) => `${roughly(latenessMs)} ms`],
-  ["peak is done after", ({ peakSeconds }) => (peakSeconds === 0 ? "no peak" : `${roughly(Math.max(1, peakSeconds))} s`)],
-  ["restart of a node", ({ restartSeconds }) => `${roughly(restartSeconds)} s`],
+  ["Machines", ({ clusters }) => (clusters === 1 ? String(NODES) : `${clusters * NODES}, in ${clusters} clusters`)],
+  ["Memory per node", ({ memoryMib }) => sizeText(memoryMib)],
+  ["Disk per node", ({ diskMib }) => sizeText(diskMib)],
+  ["Lateness p95", ({ latenessMs }) => `${roughly(latenessMs)} ms`],
+  ["Peak clears in", ({ peakSeconds }) => (peakSeconds === 0 ? "no peak" : `${roughly(Math.max(1, peakSeconds))} s`)],
+  ["Node restart", ({ restartSeconds }) => `${roughly(restartSeconds)} s`],
 ];
 
 const none = { runsPerDay: 0, oneShotsPerDay: 0, peak: 0, payloadBytes: 300, retentionDays: limits.historyRetentionDefaultDays };
 const examples: readonly (readonly [string, Workload])[] = [
-  ["10,000 jobs, each every minute", { ...none, jobs: 10_000, runsPerDay: 10_000 * 1_440 }],
-  ["1 million jobs, each every hour", { ...none, jobs: MILLION, runsPerDay: MILLION * 24 }],
-  ["50 million jobs, each once a day", { ...none, jobs: 50 * MILLION, runsPerDay: 50 * MILLION }],
-  ["1 million one-shots, all at nine each day", { ...none, jobs: MILLION, oneShotsPerDay: MILLION, peak: MILLION }],
+  ["10,000 jobs, every minute", { ...none, jobs: 10_000, runsPerDay: 10_000 * 1_440 }],
+  ["1 million jobs, hourly", { ...none, jobs: MILLION, runsPerDay: MILLION * 24 }],
+  ["50 million jobs, daily", { ...none, jobs: 50 * MILLION, runsPerDay: 50 * MILLION }],
+  ["1 million one-off jobs a day, all at 9:00", { ...none, jobs: MILLION, oneShotsPerDay: MILLION, peak: MILLION }],
 ];
 
 /** The table of docs/capacity.md. */
@@ -162,7 +162,7 @@ export function exampleTable(): { readonly head: readonly string[]; readonly row
     const needs = needsOf(workload);
     return [name, ...columns.map(([, cell]) => cell(needs))];
   });
-  return { head: ["workload", ...columns.map(([head]) => head)], rows };
+  return { head: ["Workload", ...columns.map(([head]) => head)], rows };
 }
 
 /** "200k", "2.5M", "1_000"; undefined if the option wasn't given. */
@@ -181,7 +181,7 @@ function askedWorkload(): Workload {
   const count = (option: keyof typeof values): number | undefined => countOf(option, values[option]);
   const peak = count("peak") ?? 0;
   const jobs = Math.max(count("jobs") ?? 0, peak);
-  if (jobs === 0) refuse("say how many jobs you have, like --jobs 2M");
+  if (jobs === 0) refuse("the number of jobs is required, like --jobs 2M");
   return {
     jobs,
     peak,

@@ -2,6 +2,7 @@
 //   npm run docs      writes them; the test of the manual fails where they are not as they must be
 // (T1) Nothing between the comments is written by hand; everything around them is.
 
+import assert from "node:assert/strict";
 import { exampleTable } from "../../bench/capacity.ts";
 import { problems } from "../../src/api/problem.ts";
 import type { ErrorCode } from "../../src/base/errors.ts";
@@ -19,6 +20,7 @@ import { families } from "../support/exposition.ts";
 import { toldMetrics } from "../support/told.ts";
 import { bounds, valueOf } from "./limits.ts";
 import type { Page } from "./pages.ts";
+import { remedies } from "./remedies.ts";
 
 const told = families(await toldMetrics());
 
@@ -53,7 +55,7 @@ function metrics(): string {
     const label = type === "histogram" ? undefined : /\{([a-z]+)=/.exec([...samples.keys()][0] ?? "")?.[1];
     return [code(label === undefined ? name : `${name}{${label}}`), type, help.replace(/\.$/, "")];
   });
-  return table(["metric", "", ""], rows);
+  return table(["Metric", "Type", "Description"], rows);
 }
 
 const shownFirst = [...new Set([...shownFields, ...allFields])];
@@ -72,29 +74,30 @@ function valuesOf({ kind, words, schema = {}, minMs = 0, maxMs = limits.timeoutM
   if (kind === "duration") return `${code(formatDuration(minMs))} to ${maxMs / 86_400_000} days`;
   if (kind === "text") return maxLength ? `up to ${maxLength} characters` : String(description).replace(". _ -", "`.`, `_`, `-`");
   if (maximum !== undefined) return `${minimum} to ${maximum.toLocaleString("en-US")}`;
-  return kind === "boolean" ? "`true`, `false`" : kind === "tags" ? "a list of texts" : "an object of texts";
+  return kind === "boolean" ? "`true`, `false`" : kind === "tags" ? "a list of strings" : "an object of strings";
 }
 
 const tables: Readonly<Record<string, () => string>> = {
   ...Object.fromEntries(ofRules),
   settings: () => {
     const rows = allKeys.map(({ path, describe }) => [code(path), code(flagOf(path)), code(variableOf(path)), describe]);
-    return table(["key", "flag", "variable", ""], rows);
+    return table(["Setting", "Flag", "Environment variable", "Description"], rows);
   },
   metrics,
-  "job fields": () => table(["field", "flag", "values", "default", ""], leavesOf(shownFirst).map(fieldRow)),
+  "job fields": () => table(["Field", "Flag", "Values", "Default", "Description"], leavesOf(shownFirst).map(fieldRow)),
   limits: () => {
     const rows = bounds.map(({ what, limit, beyond }) => [what, valueOf(limit), typeof beyond === "string" ? code(beyond) : beyond.text]);
-    return table(["", "at most", "beyond it"], rows);
+    return table(["Limit", "Value", "When exceeded"], rows);
   },
   capacity: () => {
     const { head, rows } = exampleTable();
     return table(head, rows);
   },
-  "exit codes": () => table(["exit code", ""], exitCodeMeanings),
+  "exit codes": () => table(["Exit code", "Meaning"], exitCodeMeanings),
   "error codes": () => {
     const told = Object.entries(problems).filter(([name]) => !insideOnly.includes(name as ErrorCode));
-    return table(["code", "status", ""], told.map(([name, { status, title }]) => [code(name), status, title]));
+    const rows = told.map(([name, { status, title }]) => [code(name), status, title, remedies[name as ErrorCode] ?? assert.fail(name)]);
+    return table(["Code", "Status", "Meaning", "What to do"], rows);
   },
 };
 

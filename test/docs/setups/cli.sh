@@ -1,0 +1,1 @@
+# varies: [\d.,]+ (?:a second|ms)$

@@ -1,0 +1,4 @@
+set_up() {
+  three_machines
+  cp pawl-cluster/ca.pem .
+}
