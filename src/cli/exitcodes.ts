@@ -1,4 +1,4 @@
-// Owns: the exit codes of every command, and the one table from refusals to them. docs/cli.md shows it.
+// Owns: the exit codes of every command, and the one table from refusals to them. docs/errors.md shows it.
 
 import { BugError, PawlError } from "../base/errors.ts";
 import type { ErrorCode } from "../base/errors.ts";

@@ -68,9 +68,9 @@ test("the examples of programs are those that the tests run", () => {
 });
 
 test("the messages that troubleshooting explains are still said", () => {
-  const cells = firstCells(pageAt("docs/troubleshooting.md")).filter((cell) => !/^it |^its |^-+$/.test(cell));
-  const said = cells.flatMap((cell) => cell.split(", "));
-  assert.ok(said.length > 20);
+  const cells = ["docs/troubleshooting.md", "docs/why.md"].flatMap((path) => pageAt(path).text.match(/^\| `[^|]+/gm) ?? []);
+  const said = cells.flatMap((cell) => cell.split("`").filter((_, at) => at % 2 === 1));
+  assert.ok(said.length > 45);
   for (const message of said) assert.ok(code.includes(message), `nothing says "${message}" any more`);
 });
 
@@ -151,7 +151,7 @@ test("the limits that one request can break are refused as the manual says", asy
 
 test("the fields of a job are those that the API takes", () => {
   const named = firstCells(pageAt("docs/job-fields.md")).flatMap((cell) => cell.replace(/\.\w+/, "").split(/, | or /))
-    .filter((cell, at, all) => cell !== "field" && all.indexOf(cell) === at);
+    .filter((cell, at, all) => cell !== "Field" && all.indexOf(cell) === at);
   assert.deepEqual(named.filter((name) => !/^-+$/.test(name)).sort(), Object.keys(newJob.properties).sort());
 });
 
