@@ -1,1 +1,1 @@
-# varies: [\d.,]+ (?:a second|ms)$
+# varies: [\d.,]+ (?:per second|ms)$
