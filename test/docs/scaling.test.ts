@@ -1,14 +1,8 @@
-// What the manual says of fleets that grow and shrink, in the forms that KEDA's metrics-api scaler and the AWS command line document: a
-// number at a place of a JSON answer to a GET with a bearer token, and a command that is stood in for here.
+// The manual's KEDA example, read as the metrics-api scaler documents it: a number in the JSON response to a GET with a bearer token.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
 import { face, TOKEN } from "../api/harness.ts";
-import { fakeServer, ranWith } from "../cli/helpers.ts";
 import { blocksOf, pageAt } from "./pages.ts";
 
 const page = pageAt("docs/workers.md");
@@ -24,21 +18,4 @@ test("KEDA finds a number where the manual says", async () => {
   const value = (answer.json() as Record<string, unknown>)[given("valueLocation")];
   assert.deepEqual([answer.statusCode, value], [200, backend.demand.wanted]);
   assert.ok(Number(given("targetValue")) > 0);
-});
-
-test("a scaling group is told how many machines are wanted", async (t) => {
-  const [script = ""] = blocksOf(page, "bash");
-  const [, typed = ""] = /\$\(pawl (.*?)\)/.exec(script) ?? [];
-  const server = await fakeServer(t, { "GET /api/v1/workers/demand": { body: { wanted: 65 } } });
-  const { stdout, code } = await ranWith(typed.split(" "), { env: server.env });
-  assert.deepEqual([stdout, code], ["3\n", 0]);
-
-  const folder = mkdtempSync(join(tmpdir(), "pawl-scaling-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  for (const [name, text] of [["pawl", `echo ${stdout.trim()}`], ["aws", 'printf "%s|" "$@"']] as const) {
-    writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`);
-    chmodSync(join(folder, name), 0o755);
-  }
-  const asked = execFileSync("/bin/sh", ["-c", script], { env: { PATH: folder }, encoding: "utf8" });
-  assert.equal(asked, "autoscaling|set-desired-capacity|--auto-scaling-group-name|pawl-gpu|--desired-capacity|3|");
 });

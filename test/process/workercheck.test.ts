@@ -21,7 +21,7 @@ const mistakes: Readonly<Record<string, readonly [mistake: string, why: RegExp]>
 };
 
 test("the page lists the cases that the program runs", () => {
-  const [, table = ""] = readFileSync(join(root, "docs", "http-workers.md"), "utf8").split("| case |");
+  const [, table = ""] = readFileSync(join(root, "docs", "http-workers.md"), "utf8").split("| Case |");
   assert.deepEqual([...table.matchAll(/^\| `([a-z-]+)`/gm)].map(([, name]) => name), Object.keys(workerCases));
 });
 
