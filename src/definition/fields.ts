@@ -19,14 +19,14 @@ export const policyRows = {
     otherwise: "`skip`; `allow` for a one-off job; `queue` with `depends_on` or `alert`",
     since: 2, isNew: (word: unknown) => word === "queue" || word === "cancel_running",
     flag: "--overlap <policy>", help: "what to do if a run is due while the previous one is still waiting or running",
-    see: "schedules.md#a-run-that-is-still-going",
+    see: "schedules.md#overlapping-runs",
   },
   misfire: {
     key: "misfire", kind: "group",
     parts: {
       policy: {
         key: "policy", kind: "word", words: ["fire_once", "fire_all", "skip"], omitted: "fire_once",
-        flag: "--misfire <policy>", help: "what to do about missed runs", see: "schedules.md#times-that-were-missed",
+        flag: "--misfire <policy>", help: "what to do about missed runs", see: "schedules.md#missed-runs",
       },
       within: {
         key: "withinMs", kind: "duration", omitted: 60_000, default: limits.misfireWithinDefaultMs,
@@ -68,7 +68,7 @@ export const policyRows = {
   delivery: {
     key: "delivery", kind: "word", words: ["at_least_once", "at_most_once"], omitted: "at_least_once",
     flag: "--at-most-once", sets: "at_most_once", help: "never retry a run whose outcome is unknown (at_most_once)",
-    see: "running.md#when-an-effect-must-not-happen-twice",
+    see: "retries.md#when-an-effect-must-not-happen-twice",
   },
   placement: {
     key: "placement", kind: "group",
@@ -81,7 +81,7 @@ export const policyRows = {
     key: "maxConcurrent", kind: "integer", optional: true, otherwise: "1; no limit with overlap `allow`", since: 2,
     schema: { minimum: 1, maximum: limits.liveExecutionsMax, description: "The most executions that can run at once" },
     flag: "--max-concurrent <n>", help: "the concurrency limit of this job, or of all jobs with its concurrency key",
-    see: "sharing.md#only-one-at-a-time",
+    see: "sharing.md#one-run-at-a-time",
   },
   /** Inside, its namespace stands in front of it. */
   concurrency_key: {
@@ -93,7 +93,7 @@ export const policyRows = {
     key: "queue", kind: "text", optional: true, otherwise: "its namespace's queue",
     schema: { pattern: QUEUE_NAME, description: "1 to 63 letters, digits, . _ or -" },
     since: 2, isNew: (name: unknown, namespace: string) => name !== namespace && name !== "default",
-    flag: "--queue <name>", help: "the queue to wait in, instead of its namespace's queue", see: "sharing.md#teams-share-fairly",
+    flag: "--queue <name>", help: "the queue to wait in, instead of its namespace's queue", see: "sharing.md#queue-weights-and-priorities",
   },
   resources: {
     key: "resources", kind: "group", optional: true, since: 2,
@@ -101,7 +101,7 @@ export const policyRows = {
       cpu: {
         key: "cpuMilli", kind: "processors",
         schema: { minimum: 0.001, maximum: 1_024, description: "CPUs that an execution needs, like 0.5" },
-        flag: "--cpu <n>", help: "how many CPUs a node must have free, like 0.5", see: "sharing.md#a-job-that-needs-a-large-machine",
+        flag: "--cpu <n>", help: "how many CPUs a node must have free, like 0.5", see: "sharing.md#cpu-and-memory",
       },
       memory_mb: {
         key: "memoryMib", kind: "mebibytes",
@@ -112,7 +112,7 @@ export const policyRows = {
   },
   heartbeat_timeout: {
     key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
-    flag: "--heartbeat-timeout <duration>", help: "fail an attempt that is silent for this long", see: "running.md#work-that-takes-hours",
+    flag: "--heartbeat-timeout <duration>", help: "fail an attempt that is silent for this long", see: "retries.md#resume-long-work",
   },
   every_node: {
     key: "everyNode", kind: "boolean", optional: true, since: 3,
@@ -137,7 +137,7 @@ export const propertyRows = {
   keep_result: {
     key: "keepsResult", kind: "boolean", optional: true, since: 2,
     schema: { description: "Keep each execution's result for the jobs that run after it" },
-    flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it", see: "chains.md#hand-on-results",
+    flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it", see: "chains.md#pass-results-to-the-next-job",
   },
   owner: {
     key: "owner", kind: "text", schema: { maxLength: 128, description: "Who to contact about the job" }, optional: true, since: 3,
@@ -146,22 +146,22 @@ export const propertyRows = {
   output_encoding: {
     key: "outputEncoding", kind: "text", optional: true, otherwise: "UTF-8", since: 3,
     schema: { maxLength: 32, description: "The encoding of the command's output, like latin1 or shift_jis" },
-    flag: "--output-encoding <name>", help: "the encoding of its command's output, like latin1", see: "running.md#output",
+    flag: "--output-encoding <name>", help: "the encoding of its command's output, like latin1", see: "output.md",
   },
   exit_codes: {
     key: "exitCodes", kind: "text", optional: true, otherwise: "`0=ok other=retry`", since: 3,
     schema: { maxLength: 256, description: "What the exit codes of a command or container mean, like 75=retry 100=ok 3=give-up 1=warn" },
-    flag: "--exit-codes <rules>", help: 'what exit codes mean, like "100=ok 1=warn 3=give-up"', see: "running.md#exit-codes-and-statuses",
+    flag: "--exit-codes <rules>", help: 'what exit codes mean, like "100=ok 1=warn 3=give-up"', see: "retries.md#exit-codes-and-statuses",
   },
   status_codes: {
     key: "statusCodes", kind: "text", optional: true, otherwise: "`200-299=ok other=retry`", since: 3,
     schema: { maxLength: 256, description: "What the statuses of an http job mean, like 404=ok 400-499=give-up 429=retry" },
-    flag: "--status-codes <rules>", help: 'what HTTP statuses mean, like "404=ok 4xx=give-up"', see: "running.md#exit-codes-and-statuses",
+    flag: "--status-codes <rules>", help: 'what HTTP statuses mean, like "404=ok 4xx=give-up"', see: "retries.md#exit-codes-and-statuses",
   },
   keep_output: {
     key: "keepOutputMs", kind: "duration", minMs: limits.keepOutputMinMs, maxMs: limits.keepOutputMaxMs, optional: true, since: 3,
     otherwise: "as long as there is space",
-    flag: "--keep-output <duration>", help: "how long to keep each run's output", see: "running.md#how-long-output-is-kept",
+    flag: "--keep-output <duration>", help: "how long to keep each run's output", see: "output.md#how-long-output-is-kept",
   },
   inputs: {
     key: "inputs", kind: "inputs", optional: true, since: 3,

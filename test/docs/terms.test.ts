@@ -1,0 +1,50 @@
+// One name for one thing: no text of the program, the manual, the example settings or the changelog uses a word that docs/terms.md,
+// or plain English, has a better one for.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { manualPages, pageAt } from "./pages.ts";
+import { programTexts } from "./texts.ts";
+import type { ProgramText } from "./texts.ts";
+
+const BETTER: readonly (readonly [avoided: RegExp, better: string])[] = [
+  [/\bone-shots?\b/i, "one-off job"],
+  [/\brepeated jobs?\b/i, "recurring job"],
+  [/\bended jobs?\b/i, "finished job"],
+  [/\bdue times?\b/i, "scheduled time, or run"],
+  [/\bunrun\b/i, "missed, or skipped"],
+  [/\btried (?:again|anew)\b|\b(?:\d+|of|many|few|more) tries\b/i, "retry, or attempt"],
+  [/\bfor good\b/i, "permanently, or dead letter"],
+  [/\b(?:is|are|be|were|was) made up\b/i, "catch up"],
+  [/\bchanges? of the clocks?\b/i, "daylight saving time"],
+  [/\btake a machine out\b/i, "drain a node"],
+  [/(?<!certificate )\bauthorit(?:y|ies)\b/i, "CA"],
+  [/(?<![\w-])(?:an? |the |each |by )mails?\b(?! server)|(?<![\w-])mails\b/i, "email"],
+  [/\b(?:sign|signs|signed|signing)[ -](?:in|out)\b/i, "log in, or log out"],
+  [/\bexecutors?\b/i, "job type, or handler"],
+  [/\b(?:ends?|ended) with (?:code )?\d+\b/i, "exits with"],
+  [/\banew\b|\bshall\b|\bfor ever\b|\bso many as\b|\bwhoever\b/i, "plain English"],
+  [/\b(?:he|him|his|himself)\b/i, "they"],
+];
+
+/** Names in code stay as they are. */
+const withoutCode = (text: string): string => text.replaceAll(/`[^`]*`|\]\([^)]*\)|\b\w+(?:[_/.]\w[\w-]*)+/g, "");
+
+function allTexts(): ProgramText[] {
+  const pages = [...manualPages(), ...["docs/benchmarks.md", "CHANGELOG.md", "cluster.example.toml"].map(pageAt)];
+  const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
+  // What apply stores can't change; src/api/storedrefusals.ts rewords it.
+  const stored = ["src/jobs/apply/applycalendars.ts"];
+  return [...programTexts().filter(({ path }) => !stored.includes(path)), ...lines];
+}
+
+test("every text uses the agreed terms", () => {
+  const texts = allTexts();
+  assert.ok(texts.some(({ path }) => path.endsWith(".tsx")) && texts.length > 5_000);
+  const findings = texts.flatMap(({ path, line, text }) =>
+    BETTER.flatMap(([avoided, better]) => {
+      const word = avoided.exec(withoutCode(text))?.[0];
+      return word === undefined ? [] : `\n${path}:${line}: "${word}": write ${better}`;
+    }));
+  assert.ok(findings.length === 0, findings.join(""));
+});
