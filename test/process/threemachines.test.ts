@@ -87,9 +87,12 @@ async function checkRenewal(lan: Lan): Promise<void> {
 
 async function checkLostDisk(lan: Lan): Promise<void> {
   await typed(lan, "web3", "sudo pawl uninstall --purge --yes");
-  await typed(lan, ADMIN, "scp -qr pawl-cluster/web3 web3:");
-  assert.match(await typed(lan, "web3", "sudo web3/pawl install --from web3", 1), /its data is gone.*pawl resync/);
-  assert.match(await typed(lan, "web3", `set -e\n${blocksOf(page, "bash")[0]}`), /The cluster is up with all 3 machines\.\n$/);
+  const outages = pageAt("docs/outages.md");
+  const text = outages.text.split(/^## /m).find((section) => section.startsWith("A machine lost its disk")) ?? "";
+  const [copy = "", install = "", resync = ""] = commandsOf({ ...outages, text }).map(({ line }) => line);
+  await typed(lan, ADMIN, copy);
+  assert.match(await typed(lan, ADMIN, install, 1), /its data is gone.*pawl resync/);
+  assert.match(await typed(lan, ADMIN, resync), /The cluster is up with all 3 machines\.\n$/);
   await until("web3 votes again", 60_000, async () => (await statusOf(lan)).members.every(({ role }) => role !== "learner"));
 }
 

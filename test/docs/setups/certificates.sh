@@ -1,0 +1,15 @@
+# varies: (?<=leader )web\d
+set_up() { three_machines; }
+
+signed_by() { for n in 1 2 3; do curl -sf --cacert $1 https://10.0.0.$n:7500/readyz || return; done; }
+
+before() {
+  case $1 in
+    *"install --from"*) echo "$1" > /tmp/install;;
+    # Nothing but the log shows that a node has loaded a second CA.
+    *'node*.pem'*) sleep 11;;
+    *"scp -q new/ca.pem"*) await signed_by new/ca.pem;;
+    # The page ends by asking for one more renewal.
+    "pawl cluster status"*) pawl cluster init --renew; bash /tmp/install; ssh web3 cat /etc/pawl/ca.pem | cmp - new/ca.pem;;
+  esac
+}
