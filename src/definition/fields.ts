@@ -1,5 +1,5 @@
 // The fields of a job, one row each. API shapes, types, parsing, the stored form, version checks, flags, the dashboard's lists and the
-// manual's table all come from these rows (docs/adding.md). Rules that span several fields are code, in api/parse.ts, and so are
+// manual's table all come from these rows (src/adding.md). Rules that span several fields are code, in api/parse.ts, and so are
 // `job_type`, `payload`, `schedule`, `depends_on` and `alert`. New rows go at the end of their table: its order is the stored order.
 
 import { limits } from "../limits.ts";

@@ -75,7 +75,7 @@ test("the messages that troubleshooting explains are still said", () => {
 });
 
 test("the examples of what to add are in the code as they are shown", () => {
-  for (const block of blocksOf(pageAt("docs/adding.md"), "ts")) assert.ok(code.includes(block.trimEnd()), `no longer there:\n${block}`);
+  for (const block of blocksOf(pageAt("src/adding.md"), "ts")) assert.ok(code.includes(block.trimEnd()), `no longer there:\n${block}`);
 });
 
 test("every command that the manual names exists, with its flags", async () => {
@@ -194,7 +194,7 @@ test("the map of the code names every folder, and files that exist", () => {
 });
 
 test("every link leads to a page that exists, and to a heading of it", () => {
-  const own = [...pages, pageAt("src/README.md"), pageAt("CHANGELOG.md")];
+  const own = [...pages, ...["src/README.md", "src/adding.md", "CHANGELOG.md"].map(pageAt)];
   for (const page of own) {
     for (const target of linksOf(page).filter((each) => !/^https?:/.test(each))) {
       const [file, anchor] = target.split("#") as [string, string?];
