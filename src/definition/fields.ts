@@ -137,7 +137,8 @@ export const propertyRows = {
   keep_result: {
     key: "keepsResult", kind: "boolean", optional: true, since: 2,
     schema: { description: "Keep each execution's result for the jobs that run after it" },
-    flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it", see: "chains.md#pass-results-to-the-next-job",
+    flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it",
+    see: "chains.md#pass-results-to-the-next-job",
   },
   owner: {
     key: "owner", kind: "text", schema: { maxLength: 128, description: "Who to contact about the job" }, optional: true, since: 3,

@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
-import { dirname, join, normalize } from "node:path";
+import { join } from "node:path";
 import { test } from "node:test";
 import { newJob } from "../../src/api/schemas.ts";
 import { allKeys } from "../../src/config/keys.ts";
@@ -15,7 +15,7 @@ import { ranWith } from "../cli/helpers.ts";
 import { families } from "../support/exposition.ts";
 import { toldMetrics } from "../support/told.ts";
 import { bounds } from "./limits.ts";
-import { anchorsOf, blocksOf, codePieces, firstCells, linksOf, manualPages, pageAt, root } from "./pages.ts";
+import { blocksOf, codePieces, firstCells, linksOf, manualPages, pageAt, root } from "./pages.ts";
 
 const pages = manualPages();
 const README_LINES_MAX = 120;
@@ -172,7 +172,7 @@ test("every setting, variable and code that the manual names exists", () => {
 });
 
 test("every file that the manual names exists", () => {
-  const made = /^(cluster\.toml|node-\w\.toml|admin\.token|certs\/|pawl-cluster\/|tls\/|dist\/|damaged-)/;
+  const made = /^(cluster\.toml|node-\w\.toml|admin\.token|certs\/|new\/|pawl-cluster\/|tls\/|dist\/|damaged-)/;
   const isFile = (piece: string): boolean => /^[\w.-][\w./-]*(\.(ts|md|toml)|\/)$/.test(piece) && !made.test(piece);
   const files = pages.flatMap(codePieces).filter(isFile);
   assert.ok(files.length > 15, `only ${files.length} files were found`);
@@ -193,14 +193,9 @@ test("the map of the code names every folder, and files that exist", () => {
   }
 });
 
-test("every link leads to a page that exists, and to a heading of it", () => {
-  const own = [...pages, ...["src/README.md", "src/adding.md", "CHANGELOG.md"].map(pageAt)];
-  for (const page of own) {
-    for (const target of linksOf(page).filter((each) => !/^https?:/.test(each))) {
-      const [file, anchor] = target.split("#") as [string, string?];
-      const path = file === "" ? page.path : normalize(join(dirname(page.path), file));
-      assert.ok(existsSync(join(root, path)), `${page.path}: ${target} does not exist`);
-      if (anchor !== undefined) assert.ok(anchorsOf(pageAt(path)).has(anchor), `${page.path}: ${target}: there is no such heading`);
-    }
+test("every command block is one that is typed", () => {
+  for (const page of [...pages, pageAt("docs/benchmarks.md")]) {
+    const untyped = ["sh", "shell", "bash"].flatMap((language) => blocksOf(page, language)).filter((block) => !block.startsWith("#!"));
+    assert.deepEqual(untyped, [], `${page.path}: make it a console block`);
   }
 });

@@ -38,7 +38,7 @@ async function projectWith(archive: string, folder: string): Promise<string> {
 function surplus(pawl: string): string[] {
   const files = readdirSync(pawl, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = files.map((entry) => join(entry.parentPath, entry.name).slice(pawl.length + 1));
-  const others = /^(bin\/(pawl|(package|process)\.json)|docs\/[\w-]+\.md|package\.json|cluster\.example\.toml|LICENSE|[A-Z]+\.md)$/;
+  const others = /^(bin\/(pawl|(package|process)\.json)|docs\/.+|src\/\w+\.md|package\.json|cluster\.example\.toml|LICENSE|[A-Z]+\.md)$/;
   const ofDashboard = /^dist\/dashboard\/[\w-]+\.\w+$/;
   const sourceOf = (path: string): string => join(root, path.replace(/^dist/, "src").replace(/(\.d\.ts|\.js)$/, ".ts"));
   return paths.filter((path) => !others.test(path) && !ofDashboard.test(path) && !(path.startsWith("dist/") && existsSync(sourceOf(path))));

@@ -76,7 +76,7 @@ export async function updateFolder(folder: string, before: ClusterPlan, plan: Cl
   let nodes: Readonly<Record<string, Certificate>> = {};
   if (lacking.length > 0) {
     const { authority, expiresAtMs, members } = madeBefore(folder);
-    if (expiresAtMs <= writing.nowMs) throw new PawlError("config", `the CA in ${folder} has expired; see docs/certificates.md to replace it`);
+    if (expiresAtMs <= writing.nowMs) throw new PawlError("config", `the CA in ${folder} has expired; see docs/certificates.md`);
     const added = writing.renew ? members.filter(({ id }) => !plan.machines.some((each) => each.id === id)) : [];
     ({ nodes } = await makeCertificates(plan.name, [...lacking, ...added], { ...writing, authority }));
   }

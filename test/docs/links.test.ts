@@ -1,0 +1,38 @@
+// No link leads nowhere: not in the repository's pages, not in the npm package, and not in what the program prints.
+
+import assert from "node:assert/strict";
+import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { dirname, join, matchesGlob } from "node:path";
+import { test } from "node:test";
+import { anchorsOf, linksOf, pageAt, root } from "./pages.ts";
+
+function filesIn(folder: string, pattern: RegExp): string[] {
+  const names = readdirSync(join(root, folder), { recursive: true, encoding: "utf8" });
+  return names.filter((name) => pattern.test(name)).map((name) => join(folder, name));
+}
+
+const pages = ["README.md", "CHANGELOG.md", ...["docs", "src", "clients", "test"].flatMap((folder) => filesIn(folder, /\.md$/))];
+const { files } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { readonly files: readonly string[] };
+const isPacked = (path: string): boolean => files.some((pattern) => matchesGlob(path, pattern) || path.startsWith(`${pattern}/`));
+
+function isThere(path: string, anchor: string | undefined): boolean {
+  return existsSync(join(root, path)) && (anchor === undefined || anchorsOf(pageAt(path)).has(anchor));
+}
+
+test("every link leads to a file and a heading that exist, and stays inside the package if its page is in it", () => {
+  assert.ok(isPacked("docs/pictures/overview.png") && !isPacked("src/index.ts"));
+  const dead = pages.flatMap((from) =>
+    linksOf(pageAt(from)).filter((target) => !/^https?:/.test(target)).flatMap((target) => {
+      const [file = "", anchor] = target.split("#");
+      const path = file === "" ? from : join(dirname(from), file);
+      return isThere(path, anchor) && (isPacked(path) || !isPacked(from)) ? [] : `${from}: ${target}`;
+    }));
+  assert.deepEqual(dead, []);
+});
+
+test("every page that the program or the example settings name exists", () => {
+  const sources = ["cluster.example.toml", ...["src", "clients"].flatMap((folder) => filesIn(folder, /\.(?:tsx?|py)$/))];
+  const named = sources.flatMap((from) => [...pageAt(from).text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]);
+  assert.ok(named.length > 10);
+  assert.deepEqual(named.filter(([, path = "", anchor]) => !isThere(path, anchor)).map(([text]) => text), []);
+});
