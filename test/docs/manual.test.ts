@@ -9,6 +9,7 @@ import { test } from "node:test";
 import { newJob } from "../../src/api/schemas.ts";
 import { allKeys } from "../../src/config/keys.ts";
 import { variableOf } from "../../src/config/place.ts";
+import { permissions } from "../../src/jobs/access.ts";
 import { limits } from "../../src/limits.ts";
 import { ask, face } from "../api/harness.ts";
 import { ranWith } from "../cli/helpers.ts";
@@ -117,6 +118,11 @@ test("the routes are those of the API, the five fixed ones first", async (t) => 
   assert.deepEqual([...listed].sort(), [...served].sort());
   const pieces = pages.flatMap(codePieces).map((piece) => /^((?:GET|PUT|POST|DELETE) \/[^ ?]*)/.exec(piece)?.[1]);
   for (const piece of pieces) if (piece !== undefined) assert.ok(served.includes(piece), `there is no ${piece}`);
+});
+
+test("the table of permissions lists every permission once", () => {
+  const [, ...listed] = firstCells(pageAt("docs/api.md"), "Permissions");
+  assert.deepEqual(listed.toSorted(), permissions.toSorted());
 });
 
 test("every metric that the manual names is told by a node", async () => {
