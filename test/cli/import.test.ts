@@ -167,3 +167,9 @@ test("the bar and its rate", () => {
   shown.end();
   assert.deepEqual(written, ["\rimport: [############------------] 50 % 2.5 a second   ", "\n"]);
 });
+
+test("a prefix that has no effect is pointed out", async (t) => {
+  const { run } = await cluster(t);
+  assert.match((await run(["-", "--prefix", "web1-"], unnamed)).stderr, /^note: --prefix has no effect on this kind of file/);
+  assert.doesNotMatch((await run(["-", "--prefix", "web1-", "--dry-run"], "@daily /bin/a\n")).stderr, /no effect/);
+});

@@ -40,7 +40,7 @@ export function addToken(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const tokens = await context.connect(options).tokens.list();
     if (options.json) return context.out.json(tokens);
-    if (tokens.length === 0) return context.out.line("none; create one with `pawl token add`");
+    if (tokens.length === 0) return context.out.line("none that you can see; create one with `pawl token add`");
     context.out.table(["TOKEN", "GRANTS", "OWNER", "CREATED", "BY", "EXPIRES"], tokens.map((each) => rowOf(each, context.out)));
   });
   token.command("rm").argument("<name>").description("revoke a token on all nodes").action(

@@ -31,7 +31,7 @@ export function addUser(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const users = await context.connect(options).users.list();
     if (options.json) return context.out.json(users);
-    if (users.length === 0) return context.out.line("none; create one with `pawl user add`");
+    if (users.length === 0) return context.out.line("none that you can see; create one with `pawl user add`");
     context.out.table(["USER", "GRANTS", "CREATED", "BY", "PASSWORD"], users.map((each) => rowOf(each, context.out)));
   });
   user

@@ -39,7 +39,10 @@ const LOOK_BYTES = 64 * 1024;
 /** `crontab`: somebody said that it is one. */
 export async function sourceOf(file: string, crontab: boolean, options: CrontabOptions, context: Context): Promise<Source> {
   const source = await unplaced(file, crontab, options, context);
-  const { place } = options;
+  const { place, prefix } = options;
+  if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
+    context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
+  }
   if (place === undefined) return source;
   if ("listed" in source) {
     return { listed: { ...source.listed, text: withEachLine(source.listed.text, (line) => placedLine(line, place)), bytes: undefined } };
