@@ -60,8 +60,8 @@ function tokenOf({ executions }: Seen, id: string): bigint {
   return BigInt(String(executions[id]?.["fencing_token"] ?? 0));
 }
 
-test("the manual names the commit of each version", () => {
-  const page = readFileSync(join(root, "docs", "compatibility.md"), "utf8");
+test("the README names the commit of each version", () => {
+  const page = readFileSync(join(root, "test", "released", "README.md"), "utf8");
   const rows = [...page.matchAll(/^\| (\d+) \| `(\w+)` \|$/gm)].map(([, number, commit]) => ({ number: Number(number), commit }));
   assert.deepEqual(rows, versions);
 });
