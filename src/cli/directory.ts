@@ -10,6 +10,7 @@ import type { Context, GlobalOptions } from "./context.ts";
 export type DirectoryOptions = GlobalOptions & {
   readonly config?: string | undefined;
   readonly nodeId?: string | undefined;
+  readonly clusterName?: string | undefined;
   readonly dataDir?: string | undefined;
 };
 
@@ -17,11 +18,12 @@ export function addDirectory(command: Command): Command {
   return command
     .option("--config <file>", "TOML settings file, as for `pawl start`")
     .option("--node-id <value>", "node name (PAWL_NODE_ID)")
+    .option("--cluster-name <value>", "cluster name (PAWL_CLUSTER_NAME)")
     .option("--data-dir <value>", "data directory (PAWL_NODE_DATA_DIR)");
 }
 
-export function configOf({ config, nodeId, dataDir }: DirectoryOptions, { io }: Context): Config {
-  const loaded = loadConfig({ file: config, flags: { "node-id": nodeId, "data-dir": dataDir }, env: io.env });
+export function configOf({ config, nodeId, clusterName, dataDir }: DirectoryOptions, { io }: Context): Config {
+  const loaded = loadConfig({ file: config, flags: { "node-id": nodeId, "cluster-name": clusterName, "data-dir": dataDir }, env: io.env });
   loadAlsoFrom(loaded.node.dataDir);
   return loaded;
 }
@@ -32,5 +34,5 @@ export function floorOf(token: string | undefined): number {
 }
 
 export const floorOption = [
-  "--token-floor <token>", "issue only fencing tokens above this one; use it if targets have seen tokens that are ahead of the clock",
+  "--token-floor <token>", "start fencing tokens above this one; needed if an earlier restore ran with its clock ahead",
 ] as const;

@@ -14,6 +14,8 @@ import type { TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 import { unusedCertificateWarning } from "./unusedcertificates.ts";
 
+const RENEWERS = "`pawl cluster init --renew` or `pawl cluster certs`";
+
 export type CertificateHolder = { readonly cluster: string; readonly node: string };
 
 /** When the first of the certificates expires, and what an operator should know of them now. */
@@ -60,7 +62,7 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
   if (expiresAtMs <= nowMs) {
-    const renew = "create new certificates with `pawl cluster certs`, or correct this machine's clock";
+    const renew = `renew the certificates with ${RENEWERS}, or correct this machine's clock`;
     const next = unusedCertificateWarning(directory, holder.node) ?? renew;
     throw refused(first.file, `expired at ${formatInstant(expiresAtMs)} (this machine's time is ${formatInstant(nowMs)})`, next);
   }
@@ -83,7 +85,7 @@ function warningOf(file: string, expiresAtMs: number, own: X509Certificate, cert
   if (fromMs > nowMs) return `${certFile} is not valid until ${formatInstant(fromMs)}: check this machine's clock`;
   const days = Math.floor((expiresAtMs - nowMs) / DAY_MS);
   if (days >= limits.certificateWarningDays) return undefined;
-  return `${file} expires in ${days} days, at ${formatInstant(expiresAtMs)}: renew all nodes' certificates with \`pawl cluster certs\``;
+  return `${file} expires in ${days} days, at ${formatInstant(expiresAtMs)}: renew all nodes' certificates with ${RENEWERS}`;
 }
 
 function refused(file: string, what: string, next: string): PawlError {
