@@ -67,7 +67,7 @@ test("`pawl inbox` lists mails and shows one, and a terminal doesn't obey them",
   assert.match((await pawl("inbox")).stdout, /^The inbox is empty/);
   inbox.add(mail);
   inbox.add({ ...mail, to: ["a@example.com", "b@example.com"], subject: "odd\u001b[2J", text: "\u001b[2J", truncated: true });
-  assert.match((await pawl("inbox")).stdout, /^MAIL .*\n2 .* a@example\.com and 1 more {2}odd\^\[\[2J\n1 .* first\n$/);
+  assert.match((await pawl("inbox")).stdout, /^EMAIL .*\n2 .* a@example\.com and 1 more {2}odd\^\[\[2J\n1 .* first\n$/);
   const first = "From:    pawl@localhost\nTo:      a@example.com\nDate:    2026-11-21 09:30:00Z\nSubject: first\n\none\ntwo\n";
   assert.equal((await pawl("inbox 1")).stdout, first);
   assert.match((await pawl("inbox latest", { isTTY: true })).stdout, /Subject: odd\^\[\[2J\n\n\^\[\[2J\n\(The rest was too long/);

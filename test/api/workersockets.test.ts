@@ -27,5 +27,5 @@ test("a worker is told that members are to be upgraded, while there is no key of
   const answer = String(socket.read());
   assert.match(answer, /^HTTP\/1\.1 409 /);
   assert.match(answer, /"upgrade_pending"/);
-  assert.match(answer, /run the same newer Pawl/);
+  assert.match(answer, /run the same newer version of Pawl/);
 });

@@ -89,7 +89,7 @@ async function refusals({ pawl }: Place): Promise<void> {
       return [`${add} --input ${name}`, new RegExp(`--input: ${name} is reserved`)] as const;
     }),
     [`${add} --input a-b`, /--input: "a-b" is not a valid name/],
-    [`${add} --input __proto__`, /a forbidden name/],
+    [`${add} --input __proto__`, /this name is not allowed/],
     [`${add} --input a --input A`, /differ only in case/],
     [`${add} --input a=1\n2`, /must be one line/],
     ["job update report --input LD_AUDIT", /LD_AUDIT is reserved/],

@@ -220,6 +220,6 @@ test("a redrive sends the events of a failed message now, and they aren't sent a
 test("an alert that no node can send says so", async () => {
   const play = await Play.begun(3, { placement: { tags: ["mail"] } });
   await play.fail(10 * SECOND);
-  assert.match(play.alert.error ?? "", /no node/);
+  assert.match(play.alert.error ?? "", /no available node/);
   assert.equal(play.alert.undelivered?.count, 1);
 });

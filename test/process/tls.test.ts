@@ -17,7 +17,7 @@ async function withCertificates(cluster: RealCluster): Promise<string> {
   const out = join(cluster.folder, "certs");
   const { code, stdout, stderr } = await ran(["cluster", "certs", "--config", cluster.nodes[0]?.configFile ?? "", "--out", out]);
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /copy .*certs\/a\/\* to data_dir\/tls\/ of a/);
+  assert.match(stdout, /copy .*certs\/a\/\* to data_dir\/tls\/ on a/);
   for (const node of cluster.nodes) place(out, node);
   return out;
 }
