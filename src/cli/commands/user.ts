@@ -56,12 +56,12 @@ export function addUser(program: Command, context: Context): void {
       if (options.json) context.out.json(done);
       else context.out.line(`${name} is logged out everywhere; their tokens still work: see \`pawl token ls\``);
     });
-  user.command("rm").argument("<name>").description("delete a user and their tokens").action(
+  user.command("rm").argument("<name>").description("delete a user and their personal tokens").action(
     async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).users.remove(name);
       if (options.json) context.out.json(done);
-      else context.out.line(`${name} deleted, along with their tokens`);
+      else context.out.line(`${name} deleted, along with their personal tokens`);
     });
 }
 
