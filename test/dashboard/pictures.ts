@@ -11,7 +11,7 @@ const WORKED_MS = 120_000;
 const RUNS = 24;
 /** What comes after the rest of a page. */
 const WAITED: Readonly<Record<string, RegExp>> = {
-  overview: /Busy[^]*node-c/, job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/, chain: /count-store-1[^]*notify-suppliers/,
+  overview: /Busy[^]*node-c/, job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/, chain: /count-store-\d[^]*notify-suppliers/,
   failures: /Download[^]*none on record[^]*load-warehouse[^]*argv/, cluster: /of \d+ ?[^]*node-c/,
   queues: /runs are waiting[^]*paused by admin/i, people: /carla[^]*prometheus/,
 };
