@@ -76,7 +76,7 @@ export const keys = {
   ),
   outputMib: key(
     "worker.output_mib", "integer", `0, or an integer from ${limits.outputFilesMinMib} to ${limits.outputFilesMaxMib}`, "1024",
-    "disk space in MiB for the output of runs, oldest deleted first; 0 uses memory only; default 1024",
+    "MiB of disk for runs' output, oldest deleted first; 0 uses memory only; default 1024",
     (value) => value === 0 || between(limits.outputFilesMinMib, limits.outputFilesMaxMib)(value),
   ),
   allowAddresses: key(
@@ -103,7 +103,7 @@ export const keys = {
   ),
   shellUser: key(
     "shell.user", "text", "a user name", "pawl-jobs",
-    "user that shell jobs run as, to keep them out of the node's files; default: the node's user",
+    "user that shell jobs run as, isolated from the node's files; default: the node's user",
     (value) => typeof value === "string" && /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$/.test(value),
   ),
   containerEnabled: key(
@@ -188,7 +188,7 @@ export const keys = {
   ),
   logKeepMib: key(
     "storage.log_keep_mib", "integer", `an integer from 1 to ${limits.logKeepMaxMib}`, "64",
-    "MiB of log to keep for members that fall behind; beyond that they get a snapshot; default 64", between(1, limits.logKeepMaxMib),
+    "MiB of log to keep for members that fall behind; then they get a snapshot; default 64", between(1, limits.logKeepMaxMib),
   ),
   logMemoryMib: key(
     "storage.log_memory_mib", "integer", `an integer from ${limits.logMemoryMinMib} to ${limits.logKeepMaxMib}`, "128",
