@@ -41,7 +41,7 @@ test("files that fit are taken; what ends within a month, or begins later, is to
 
 test("files that cannot work are refused with the one that is at fault", () => {
   const cases: [string, Partial<TlsMaterial>, number, RegExp][] = [
-    ["expired", {}, 100, /^\/d\/tls\/node.pem expired at 2027-03-01T00:00:00.000Z \(this machine's time is .*\); create new/],
+    ["expired", {}, 100, /^\/d\/tls\/node.pem expired at 2027-03-01T00:00:00.000Z \(this machine's time is .*\); renew the/],
     ["half a chain", { cert: `${own.a.cert}\n${own.ca.cert.slice(0, 200)}` }, 0, /node.pem can't be used for TLS/],
     ["another node's", { cert: own.b.cert, key: own.b.key }, 0, /node.pem is for spiffe:\/\/prod\/server\/b, but this node is .*\/a;/],
     ["another authority's", { ca: other.ca.cert }, 0, /^\/d\/tls\/node.pem was not signed by the CA in \/d\/tls\/ca.pem;/],
