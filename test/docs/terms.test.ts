@@ -32,6 +32,7 @@ const withoutCode = (text: string): string => text.replaceAll(/`[^`]*`|\]\([^)]*
 
 function allTexts(): ProgramText[] {
   const pages = [...manualPages(), ...["docs/benchmarks.md", "CHANGELOG.md", "cluster.example.toml"].map(pageAt)];
+  assert.deepEqual(pages.filter(({ text }) => text === "").map(({ path }) => path), [], "these pages are empty");
   const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
   // What apply stores can't change; src/api/storedrefusals.ts rewords it.
   const stored = ["src/jobs/apply/applycalendars.ts"];
