@@ -67,7 +67,7 @@ export const policyRows = {
   },
   delivery: {
     key: "delivery", kind: "word", words: ["at_least_once", "at_most_once"], omitted: "at_least_once",
-    flag: "--at-most-once", sets: "at_most_once", help: "never retry a run whose outcome is unknown (at_most_once)",
+    flag: "--at-most-once", sets: "at_most_once", help: "never retry a run, even if its node is lost (at_most_once)",
     see: "retries.md#when-an-effect-must-not-happen-twice",
   },
   placement: {
