@@ -87,7 +87,11 @@ async function waiting({ page, client }: Scene): Promise<void> {
   await page.sees(/1 job needs you\. The other 100,0\d\d run on time\. A limit or a pause is holding back 3 runs\./);
   await client.jobs.submit({ job_id: "train", job_type: "noop", schedule: { every: "PT1S" }, placement: { tags: ["gpu"] } });
   await page.sees(/2 jobs need you.*1 job is due, but no node can run it\. train: No node has the tag gpu/);
-  await page.tab.locator("rect.hit").last().click();
+  // Live figures can move the chart between the press and the release of a click.
+  await until("a bar is open", WITHIN_MS, async () => {
+    await page.tab.locator("rect.hit").last().click();
+    return page.tab.url().includes("at=");
+  });
   await page.sees(/Runs in this bar.*Completed/);
   await looksRight(page, "overview");
   await client.jobs.cancel("train");
