@@ -4,7 +4,7 @@
 import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { underLoad } from "../load.ts";
@@ -90,6 +90,12 @@ export class Lan {
   }
 
   async stop(): Promise<void> {
+    // The admin's computer has no process 1 whose end would take the rest with it.
+    const network = networkOf(String(this.pids.get(ADMIN)));
+    if (network !== undefined && network !== networkOf("self")) {
+      const left = readdirSync("/proc").filter((pid) => /^\d+$/.test(pid) && networkOf(pid) === network);
+      spawnSync("sh", ["-c", `kill -9 ${left.filter((pid) => Number(pid) !== this.pids.get(ADMIN)).join(" ")}`]);
+    }
     const running = this.children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     await Promise.all(running.map((child) => (child.kill("SIGKILL"), once(child, "exit"))));
     await until("the machines are off", 20_000, () => readFileSync(join(this.cgroup, "cgroup.events"), "utf8").includes("populated 0"));
@@ -130,6 +136,15 @@ export class Lan {
 
 function ip(pid: number, ...commands: readonly string[]): void {
   execFileSync("nsenter", ["-t", String(pid), "--net", "ip", "-batch", "-"], { input: commands.join("\n"), env: { PATH } });
+}
+
+/** Undefined for a process that has ended. */
+function networkOf(pid: string): string | undefined {
+  try {
+    return readlinkSync(`/proc/${pid}/ns/net`);
+  } catch {
+    return undefined;
+  }
 }
 
 function parentOf(pid: number): number {
