@@ -7,5 +7,5 @@ from ._errors import OutcomeUnknown, PawlError, Rejected
 from ._job import job
 from ._worker import Worker
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 __all__ = ["Attempt", "Cancelled", "Client", "GiveUp", "OutcomeUnknown", "PawlError", "Rejected", "Retry", "Worker", "job", "types"]
