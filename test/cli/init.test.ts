@@ -1,6 +1,7 @@
 // `pawl cluster init`, and what `pawl install --from` makes of its folders. test/process/threemachines.test.ts starts them for real.
 
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import {
   appendFileSync, chownSync, cpSync, existsSync, readFileSync, readdirSync,
   realpathSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
@@ -12,6 +13,7 @@ import { findConnection } from "../../src/cli/connection.ts";
 import { planFrom, readFolder } from "../../src/cli/install/fromfolder.ts";
 import type { FolderPlan } from "../../src/cli/install/fromfolder.ts";
 import { removalOf } from "../../src/cli/install/removal.ts";
+import type { Config } from "../../src/config/config.ts";
 import { NOW_MS, folder, ranWith, stillSystem } from "./helpers.ts";
 import type { Ran } from "./helpers.ts";
 import { Played } from "./played.ts";
@@ -193,4 +195,72 @@ test("what jobs may do is kept when init runs again", async (t) => {
   assert.match(admin.read("web1/pawl.toml"), /allow_addresses = \["127.0.0.1\/32"\].*enabled = true\nuser = "anna"/s);
   await assert.rejects(installed(machineOf(t), join(admin.out, "web1")), /no user anna/);
   assert.equal((await admin.init("--shell-user", 'a"b')).code, 2);
+});
+
+test("adding, moving and removing a machine leaves the others' folders alone (P1)", async (t) => {
+  const admin = await adminOf(t, ...THREE, "--shell");
+  const untouched = (): string[] => ["web2/pawl.toml", "web2/node.pem", "admin.token"].map((path) => admin.read(path));
+  const clusterOf = (id: string): readonly unknown[] => {
+    const { config: { cluster }, server } = readFolder(join(admin.out, id), LATER_MS);
+    return [server, cluster.join, cluster.members.map((member) => member.id).join()];
+  };
+  const before = untouched();
+  const { stdout } = await admin.init("--add", "web4=10.0.0.4");
+  assert.match(stdout, /pawl cluster add web4 --peer 10\.0\.0\.4:7600 --api https:\/\/10\.0\.0\.4:7500 --no-wait/);
+  assert.doesNotMatch(stdout, /web1/);
+  assert.match((await admin.init("--add", "web4=10.0.0.4")).stdout, /already exists/);
+  assert.equal((await admin.init("--move", "web3=10.0.0.13")).code, 0);
+  assert.match(new X509Certificate(admin.read("web3/node.pem")).subjectAltName ?? "", /10\.0\.0\.13/);
+  assert.match((await admin.init("--remove", "web1")).stdout, /^Deleted the folder of web1/);
+  assert.deepEqual(clusterOf("web4"), ["https://10.0.0.4:7500", true, "web1,web2,web3,web4"]);
+  assert.deepEqual(clusterOf("web3"), ["https://10.0.0.13:7500", false, "web1,web2,web3,web4"]);
+  assert.deepEqual(untouched(), before);
+  const { servers } = findConnection({}, { HOME: admin.home, PAWL_SERVICE_ROOT: admin.home });
+  assert.deepEqual(servers, [2, 13, 4].map((last) => `https://10.0.0.${last}:7500`));
+  assert.equal((await admin.init("--no-shell", "--renew")).code, 0);
+  assert.deepEqual([existsSync(join(admin.out, "web1")), admin.read("web4/pawl.toml").includes("[shell]")], [false, false]);
+});
+
+test("--set reaches all machines or the named ones, and keeps passwords out of pawl.toml", async (t) => {
+  const login = ["issuer=https://login.example.com", "client_id=pawl", "dashboard_url=https://a.example.com", 'client_secret=$e"c= #'];
+  const admin = await adminOf(t, ...THREE, ...MAIL, ...login.flatMap((each) => ["--set", `login.${each}`]));
+  const configs = (): Config[] => ["web1", "web2"].map((id) => readFolder(join(admin.out, id), LATER_MS).config);
+  const workers = (): string[] => configs().map(({ worker }) => `${worker.slots} ${worker.tags.join()}`);
+  assert.equal((await admin.init("--set", "worker.slots=7", "--set", "email.inbox=/tmp/a\\b")).code, 0);
+  assert.doesNotMatch((await admin.init("--only", "web2", "--set", "worker.slots=8", "--set", "worker.tags=gpu,eu")).stdout, /web1/);
+  assert.match((await admin.init(...THREE, "--set", "worker.tags=gpu,eu", "--only", "web2")).stdout, /already exists/);
+  assert.deepEqual(workers(), ["7 ", "8 gpu,eu"]);
+  assert.equal((await admin.init("--unset", "worker.slots")).code, 0);
+  assert.deepEqual(workers(), ["100 ", "100 gpu,eu"]);
+  assert.deepEqual(configs().map((config) => config.login?.clientSecret), ['$e"c= #', '$e"c= #']);
+  assert.doesNotMatch(admin.read("web1/pawl.toml"), /secret/);
+});
+
+test("wrong changes are refused without repeating a password, and nothing is written", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const before = admin.read("cluster.json");
+  const cases: readonly (readonly [string, RegExp])[] = [
+    ["--add web1=10.0.0.1", /already has a folder/], ["--add WEB1=10.0.0.4", /use --move/], ["--add web4=10.0.0.2", /address of web2/],
+    ["--add web4=127.0.0.1", /can't reach web4/], ["--move web9=10.0.0.9", /no machine web9/], ["--remove ..", /no machine \.\./],
+    ["--remove web1 --add web1=10.0.0.1", /separate commands/], ["--remove web1 --remove web2 --remove web3", /only machine/],
+    ["--set worker.slots=0", /--set worker\.slots: expected an integer.*use worker\.slots=100/], ["--set worker.slots", /needs a value/],
+    ["--set shell.user=x", /use --shell-user/], ["--set node.id=x", /can't change node\.id/], ["--unset slots", /got "slots"/],
+    ["--set http.ca_file=ca.pem", /absolute path/], ["--set login.client_secret=hunter'2", /single quote/],
+    ["--set login.client_secret:hunter2", /expected a setting/], ["--set login.client_secret=hunter\n2", /control character/],
+    ["--only web1", /needs --set/], ["--only web9 --set worker.slots=1", /no machine web9/],
+    ["--name other --add a=10.0.0.9", /no cluster/],
+  ];
+  for (const [words, message] of cases) {
+    const { code, stderr } = await admin.init(...words.split(" "));
+    assert.deepEqual([code > 0, message.test(stderr), stderr.includes("hunter")], [true, true, false], `${words}: ${stderr}`);
+  }
+  assert.equal(admin.read("cluster.json"), before);
+});
+
+test("a new admin token also reaches a folder that was put together by hand", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  cpSync(join(admin.out, "web1"), join(admin.out, "web4"), { recursive: true });
+  writeFileSync(join(admin.out, "admin.token"), "0123456789abcdefg\n");
+  assert.equal((await admin.init()).code, 0);
+  assert.deepEqual([admin.read("web1/admin.token"), admin.read("web4/admin.token")], ["0123456789abcdefg\n", "0123456789abcdefg\n"]);
 });

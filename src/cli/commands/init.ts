@@ -14,14 +14,18 @@ import { settingOf } from "../../config/settings.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { clusterNoteFile, readClusterNotes, writeClusterNote } from "../devfile.ts";
+import { collect } from "../fieldflags.ts";
 import { typedHidden } from "../hiddeninput.ts";
-import { createFolder, planIn, serversOf, updateFolder } from "../install/clusterfolder.ts";
-import type { ClusterPlan, PlannedMachine } from "../install/clusterfolder.ts";
+import { createFolder, planIn, updateFolder } from "../install/clusterfolder.ts";
+import { byName, serversOf, withAddress, withMachine, withoutMachine } from "../install/clusterplan.ts";
+import type { ClusterPlan, PlannedMachine } from "../install/clusterplan.ts";
 import { Machine, ownProgram } from "../install/machine.ts";
+import { withSettings } from "../install/settingflags.ts";
+import type { SettingFlags } from "../install/settingflags.ts";
 import type { Io } from "../output.ts";
 import { daysOf } from "./certs.ts";
 
-type Options = GlobalOptions & {
+type Options = GlobalOptions & SettingFlags & {
   readonly name?: string;
   readonly out?: string;
   readonly shell?: boolean;
@@ -33,16 +37,26 @@ type Options = GlobalOptions & {
   readonly peerPort?: string;
   readonly days: string;
   readonly renew?: boolean;
+  readonly add?: readonly string[];
+  readonly move?: readonly string[];
+  readonly remove?: readonly string[];
 };
 
 const USUAL = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
 const NO_PASSWORD = "--email-url has no password, and prompting needs a terminal; write 'smtp://user:password@host' in single quotes";
 const EXAMPLE = "pawl cluster init web1=10.0.0.1 web2=10.0.0.2 web3=10.0.0.3";
+const EXAMPLES = `
+Examples:
+  ${EXAMPLE}
+  pawl cluster init here=127.0.0.1 --shell
+  pawl cluster init --set history.retention_days=90
+  pawl cluster init --add web4=10.0.0.4
+  pawl cluster init --renew`;
 
 export function addInit(cluster: Command, context: Context): void {
   cluster
     .command("init")
-    .description("set up a cluster: write one folder per machine, for `pawl install --from`")
+    .description("set up or change a cluster: write one folder per machine, for `pawl install --from`")
     .argument("[machines...]", "NAME=ADDRESS for each machine")
     .option("--shell", "allow shell jobs; they run as the user pawl-jobs")
     .option("--shell-user <user>", "allow shell jobs, and run them as this user, who must exist on each machine")
@@ -50,13 +64,19 @@ export function addInit(cluster: Command, context: Context): void {
     .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call, like 127.0.0.1/32,10.0.0.0/24")
     .option("--email-url <url>", "mail server, like smtp://user@mail.example.com:587; asks for the password (PAWL_EMAIL_URL)")
     .option("--email-from <address>", "sender address for emails (PAWL_EMAIL_FROM)")
+    .option("--set <setting=value>", "change a setting on every machine; asks for a password that has no value; repeatable", collect)
+    .option("--unset <setting>", "return a setting to its default; repeatable", collect)
+    .option("--only <names>", "apply --set and --unset only to these machines, comma-separated")
+    .option("--add <name=address>", "write a folder for a machine that joins the running cluster; repeatable", collect)
+    .option("--move <name=address>", "rewrite a machine's folder for its new address; repeatable", collect)
+    .option("--remove <name>", "delete a machine's folder, after `pawl cluster remove`; repeatable", collect)
     .option("--name <name>", `name of the cluster (default: ${USUAL.name})`)
     .option("--out <folder>", "where to write the folders (default: ./NAME-cluster)")
     .option("--api-port <port>", `port for commands, applications and the dashboard (default: ${USUAL.apiPort})`)
     .option("--peer-port <port>", `port for the other nodes (default: ${USUAL.peerPort})`)
     .option("--days <n>", "how long the certificates are valid", "825")
     .option("--renew", "write new certificates into the folders")
-    .addHelpText("after", `\nExamples:\n  ${EXAMPLE}\n  pawl cluster init here=127.0.0.1 --shell\n  pawl cluster init --renew`)
+    .addHelpText("after", EXAMPLES)
     .action((words: readonly string[], _: unknown, command: Command) => init(words, command.optsWithGlobals<Options>(), context));
 }
 
@@ -68,20 +88,20 @@ async function init(words: readonly string[], options: Options, context: Context
   const folder = folderOf(options, machines, io);
   const before = planIn(folder);
   if (before === undefined && writing.renew) throw new PawlError("config", `no cluster to renew in ${folder}; name its folder with --out`);
-  const plan = await planOf(options, machines, before, io);
-  if (before === undefined) {
-    refuseSecond(folder, plan, io);
-    await createFolder(folder, plan, writing);
-  } else {
-    refuseOther(folder, before, plan, io);
-    await updateFolder(folder, before, plan, writing);
+  if (before === undefined && (options.add ?? options.move ?? options.remove) !== undefined) {
+    throw new PawlError("config", `no cluster to change in ${folder}; name its folder with --out`);
   }
+  const named = await planOf(options, machines, before, io);
+  if (before === undefined) refuseSecond(folder, named, io);
+  else refuseOther(folder, before, named, io);
+  const plan = await withSettings({ ...named, machines: changedMachines((before ?? named).machines, options) }, options, io);
+  await (before === undefined ? createFolder(folder, plan, writing) : updateFolder(folder, before, plan, writing));
   remember(folder, plan, io);
   const isChanged = JSON.stringify(before) !== JSON.stringify(plan);
   const status = before === undefined ? "created" : writing.renew ? "renewed" : isChanged ? "updated" : "exists";
   const folders = plan.machines.map(({ id, host }) => ({ id, host, folder: join(folder, id) }));
   if (options.json === true) context.out.json({ status, name: plan.name, folder, servers: serversOf(plan), machines: folders });
-  else tell(status, folder, plan, context);
+  else tell(status, folder, plan, options, context);
 }
 
 function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
@@ -90,6 +110,18 @@ function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
   const values = machines.flatMap(({ id, host }) => [`the name ${id.toLowerCase()}`, `the address ${host}`]);
   const twice = values.find((value, at) => values.indexOf(value) !== at);
   if (twice !== undefined) throw new PawlError("invalid", `two machines have ${twice}; give each its own`);
+  return reachable(machines);
+}
+
+function changedMachines(before: readonly PlannedMachine[], { add = [], move = [], remove = [] }: Options): readonly PlannedMachine[] {
+  // The new machine would inherit the old one's certificate, which may be revoked.
+  const both = add.map(machineOf).find(({ id }) => remove.includes(id));
+  if (both !== undefined) throw new PawlError("invalid", `to replace ${both.id}, use --remove and --add in separate commands`);
+  const kept = remove.reduce(withoutMachine, before);
+  return reachable(add.map(machineOf).reduce(withMachine, move.map(machineOf).reduce(withAddress, kept)));
+}
+
+function reachable(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
   const local = machines.find(({ host }) => isLoopback(host));
   if (local === undefined || machines.length === 1) return machines;
   throw new PawlError("invalid", `other machines can't reach ${local.id} at ${local.host}; to try several nodes here, use \`pawl dev\``);
@@ -122,7 +154,7 @@ function folderOf({ out, name }: Options, machines: readonly PlannedMachine[], {
 
 async function planOf(options: Options, given: readonly PlannedMachine[], before: ClusterPlan | undefined, io: Io): Promise<ClusterPlan> {
   const base = before ?? { ...USUAL, machines: [] };
-  const machines = given.length > 0 ? given.toSorted((a, b) => a.id.localeCompare(b.id, "en", { numeric: true })) : base.machines;
+  const machines = given.length > 0 ? byName(given) : base.machines;
   if (machines.length === 0) throw new PawlError("invalid", `name the machines, like this: ${EXAMPLE}`);
   const apiPort = portOf(options.apiPort, "--api-port") ?? base.apiPort;
   const peerPort = portOf(options.peerPort, "--peer-port") ?? base.peerPort;
@@ -134,7 +166,8 @@ async function planOf(options: Options, given: readonly PlannedMachine[], before
     throw new PawlError("config", "sending email requires both --email-url and --email-from");
   }
   const emailUrl = url === undefined ? before?.emailUrl : await withPassword(new URL(url), io);
-  return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom };
+  const { settings } = before ?? {};
+  return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom, settings };
 }
 
 /** What jobs may do. Only flags count: the environment of this shell is meant for this machine. */
@@ -186,7 +219,7 @@ function refuseOther(folder: string, before: ClusterPlan, plan: ClusterPlan, { e
     `${name} (${machines.map(({ id, host }) => `${id}=${host}`).join(" ")}, ports ${apiPort} and ${peerPort})`;
   if (describe(before) === describe(plan)) return;
   const ways = [
-    "To add or remove a machine, use `pawl cluster add` and `pawl cluster remove`", "For a separate cluster, choose another --name",
+    "To change its machines, use --add, --move or --remove", "For a separate cluster, choose another --name",
     `If no machine is installed yet, you can start over: delete the folder and ${clusterNoteFile(env, before.name)}`,
   ];
   throw new PawlError("exists", `${folder} already holds the cluster ${describe(before)}. ${ways.join(". ")}`);
@@ -201,7 +234,18 @@ function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void 
   }
 }
 
-function tell(status: string, folder: string, { name, machines }: ClusterPlan, { out }: Context): void {
+/** Flags that name machines change nothing for the others. */
+function machinesToInstall({ machines }: ClusterPlan, options: Options): readonly PlannedMachine[] {
+  const { add, move, remove, only, renew, set, unset, shell, shellUser, httpAllowAddresses, emailUrl, emailFrom } = options;
+  const forAll = [renew, shell, shellUser, httpAllowAddresses, emailUrl, emailFrom, ...(only === undefined ? [set, unset] : [])];
+  if (forAll.some((flag) => flag !== undefined) || (add ?? move ?? remove ?? only) === undefined) return machines;
+  const names = [...(add ?? []), ...(move ?? []), ...(only?.split(",") ?? [])].map((word) => word.split("=", 1)[0]?.trim());
+  return machines.filter(({ id }) => names.includes(id));
+}
+
+function tell(status: string, folder: string, plan: ClusterPlan, options: Options, { out }: Context): void {
+  const { name } = plan;
+  const machines = status === "created" ? plan.machines : machinesToInstall(plan, options);
   const near = relative(".", folder);
   const shown = near === "" || near.startsWith("..") ? folder : near;
   const titles: Readonly<Record<string, string>> = {
@@ -214,6 +258,7 @@ function tell(status: string, folder: string, { name, machines }: ClusterPlan, {
     const from = isHere(machine) ? join(shown, machine.id) : machine.id;
     return `sudo ${isPacked ? `${from}/` : ""}pawl install --from ${from}`;
   };
+  if (machines.length === 0) return out.line(`Deleted the folder of ${options.remove?.join(", ")} from ${shown}/.`);
   if (machines.every(isHere)) {
     out.line(`${titles[status]} in ${shown}/. Install it:`);
     for (const machine of machines) out.line(`  ${commandOf(machine)}`);
@@ -221,6 +266,12 @@ function tell(status: string, folder: string, { name, machines }: ClusterPlan, {
     out.line(`${titles[status]} in ${shown}/. Copy each folder to its machine and install it there:`);
     out.table(["FOLDER", "MACHINE", "COMMAND"], machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]));
     if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
+  }
+  const added = (options.add ?? []).map(machineOf);
+  if (added.length > 0) out.line("Before you install a new machine, make it a member:");
+  for (const { id, host } of added) {
+    const [peer, api] = [plan.peerPort, plan.apiPort].map((port) => formatAddress({ host, port }));
+    out.line(`  pawl cluster add ${id} --peer ${peer} --api https://${api} --no-wait`);
   }
   if (status !== "created") return;
   if (machines.length === 2) out.line("warning: two machines stop working when either one fails; three survive the loss of one.");

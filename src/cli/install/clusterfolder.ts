@@ -2,33 +2,17 @@
 // `pawl cluster certs --ca` can read it too.
 // (F1) The CA and the token are created once, with the folder. Nothing replaces them, so a folder always stands for the same cluster.
 
-import { chmodSync, constants, copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { isIP } from "node:net";
+import { chmodSync, constants, copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { formatAddress } from "../../base/address.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
 import { writeDurably } from "../../config/durable.ts";
 import { makeCertificates } from "../../net/certificates.ts";
 import type { Certificate, CertificateMember } from "../../net/certificates.ts";
 import { madeBefore } from "../../net/madecertificates.ts";
-import { places } from "./form.ts";
+import { settingsFiles } from "./clusterplan.ts";
+import type { ClusterPlan, MachineAddress } from "./clusterplan.ts";
 import type { Program } from "./form.ts";
-
-export type PlannedMachine = { readonly id: string; readonly host: string };
-
-/** What the user asked for. It is kept in the folder, so that a later run needs only what changes. */
-export type ClusterPlan = {
-  readonly name: string;
-  readonly machines: readonly PlannedMachine[];
-  readonly apiPort: number;
-  readonly peerPort: number;
-  readonly shell: boolean;
-  readonly shellUser?: string | undefined;
-  readonly allowAddresses?: readonly string[] | undefined;
-  readonly emailUrl?: string | undefined;
-  readonly emailFrom?: string | undefined;
-};
 
 export type Writing = { readonly program: Program; readonly days: number; readonly nowMs: number; readonly renew: boolean };
 
@@ -43,10 +27,6 @@ export function planIn(folder: string): ClusterPlan | undefined {
   } catch (error) {
     throw new PawlError("config", `${file} can't be read (${messageOf(error).split(":", 1)[0]})`, { cause: error });
   }
-}
-
-export function serversOf({ machines, apiPort }: ClusterPlan): readonly string[] {
-  return machines.map(({ host }) => new URL(`https://${formatAddress({ host, port: apiPort })}`).origin);
 }
 
 /** The folder appears whole or not at all (F1). */
@@ -72,12 +52,15 @@ export async function createFolder(folder: string, plan: ClusterPlan, writing: W
 /** Writes what is missing, what differs between the two plans, and with `renew` all certificates. */
 export async function updateFolder(folder: string, before: ClusterPlan, plan: ClusterPlan, writing: Writing): Promise<void> {
   refuseLostEdits(folder, before, plan);
-  const lacking = plan.machines.filter(({ id }) => writing.renew || !existsSync(join(folder, id, "node.pem"))).map(memberOf);
+  const isCertified = ({ id, host }: MachineAddress): boolean =>
+    existsSync(join(folder, id, "node.pem")) && before.machines.some((each) => each.id === id && each.host === host);
+  const lacking = plan.machines.filter((each) => writing.renew || !isCertified(each)).map(memberOf);
   let nodes: Readonly<Record<string, Certificate>> = {};
   if (lacking.length > 0) {
     const { authority, expiresAtMs, members } = madeBefore(folder);
     if (expiresAtMs <= writing.nowMs) throw new PawlError("config", `the CA in ${folder} has expired; see docs/certificates.md`);
-    const added = writing.renew ? members.filter(({ id }) => !plan.machines.some((each) => each.id === id)) : [];
+    const planned = [...before.machines, ...plan.machines].map(({ id }) => id);
+    const added = writing.renew ? members.filter(({ id }) => !planned.includes(id)) : [];
     ({ nodes } = await makeCertificates(plan.name, [...lacking, ...added], { ...writing, authority }));
   }
   writingTo(folder, () => writeMachines(folder, before, plan, nodes, writing.program));
@@ -85,13 +68,18 @@ export async function updateFolder(folder: string, before: ClusterPlan, plan: Cl
 
 function refuseLostEdits(folder: string, before: ClusterPlan, plan: ClusterPlan): void {
   for (const machine of plan.machines) {
-    const old = settingsFiles(before, machine);
+    const old = filesBefore(before, machine);
     for (const [name, text] of settingsFiles(plan, machine)) {
       const file = join(folder, machine.id, name);
       if (text === old.get(name) || !existsSync(file) || [text, old.get(name)].includes(readFileSync(file, "utf8"))) continue;
       throw new PawlError("conflict", `${file} has been edited; make this change there by hand, or delete the file and run this again`);
     }
   }
+}
+
+function filesBefore(before: ClusterPlan, { id }: MachineAddress): ReadonlyMap<string, string> {
+  const machine = before.machines.find((each) => each.id === id);
+  return machine === undefined ? new Map() : settingsFiles(before, machine);
 }
 
 function writeMachines(
@@ -105,7 +93,7 @@ function writeMachines(
   }
   for (const machine of plan.machines) {
     const at = (name: string): string => join(folder, machine.id, name);
-    const old = settingsFiles(before, machine);
+    const old = filesBefore(before, machine);
     for (const [name, text] of settingsFiles(plan, machine)) {
       if (text !== old.get(name) || !existsSync(at(name))) writeDurably(at(name), text);
     }
@@ -114,6 +102,12 @@ function writeMachines(
     copyFileSync(argv[0] as string, at("pawl.new"), constants.COPYFILE_FICLONE);
     chmodSync(at("pawl.new"), 0o755);
     renameSync(at("pawl.new"), at("pawl"));
+  }
+  const isPlanned = (name: string, { machines }: ClusterPlan): boolean => machines.some(({ id }) => id === name);
+  for (const name of readdirSync(folder).filter((each) => !isPlanned(each, plan))) {
+    if (isPlanned(name, before)) rmSync(join(folder, name), { recursive: true });
+    // A folder that was put together by hand must not bring an old token back.
+    else if (existsSync(join(folder, name, "pawl.toml"))) writeDurably(join(folder, name, "admin.token"), shared("admin.token"));
   }
   writeDurably(join(folder, PLAN), `${JSON.stringify(plan, undefined, 2)}\n`);
 }
@@ -127,33 +121,6 @@ function writingTo(folder: string, write: () => void): void {
   }
 }
 
-function memberOf({ id, host }: PlannedMachine): CertificateMember {
+function memberOf({ id, host }: MachineAddress): CertificateMember {
   return { id, hosts: [host] };
-}
-
-function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<string, string> {
-  const url = plan.emailUrl === undefined ? "" : `PAWL_EMAIL_URL='${new URL(plan.emailUrl).href.replaceAll("'", "%27")}'\n`;
-  const environment = `# Settings that contain passwords. Only root can read this file.\n${url}`;
-  return new Map([["pawl.toml", settingsOf(plan, machine)], ["environment", environment]]);
-}
-
-function settingsOf(plan: ClusterPlan, own: PlannedMachine): string {
-  const { name, machines, apiPort, peerPort, shell, shellUser, allowAddresses, emailFrom } = plan;
-  const members = machines.map(({ id, host }) => {
-    const [peer, api] = [peerPort, apiPort].map((port) => formatAddress({ host, port }));
-    return `[[cluster.members]]\nid = "${id}"\npeer = "${peer}"\napi = "${api}"\n`;
-  });
-  // Many systems resolve their own host name to a loopback address, where no other machine would reach the node.
-  const isName = isIP(own.host) === 0 && own.host !== "localhost";
-  return [
-    `# Settings of ${own.id}. \`pawl start --help\` lists all settings. Restart the service after a change.`,
-    `[node]\nid = "${own.id}"\ndata_dir = "${places.data}"\n`,
-    `[auth]\nadmin_token_file = "${places.token}"\n`,
-    ...(isName ? [`[api]\nlisten = "0.0.0.0:${apiPort}"\n`, `[peer]\nlisten = "0.0.0.0:${peerPort}"\n`] : []),
-    ...(allowAddresses === undefined ? [] : [`[http]\nallow_addresses = ${JSON.stringify(allowAddresses)}\n`]),
-    ...(shell ? [`[shell]\nenabled = true\nuser = "${shellUser ?? places.jobsUser}"\n`] : []),
-    ...(emailFrom === undefined ? [] : [`[email]\n# The mail server is in ${places.environment}.\nfrom = ${JSON.stringify(emailFrom)}\n`]),
-    `[cluster]\nname = "${name}"\n`,
-    ...members,
-  ].join("\n");
 }
