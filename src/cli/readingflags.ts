@@ -6,6 +6,8 @@ import { collect } from "./fieldflags.ts";
 export type ReadingFlags = {
   readonly node?: string;
   readonly everyNode?: boolean;
+  readonly oneNode?: boolean;
+  readonly label?: readonly string[];
   readonly tag?: readonly string[];
   readonly crontab?: boolean;
   readonly tz?: string;
@@ -20,6 +22,8 @@ export function addReadingOptions(command: Command): Command {
     .option("--node <name>", "run the jobs on this node")
     .option("--every-node", "run the jobs on every member, or on every node with the --tag")
     .option("--tag <tags>", "run the jobs only on nodes with these tags, comma-separated", collect)
+    .option("--one-node", "run each Dkron job on one node, even if its tags have no count")
+    .option("--label <name=value>", "give every job this label, to select them later; repeatable", collect)
     .option("--crontab", "read the file as a crontab; usually detected automatically")
     .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")
     .option("--user-column", "expect a user before each command, as in /etc/crontab")

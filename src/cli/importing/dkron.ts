@@ -33,9 +33,9 @@ export function dkronJobOf(value: Fields, options: TranslationOptions, note: Add
   const name = textIn(value, "name") || refuseEntry("it has no name");
   const parent = textIn(value, "parent_job") ?? "";
   const config = recordIn(value, "executor_config");
-  const place = placeOf(recordIn(value, "tags"), note);
+  const place = placeOf(recordIn(value, "tags"), options, note);
   if (parent !== "" && place["every_node"] === true) {
-    refuseEntry('it runs after its parent on every node, which Pawl can\'t do; for one node, add the tag "role": "dkron:1"');
+    refuseEntry("it runs after its parent on every node, which Pawl can't do; for one node, add --one-node");
   }
   const job = present({
     job_id: safeName(name),
@@ -103,12 +103,13 @@ function withHash(time: string, name: string): string {
 }
 
 /** A job runs on every node that has all its tags. A count, as in "web:1", limits that, and the lowest count wins. */
-function placeOf(wanted: Fields, note: AddNote): Fields {
+function placeOf(wanted: Fields, { isOneNode }: TranslationOptions, note: AddNote): Fields {
   const pairs = Object.keys(wanted).map((name) => {
     const [, value = "", count = "Infinity"] = /^(.*?)(?::(\d+))?$/s.exec(textIn(wanted, name) ?? "") ?? [];
     return { name, value, count: Number(count) };
   });
-  const count = Math.min(...pairs.map((pair) => pair.count));
+  const least = Math.min(...pairs.map((pair) => pair.count));
+  const count = isOneNode === true && least === Infinity ? 1 : least;
   if (count !== 1 && Number.isFinite(count)) {
     refuseEntry(`it runs on ${count} nodes at a time; a job in Pawl runs on one node (a count of 1) or on all of them (no count)`);
   }

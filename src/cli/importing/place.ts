@@ -12,7 +12,7 @@ export const NEEDS_A_PLACE = "it runs at boot, so choose where: --node NAME, --e
 /** Notes that are left out once a flag names the place. */
 export const placeAdvice = {
   ofelia: "it needs the machine that ofelia ran on; on a cluster, import with --node NAME",
-  dkron: 'it runs on every member, because its tags have no count; for one node, add the tag "role": "dkron:1"',
+  dkron: "it runs on every member, because its tags have no count; for one node, add --one-node",
 } as const;
 const NODE_TAG = "node:";
 
@@ -33,12 +33,6 @@ export function importPlaceOf({ node, everyNode = false, tag }: ReadingFlags): I
 export function placedJob<Job extends Fields>(job: Job, { tags, isEveryNode }: ImportPlace): Job {
   if (!("job_type" in job) || tagsOf(job).length > 0) return job;
   return { ...job, ...(tags.length === 0 ? {} : { placement: { tags } }), ...(isEveryNode && !job["alert"] ? { every_node: true } : {}) };
-}
-
-/** The same for a job as JSON. Anything else stays as it is, for the server to refuse. */
-export function placedLine(text: string, place: ImportPlace): string {
-  const job = jobInLine(text);
-  return job === undefined ? text : JSON.stringify(placedJob(job, place));
 }
 
 export function jobInLine(text: string): Fields | undefined {

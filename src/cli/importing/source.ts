@@ -15,9 +15,11 @@ import { isCrontab, readCrontab } from "./crontab.ts";
 import type { CrontabOptions } from "./crontab.ts";
 import { userColumnAt } from "./cronusers.ts";
 import { withEachLine } from "./eachline.ts";
+import { isRecord } from "./fields.ts";
+import type { Fields } from "./fields.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./foreign.ts";
 import { JsonValues, isOnePerLine } from "./jsonvalues.ts";
-import { placeAdvice, placedJob, placedLine } from "./place.ts";
+import { jobInLine, placeAdvice, placedJob } from "./place.ts";
 import { isForeign } from "./recognise.ts";
 import { readTimers } from "./timer.ts";
 import { isUnitText, unitsOf } from "./unitfiles.ts";
@@ -33,26 +35,42 @@ export type Source =
   | { readonly listed: ListedSource }
   | { readonly brought: Brought; readonly isCrontab: boolean; readonly isEmpty?: boolean };
 
+/** `isOneNode`: Dkron jobs without a count run on one node. `labels` are added to every job. */
+export type SourceOptions = CrontabOptions & { readonly isOneNode?: boolean; readonly labels?: Fields | undefined };
+
 const PIECE_BYTES = 1024 * 1024;
 const LOOK_BYTES = 64 * 1024;
 
 /** `crontab`: somebody said that it is one. */
-export async function sourceOf(file: string, crontab: boolean, options: CrontabOptions, context: Context): Promise<Source> {
+export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
   const source = await unplaced(file, crontab, options, context);
-  const { place, prefix } = options;
+  const { place, prefix, labels } = options;
   if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
     context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
   }
-  if (place === undefined) return source;
+  if (place === undefined && labels === undefined) return source;
+  const adjusted = <Job extends Fields>(job: Job): Job => labelledJob(place === undefined ? job : placedJob(job, place), labels);
   if ("listed" in source) {
-    return { listed: { ...source.listed, text: withEachLine(source.listed.text, (line) => placedLine(line, place)), bytes: undefined } };
+    const text = withEachLine(source.listed.text, (line) => {
+      // What isn't a job stays as it is, for the server to refuse.
+      const job = jobInLine(line);
+      return job === undefined ? line : JSON.stringify(adjusted(job));
+    });
+    return { listed: { ...source.listed, text, bytes: undefined } };
   }
-  const jobs = source.brought.jobs.map((each) => ({ ...each, job: placedJob(each.job, place) }));
-  const notes = source.brought.notes.filter((note) => !Object.values(placeAdvice).some((advice) => note.endsWith(advice)));
+  const jobs = source.brought.jobs.map((each) => ({ ...each, job: adjusted(each.job) }));
+  const outdated = place === undefined ? [] : Object.values(placeAdvice);
+  const notes = source.brought.notes.filter((note) => !outdated.some((advice) => note.endsWith(advice)));
   return { ...source, brought: { ...source.brought, jobs, notes } };
 }
 
-async function unplaced(file: string, crontab: boolean, options: CrontabOptions, { io }: Context): Promise<Source> {
+/** Queues and calendars have no labels, and malformed ones are left for the server to refuse. */
+function labelledJob<Job extends Fields>(job: Job, labels: Fields | undefined): Job {
+  const own = job["labels"] ?? {};
+  return labels === undefined || !("job_type" in job) || !isRecord(own) ? job : { ...job, labels: { ...own, ...labels } };
+}
+
+async function unplaced(file: string, crontab: boolean, options: SourceOptions, { io }: Context): Promise<Source> {
   const name = file === "-" ? "standard input" : file;
   const bytes = file === "-" ? undefined : sizeOf(file);
   const open = (): Pieces => utf8Pieces(file === "-" ? io.input() : piecesOf(file), name);
@@ -75,7 +93,7 @@ async function unplaced(file: string, crontab: boolean, options: CrontabOptions,
   if (form === "units") return { brought: readTimers(await unitsOf(text, file, (path) => wholeText(path, io)), options), isCrontab: true };
   if (form !== "document") return refuseForeign(text, name);
   const { readDocuments } = await import("./documents.ts");
-  const asked = { serverZone: options.namedZone, prefix: options.prefix, nowMs: io.system.wallMs() };
+  const asked = { serverZone: options.namedZone, prefix: options.prefix, isOneNode: options.isOneNode, nowMs: io.system.wallMs() };
   return { brought: readDocuments(text, name, asked), isCrontab: false };
 }
 

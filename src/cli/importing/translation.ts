@@ -15,6 +15,8 @@ export type TranslationOptions = {
   readonly serverZone: string | undefined;
   /** Goes before the ids of jobs whose names are only unique on one machine. */
   readonly prefix: string;
+  /** Dkron jobs whose tags have no count run on one node, not on all. */
+  readonly isOneNode?: boolean | undefined;
   readonly nowMs: number;
 };
 

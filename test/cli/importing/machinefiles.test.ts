@@ -185,3 +185,32 @@ test("lines pass whole, however the text is cut", async () => {
     assert.equal(Buffer.concat(passed).toString(), "<größe>\n<>\n<€ b>\n<last>");
   }
 });
+
+test("--label marks the jobs of every kind of file, beside their own labels", async (t) => {
+  const { backend, bring } = await machine(t);
+  const files = {
+    tab: "@daily /bin/a",
+    "list.ndjson": lines({ job_id: "own", ...daily, labels: { team: "a", from: "elsewhere" } }),
+    "dkron.json": JSON.stringify([{ name: "d", schedule: "@daily", executor: "shell", executor_config: { command: "date" } }]),
+  };
+  for (const [name, text] of Object.entries(files)) {
+    assert.equal((await bring(name, text, "--label", `from=${name}`, "--one-node")).stdout, "submitted 1\n");
+    assert.match((await bring(name, text, "--label", `from=${name}`, "--one-node")).stdout, /unchanged 1/);
+  }
+  const labels = [...backend.jobs.values()].map(({ spec }) => spec.labels);
+  assert.deepEqual(labels, [{ from: "tab" }, { from: "list.ndjson", team: "a" }, { from: "dkron.json" }]);
+  assert.match((await bring("tab", files.tab, "--label", "from")).stderr, /--label: expected name=value/);
+  assert.match((await bring("bad.ndjson", lines({ job_id: "b", ...daily, labels: "x" }), "--label", "a=b")).stdout, /refused 1/);
+});
+
+test("--one-node keeps Dkron jobs without a count, and their children, on one node", async (t) => {
+  const { bring } = await machine(t);
+  const work = { executor: "shell", executor_config: { command: "date" } };
+  const text = JSON.stringify([{ name: "a", schedule: "@daily", ...work }, { name: "b", parent_job: "a", ...work }]);
+  const everywhere = await bring("dkron.json", text, "--dry-run");
+  assert.match(everywhere.stdout, /runs on every member/);
+  assert.match(everywhere.stderr, /b: it runs after its parent on every node.*add --one-node/);
+  const { code, stdout } = await bring("dkron.json", text, "--dry-run", "--one-node", "--tag", "web");
+  assert.deepEqual([code, stdout.match(/runs on any one node with the tag web/g)?.length], [0, 2]);
+  assert.equal((await bring("dkron.json", text, "--one-node", "--every-node")).code, 2);
+});
