@@ -164,8 +164,12 @@ test("an alert is made of who is told, of what and of which jobs; without a name
       on: ["overdue"], after: "PT1800S", at_most_every: "PT600S", match: { namespace: "prod", job_id: "etl-*", labels: { tier: "1" } },
     },
   });
+  await add("own", "--in", "prod", "--email", "ops@example.com");
+  const inProd = { namespace: "prod", alert: { on: ["failed"], match: { namespace: "prod" } } };
+  assert.deepEqual(fake.asked.at(-1)?.body, { job_id: "own", ...email, ...inProd });
   const asked = fake.asked.length;
-  for (const wrong of [[], ["--email", "a", "--slack", "b"], ["--slack", "no-url"]]) assert.equal((await add(...wrong)).code, 2);
+  const twoScopes = ["--email", "a", "--in", "a", "--namespace", "b"];
+  for (const wrong of [[], ["--email", "a", "--slack", "b"], ["--slack", "no-url"], twoScopes]) assert.equal((await add(...wrong)).code, 2);
   assert.equal(fake.asked.length, asked);
 });
 

@@ -20,7 +20,8 @@ type AddOptions = GlobalOptions & { readonly [Name in FormName]?: string } & {
   readonly on?: string;
   readonly after?: string;
   readonly match?: string;
-  readonly namespace?: string;
+  readonly namespace?: string | undefined;
+  readonly in?: string;
   readonly label?: readonly string[];
   readonly every?: string;
 };
@@ -90,6 +91,7 @@ function addAdd(alert: Command, context: Context): void {
   add
     .option("--match <pattern>", "only jobs whose id matches, like 'etl-*'")
     .option("--namespace <name>", "only jobs in this namespace")
+    .option("--in <namespace>", "like --namespace, but the alert belongs to that namespace, so messages include its jobs' output")
     .option("--label <name=value>", "only jobs with this label", collect)
     .option("--after <duration>", "with overdue: how long after its scheduled time a run must be complete")
     .option("--every <duration>", "send at most one message per interval; 5m by default")
@@ -104,7 +106,9 @@ function joined(value: string, before?: string): string {
 
 async function submit(name: string | undefined, options: AddOptions, context: Context): Promise<void> {
   const [way, form] = formOf(options);
-  const job = { ...form, alert: alertOf(options) };
+  const { in: home, namespace = home } = options;
+  if (home !== undefined && namespace !== home) throw new PawlError("invalid", "give only one of --in and --namespace");
+  const job = { ...form, ...(home !== undefined && { namespace: home }), alert: alertOf({ ...options, namespace }) };
   const done = await submitted(context.connect(options), name, way, job);
   showDone(done, options, context);
   if (!options.json) context.io.stderr.write(`\`pawl alert test ${plain(done.job_id)}\` sends a test message\n`);
