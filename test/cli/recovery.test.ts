@@ -127,7 +127,7 @@ test("H8: resync has the node demoted first, takes its data out, and leaves one 
   const fake = await server(t, cluster("voter"), cluster("voter"), cluster("learner"));
   const { code, stdout, stderr } = await ranWith(["resync", ...place.flags], { env: fake.env });
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /a is now a learner with no data\. Start it with `pawl start`/);
+  assert.match(stdout, /a is now a learner with no data\. Start it again/);
   assert.deepEqual(fake.asked.map(({ method, url }) => `${method} ${url}`), [
     "GET /api/v1/cluster", "POST /api/v1/cluster/members/a/demote?force=true", "GET /api/v1/cluster", "GET /api/v1/cluster",
   ]);
@@ -165,7 +165,7 @@ test("resync touches nothing when the others do not answer, do not know the node
     assert.equal(readFileSync(join(place.dataDir, "log-1", "row"), "utf8"), "log-1");
     assert.equal(readStandstill(place.dataDir), undefined);
   };
-  await refused((await server(t, cluster(undefined))).env, 4, /a is not a member of the cluster: empty its data directory/);
+  await refused((await server(t, cluster(undefined))).env, 4, /a is not a member of the cluster: add it with `pawl cluster add/);
   await refused((await server(t, cluster("voter"))).env, 3, /a is still a voter/);
   const alone = { ...cluster("leader"), members: [{ id: "a", role: "leader", state: "up" }] };
   await refused((await server(t, alone)).env, 1, /no other node has its data; restore a backup/);

@@ -64,7 +64,7 @@ test("a node whose log is damaged says so, is resynchronised by one command, and
   assert.equal((await c.process?.ended)?.code, 74);
   assert.match(c.process?.stderr ?? "", /acknowledged writes are lost|some writes are missing|checksum|damaged/);
   assert.match(c.process?.stderr ?? "", /`pawl resync`/);
-  assert.match(await pawl(["resync", ...onNode(c)]), /c is now a learner with no data\. Start it with `pawl start`/);
+  assert.match(await pawl(["resync", ...onNode(c)]), /c is now a learner with no data\. Start it again/);
   assert.equal(readdirSync(c.dataDir).filter((name) => name.startsWith("damaged-")).length, 1);
   c.start();
   await c.ready();
@@ -137,7 +137,7 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   assert.match(await pawl(["restore", bad, ...onNode(n1)], 74), /bad\.pawl, byte \d+: /);
   const key = join(nodes[0]?.dataDir ?? "", "cluster.key");
   const restored = await pawl(["restore", file, "--cluster-key", key, ...onNode(n1)]);
-  assert.match(restored, /jobs: \d+.*recorded as unknown \(restore\) and not started.*tokens will be above \d+.*pawl start --join/s);
+  assert.match(restored, /jobs: \d+.*recorded as unknown \(restore\) and not started.*tokens will be above \d+.*pawl resync/s);
   assert.match(await pawl(["restore", file, ...onNode(n1)], 1), /is not empty \(it contains/);
   n1.start();
   await n1.ready();

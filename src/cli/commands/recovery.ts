@@ -78,8 +78,8 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
 }
 
 function tellNext({ node }: Config, { out }: Context): void {
-  out.line(`next: start ${node.id} with \`pawl start\`. On each of the other machines, empty the data directory, start the node with`);
-  out.line("`pawl start --join`, and add it with `pawl cluster add`. Nodes that still have the old cluster's data are refused.");
+  out.line(`next: start ${node.id}, with its service or \`pawl start\`. Add each other member with \`pawl cluster add --no-wait\`, run`);
+  out.line("`pawl resync` on its machine, and start it. Nodes that still have the old cluster's data are refused.");
 }
 
 async function recover(options: RecoverOptions, context: Context): Promise<void> {

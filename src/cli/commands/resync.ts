@@ -29,7 +29,7 @@ async function resync(options: ResyncOptions, context: Context): Promise<void> {
   const keep = options.discard !== true;
   const aside = await offline.resync(config, keep, io.system, () => demoted(client, id, context));
   if (options.json) return out.json({ node_id: id, data_dir: dataDir, kept_in: aside ?? null });
-  out.line(`${id} is now a learner with no data. Start it with \`pawl start\`: it copies the data and becomes a voter again`);
+  out.line(`${id} is now a learner with no data. Start it again: it copies the data, and then becomes a voter`);
   if (aside !== undefined) out.line(`its old data is in ${dataDir}/${aside} until the next resync; delete it when you no longer need it`);
 }
 
@@ -68,7 +68,7 @@ async function demoted(client: Client, id: string, { io: { system } }: Context):
 }
 
 function notMember(id: string): PawlError {
-  const next = "empty its data directory, start it with `pawl start --join` and add it with `pawl cluster add`";
+  const next = "add it with `pawl cluster add --no-wait`, then run this again";
   return new PawlError("unknown_member", `${id} is not a member of the cluster: ${next}`);
 }
 

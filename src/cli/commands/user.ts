@@ -10,7 +10,7 @@ import type { Display } from "../output.ts";
 
 type Granting = GlobalOptions & { readonly grant?: readonly string[]; readonly rate?: string };
 
-export const GRANT = "role@namespace, like submitter@reports or viewer@* (viewer, submitter, operator, admin); repeatable";
+export const GRANT = "a role (viewer, submitter, operator, admin) or permission, like viewer@* or jobs:write@shop; repeatable";
 
 /** An option that may be given again. */
 export function collected(value: string, before: readonly string[] = []): readonly string[] {

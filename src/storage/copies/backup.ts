@@ -330,7 +330,8 @@ async function openFile(path: string): Promise<FileHandle> {
   try {
     return await open(path, "r");
   } catch (error) {
-    throw new PawlError("io", `backup ${path} cannot be opened: ${messageOf(error)}`, { cause: error });
+    const why = messageOf(error).split(":", 1)[0];
+    throw new PawlError("io", `the backup ${path} cannot be opened (${why}); check the path and its permissions`, { cause: error });
   }
 }
 
