@@ -21,7 +21,7 @@ before() {
     *"systemctl stop pawl && sudo pawl resync"*) await three_voters;;
     "scp -qr pawl-cluster/web3 web3:") await three_voters; wipe web3;;
     "ssh -t web1 sudo systemctl stop pawl") await three_voters; wipe web2; wipe web3;;
-    "sed "*) await pawl job get nightly;;
+    "pawl cluster init --remove"*) await pawl job get nightly;;
     "pawl cluster status --check") replace web2; replace web3; await three_voters;;
   esac
 }

@@ -2,9 +2,39 @@
 set_up() { three_machines; cp /usr/local/bin/pawl .; }
 
 # The page has the reader repeat the commands for web1 on the other two machines.
+upgrade() { sed s/web1/$1/g /tmp/steps > /tmp/repeated; bash -e /tmp/repeated; }
+is() { pawl job history $1 --json | jq -e "map(.status) == [\"$2\"]"; }
+
+# Both runs are unfinished in the backup. `long` finishes before the rollback, and `stuck` never starts.
+add_runs() {
+  pawl job add --id long --node web1 -- sh -c 'until [ -e /tmp/finish ]; do sleep 0.1; done'
+  pawl job add --id stuck --tag nowhere --at 2040-01-01T00:00:00Z -- true
+  pawl job trigger stuck
+  await is long running
+}
+
+# The steps between the two blocks under "Roll back", as in backup.md.
+restore() {
+  ssh web1 cat /var/lib/pawl/cluster.key > cluster.key
+  for m in web1 web2 web3; do scp -q pawl.old $m: && ssh $m 'systemctl stop pawl && install pawl.old /usr/local/bin/pawl'; done
+  install pawl.old /usr/local/bin/pawl && pawl cluster init
+  scp -q last.pawl cluster.key web1:
+  ssh web1 'cd /var/lib && mv pawl pawl.old && mkdir -m 700 pawl && cp -a pawl.old/tls pawl/'
+  ssh web1 'pawl restore last.pawl --paused --config /etc/pawl/pawl.toml --cluster-key cluster.key && systemctl start pawl'
+  for n in 2 3; do
+    pawl cluster add web$n --peer 10.0.0.$n:7600 --api https://10.0.0.$n:7500 --no-wait
+    ssh web$n 'pawl resync --config /etc/pawl/pawl.toml && systemctl start pawl'
+  done
+  await is long queued
+}
+
 before() {
   case $1 in
-    *web1*) echo "$1" >> /tmp/steps;;
-    "sudo install"*) for machine in web2 web3; do sed s/web1/$machine/g /tmp/steps > /tmp/repeated; bash -e /tmp/repeated; done;;
+    "scp -q pawl web1:" | "pawl node drain web1"*) echo "$1" >> /tmp/steps;;
+    "pawl node drain web3"*) upgrade web2; add_runs;;
+    "sudo install"*) upgrade web3;;
+    "pawl cluster pause") ssh web1 touch /tmp/finish; await is long completed;;
+    *"grep -vxFf"*) restore;;
+    "pawl node resume web3"*) is long cancelled; is stuck queued;;
   esac
 }

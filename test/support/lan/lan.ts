@@ -18,8 +18,9 @@ const SYSTEMD = "/usr/lib/systemd/systemd";
 const PATH = "/usr/local/bin:/usr/sbin:/usr/bin";
 const BOOT = join(import.meta.dirname, "boot.sh");
 const ENTER = `--all env -i -C /root HOME=/root PATH=${PATH}`;
-/** Copies to a machine's home folder: `scp [-FLAGS] FILE... MACHINE:`. */
+/** Copies to a machine's home folder, `scp [-FLAGS] FILE... MACHINE:`, or fetches a program, `scp MACHINE:PATH FILE`. */
 const SCP = `case $1 in -*) shift;; esac
+case $1 in *:*) ssh "\${1%%:*}" cat "\${1#*:}" > "$2" && chmod +x "$2"; exit;; esac
 for target; do :; done
 while [ $# -gt 1 ]; do tar -C "$(dirname "$1")" -c "$(basename "$1")" | ssh "\${target%:}" tar -x || exit; shift; done`;
 

@@ -1,0 +1,1 @@
+set_up() { three_machines; }
