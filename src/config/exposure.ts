@@ -40,7 +40,7 @@ export function exposureSamples(config: Settings): readonly (readonly [Exposure[
 }
 
 /** Whether each folder on the way lets others in, and the file lets them read. */
-function isOpen(file: string): boolean {
+export function isOpen(file: string): boolean {
   if (process.platform === "win32") return false;
   const mode = modeOf(file);
   if (mode === undefined || (mode & OTHERS_READ) === 0) return false;

@@ -11,4 +11,6 @@ export const serviceLimits = {
   installWaitMs: 30_000,
   /** How long it waits if too few of them answer: a firewall may block only their API. */
   installAloneMs: 5_000,
+  /** How long a worker service gets to stop beyond its grace, to kill what still runs and report it. */
+  workerStopMs: 25_000,
 } as const;

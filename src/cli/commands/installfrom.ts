@@ -40,7 +40,7 @@ export async function installFrom(
   out.json({ node: folder.config.node.id, done, left: plan.left, cluster: arrival.state, waiting_for: arrival.missing });
 }
 
-function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): void {
+export function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): void {
   for (const argv of managers[kind].enable) machine.run(argv);
   try {
     machine.run(managers[kind][how]);
@@ -52,7 +52,7 @@ function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): v
 }
 
 /** The node's last refusal, warning or error since systemd last started it. */
-function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined {
+export function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined {
   const log = machine.ask(managers[kind].log)?.split(/^Starting /m).at(-1) ?? "";
   const last = [...log.matchAll(/^pawl: (.*)$|^\{"level":"?(?:[456]0|warn|error|fatal)\b.*"msg":"(.*)"\}$/gm)].at(-1);
   return last?.[1] ?? last?.[2];
