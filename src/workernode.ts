@@ -6,15 +6,18 @@ import { spawn } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { availableParallelism, hostname, tmpdir, totalmem } from "node:os";
 import { Socket } from "node:net";
-import { join } from "node:path";
+import { join, resolve as absolute } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { pino } from "pino";
 import type { Logger } from "pino";
 import { isLoopback } from "./base/address.ts";
 import { withholdDescriptors } from "./base/children.ts";
+import type { Account } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
 import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
+import { accountOf } from "./config/account.ts";
+import { isOpen } from "./config/exposure.ts";
 import type { SavedProgress } from "./jobs/about.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
@@ -28,6 +31,9 @@ import type { Handler, PluginRow } from "./worker/plugin.ts";
 import { OutgoingOutputs } from "./worker/remote/outgoing.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./worker/remote/port.ts";
 import { Runner } from "./worker/runner.ts";
+import { runtimeFolder } from "./worker/shell/pipes.ts";
+
+export { usualSocket };
 
 export type WorkerOptions = {
   /** URLs of members; one is enough, the others are found. */
@@ -45,6 +51,8 @@ export type WorkerOptions = {
   readonly plugins?: readonly PluginRow[] | undefined;
   /** Whether it runs commands. */
   readonly shell?: boolean | undefined;
+  /** The user that commands run as, instead of this process's own. Implies `shell`, unless that is false. */
+  readonly shellUser?: string | undefined;
   /** Whether it runs containers; with the socket of Docker or Podman, and the folders that jobs may mount, where that is not the usual. */
   readonly container?: boolean | { readonly socket?: string | undefined; readonly mounts?: readonly string[] | undefined } | undefined;
   /** Networks beyond public ones that http jobs may reach. */
@@ -95,12 +103,35 @@ export async function startWorker(
   withholdDescriptors();
   const logger = options.logger ?? pino({ level: "silent" });
   const container = containerOf(options);
-  const folder = options.shell === true || container !== undefined ? guardedFolder(container?.socket) : undefined;
+  const { shellUser, shell: shellEnabled = shellUser !== undefined } = options;
+  const shellAccount = shellEnabled && shellUser !== undefined ? shellAccountOf(shellUser) : undefined;
+  if (shellAccount !== undefined && options.tokenFile !== undefined && isOpen(absolute(options.tokenFile))) {
+    logger.warn({}, `${options.tokenFile} is readable by every user of this machine, including ${shellAccount.name}: chmod 600 it`);
+  }
+  const folder = shellEnabled || container !== undefined ? guardedFolder(container?.socket) : undefined;
   const executors = await buildExecutors({
     system: realSystem, logger, handlers: options.handlers, plugins: options.plugins ?? [], baseDir: process.cwd(),
-    httpAllow: options.httpAllowAddresses ?? [], shellEnabled: options.shell === true, container, dataDir: folder, inbox: options.inbox,
+    httpAllow: options.httpAllowAddresses ?? [], shellEnabled, shellAccount, container, dataDir: folder, inbox: options.inbox,
   });
   return new RemoteWorker(name, options, executors, logger);
+}
+
+/** Throws if the options are invalid, or if no member accepts the token. It doesn't attach, so it takes no work and loads no plugin. */
+export async function tryWorker(options: WorkerOptions & { readonly name: string; readonly token: string }): Promise<void> {
+  checkOptions(options, options.name);
+  const { httpExecutor } = await import("./worker/http.ts");
+  httpExecutor({ system: realSystem, allowAddresses: options.httpAllowAddresses ?? [] }).close?.();
+  await (await import("./worker/remote/probe.ts")).probe(options, realSystem);
+}
+
+function shellAccountOf(name: string): Account {
+  try {
+    return accountOf(name);
+  } catch (error) {
+    if (!(error instanceof PawlError)) throw error;
+    const text = `shell-user: ${error.message}; use a dedicated user, and start the worker as root (see docs/commands.md)`;
+    throw new PawlError("config", text, { field: "shell-user", cause: error });
+  }
 }
 
 function usualName(): string {
@@ -109,7 +140,7 @@ function usualName(): string {
 }
 
 function checkOptions(options: WorkerOptions, name: string): void {
-  const { servers, namespaces = [], slots = 1, lostAfterMs = limits.workerLostMinMs, graceMs = 0 } = options;
+  const { servers, namespaces = [], tags = [], slots = 1, lostAfterMs = limits.workerLostMinMs, graceMs = 0 } = options;
   const refuse = (field: string, expected: string): never => {
     throw new PawlError("config", `${field}: expected ${expected}`, { field });
   };
@@ -125,6 +156,9 @@ function checkOptions(options: WorkerOptions, name: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) refuse("name", "1 to 63 letters, digits or . _ -, starting with a letter or digit");
   const other = namespaces.find((each) => !/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(each));
   if (other !== undefined) refuse("namespaces", `1 to 63 lowercase letters, digits or inner hyphens, got ${JSON.stringify(other)}`);
+  if (tags.length > limits.workerTagsMax || tags.some((tag) => Array.from(tag).length > 64)) {
+    refuse("tags", `at most ${limits.workerTagsMax} tags of up to 64 characters`);
+  }
   if (!Number.isInteger(slots) || slots < 1 || slots > limits.slotsMax) refuse("slots", `an integer from 1 to ${limits.slotsMax}`);
   if (graceMs < 0 || graceMs > limits.workerGraceMaxMs) refuse("grace", "at most 1h");
   if (lostAfterMs < limits.workerLostMinMs || lostAfterMs > limits.workerLostMaxMs) refuse("lost-after", "15s to 1h");
@@ -138,7 +172,7 @@ function containerOf({ container = false }: WorkerOptions): (ContainerSettings &
 
 /** For what is noted of commands and containers that run; a process beside this one clears up when this one is gone. */
 function guardedFolder(socket = ""): string {
-  const folder = mkdtempSync(join(tmpdir(), "pawl-worker-"));
+  const folder = mkdtempSync(join(runtimeFolder() ?? tmpdir(), "pawl-worker-"));
   const guardian = spawn(process.execPath, [...processArguments("worker/remote/guardian"), folder, socket], {
     detached: true, stdio: ["pipe", "ignore", "ignore"],
   });

@@ -164,6 +164,35 @@ test("a command of shell.user gets none of the capabilities that let the node be
   });
 });
 
+test("a worker's commands run as --shell-user, with results and checkpoints, and are cleaned up after kill -9", { skip }, async (t) => {
+  if (!isRoot || !existsSync("/usr/bin/setpriv")) return t.diagnostic("not tried: this needs root and setpriv");
+  const { node, client, folder } = await oneNode(t);
+  node.start();
+  await node.ready();
+  chmodSync(folder, 0o777);
+  const capabilities = "+kill,+setuid,+setgid,+chown,+dac_read_search";
+  const asService = ["setpriv", "--reuid=1", "--regid=1", "--clear-groups", `--inh-caps=${capabilities}`, `--ambient-caps=${capabilities}`];
+  const token = join(folder, "admin.token");
+  chmodSync(token, 0o600);
+  const worker = [...program, "worker", "--join", node.api, "--token-file", token];
+  assert.throws(() => execFileSync(worker[0] ?? "", [...worker.slice(1), "--shell-user", "root"], bounded), /user root has full access/);
+  await withProcess([...asService, ...worker], async (pid) => {
+    await until("the worker has joined", 60_000, async () => JSON.stringify(await client.nodes.list()).includes('"shell"'));
+    const who = `id -un; grep CapEff /proc/self/status; test -r ${token} || echo closed`;
+    assert.match(await outputOf(client, { job_type: "shell", payload: { command: who } }), /^nobody\nCapEff:\s+0+\nclosed$/);
+    const command = "test -s $PAWL_CHECKPOINT || { echo 7 > $PAWL_CHECKPOINT; exit 1; }; tee $PAWL_RESULT < $PAWL_CHECKPOINT";
+    assert.equal(await outputOf(client, { job_id: "twice", job_type: "shell", keep_result: true, payload: { command } }), "7");
+    const [run] = (await client.executions.page({ job_id: "twice" })).items;
+    assert.equal((await client.executions.get(run?.execution_id ?? "")).result, 7);
+    const seconds = `600.${process.pid}`;
+    await client.jobs.submit({ job_type: "shell", payload: { argv: ["sleep", seconds] }, schedule_time: new Date().toISOString() });
+    await until("the command runs", 20_000, () => processesNaming(seconds).length > 0);
+    process.kill(pid, "SIGKILL");
+    await until("the command is gone", 20_000, () => processesNaming(seconds).length === 0);
+    await until("its folders are gone", 20_000, () => !readdirSync(folder).some((name) => /^pawl-(?:worker|results)-/.test(name)));
+  }, { TMPDIR: folder, PAWL_WORKER_SHELL_USER: "nobody" });
+});
+
 test("without the fork handler, the warning sees that files leak", { skip }, (t) => {
   const text = `import { inheritanceWarning, withholdDescriptors } from "${root}/src/base/children.ts";
     import { holdDirectory } from "${root}/src/storage/disk/hold.ts";

@@ -3,6 +3,7 @@
 // (W2) A worker that joins your own `pawl dev` (dev/beside.ts) may do what its nodes may, and stops with it: whatever listens on those
 //      ports next must not get that trust.
 
+import { writeFileSync } from "node:fs";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Config } from "../../config/config.ts";
@@ -12,6 +13,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { devBehind, whenGone } from "../dev/beside.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodeOf, exitCodes } from "../exitcodes.ts";
+import { places } from "../install/form.ts";
 import { onStopSignal } from "../signals.ts";
 
 const IDLE = "5m";
@@ -25,6 +27,7 @@ type Given = GlobalOptions & {
   readonly memory?: string;
   readonly namespaces?: string;
   readonly shell?: boolean | undefined;
+  readonly shellUser?: string;
   readonly container?: boolean | undefined;
   readonly containerSocket?: string;
   readonly containerMounts?: string;
@@ -35,12 +38,10 @@ type Given = GlobalOptions & {
   readonly exitWhenIdle?: string | true;
 };
 
-export function addWorker(program: Command, context: Context): void {
-  const worker = program
-    .command("worker")
-    .description("run jobs on this machine, without storing any data")
+function withFlags(command: Command, usualName: string): Command {
+  return command
     .option("--join <urls>", "the cluster's servers, comma separated; one is enough (same as --server)")
-    .option("--name <name>", "the worker's name; the host name plus four digits by default (PAWL_WORKER_NAME)")
+    .option("--name <name>", `the worker's name; ${usualName} by default (PAWL_WORKER_NAME)`)
     .option("--slots <count>", "maximum number of concurrent runs; 100 by default (PAWL_WORKER_SLOTS)")
     .option("--tags <tags>", "tags that jobs can require, comma separated (PAWL_WORKER_TAGS)")
     .option("--cpu <count>", "CPUs that jobs can reserve; all of the machine's by default (PAWL_WORKER_CPU)")
@@ -48,15 +49,29 @@ export function addWorker(program: Command, context: Context): void {
     .option("--namespaces <names>", "only run jobs from these namespaces, comma separated (PAWL_WORKER_NAMESPACES)")
     .option("--shell", "allow shell jobs; the default when joining `pawl dev` (PAWL_WORKER_SHELL)")
     .option("--no-shell", "don't allow shell jobs, even when joining `pawl dev`")
+    .option("--shell-user <user>", "run shell jobs as this user; implies --shell (PAWL_WORKER_SHELL_USER)")
     .option("--container", "allow container jobs (PAWL_WORKER_CONTAINER)")
     .option("--container-socket <path>", "Docker or Podman socket, if not the standard one (PAWL_WORKER_CONTAINER_SOCKET)")
     .option("--container-mounts <folders>", "folders (with subfolders) jobs can mount, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
     .option("--plugins <list>", "plugin modules by job type, like resize=./resize.js,crop=./crop.js (PAWL_WORKER_PLUGINS)")
     .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call (PAWL_WORKER_HTTP_ALLOW_ADDRESSES)")
     .option("--grace <duration>", "how long runs get to finish at shutdown; 20s by default (PAWL_WORKER_GRACE)")
-    .option("--lost-after <duration>", "reassign its runs if it's silent this long, 15s (the default) to 1h (PAWL_WORKER_LOST_AFTER)")
+    .option("--lost-after <duration>", "reassign its runs if it's silent this long, 15s (the default) to 1h (PAWL_WORKER_LOST_AFTER)");
+}
+
+export function addWorker(program: Command, context: Context): void {
+  const worker = withFlags(program.command("worker"), "the host name plus four digits")
+    .description("run jobs on this machine, without storing any data")
     .option("--exit-when-idle [duration]", `exit after being idle this long; ${IDLE} if no value is given (PAWL_WORKER_EXIT_WHEN_IDLE)`)
     .action((_: unknown, command: Command) => work(withVariables(command.optsWithGlobals<Given>(), context.io.env), context));
+  withFlags(worker.command("install"), "the host name")
+    .description(`install and start a worker as a service, without asking; shell jobs run as ${places.jobsUser} by default`)
+    .action(async (_: unknown, command: Command) => {
+      const given = withVariables(command.optsWithGlobals<Given>(), context.io.env);
+      const { join, server = join, tokenFile, caFile, json } = given;
+      const [{ installWorker }, { Machine }] = await Promise.all([import("./installworker.ts"), import("../install/machine.ts")]);
+      await installWorker({ server, tokenFile, caFile, json }, optionsOf(given), context, new Machine());
+    });
   worker
     .command("check")
     .description("test your own HTTP worker against a temporary cluster")
@@ -84,6 +99,8 @@ async function work(given: Given, context: Context): Promise<void> {
   const { servers, token, ca } = connection;
   // Next to a `pawl dev` the token is never read again, since the file could then hold that of another cluster (W2).
   const worker = await startWorker({ ...own, ...(nodes ? likeNodes(nodes, given) : { tokenFile }), servers, token, ca, logger });
+  // `pawl worker install` waits for this file. A worker that never attaches reports why in `ended`.
+  if (io.env["RUNTIME_DIRECTORY"] === places.runtime) worker.attached.then(() => writeFileSync(places.attached, "")).catch(() => undefined);
   if (dev !== undefined) logger.info("this worker joins `pawl dev`, runs what its nodes run, and stops when it stops");
   const orphaned = new Promise<WorkerEnd>((resolve) => dev && whenGone(dev, io.system, () => {
     logger.info("`pawl dev` has stopped");
@@ -127,7 +144,7 @@ function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exit
 function withVariables(given: Given, env: Readonly<Record<string, string | undefined>>): Given {
   const names = [
     "name", "slots", "tags", "cpu", "memory", "namespaces", "plugins", "httpAllowAddresses", "grace", "lostAfter", "exitWhenIdle",
-    "containerSocket", "containerMounts",
+    "containerSocket", "containerMounts", "shellUser",
   ] as const;
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;
   const found = Object.fromEntries(names.flatMap((name) => {
@@ -138,14 +155,16 @@ function withVariables(given: Given, env: Readonly<Record<string, string | undef
     const text = variable(name);
     return given[name] ?? (text === undefined ? undefined : ["1", "true"].includes(text));
   };
-  return { ...given, ...found, shell: isOn("shell"), container: isOn("container") };
+  const implied = (user: string | undefined): true | undefined => (user === undefined ? undefined : true);
+  const shell = given.shell ?? implied(given.shellUser) ?? isOn("shell") ?? implied(variable("shellUser"));
+  return { ...given, ...found, shell, container: isOn("container") };
 }
 
 function optionsOf(given: Given): Omit<WorkerOptions, "servers"> {
   const { name, tags, namespaces, httpAllowAddresses, grace, lostAfter, exitWhenIdle } = given;
   const idle = exitWhenIdle === true ? IDLE : exitWhenIdle;
   return {
-    name, shell: given.shell,
+    name, shell: given.shell, shellUser: given.shellUser,
     container: given.container === true && { socket: given.containerSocket, mounts: listed(given.containerMounts) },
     slots: counted(given.slots, "--slots"), cpu: counted(given.cpu, "--cpu"), memoryMb: counted(given.memory, "--memory"),
     tags: listed(tags), namespaces: listed(namespaces), httpAllowAddresses: listed(httpAllowAddresses),

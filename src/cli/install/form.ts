@@ -4,7 +4,10 @@
 export type Program = { readonly argv: readonly string[]; readonly isPacked: boolean };
 
 /** How the service is set up: `jobsUser` is the user that shell jobs run as, if they have their own. */
-export type ServiceSetup = Program & { readonly jobsUser?: string | undefined };
+export type ServiceSetup = Program & { readonly jobsUser?: string | undefined; readonly worker?: WorkerSetup | undefined };
+
+/** Of a service that runs a worker instead of a node. `socketGroup`: the id of the group that may use Docker or Podman. */
+export type WorkerSetup = { readonly stopSeconds: number; readonly socketGroup: number | undefined };
 
 export type Form = {
   /** Where the text goes: an absolute path, or a name in the present folder. */
@@ -23,6 +26,14 @@ export const places = {
   authority: "/etc/pawl/ca.pem",
   /** What `pawl install --from` last installed. */
   receipt: "/etc/pawl/installed.json",
+  /** A worker's flags, as environment variables. */
+  workerOptions: "/etc/pawl/worker.env",
+  workerToken: "/etc/pawl/worker.token",
+  /** What `pawl worker install` last installed. */
+  workerReceipt: "/etc/pawl/worker-installed.json",
+  runtime: "/run/pawl",
+  /** Exists once the worker service has attached, until it stops. */
+  attached: "/run/pawl/attached",
   unit: "/etc/systemd/system/pawl.service",
   initScript: "/etc/init.d/pawl",
   program: "/usr/local/bin/pawl",

@@ -20,7 +20,7 @@ import type { Form } from "./form.ts";
 import type { Machine } from "./machine.ts";
 import { managers } from "./managers.ts";
 import type { ManagerKind } from "./managers.ts";
-import { commandStep, formOf, programSteps, userSteps } from "./plan.ts";
+import { commandStep, formOf, programSteps, refuseWorker, userSteps } from "./plan.ts";
 import type { InstallStep } from "./plan.ts";
 
 /** A machine's folder, read and checked. */
@@ -45,11 +45,11 @@ export type FolderPlan = {
   finish(): void;
 };
 
-type Wanted = Pick<Form, "file" | "text" | "mode">;
+export type WantedFile = Pick<Form, "file" | "text" | "mode">;
 type Receipt = Readonly<Record<string, string>>;
 
 const FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
+export const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
 const TLS = `${places.data}/tls`;
 const PURGE = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
 
@@ -82,7 +82,8 @@ export function formFor(kind: ManagerKind, { jobsUser }: MachineFolder, { progra
 
 /** (R1) */
 export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
-  const receipt = receiptOf(machine);
+  refuseWorker(machine);
+  const receipt = receiptOf(machine, places.receipt);
   await refuseStrangers(folder, machine, receipt === undefined);
   const manager = managers[kind];
   const textOf = (name: string): string => readFileSync(join(folder.path, name), "utf8");
@@ -103,7 +104,8 @@ export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine
   const record = (pending?: string): void =>
     machine.replace(places.receipt, `${JSON.stringify({ ...hashes, pending }, undefined, 2)}\n`, 0o600);
   const recording = { what: `write ${places.receipt}`, run: () => record(isFirst ? "install" : "restart") };
-  const steps = [...executableSteps(machine, receipt, left), ...accountSteps(folder, machine), ...certificates, ...files];
+  const accounts = accountSteps(folder.jobsUser, machine, "shell.user");
+  const steps = [...executableSteps(machine, receipt, left), ...accounts, ...certificates, ...files];
   if (start !== undefined) steps.push(recording);
   return { steps, left, start, hasNewCertificates: certificates.length > 0, isFirst, finish: () => record() };
 }
@@ -128,20 +130,20 @@ async function refuseStrangers({ path, config: { node, cluster }, tls }: Machine
   if (isStranger) throw new PawlError("conflict", `this machine belongs to a different cluster than ${path}. ${PURGE}`);
 }
 
-function receiptOf(machine: Machine): Receipt | undefined {
-  const text = machine.read(places.receipt);
+export function receiptOf(machine: Machine, file: string): Receipt | undefined {
+  const text = machine.read(file);
   try {
     return text === undefined ? undefined : { ...(JSON.parse(text) as Receipt) };
   } catch (error) {
-    throw new PawlError("conflict", `${places.receipt} is damaged; delete it and run this again`, { cause: error });
+    throw new PawlError("conflict", `${file} is damaged; delete it and run this again`, { cause: error });
   }
 }
 
-function hashOf(text: string): string {
+export function hashOf(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-function writeStep(machine: Machine, { file, text, mode }: Wanted): InstallStep {
+export function writeStep(machine: Machine, { file, text, mode }: WantedFile): InstallStep {
   const run = (): void => {
     machine.makeFolder("/etc/pawl", 0o755);
     machine.replace(file, text, mode);
@@ -150,7 +152,7 @@ function writeStep(machine: Machine, { file, text, mode }: Wanted): InstallStep 
 }
 
 /** (R2) */
-function fileSteps(wanted: Wanted, receipt: Receipt | undefined, machine: Machine, left: string[]): readonly InstallStep[] {
+export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, machine: Machine, left: string[]): readonly InstallStep[] {
   const { file, text } = wanted;
   const present = machine.read(file);
   if (present === text) return [];
@@ -184,7 +186,7 @@ function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string
 }
 
 /** Upgrades have their own procedure, so the installed program is never replaced. */
-function executableSteps(machine: Machine, receipt: Receipt | undefined, left: string[]): readonly InstallStep[] {
+export function executableSteps(machine: Machine, receipt: Receipt | undefined, left: string[]): readonly InstallStep[] {
   const { program } = places;
   if (!machine.program.isPacked) return programSteps(machine);
   if (!machine.has(program)) return [{ what: `copy this program to ${program}`, run: () => machine.copyProgram(program) }];
@@ -194,11 +196,12 @@ function executableSteps(machine: Machine, receipt: Receipt | undefined, left: s
   return [];
 }
 
-function accountSteps({ jobsUser }: MachineFolder, machine: Machine): readonly InstallStep[] {
+/** `setting`: what named the user. */
+export function accountSteps(jobsUser: string | undefined, machine: Machine, setting: string): readonly InstallStep[] {
   const { user, data, jobsHome } = places;
   if (jobsUser !== places.jobsUser) {
     if (jobsUser === undefined || machine.hasUser(jobsUser)) return userSteps(machine, user, data);
-    throw new PawlError("config", `shell.user: this machine has no user ${jobsUser}; create it and run this again`);
+    throw new PawlError("config", `${setting}: this machine has no user ${jobsUser}; create it and run this again`);
   }
   const makeHome = ["install", "-d", "-m", "750", "-o", jobsUser, "-g", jobsUser, jobsHome];
   const home = machine.has(jobsHome) ? [] : [commandStep(machine, makeHome)];

@@ -146,8 +146,9 @@ export class Machine {
     return status === 0 ? stdout : undefined;
   }
 
-  run([command = "", ...args]: readonly string[]): void {
-    const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout: serviceLimits.installCommandMs });
+  run([command = "", ...args]: readonly string[], extraMs = 0): void {
+    const timeout = serviceLimits.installCommandMs + extraMs;
+    const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout });
     if (status === 0) return;
     const said = (): string => stderr.trim().split("\n").slice(-STDERR_LINES).join(" ");
     const why = error === undefined ? said() : signal === null ? "it couldn't be started" : "it timed out";

@@ -12,6 +12,7 @@ type Manager = {
   readonly enable: readonly Argv[];
   readonly start: Argv;
   readonly restart: Argv;
+  readonly stop: Argv;
   readonly disable: readonly Argv[];
   /** After the file is removed. */
   readonly forget: readonly Argv[];
@@ -28,6 +29,7 @@ export const managers: Readonly<Record<ManagerKind, Manager>> = {
     enable: [RELOAD, ["systemctl", "enable", "pawl"]],
     start: ["systemctl", "start", "pawl"],
     restart: ["systemctl", "restart", "pawl"],
+    stop: ["systemctl", "stop", "pawl"],
     disable: [["systemctl", "disable", "--now", "pawl"]],
     forget: [RELOAD],
     log: ["journalctl", "-u", "pawl", "-n", "20", "-o", "cat"],
@@ -38,6 +40,7 @@ export const managers: Readonly<Record<ManagerKind, Manager>> = {
     enable: [["rc-update", "add", "pawl", "default"]],
     start: ["rc-service", "pawl", "start"],
     restart: ["rc-service", "pawl", "restart"],
+    stop: ["rc-service", "pawl", "stop"],
     // Adding first lets the removal succeed for a service that was never enabled.
     disable: [["rc-service", "pawl", "stop"], ["rc-update", "add", "pawl", "default"], ["rc-update", "del", "pawl", "default"]],
     forget: [],

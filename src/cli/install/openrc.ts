@@ -1,4 +1,4 @@
-// Owns: the script by which OpenRC runs a node. docs/install/pawl.initd shows it.
+// Owns: the script by which OpenRC runs a node or a worker. docs/install/pawl.initd shows a node's.
 
 import { places } from "./form.ts";
 import type { Form, ServiceSetup } from "./form.ts";
@@ -18,44 +18,66 @@ export MALLOC_ARENA_MAX=2
 `;
 
 /** Not every build of OpenRC can pass on capabilities. */
-function userLines(jobsUser: string | undefined): string {
-  if (jobsUser === undefined) return `: "\${command_user:=${places.user}:${places.user}}"`;
-  return `# The node needs root to start shell jobs as ${jobsUser}.\n: "\${command_user:=root:root}"`;
+function userLines({ jobsUser, worker }: ServiceSetup, role: string): string {
+  if (jobsUser === undefined && worker?.socketGroup === undefined) return `: "\${command_user:=${places.user}:${places.user}}"`;
+  const purpose = jobsUser === undefined ? "use the Docker or Podman socket" : `start shell jobs as ${jobsUser}`;
+  return `# The ${role} needs root to ${purpose}.\n: "\${command_user:=root:root}"`;
 }
 
-function script({ argv: [command, ...more], isPacked, jobsUser }: ServiceSetup): string {
-  const first = more.map((word) => `${word} `).join("");
-  return `#!/sbin/openrc-run
-# A Pawl node, written by \`pawl install\`. Override these values in /etc/conf.d/pawl, which updates don't touch.
-
-name="Pawl"
-description="Pawl, a clustered job scheduler"
-
-supervisor="supervise-daemon"
-: "\${command:=${command}}"
-: "\${command_args:=${first}start --config ${places.settings} --auth-admin-token-file ${places.token}}"
-${userLines(jobsUser)}
-: "\${output_log:=/var/log/pawl/pawl.log}"
-: "\${error_log:=/var/log/pawl/pawl.log}"
-: "\${rc_ulimit:=-n 65536}"
-: "\${umask:=${jobsUser === undefined ? "077" : "022"}}"
-: "\${respawn_delay:=3}"
-: "\${respawn_max:=0}"
-# Stopping takes up to 30 s. Pawl stops the processes that jobs started.
-: "\${retry:=TERM/45/KILL/5}"
-
-# Per-machine settings and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
-# The file is read, not run, so a password may contain $ and other shell characters.
-if [ -r ${places.environment} ]; then
+function exported(file: string): string {
+  return `if [ -r ${file} ]; then
 	while read -r line || [ -n "$line" ]; do
 		line=\${line#export }
 		case $line in [A-Za-z_]*=*) ;; *) continue ;; esac
 		value=\${line#*=}
 		case $value in \\"*\\" | \\'*\\') value=\${value#?}; value=\${value%?} ;; esac
 		export "\${line%%=*}=$value"
-	done < ${places.environment}
+	done < ${file}
 fi
-${isPacked ? ARENAS : ""}
+`;
+}
+
+const NODE_START = `	checkpath -d -m 0700 -o "$command_user" ${places.data} /var/log/pawl || return 1
+	checkpath -f -m 0640 -o "root:\${command_user#*:}" ${places.token} || return 1
+	# Take ownership of files that root put there, such as certificates or a restored backup.
+	chown -R "$command_user" ${places.data}`;
+
+const WORKER_START = `	export RUNTIME_DIRECTORY=${places.runtime}
+	rm -rf ${places.runtime}
+	checkpath -d -m 0755 -o "$command_user" ${places.runtime} || return 1
+	checkpath -d -m 0700 -o "$command_user" /var/log/pawl || return 1
+	checkpath -f -m 0640 -o "root:\${command_user#*:}" ${places.workerToken} || return 1
+	# The user changes with --shell and --container.
+	chown -R "$command_user" /var/log/pawl`;
+
+function script(setup: ServiceSetup): string {
+  const { argv: [command, ...more], isPacked, jobsUser, worker } = setup;
+  const [role, writer, args, stopping] = worker === undefined
+    ? ["node", "pawl install", `start --config ${places.settings} --auth-admin-token-file ${places.token}`, "takes up to 30 s"]
+    : ["worker", "pawl worker install", `worker --token-file ${places.workerToken}`, "waits for --grace"];
+  const first = more.map((word) => `${word} `).join("");
+  return `#!/sbin/openrc-run
+# A Pawl ${role}, written by \`${writer}\`. Override these values in /etc/conf.d/pawl, which updates don't touch.
+
+name="Pawl"
+description="Pawl, a clustered job scheduler"
+
+supervisor="supervise-daemon"
+: "\${command:=${command}}"
+: "\${command_args:=${first}${args}}"
+${userLines(setup, role)}
+: "\${output_log:=/var/log/pawl/pawl.log}"
+: "\${error_log:=/var/log/pawl/pawl.log}"
+: "\${rc_ulimit:=-n 65536}"
+: "\${umask:=${jobsUser === undefined ? "077" : "022"}}"
+: "\${respawn_delay:=3}"
+: "\${respawn_max:=0}"
+# Stopping ${stopping}. Pawl stops the processes that jobs started.
+: "\${retry:=TERM/${worker?.stopSeconds ?? 45}/KILL/5}"
+
+# Per-machine settings and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
+# The file is read, not run, so a password may contain $ and other shell characters.
+${exported(places.environment)}${worker === undefined ? "" : exported(places.workerOptions)}${isPacked ? ARENAS : ""}
 depend() {
 	need net
 	use dns logger
@@ -63,10 +85,7 @@ depend() {
 }
 
 start_pre() {
-	checkpath -d -m 0700 -o "$command_user" ${places.data} /var/log/pawl || return 1
-	checkpath -f -m 0640 -o "root:\${command_user#*:}" ${places.token} || return 1
-	# Take ownership of files that root put there, such as certificates or a restored backup.
-	chown -R "$command_user" ${places.data}
+${worker === undefined ? NODE_START : WORKER_START}
 }
 `;
 }

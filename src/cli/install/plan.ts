@@ -7,6 +7,7 @@ import { places } from "./form.ts";
 import type { Form, ServiceSetup } from "./form.ts";
 import { kubernetesForm } from "./kubernetes.ts";
 import type { Machine } from "./machine.ts";
+import type { ManagerKind } from "./managers.ts";
 import { openrcForm } from "./openrc.ts";
 import { systemdForm } from "./systemd.ts";
 
@@ -20,13 +21,30 @@ export type Plan = {
 
 const USUAL = places.program;
 /** Where a service of another user cannot look, or what is gone with the next start of the machine. */
-const HIDDEN = /^\/(home|root|run|tmp|var\/tmp)\//;
+export const HIDDEN = /^\/(home|root|run|tmp|var\/tmp)\//;
 
 /** What runs services on this machine. */
-export function kindOf(machine: Machine): Kind {
+export function managerOf(machine: Machine): ManagerKind | undefined {
   if (machine.has("/run/systemd/system")) return "systemd";
-  if (machine.has("/sbin/openrc-run")) return "openrc";
+  return machine.has("/sbin/openrc-run") ? "openrc" : undefined;
+}
+
+export function kindOf(machine: Machine): Kind {
+  const kind = managerOf(machine);
+  if (kind !== undefined) return kind;
   throw new PawlError("config", `this machine runs neither systemd nor OpenRC; choose one of --for ${kinds.join(", --for ")}`);
+}
+
+/** What the installed service runs, if there is one. */
+export function serviceOn(machine: Machine): "node" | "worker" | undefined {
+  const text = machine.read(places.unit) ?? machine.read(places.initScript);
+  if (text === undefined) return undefined;
+  return /^[^#\n]*(?:ExecStart|command_args).*[ ="]worker\s/m.test(text) ? "worker" : "node";
+}
+
+export function refuseWorker(machine: Machine): void {
+  if (serviceOn(machine) !== "worker") return;
+  throw new PawlError("conflict", "this machine runs a worker as a service. To replace it with a node, run `sudo pawl uninstall` first");
 }
 
 export function formOf(kind: Kind, program: ServiceSetup): Form {
@@ -37,6 +55,7 @@ export function formOf(kind: Kind, program: ServiceSetup): Form {
 export function planOf(kind: Kind, machine: Machine): Plan {
   const form = formOf(kind, machine.program);
   const isService = kind === "systemd" || kind === "openrc";
+  if (isService) refuseWorker(machine);
   const steps = isService ? [...programSteps(machine), ...ownSteps(machine)] : [];
   const present = machine.read(form.file);
   if (present === undefined) steps.push({ what: `write ${form.file}`, run: () => machine.write(form.file, form.text, form.mode) });
@@ -70,8 +89,8 @@ function ownSteps(machine: Machine): readonly InstallStep[] {
   return steps;
 }
 
-export function commandStep(machine: Machine, argv: readonly string[]): InstallStep {
-  return { what: `run ${argv.join(" ")}`, run: () => machine.run(argv) };
+export function commandStep(machine: Machine, argv: readonly string[], extraMs = 0): InstallStep {
+  return { what: `run ${argv.join(" ")}`, run: () => machine.run(argv, extraMs) };
 }
 
 /** A system user with a group of the same name. BusyBox has other commands. */

@@ -1,9 +1,10 @@
 // Owns: what `pawl uninstall` removes from a machine. The user of shell jobs and its files always stay: they are the results of jobs.
 
+import { limits } from "../../limits.ts";
 import { places } from "./form.ts";
 import type { Machine } from "./machine.ts";
 import { managers } from "./managers.ts";
-import { commandStep } from "./plan.ts";
+import { commandStep, serviceOn } from "./plan.ts";
 import type { InstallStep } from "./plan.ts";
 
 const OWN = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
@@ -11,7 +12,8 @@ const OWN = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/et
 /** `purge`: also settings, keys, data, the node's user and the executable. `kept` lists what stays. */
 export function removalOf(machine: Machine, purge: boolean): { readonly steps: readonly InstallStep[]; readonly kept: readonly string[] } {
   const deletion = (path: string): InstallStep => ({ what: `delete ${path}`, run: () => machine.remove(path) });
-  const commands = (all: readonly (readonly string[])[]): InstallStep[] => all.map((argv) => commandStep(machine, argv));
+  const graceMs = serviceOn(machine) === "worker" ? limits.workerGraceMaxMs : 0;
+  const commands = (all: readonly (readonly string[])[]): InstallStep[] => all.map((argv) => commandStep(machine, argv, graceMs));
   const installed = Object.values(managers).filter(({ file }) => machine.has(file));
   const service = installed.flatMap(({ file, disable, forget }) => [...commands(disable), deletion(file), ...commands(forget)]);
   const files = [...OWN.filter((path) => machine.has(path)), ...(machine.hasFile(places.program) ? [places.program] : [])];

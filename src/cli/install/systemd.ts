@@ -1,7 +1,7 @@
-// Owns: the unit by which systemd runs a node. docs/install/pawl.service shows it.
+// Owns: the unit by which systemd runs a node or a worker. docs/install/pawl.service shows a node's.
 
 import { places } from "./form.ts";
-import type { Form, ServiceSetup } from "./form.ts";
+import type { Form, ServiceSetup, WorkerSetup } from "./form.ts";
 
 export function systemdForm(program: ServiceSetup): Form {
   return {
@@ -47,8 +47,8 @@ UMask=0077
 `;
 
 /** A sandbox would also confine the jobs, and a process that may change its user can leave it anyway. */
-function forJobs(user: string): string {
-  return `# Shell jobs run as ${user}, with that user's permissions, as in cron. They can't read the node's token, keys or data.
+function forJobs(user: string, role: string): string {
+  return `# Shell jobs run as ${user}, with that user's permissions, as in cron. They can't read the ${role}'s token, keys or data.
 # Pawl needs these capabilities to start and stop them. The jobs inherit none of them.
 AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
 UMask=0022
@@ -57,16 +57,8 @@ RuntimeDirectory=pawl
 `;
 }
 
-function unit({ argv, isPacked, jobsUser }: ServiceSetup): string {
-  return `# A Pawl node, written by \`pawl install\`. To change it, use \`systemctl edit pawl\`: those overrides survive updates.
-
-[Unit]
-Description=Pawl, a clustered job scheduler
-Wants=network-online.target
-After=network-online.target time-sync.target
-
-[Service]
-# Pawl reports when it's ready, and pings the watchdog while its core responds. It does so through systemd-notify, hence "all".
+function nodeLines({ argv, isPacked }: ServiceSetup): string {
+  return `# Pawl reports when it's ready, and pings the watchdog while its core responds. It does so through systemd-notify, hence "all".
 Type=notify
 NotifyAccess=all
 WatchdogSec=2min
@@ -86,18 +78,49 @@ ExecStartPre=+/bin/chown -R ${places.user}: ${places.data}
 # Loading a lot of data can be slow. Stopping takes up to 30 s, and Pawl stops the processes that jobs started.
 TimeoutStartSec=infinity
 TimeoutStopSec=45
-KillMode=mixed
+KillMode=mixed`;
+}
+
+function workerLines({ argv, isPacked, jobsUser }: ServiceSetup, { stopSeconds, socketGroup }: WorkerSetup): string {
+  const group = socketGroup === undefined ? "" : `# The group of the Docker or Podman socket.\nSupplementaryGroups=${socketGroup}\n`;
+  return `Type=exec
+ExecStart=${argv.join(" ")} worker --token-file \${CREDENTIALS_DIRECTORY}/worker.token
+# Only root can read the token. After changing it, run: systemctl restart pawl
+LoadCredential=worker.token:${places.workerToken}
+# Your own variables, such as those that plugins need, and then the worker's options.
+EnvironmentFile=-${places.environment}
+EnvironmentFile=${places.workerOptions}
+${isPacked ? ARENAS : ""}
+User=${places.user}
+${group}${jobsUser === undefined ? "RuntimeDirectory=pawl\n" : ""}
+# Covers --grace, and the time to stop what still runs and report it.
+TimeoutStopSec=${stopSeconds}
+KillMode=mixed`;
+}
+
+function unit(setup: ServiceSetup): string {
+  const { jobsUser, worker } = setup;
+  const [role, command] = worker === undefined ? ["node", "pawl install"] : ["worker", "pawl worker install"];
+  return `# A Pawl ${role}, written by \`${command}\`. To change it, use \`systemctl edit pawl\`: those overrides survive updates.
+
+[Unit]
+Description=Pawl, a clustered job scheduler
+Wants=network-online.target
+After=network-online.target time-sync.target
+
+[Service]
+${worker === undefined ? nodeLines(setup) : workerLines(setup, worker)}
 # Exit code 2 means invalid settings, which a restart won't fix.
 Restart=on-failure
 RestartSec=3
 RestartPreventExitStatus=2
 LimitNOFILE=65536
-# If a job runs out of memory, the node keeps running.
+# If a job runs out of memory, the ${role} keeps running.
 OOMPolicy=continue
 # Commands get their own cgroups, so they can't leave processes behind.
 Delegate=yes
 
-${jobsUser === undefined ? HARDENED : forJobs(jobsUser)}
+${jobsUser === undefined ? HARDENED : forJobs(jobsUser, role)}
 [Install]
 WantedBy=multi-user.target
 `;

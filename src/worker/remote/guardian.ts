@@ -8,6 +8,7 @@ import { realSystem } from "../../system.ts";
 import { removeAllOf } from "../container/engines.ts";
 import { Journal } from "../journal.ts";
 import { killLeftovers } from "../shell/leftovers.ts";
+import { removeResults } from "../shell/pipes.ts";
 import { processTable } from "../shell/processes.ts";
 
 const [, , folder = "", socket = ""] = process.argv;
@@ -21,5 +22,9 @@ async function clearUp(): Promise<void> {
   killLeftovers(new Journal(join(folder, "shell")), processTable(), realSystem);
   // Nobody else is there to be told; the next worker on this machine looks for them too.
   if (socket !== "") await removeAllOf(folder, socket, realSystem).catch(() => undefined);
-  rmSync(folder, { recursive: true, force: true });
+  try {
+    removeResults(join(folder, "pipes"));
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
 }

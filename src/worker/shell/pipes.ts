@@ -21,6 +21,8 @@ const PIPES_FIRST = 16;
 const PIPE_MODE = "622";
 const INPUT_MODE = 0o644;
 const OTHERS_MODE = 0o1730;
+/** Holds the path of the folder for results, where that is a separate one. */
+const RESULTS = "results";
 
 export class Pipes {
   private readonly folder: string;
@@ -36,6 +38,7 @@ export class Pipes {
     fs.rmSync(folder, { recursive: true, force: true });
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     this.results = account === undefined ? folder : folderFor(account);
+    if (account !== undefined) fs.writeFileSync(path.join(folder, RESULTS), this.results);
   }
 
   /** Undefined where the data folder's file system has no pipes: Node's sockets must do then. */
@@ -86,8 +89,14 @@ export class Pipes {
   }
 }
 
+/** Removes the folder for results of a process that had its pipes in `folder` and was killed. */
+export function removeResults(folder: string): void {
+  const note = path.join(folder, RESULTS);
+  if (fs.existsSync(note)) fs.rmSync(fs.readFileSync(note, "utf8"), { recursive: true, force: true });
+}
+
 /** systemd's for this service, if jobs can pass through it. In /tmp, a folder that can't be listed makes a job's `find /tmp` fail. */
-function runtimeFolder(): string | undefined {
+export function runtimeFolder(): string | undefined {
   const folder = process.env["RUNTIME_DIRECTORY"];
   const stats = folder ? fs.statSync(folder, { throwIfNoEntry: false }) : undefined;
   return stats !== undefined && stats.uid === process.geteuid?.() && (stats.mode & fs.constants.S_IXOTH) !== 0 ? folder : undefined;

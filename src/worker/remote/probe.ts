@@ -1,0 +1,30 @@
+// Owns: asking members whether they would let a worker connect. It says no hello, so the cluster lists no worker and sends no work.
+
+import { PawlError } from "../../base/errors.ts";
+import type { System } from "../../system.ts";
+import { MemberLine } from "./line.ts";
+
+type Asked = { readonly servers: readonly string[]; readonly token: string; readonly ca?: string | undefined };
+
+/** Resolves if one of the servers accepts the token. */
+export async function probe({ servers, token, ca }: Asked, system: System): Promise<void> {
+  const failures: PawlError[] = [];
+  for (const server of servers) {
+    const { promise, resolve } = Promise.withResolvers<PawlError | undefined>();
+    const line = new MemberLine({ servers: [server], token: () => token, ca, system }, {
+      connected: () => resolve(undefined),
+      disconnected: () => undefined,
+      received: () => undefined,
+      failed: resolve,
+      warn: (text) => resolve(new PawlError("unavailable", text.replace(/; retrying$/, ""))),
+    });
+    line.connect();
+    const failure = await promise;
+    await line.close();
+    if (failure === undefined) return;
+    if (failure.code !== "unavailable") throw failure;
+    failures.push(failure);
+  }
+  const check = "Check --join and --ca-file, and that the cluster is up";
+  throw new PawlError("unavailable", `can't connect to ${failures.map(({ message }) => message).join("; ")}. ${check}`);
+}
