@@ -1,14 +1,23 @@
-# varies: (?<=\b0 of )\d+
 set_up() {
   three_machines
-  cp pawl-cluster/ca.pem .
   # Like the real one, it prints nothing, and refuses a capacity that isn't a number.
   printf '#!/bin/bash\n[[ $5 == --desired-capacity && $6 =~ ^[0-9]+$ ]]\n' > /usr/local/bin/aws
   chmod 755 /usr/local/bin/aws
 }
 
+# As docs/upgrades.md says. The drain outlasts the restart.
+upgrade_worker() {
+  pawl node drain web4 --wait 2h
+  ssh -t web4 'sudo install pawl /usr/local/bin/pawl && sudo systemctl restart pawl'
+  await ssh web4 test -e /run/pawl/attached
+  await prints '^web4 +draining' pawl node ls
+  pawl node resume web4
+  pawl job add --id who --tag gpu -- id -un
+  await prints '^pawl-jobs' pawl job logs who
+}
+
 before() {
   case $1 in
-    "pawl node demand"*) pawl job add --id train --in 4m --tag gpu --type noop ;;
+    "pawl node demand"*) upgrade_worker; pawl job add --id train --in 4m --tag gpu --type noop ;;
   esac
 }
