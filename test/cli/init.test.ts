@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { findConnection } from "../../src/cli/connection.ts";
-import { planFrom, readFolder } from "../../src/cli/install/fromfolder.ts";
+import { planCertificates, planFrom, readFolder } from "../../src/cli/install/fromfolder.ts";
 import type { FolderPlan } from "../../src/cli/install/fromfolder.ts";
 import { removalOf } from "../../src/cli/install/removal.ts";
 import type { Config } from "../../src/config/config.ts";
@@ -263,4 +263,20 @@ test("a new admin token also reaches a folder that was put together by hand", as
   writeFileSync(join(admin.out, "admin.token"), "0123456789abcdefg\n");
   assert.equal((await admin.init()).code, 0);
   assert.deepEqual([admin.read("web1/admin.token"), admin.read("web4/admin.token")], ["0123456789abcdefg\n", "0123456789abcdefg\n"]);
+});
+
+test("--certificates leaves everything else for a later install", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const [machine, web1] = [machineOf(t), join(admin.out, "web1")];
+  const planned = (): Promise<FolderPlan> => planCertificates("systemd", readFolder(web1, LATER_MS), machine);
+  await assert.rejects(planned(), /no node is installed/);
+  await installed(machine, web1);
+  assert.doesNotMatch((await admin.init("--shell", "--renew")).stdout, /--certificates/);
+  assert.match((await admin.init("--renew")).stdout, /install --from web1 --certificates/);
+  const plan = await planned();
+  for (const step of plan.steps) step.run();
+  plan.finish();
+  assert.deepEqual([plan.start, machine.read("/var/lib/pawl/tls/node.pem")], [undefined, admin.read("web1/node.pem")]);
+  assert.doesNotMatch(machine.read("/etc/pawl/pawl.toml") ?? "", /shell/);
+  assert.equal((await installed(machine, web1)).start, "restart");
 });

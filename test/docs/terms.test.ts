@@ -21,6 +21,7 @@ const BETTER: readonly (readonly [avoided: RegExp, better: string])[] = [
   [/(?<!certificate )\bauthorit(?:y|ies)\b/i, "CA"],
   [/(?<![\w-])(?:an? |the |each |by )mails?\b(?! server)|(?<![\w-])mails\b/i, "email"],
   [/\b(?:sign|signs|signed|signing)[ -](?:in|out)\b/i, "log in, or log out"],
+  [/\bpassword codes?\b/i, "login code"],
   [/\bexecutors?\b/i, "job type, or handler"],
   [/\b(?:ends?|ended) with (?:code )?\d+\b/i, "exits with"],
   [/\banew\b|\bshall\b|\bfor ever\b|\bso many as\b|\bwhoever\b/i, "plain English"],

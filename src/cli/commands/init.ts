@@ -101,7 +101,7 @@ async function init(words: readonly string[], options: Options, context: Context
   const status = before === undefined ? "created" : writing.renew ? "renewed" : isChanged ? "updated" : "exists";
   const folders = plan.machines.map(({ id, host }) => ({ id, host, folder: join(folder, id) }));
   if (options.json === true) context.out.json({ status, name: plan.name, folder, servers: serversOf(plan), machines: folders });
-  else tell(status, folder, plan, options, context);
+  else tell(status, folder, plan, options, isChanged, context);
 }
 
 function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
@@ -243,7 +243,7 @@ function machinesToInstall({ machines }: ClusterPlan, options: Options): readonl
   return machines.filter(({ id }) => names.includes(id));
 }
 
-function tell(status: string, folder: string, plan: ClusterPlan, options: Options, { out }: Context): void {
+function tell(status: string, folder: string, plan: ClusterPlan, options: Options, isChanged: boolean, { out }: Context): void {
   const { name } = plan;
   const machines = status === "created" ? plan.machines : machinesToInstall(plan, options);
   const near = relative(".", folder);
@@ -256,7 +256,7 @@ function tell(status: string, folder: string, plan: ClusterPlan, options: Option
   const isHere = ({ host }: PlannedMachine): boolean => isLoopback(host) || addresses.includes(host);
   const commandOf = (machine: PlannedMachine): string => {
     const from = isHere(machine) ? join(shown, machine.id) : machine.id;
-    return `sudo ${isPacked ? `${from}/` : ""}pawl install --from ${from}`;
+    return `sudo ${isPacked ? `${from}/` : ""}pawl install --from ${from}${status === "renewed" && !isChanged ? " --certificates" : ""}`;
   };
   if (machines.length === 0) return out.line(`Deleted the folder of ${options.remove?.join(", ")} from ${shown}/.`);
   if (machines.every(isHere)) {

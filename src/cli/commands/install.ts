@@ -14,6 +14,7 @@ import { removalOf } from "../install/removal.ts";
 import { installFrom } from "./installfrom.ts";
 
 export type InstallOptions = GlobalOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
+type FolderOptions = { readonly from?: string; readonly certificates?: boolean };
 type UninstallOptions = GlobalOptions & { readonly purge?: boolean; readonly yes?: boolean };
 
 const tools = ["grafana", "prometheus"] as const;
@@ -23,11 +24,13 @@ export function addInstall(program: Command, context: Context): void {
     .command("install")
     .description("install a node as a service, or write monitoring files; shows the service's plan and asks first")
     .option("--from <folder>", "install this machine's folder from `pawl cluster init` and start the service, without asking")
+    .option("--certificates", "with --from: install only the folder's certificates, without a restart")
     .option("--for <what>", `${[...kinds, ...tools].join(", ")}; detected by default`)
     .option("--print", "only print the file; for prometheus, the alert rules")
     .option("--yes", "don't ask for confirmation")
     .action(async (_: unknown, command: Command) => {
-      const { from, ...options } = command.optsWithGlobals<InstallOptions & { readonly from?: string }>();
+      const { from, ...options } = command.optsWithGlobals<InstallOptions & FolderOptions>();
+      if (from === undefined && options.certificates === true) throw new PawlError("invalid", "--certificates needs --from");
       const machine = new Machine();
       const tool = tools.find((name) => name === options.for);
       if (tool !== undefined) {

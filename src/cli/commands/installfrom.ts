@@ -2,19 +2,20 @@
 // can run over ssh.
 
 import { PawlError } from "../../base/errors.ts";
+import { readAdminToken } from "../../config/admin-token.ts";
 import { pathFrom } from "../../config/paths.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { arrivalOf, hasServed } from "../install/arrival.ts";
 import type { Arrival } from "../install/arrival.ts";
 import { places } from "../install/form.ts";
-import { formFor, planFrom, readFolder } from "../install/fromfolder.ts";
+import { formFor, planCertificates, planFrom, readFolder } from "../install/fromfolder.ts";
 import type { FolderPlan, MachineFolder } from "../install/fromfolder.ts";
 import type { Machine } from "../install/machine.ts";
 import { managers } from "../install/managers.ts";
 import type { ManagerKind } from "../install/managers.ts";
 import type { Kind } from "../install/plan.ts";
 
-type Options = GlobalOptions & { readonly from: string; readonly print?: boolean };
+type Options = GlobalOptions & { readonly from: string; readonly print?: boolean; readonly certificates?: boolean };
 
 export async function installFrom(
   kind: Kind, options: Options, context: Pick<Context, "io" | "out" | "open">, machine: Machine,
@@ -24,7 +25,7 @@ export async function installFrom(
   if (!machine.isRoot && options.print !== true) throw new PawlError("forbidden", "this needs root; run it again with sudo");
   const folder = readFolder(pathFrom(".", options.from), io.system.wallMs());
   if (options.print === true) return out.line(formFor(kind, folder, machine).text.trimEnd());
-  const plan = await planFrom(kind, folder, machine);
+  const plan = await (options.certificates === true ? planCertificates : planFrom)(kind, folder, machine);
   for (const step of plan.steps) step.run();
   if (!machine.has(`${places.data}/identity.json`) && (await hasServed(folder))) {
     const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}\`, then run this again`;
@@ -33,7 +34,9 @@ export async function installFrom(
   if (plan.start !== undefined) start(kind, plan.start, machine);
   plan.finish();
   if (options.json !== true) for (const line of [...changesOf(plan, folder), ...plan.left]) out.line(line);
-  const arrival = await arrivalOf(folder, context);
+  // With --certificates, the folder may have a token that the node doesn't know yet.
+  const token = options.certificates === true && machine.has(places.token) ? readAdminToken(machine.at(places.token)) : folder.token;
+  const arrival = await arrivalOf({ ...folder, token }, context);
   if (arrival.state === "stuck") throw stuck(kind, folder, machine);
   if (options.json !== true) return out.line(sentenceOf(arrival));
   const done = [...plan.steps.map(({ what }) => what), ...(plan.start === undefined ? [] : [`${plan.start} the service`])];

@@ -110,6 +110,18 @@ export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine
   return { steps, left, start, hasNewCertificates: certificates.length > 0, isFirst, finish: () => record() };
 }
 
+/** Whatever else the folder brings stays out, so a running node is never restarted. */
+export async function planCertificates(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
+  refuseWorker(machine);
+  if (!machine.has(managers[kind].file)) throw new PawlError("conflict", "no node is installed here; run this without --certificates");
+  await refuseStrangers(folder, machine, false);
+  const left: string[] = [];
+  const steps = certificateSteps(folder, machine, left);
+  // An expired certificate may have kept it from starting.
+  const start = machine.ask(managers[kind].isRunning) === undefined ? "start" : undefined;
+  return { steps, left, start, hasNewCertificates: steps.length > 0, isFirst: false, finish: () => undefined };
+}
+
 async function refuseStrangers({ path, config: { node, cluster }, tls }: MachineFolder, machine: Machine, isNew: boolean): Promise<void> {
   const host = cluster.members.find(({ id }) => id === node.id)?.peer.host ?? "";
   if (!(await machine.isAt(host))) {

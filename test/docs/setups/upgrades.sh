@@ -33,8 +33,8 @@ before() {
     "scp -q pawl web1:" | "pawl node drain web1"*) echo "$1" >> /tmp/steps;;
     "pawl node drain web3"*) upgrade web2; add_runs;;
     "sudo install"*) upgrade web3;;
-    "pawl cluster pause") ssh web1 touch /tmp/finish; await is long completed;;
-    *"grep -vxFf"*) restore;;
+    *"pawl cluster pause") ssh web1 touch /tmp/finish; await is long completed;;
+    *"while read"*) restore;;
     "pawl node resume web3"*) is long cancelled; is stuck queued;;
   esac
 }
