@@ -100,7 +100,8 @@ export async function known(backend: Backend, id: string, reader: Reader, namesp
 }
 
 function unknown(id: string): never {
-  throw new PawlError("not_found", `there is no operation ${id}; finished operations are kept for a day`, { field: "operation_id" });
+  const kept = `the newest ${limits.operationsKeptMax} are kept for a day after they finish`;
+  throw new PawlError("not_found", `there is no operation ${id}; ${kept}`, { field: "operation_id" });
 }
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {

@@ -3,6 +3,9 @@
 export const operationLimits = {
   /** At once; and in all, with those that are over, which are shown for a day. Replicas must agree on these for good. */
   operationsMax: 16,
+  /** Of one `pawl job backfill`, which leaves half of the operations to others. */
+  backfillJobsAtOnce: 8,
+  backfillJobsMax: 100_000,
   operationsKeptMax: 256,
   operationShownMs: 86_400_000,
   operationRefusalsMax: 10,

@@ -5,9 +5,11 @@ import type { ExecutionFilter, ExecutionStatus } from "../../client/index.ts";
 
 export type ExecutionOptions = { readonly status?: string; readonly type?: string; readonly from?: string; readonly to?: string };
 
+const STATUSES = "queued (includes retrying), running, completed, warned, failed, cancelled, missed, skipped or unknown";
+
 export function addExecutionFilter(command: Command): Command {
   return command
-    .option("--status <status>", "only runs with this status; `warned` means completed with a warning")
+    .option("--status <status>", `only runs with this status: ${STATUSES}`)
     .option("--type <type>", "only runs of this job type")
     .option("--from <time>", "only runs scheduled at or after this time")
     .option("--to <time>", "only runs scheduled before this time");

@@ -4,11 +4,9 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { formatInstant } from "../../base/time.ts";
 import type { BulkAction, Client, JobSelection, NewOperation, Operation } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
@@ -40,12 +38,15 @@ export const pastTense: Readonly<Record<Operation["action"], string>> = {
   pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "run",
 };
 
+/** A value may have a comma. */
+export function labelList(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, ...value.split(/,(?=[^,=]+=)/)];
+}
+
 /** A command for one job, or for all that are selected. */
 export function takesMany(command: Command): Command {
-  // A value may have a comma.
-  const list = (value: string, before: readonly string[] = []): readonly string[] => [...before, ...value.split(/,(?=[^,=]+=)/)];
   return command
-    .option("--select <label=value>", "all jobs with this label; repeat it to require several", list)
+    .option("--select <label=value>", "all jobs with this label; repeat it to require several", labelList)
     .option("--namespace <name>", "all jobs in this namespace")
     .option("--prefix <text>", "all jobs whose id starts with this")
     .option("--search <text>", "all jobs that `pawl job ls --search` finds")
@@ -96,14 +97,19 @@ export async function follow(begun: Operation, client: Client, options: GlobalOp
   });
   const word = begun.dry_run ? "found" : pastTense[action];
   const shown = progress(io, action, (count, perSecond) => `${count} ${word}, ${Math.round(perSecond)} per second`);
+  const operation = await endOf(begun, client, io, shown.at);
+  shown.end();
+  tell(operation, options, context);
+}
+
+export async function endOf(begun: Operation, client: Client, io: Context["io"], onProgress: (done: number) => void): Promise<Operation> {
   let operation = begun;
   for (let waitMs: number = limits.operationPollMinMs; operation.status === "running"; waitMs *= 2) {
     await new Promise<void>((resolve) => void io.system.after(Math.min(waitMs, limits.operationPollMs), resolve));
-    operation = await client.operations.get(id);
-    shown.at(operation.done);
+    operation = await client.operations.get(begun.operation_id);
+    onProgress(operation.done);
   }
-  shown.end();
-  tell(operation, options, context);
+  return operation;
 }
 
 function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: Context): void {
@@ -116,52 +122,6 @@ function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: 
   if (reason !== null) io.stderr.write(`the operation stopped early: ${plain(reason)}\n`);
   for (const each of refusals) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
   if (refused > refusals.length) io.stderr.write(`and ${refused - refusals.length} more\n`);
-}
-
-type BackfillOptions = GlobalOptions & {
-  readonly from: string;
-  readonly to?: string;
-  readonly rerun?: boolean;
-  readonly maxConcurrent?: string;
-  readonly dryRun?: boolean;
-};
-
-const backfillExamples = `
-Examples:
-  pawl job backfill report --from 2026-11-14T00:00:00Z --dry-run     count the missing runs
-  pawl job backfill report --from 7d                                 the last week
-  pawl job backfill report --from 7d --to 1d --rerun                 include times that already ran`;
-
-export function addBackfill(job: Command, context: Context): void {
-  job
-    .command("backfill")
-    .argument("<job>")
-    .description("run a job for past scheduled times that have no completed run")
-    .requiredOption("--from <time>", "the start: a time, or how long ago, like 7d")
-    .option("--to <time>", "the end; now by default")
-    .option("--rerun", "include times that already ran")
-    .option("--max-concurrent <n>", "how many run at once; 1 by default")
-    .option("--dry-run", "only count the runs")
-    .addHelpText("after", backfillExamples)
-    .action(async (id: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<BackfillOptions>();
-      const { from, to, rerun, maxConcurrent: most, dryRun } = options;
-      const nowMs = context.io.system.wallMs();
-      const client = context.connect(options);
-      const begun = await client.jobs.backfill(id, {
-        from: instantOf(from, "--from", nowMs), ...(to !== undefined && { to: instantOf(to, "--to", nowMs) }),
-        ...(rerun && { only: "all" }), ...(most !== undefined && { max_concurrent: numberOf(most, "--max-concurrent") }),
-        ...(dryRun && { dry_run: true }),
-      });
-      const isPaused = begun.status === "running" && (await client.jobs.get(id)).status === "paused";
-      if (isPaused) context.io.stderr.write(`${plain(id)} is paused; the backfill starts after \`pawl job resume ${plain(id)}\`\n`);
-      await follow(begun, client, options, context);
-    });
-}
-
-/** "7d" is seven days ago. What is no instant is named by the server. */
-function instantOf(text: string, what: string, nowMs: number): string {
-  return /^\d+(\.\d+)?[a-z]/.test(text) ? formatInstant(nowMs - typedDuration(text, what)) : text;
 }
 
 export function addOperation(program: Command, context: Context): void {
