@@ -31,6 +31,8 @@ export type Bench = {
   readonly about: string;
   /** One that is run for each of these, and kept apart as <name>-<nodes>. */
   readonly nodes?: readonly (1 | 3)[];
+  /** It measures an inner part of a node, so only developers need it. */
+  readonly isPart?: true;
   readonly run: (scale: Scale, options: BenchOptions) => Promise<Figure[]>;
 };
 
@@ -51,18 +53,18 @@ export const benches: readonly Bench[] = [
   { name: "logins", about: "wrong passwords while jobs run", run: benchLogins },
   { name: "workers", about: "idle, vanishing and busy workers", run: benchWorkers },
   { name: "python", about: "no-ops run by one Python process", run: benchPython },
-  { name: "ended", about: "2,000 one-off jobs a second that finish and expire", run: benchEnded },
-  { name: "loop", about: "delays of the core threads", run: benchLoop },
+  { name: "ended", about: "2,000 one-off jobs a second that finish and expire", isPart: true, run: benchEnded },
+  { name: "loop", about: "delays of the core threads", isPart: true, run: benchLoop },
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },
-  { name: "restart", about: "a start with ten million schedules, part by part", run: benchRestart },
+  { name: "restart", about: "a start with ten million schedules, part by part", isPart: true, run: benchRestart },
   { name: "grown", about: "fifty million schedules on one node", run: benchGrown },
-  { name: "commits", about: "commands of three cores alone, without the HTTP API", run: benchCommits },
+  { name: "commits", about: "commands of three cores alone, without the HTTP API", isPart: true, run: benchCommits },
   { name: "start", about: "a node's start and its idle memory", run: benchStart },
   { name: "edge", about: "100,000 schedules in 256 MiB and half a core", run: benchEdge },
-  { name: "wheel", about: "the timing wheel, compared with a binary heap", run: benchWheel },
-  { name: "schedule", about: "the next run time, compared with cron-parser", run: benchSchedule },
-  { name: "history", about: "thirty million finished runs", run: benchHistory },
-  { name: "listing", about: "queries on ten million schedules", run: benchListing },
+  { name: "wheel", about: "the timing wheel, compared with a binary heap", isPart: true, run: benchWheel },
+  { name: "schedule", about: "the next run time, compared with cron-parser", isPart: true, run: benchSchedule },
+  { name: "history", about: "thirty million finished runs", isPart: true, run: benchHistory },
+  { name: "listing", about: "queries on ten million schedules", isPart: true, run: benchListing },
   { name: "dashboard", about: "the dashboard's queries on ten million schedules", run: benchDashboard },
 ];
 

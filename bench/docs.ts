@@ -1,5 +1,6 @@
 // Owns: docs/benchmarks.md, which is made of bench/benchmarks.md (what holds for all), the text beside each benchmark (what is measured,
 // what is not) and the figures that were kept in docs/benchmarks/. Nothing in it is written by hand elsewhere.
+// docs/benchmarks/parts.md is made of bench/parts.md in the same way.
 //   node bin/run.mjs bench:docs
 // (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machine of the newest one, {{benches}} the
 //      names of all and {{sections}} the texts of all in the order of bench/benches.ts; {{comparison}} the table beside other schedulers.
@@ -15,15 +16,24 @@ import type { BenchRecord, ComparisonRecord } from "./record.ts";
 
 const here = import.meta.dirname;
 const file = join(here, "..", "docs", "benchmarks.md");
+const partsFile = join(here, "..", "docs", "benchmarks", "parts.md");
 
 type Records = (name: string) => BenchRecord | undefined;
 
 /** docs/benchmarks.md as it must be. */
 export function rendered(records: Records = readRecord, comparison = readComparison()): string {
-  const sections = benches.map((bench) => filled(sectionOf(bench), records).trim());
   const text = filled(readFileSync(join(here, "benchmarks.md"), "utf8"), records);
   const beside = readFileSync(join(here, "peers.md"), "utf8").replace("{{comparison}}", () => comparisonOf(comparison)).trim();
-  return text.replace("{{sections}}", () => [...sections, beside].join("\n\n"));
+  return text.replace("{{sections}}", () => [...sectionsOf(false, records), beside].join("\n\n"));
+}
+
+/** docs/benchmarks/parts.md as it must be. */
+export function renderedParts(records: Records = readRecord): string {
+  return readFileSync(join(here, "parts.md"), "utf8").replace("{{sections}}", () => sectionsOf(true, records).join("\n\n"));
+}
+
+function sectionsOf(areParts: boolean, records: Records): string[] {
+  return benches.filter(({ isPart = false }) => isPart === areParts).map((bench) => filled(sectionOf(bench), records).trim());
 }
 
 function comparisonOf(record: ComparisonRecord | undefined): string {
@@ -119,5 +129,6 @@ function line(cells: readonly string[]): string {
 
 if (import.meta.main) {
   writeFileSync(file, rendered());
-  process.stdout.write(`${file}\n`);
+  writeFileSync(partsFile, renderedParts());
+  process.stdout.write(`${file}\n${partsFile}\n`);
 }

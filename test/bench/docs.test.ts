@@ -4,13 +4,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { rendered } from "../../bench/docs.ts";
+import { rendered, renderedParts } from "../../bench/docs.ts";
 import { verdict } from "../../bench/figure.ts";
 import type { BenchRecord, ComparisonRecord } from "../../bench/record.ts";
 
 test("docs/benchmarks.md is what the kept figures make of it", () => {
   const text = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks.md"), "utf8");
   assert.equal(text, rendered(), "run `npm run bench:docs`");
+  const parts = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks", "parts.md"), "utf8");
+  assert.equal(parts, renderedParts(), "run `npm run bench:docs`");
 });
 
 const made: BenchRecord = {
@@ -24,7 +26,7 @@ const made: BenchRecord = {
 };
 
 test("a record is told with its date, commit and load; figures of things alike are a table; what misses its aim is bold", () => {
-  const text = rendered((name) => (name === "wheel" ? made : undefined));
+  const text = [rendered, renderedParts].map((page) => page((name) => (name === "wheel" ? made : undefined))).join();
   assert.ok(text.includes("*wheel: 2026-11-21, commit abc, 7 s, load 0.5 → 1.*"));
   assert.ok(text.includes("| turn | **7 ms** | < 5 | missed |"));
   assert.ok(text.includes("| | p95, ms |\n| --- | --- |\n| minute 1 | 1.25 |\n| minute 2 | 12,345 |"), text);
@@ -33,9 +35,9 @@ test("a record is told with its date, commit and load; figures of things alike a
 });
 
 test("figures of other sizes than a benchmark's own are told as such", () => {
-  const text = rendered((name) => (name === "wheel" ? { ...made, options: { jobs: 1000 } } : undefined));
+  const text = renderedParts((name) => (name === "wheel" ? { ...made, options: { jobs: 1000 } } : undefined));
   assert.ok(text.includes("*wheel: **with --jobs 1000**; 2026-11-21"));
-  assert.ok(rendered((name) => (name === "wheel" ? { ...made, scale: "smoke" } : undefined)).includes("not a real measurement"));
+  assert.ok(renderedParts((name) => (name === "wheel" ? { ...made, scale: "smoke" } : undefined)).includes("not a real measurement"));
 });
 
 test("an aim with a number is met or missed, one without is neither", () => {
