@@ -1,20 +1,14 @@
 # varies: (?<=--code |/login#)\w+
-set_up() {
-  three_machines
-  # The edits of company-login.md, which must survive the new admin token.
-  printf '[login]\nissuer = "https://127.0.0.1:9"\nclient_id = "pawl"\ndashboard_url = "https://10.0.0.1:7500"\n' |
-    ssh web1 sudo tee -a /etc/pawl/pawl.toml
-  echo PAWL_LOGIN_CLIENT_SECRET=kept | ssh web1 sudo tee -a /etc/pawl/environment
-}
+set_up() { three_machines; }
 
-# Ben types the commands from adding Dora until he leaves. In the end, every node must accept the new admin token.
+# Ben types the commands from adding Dora until leaving.
 before() {
   case $1 in
     "pawl user add dora"*) pawl login --code "$(pawl user code ben --json | jq -r .code)" <<< "correct horse battery" ;;
+    "pawl token add ci-2"*)
+      echo '{"job_id": "daily", "job_type": "noop", "schedule": {"cron": "@daily"}}' > jobs.json
+      pawl apply jobs.json --yes --token-file ci.token
+      prints reports pawl job get daily ;;
     "pawl user rm ben") pawl logout ;;
-    "for n in"*)
-      prints client_id ssh web1 sudo cat /etc/pawl/pawl.toml
-      prints SECRET=kept ssh web1 sudo cat /etc/pawl/environment
-      for at in 1 2 3; do await prints "via the admin token" pawl whoami --server 10.0.0.$at:7500; done ;;
   esac
 }
