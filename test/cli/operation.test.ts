@@ -42,7 +42,7 @@ test("one job or many: what says neither or both touches nothing", async (t) => 
   assert.equal(fake.asked.length, 0);
 });
 
-test("a backfill of many takes the recurring jobs that aren't paused, gives all one period, and goes on after a refusal", async (t) => {
+test("a backfill of many takes the recurring jobs that aren't paused, gives all one start, and goes on after a refusal", async (t) => {
   const job = (id: string, fields: object = {}): object =>
     ({ job_id: id, status: "scheduled", schedule: { cron: "* * * * *" }, labels: { a: "1", b: "2" }, ...fields });
   const items = [
@@ -59,7 +59,7 @@ test("a backfill of many takes the recurring jobs that aren't paused, gives all 
   const { code, stdout, stderr } = await backfill("--select a=1,b=2");
   assert.deepEqual([code, stdout.split("\n").at(-2), stderr.split(":")[0]], [1, "ran 4 scheduled times of 4 jobs, refused 1", "gone"]);
   assert.match(stdout, /^slow: finished; its runs are not counted/m);
-  const period = { from: new Date(NOW_MS - 3_600_000).toISOString(), to: new Date(NOW_MS).toISOString() };
+  const period = { from: new Date(NOW_MS - 3_600_000).toISOString() };
   assert.deepEqual(fake.asked.flatMap(({ body }) => body ?? []), [period, period, period, period]);
   for (const words of ["--dry-run", "plain --all"]) assert.match((await backfill(words)).stderr, /either name one job/);
 });

@@ -1,5 +1,4 @@
 // Owns: `pawl job backfill`, for one job or for many. The cluster backfills one job per operation, so many are begun from here.
-// (F1) All jobs get the same period, however long the first ones take.
 
 import type { Command } from "commander";
 import { atOnce } from "../../base/atonce.ts";
@@ -67,7 +66,7 @@ async function backfill(id: string | undefined, options: Options, context: Conte
     ...(dryRun && { dry_run: true }),
   };
   const client = context.connect(options);
-  if (id === undefined) return backfillMany({ to: formatInstant(nowMs), ...period }, client, options, context); // (F1)
+  if (id === undefined) return backfillMany(period, client, options, context);
   const begun = await client.jobs.backfill(id, period);
   const isPaused = begun.status === "running" && (await client.jobs.get(id)).status === "paused";
   if (isPaused) context.io.stderr.write(`${plain(id)} is paused; the backfill starts after \`pawl job resume ${plain(id)}\`\n`);
