@@ -1,7 +1,7 @@
 // Today's wording of refusals that are stored in the replicated state, with a batch's Idempotency-Key or with an operation.
 // Members of different versions must store the same bytes, so these texts are reworded only on their way out.
 
-const REWORDINGS: readonly (readonly [stored: RegExp, shown: string])[] = [
+export const REWORDINGS: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/^(depends_on: there is no job \S+); make it first$/, "$1; create it first"],
   [/^(\S+) may see this job, but not change it so$/, "$1 can see this job, but isn't allowed to make this change"],
   [/^there are (\d+) alerts, which is all that fit;/, "the limit of $1 alerts has been reached;"],

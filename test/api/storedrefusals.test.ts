@@ -1,8 +1,10 @@
 // Refusals that the replicated state stores in old words reach the caller in today's words.
 
 import assert from "node:assert/strict";
+import { readFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
-import { shownRefusal } from "../../src/api/storedrefusals.ts";
+import { REWORDINGS, shownRefusal } from "../../src/api/storedrefusals.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { ask, face } from "./harness.ts";
 
@@ -21,6 +23,14 @@ test("stored refusals are reworded, and others are left alone", () => {
     ['there is no queue "job a has run and ended"', 'there is no queue "job a has run and ended"'],
   ] as const;
   for (const [stored, shown] of rows) assert.equal(shownRefusal(stored), shown);
+});
+
+test("apply still stores the texts that are reworded", () => {
+  const folder = join(import.meta.dirname, "../../src/jobs/apply");
+  const source = readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
+  const templates = [...source.matchAll(/`([^`\n]+)`/g)].map(([, text = ""]) => text.replaceAll(/\$\{[^}]*\}/g, "1"));
+  const texts = templates.flatMap((text) => [text, `depends_on: ${text}`, `schedule.calendar: ${text}`]);
+  assert.deepEqual(REWORDINGS.filter(([stored]) => !texts.some((text) => stored.test(text))), []);
 });
 
 test("the API answers in today's words", async (t) => {
