@@ -210,7 +210,9 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
   }
 }
 
-function coreOptions(config: Config, { incarnation, joined, joinedClusterId, isNew }: Claim, types: readonly string[]): CoreOptions {
+function coreOptions(config: Config, claim: Claim, types: readonly string[]): CoreOptions {
+  const { incarnation, joined, joinedClusterId, isNew, contacts = [] } = claim;
+  const listed = config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api }));
   return {
     node: config.node.id,
     incarnation,
@@ -220,7 +222,7 @@ function coreOptions(config: Config, { incarnation, joined, joinedClusterId, isN
     joining: joined,
     joinedClusterId,
     isNew,
-    members: config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api })),
+    members: [...listed, ...contacts.filter(({ id }) => !listed.some((each) => each.id === id))],
     listen: config.peer,
     place: placeOf(config),
     tlsDir: config.tls === undefined ? undefined : dirname(config.tls.ca),

@@ -16,6 +16,7 @@ import type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
 import { Remains } from "./cluster/recovery/remains.ts";
 import type { Config } from "./config/config.ts";
 import { claimRejoining, claimRestored, isClaimed, makeDataDir, noteJoinedCluster } from "./config/identity.ts";
+import type { Contact } from "./config/identity.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
 import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { limits } from "./limits.ts";
@@ -85,7 +86,6 @@ export async function restore(
   config: Config, file: string, options: CarryOptions, system: System, progress: (bytes: number) => void,
 ): Promise<RestoredBackup> {
   const { dataDir, id } = config.node;
-  if (config.cluster.join) throw new PawlError("config", "cluster.join: not allowed, because a restored node starts a new cluster");
   const keys = options.clusterKey === undefined ? undefined : clusterKeysIn(options.clusterKey);
   return onDirectory(config, system, async (use) => {
     const isAgain = readStandstill(dataDir)?.by === "restore";
@@ -95,7 +95,7 @@ export async function restore(
     if (isAgain) await clearRestore(use.disk);
     if (keys !== undefined) clusterKeyFile(dataDir).write(keys);
     const done = await restoreBackup(use, file, heirOf(config, options, system), progress);
-    claimRestored(dataDir, config.cluster.name, id);
+    claimRestored(dataDir, config.cluster.name, id, config.cluster.join);
     clearStandstill(dataDir);
     return done;
   });
@@ -126,13 +126,15 @@ export async function recover(
   });
 }
 
+export type Demotion = { readonly term: number; readonly members: readonly Contact[] };
+
 /**
  * Takes the node's data out, for another copy from the other members. `demoted` is run first, while the directory is held, and gives a
  * term at or after the one in which it was committed that the node votes no more: as if it had voted in all up to that one, it then
  * joins. Gives the folder with what was there, undefined when it was deleted.
  */
 export async function resync(
-  config: Config, keep: boolean, system: System, demoted: () => Promise<number>,
+  config: Config, keep: boolean, system: System, demoted: () => Promise<Demotion>,
 ): Promise<string | undefined> {
   const { dataDir, id } = config.node;
   // Certificates alone are what a member has after its disk was replaced. Without them, the directory is probably the wrong one.
@@ -140,13 +142,14 @@ export async function resync(
     throw new PawlError("config", `${dataDir} contains no node data; to add a new node, use \`pawl start --join\``);
   }
   return onDirectory(config, system, async (use) => {
-    const term = await demoted();
+    const { term, members } = await demoted();
     const aside = keep ? asideOf(dataDir, system) : undefined;
     const atMs = system.wallMs();
     writeStandstill(dataDir, { atMs, reason: "a resync was started here and didn't finish", by: "resync", aside });
     await takeOut(dataDir, aside);
     await beginBlank(use, id, term);
-    claimRejoining(dataDir, config.cluster.name, id, atMs);
+    const unlisted = members.filter((member) => !config.cluster.members.some((listed) => listed.id === member.id));
+    claimRejoining(dataDir, config.cluster.name, id, atMs, unlisted);
     clearStandstill(dataDir);
     return aside;
   });

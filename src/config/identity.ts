@@ -6,11 +6,15 @@
 //      incarnations begin with the seconds since 1970, above those of any directory that the node had before.
 // (I4) A node that joins a restored cluster notes that cluster's id: the first state that it gets may still have the old one.
 // (I5) A founder's directory is new until another node has accepted it, however often it starts.
+// (I6) A resync notes the members that the settings lack. Without data, a node can only find the cluster through members it knows.
 
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf, PawlError } from "../base/errors.ts";
 import { syncDir, writeDurably } from "./durable.ts";
+
+/** A member, with its peer host and port. */
+export type Contact = { readonly id: string; readonly host: string; readonly port: number; readonly api: string };
 
 type Identity = {
   readonly cluster: string;
@@ -21,6 +25,8 @@ type Identity = {
   readonly isNew?: true | undefined;
   /** (I4) */
   readonly joinedClusterId?: string | undefined;
+  /** (I6) */
+  readonly contacts?: readonly Contact[];
 };
 
 export type Claim = {
@@ -32,6 +38,8 @@ export type Claim = {
   readonly isNew?: true;
   /** (I4) */
   readonly joinedClusterId?: string;
+  /** (I6) */
+  readonly contacts?: readonly Contact[];
 };
 
 /** Throws PawlError("config") when the directory belongs to another cluster or node, or is not one. Reads only. */
@@ -95,16 +103,17 @@ function attempt<T>(dataDir: string, run: () => T): T {
   }
 }
 
-/** Makes the directory that of a node which has not started yet and did not join: its data was restored. */
-export function claimRestored(dataDir: string, cluster: string, node: string): void {
-  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation: readIdentity(dataDir)?.incarnation ?? 0 }));
+/** Claims a directory with restored data. `joined`: the node's settings say to join, and it must still start with them. */
+export function claimRestored(dataDir: string, cluster: string, node: string, joined: boolean): void {
+  const incarnation = readIdentity(dataDir)?.incarnation ?? 0;
+  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, ...(joined && { joined }) }));
 }
 
 /** Makes the directory that of a node which joins anew, above all incarnations that it had (I3). */
-export function claimRejoining(dataDir: string, cluster: string, node: string, atMs: number): void {
+export function claimRejoining(dataDir: string, cluster: string, node: string, atMs: number, contacts: readonly Contact[]): void {
   const before = readIdentity(dataDir)?.incarnation ?? 0;
   const incarnation = Math.max(before, Math.floor(atMs / 1000)) + 1;
-  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, joined: true }));
+  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, joined: true, ...(contacts.length > 0 && { contacts }) }));
 }
 
 /** (I4) Undefined takes the note away. */
@@ -120,11 +129,12 @@ export function noteAccepted(dataDir: string): void {
 }
 
 function raise(dataDir: string, before: Identity): Claim {
-  const { joinedClusterId, isNew } = before;
+  const { joinedClusterId, isNew, contacts } = before;
   const incarnation = before.incarnation + 1;
   write(dataDir, { ...before, incarnation });
   const joined = before.joined === true;
-  return { incarnation, joined, ...(isNew && { isNew }), ...(joinedClusterId !== undefined && { joinedClusterId }) };
+  const noted = { ...(joinedClusterId !== undefined && { joinedClusterId }), ...(contacts && { contacts }) };
+  return { incarnation, joined, ...(isNew && { isNew }), ...noted };
 }
 
 function write(dataDir: string, identity: Identity): void {
@@ -150,15 +160,21 @@ function damaged(file: string): never {
 function parseIdentity(text: string): Identity | undefined {
   try {
     const value: Partial<Record<keyof Identity, unknown>> | null = JSON.parse(text);
-    const { cluster, node, incarnation, joined, joinedClusterId, isNew } = value ?? {};
+    const { cluster, node, incarnation, joined, joinedClusterId, isNew, contacts } = value ?? {};
     const named = typeof cluster === "string" && typeof node === "string";
     if (!named || !Number.isSafeInteger(incarnation) || (joined !== undefined && joined !== true)) return undefined;
     const noted = { ...(typeof joinedClusterId === "string" && { joinedClusterId }), ...(isNew === true && { isNew: true as const }) };
-    return { cluster, node, incarnation: incarnation as number, ...(joined ? { joined } : {}), ...noted };
+    const others = Array.isArray(contacts) && contacts.every(isContact) && { contacts };
+    return { cluster, node, incarnation: incarnation as number, ...(joined ? { joined } : {}), ...noted, ...others };
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
   }
+}
+
+function isContact(value: unknown): value is Contact {
+  const { id, host, port, api } = (value ?? {}) as Partial<Record<keyof Contact, unknown>>;
+  return [id, host, api].every((text) => typeof text === "string") && Number.isInteger(port);
 }
 
 /** Every folder that had to be made is synced into its parent, so that a crash cannot take the whole directory back. */

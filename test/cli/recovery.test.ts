@@ -72,6 +72,13 @@ test("restore makes an empty directory that of a node which has not started, and
   assert.deepEqual([twice.code, /is not empty/.test(twice.stderr)], [1, true]);
 });
 
+test("restore works on a machine that was added later, whose settings say to join", async (t) => {
+  const { dir, dataDir, flags } = placed(t);
+  const { code, stderr } = await ranWith(["restore", await backupIn(dir), ...flags], { env: { PAWL_CLUSTER_JOIN: "true" } });
+  assert.equal(code, 0, stderr);
+  assert.equal(claimIdentity(dataDir, "test", "a", NOW_MS).joined, true);
+});
+
 test("a restore that left an installed state behind is done again from nothing", async (t) => {
   const { dir, dataDir, flags } = placed(t);
   const file = await backupIn(dir);
@@ -99,7 +106,7 @@ test("recover tells, and changes nothing without --yes; without a node, or on da
 
 function cluster(role: string | undefined, term = 7): object {
   const members = [{ id: "b", role: "leader" }, ...(role === undefined ? [] : [{ id: "a", role }])];
-  const up = members.map((each) => ({ ...each, state: "up" }));
+  const up = members.map((each) => ({ ...each, state: "up", peer: "127.0.0.1:2", api: "127.0.0.1:12" }));
   return { cluster_id: "c1", name: "test", term, leader_id: "b", commit_index: 9, members: up };
 }
 
@@ -137,6 +144,15 @@ test("H8: resync has the node demoted first, takes its data out, and leaves one 
   assert.deepEqual(await logOf(place.dataDir), { hardState: { term: 7, vote: "a", commit: 0 }, lastIndex: 0 });
   const claim = claimIdentity(place.dataDir, "test", "a");
   assert.deepEqual([claim.joined, claim.incarnation > NOW_MS / 1000, readStandstill(place.dataDir)], [true, true, undefined]);
+});
+
+test("resync notes the members that the settings don't list, so that the node can find them", async (t) => {
+  const place = placed(t, ["a"]);
+  used(place);
+  const fake = await server(t, cluster("learner"));
+  assert.equal((await ranWith(["resync", ...place.flags], { env: fake.env })).code, 0);
+  claimIdentity(place.dataDir, "test", "a");
+  assert.deepEqual(claimIdentity(place.dataDir, "test", "a").contacts, [{ id: "b", host: "127.0.0.1", port: 2, api: "127.0.0.1:12" }]);
 });
 
 test("H8: resync that was cut goes on with the folder that it began, and never moves what it made itself", async (t) => {

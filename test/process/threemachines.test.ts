@@ -141,3 +141,22 @@ test("one machine: pawl start, a sandboxed service, shell jobs turned on later, 
   const next = (await typed(lan, "one", "sudo ./pawl install --yes")).split("Next:\n")[1] ?? "";
   await until("the commands that it names show a leader", 30_000, async () => /leader one/.test((await lan.type("one", next)).text));
 });
+
+test("the first machine of a cluster that grew later rejoins after losing its disk, and doesn't form a second cluster", async (t) => {
+  const lan = await lanOf(t, MACHINES);
+  if (lan === undefined) return;
+  copyFileSync(executable, lan.path(ADMIN, "/usr/local/bin/pawl"));
+  const install = (name: string): string => `scp -qr pawl-cluster/${name} ${name}: && ssh ${name} ${name}/pawl install --from ${name}`;
+  const allVote = async (): Promise<boolean> => (await statusOf(lan)).members.every(({ role, healthy }) => role !== "learner" && healthy);
+  await typed(lan, ADMIN, `pawl cluster init web1=10.0.0.1 && ${install("web1")}`);
+  for (const [name, host] of Object.entries(MACHINES).slice(1)) {
+    await typed(lan, ADMIN, `pawl cluster init --add ${name}=${host}`);
+    await typed(lan, ADMIN, `pawl cluster add ${name} --peer ${host}:7600 --api https://${host}:7500 --no-wait && ${install(name)}`);
+    await until(`${name} votes`, 60_000, allVote);
+  }
+  await typed(lan, "web1", "sudo pawl uninstall --purge --yes");
+  const resync = /run `(sudo pawl resync .*?)`/.exec(await typed(lan, ADMIN, install("web1"), 1))?.[1] ?? assert.fail("no advice");
+  await typed(lan, "web1", resync);
+  assert.match(await typed(lan, ADMIN, install("web1")), /The cluster is up with (all|2 of) 3 machines/);
+  await until("web1 votes again", 60_000, allVote);
+});

@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { pathFrom } from "../../config/paths.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { arrivalOf, hasServed } from "../install/arrival.ts";
+import { arrivalOf, listedServers, witnessOf } from "../install/arrival.ts";
 import type { Arrival } from "../install/arrival.ts";
 import { places } from "../install/form.ts";
 import { formFor, planCertificates, planFrom, readFolder } from "../install/fromfolder.ts";
@@ -27,8 +27,10 @@ export async function installFrom(
   if (options.print === true) return out.line(formFor(kind, folder, machine).text.trimEnd());
   const plan = await (options.certificates === true ? planCertificates : planFrom)(kind, folder, machine);
   for (const step of plan.steps) step.run();
-  if (!machine.has(`${places.data}/identity.json`) && (await hasServed(folder))) {
-    const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}\`, then run this again`;
+  const witness = machine.has(`${places.data}/identity.json`) ? undefined : await witnessOf(folder);
+  if (witness !== undefined) {
+    const server = listedServers(folder).includes(witness) ? "" : ` --server ${witness}`;
+    const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}${server}\`, then run this again`;
     throw new PawlError("conflict", `${folder.config.node.id} has been part of this cluster, but its data is gone. ${how}`);
   }
   if (plan.start !== undefined) start(kind, plan.start, machine);

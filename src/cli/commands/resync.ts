@@ -5,8 +5,11 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Cluster, ClusterMember } from "../../client/index.ts";
+import { parseAddress } from "../../config/address.ts";
 import type { Config } from "../../config/config.ts";
+import type { Contact } from "../../config/identity.ts";
 import { limits } from "../../limits.ts";
+import type { Demotion } from "../../offline.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { addDirectory, configOf } from "../directory.ts";
 import type { DirectoryOptions } from "../directory.ts";
@@ -48,8 +51,8 @@ function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: C
   return { server, tokenFile, caFile };
 }
 
-/** A term in which the node is known to vote no more (Y1). */
-async function demoted(client: Client, id: string, { io: { system } }: Context): Promise<number> {
+/** A term in which the node is known to vote no more (Y1), and the members at that time. */
+async function demoted(client: Client, id: string, { io: { system } }: Context): Promise<Demotion> {
   const before = await client.cluster.status();
   const member = memberOf(before, id);
   if (before.members.length === 1 && member !== undefined) {
@@ -61,10 +64,15 @@ async function demoted(client: Client, id: string, { io: { system } }: Context):
     const cluster = await client.cluster.status();
     const now = memberOf(cluster, id);
     if (now === undefined) throw notMember(id);
-    if (now.role === "learner") return cluster.term;
+    if (now.role === "learner") return { term: cluster.term, members: cluster.members.flatMap(contactOf) };
     await new Promise<void>((resolve) => system.after(limits.memberPollMs, resolve));
   }
   throw new PawlError("timeout", `${id} is still a voter; check \`pawl cluster status\` and run this again`, { outcome: "unknown" });
+}
+
+function contactOf({ id, peer, api }: ClusterMember): readonly Contact[] {
+  const address = parseAddress(peer);
+  return address === undefined ? [] : [{ id, ...address, api }];
 }
 
 function notMember(id: string): PawlError {

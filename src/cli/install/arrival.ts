@@ -53,15 +53,21 @@ function unanswered(error: unknown): undefined {
   throw error;
 }
 
-/** Whether another member has seen this node at work. Such a node must not vote again with an empty data directory. */
-export async function hasServed({ config: { node, cluster }, tls: { ca }, token }: MachineFolder): Promise<boolean> {
+/** The URLs of the other members in the node's settings. */
+export function listedServers({ config: { node, cluster } }: MachineFolder): readonly string[] {
+  return cluster.members.filter(({ id }) => id !== node.id).map(({ api }) => `https://${api}`);
+}
+
+/** The URL of another member that has seen this node at work. Such a node must not vote again with an empty data directory. */
+export async function witnessOf(folder: MachineFolder): Promise<string | undefined> {
+  const { config: { node }, server, servers, tls: { ca }, token } = folder;
   const transport = networkTransport(ca);
   const headers = { authorization: `Bearer ${token}` };
-  const others = cluster.members.filter(({ id }) => id !== node.id);
-  const asked = others.map(({ api }) => answerOf(transport, `https://${api}`, "/api/v1/nodes?consistency=stale", headers));
+  const others = [...new Set([...listedServers(folder), ...servers])].filter((url) => url !== server);
+  const asked = others.map((url) => answerOf(transport, url, "/api/v1/nodes?consistency=stale", headers));
   const answers = await Promise.all(asked).finally(() => transport.close());
-  const lists = answers.flatMap((answer) => (answer?.status === 200 ? (JSON.parse(answer.text) as readonly Known[]) : []));
-  return lists.some(({ node_id: id, kind }) => id === node.id && kind === "member");
+  const lists = answers.map((answer) => (answer?.status === 200 ? (JSON.parse(answer.text) as readonly Known[]) : []));
+  return others.find((_, at) => lists[at]?.some(({ node_id: id, kind }) => id === node.id && kind === "member"));
 }
 
 /** Undefined if nobody answers. */

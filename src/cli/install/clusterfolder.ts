@@ -10,7 +10,7 @@ import { writeDurably } from "../../config/durable.ts";
 import { makeCertificates } from "../../net/certificates.ts";
 import type { Certificate, CertificateMember } from "../../net/certificates.ts";
 import { madeBefore } from "../../net/madecertificates.ts";
-import { settingsFiles } from "./clusterplan.ts";
+import { SERVERS_FILE, serversOf, settingsFiles } from "./clusterplan.ts";
 import type { ClusterPlan, MachineAddress } from "./clusterplan.ts";
 import type { Program } from "./form.ts";
 
@@ -97,6 +97,7 @@ function writeMachines(
     for (const [name, text] of settingsFiles(plan, machine)) {
       if (text !== old.get(name) || !existsSync(at(name))) writeDurably(at(name), text);
     }
+    if (machine.members !== undefined) writeDurably(at(SERVERS_FILE), `${serversOf(plan).join("\n")}\n`);
     writeDurably(at("admin.token"), shared("admin.token"));
     if (!isPacked || argv[0] === at("pawl")) continue;
     copyFileSync(argv[0] as string, at("pawl.new"), constants.COPYFILE_FICLONE);

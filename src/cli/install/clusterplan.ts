@@ -39,6 +39,9 @@ export type ClusterPlan = {
   readonly settings?: PlannedSettings | undefined;
 };
 
+/** In a machine's folder once the machines have changed: all their URLs, one per line. It's never installed (P1). */
+export const SERVERS_FILE = "servers";
+
 export function serversOf({ machines, apiPort }: ClusterPlan): readonly string[] {
   return machines.map(({ host }) => new URL(`https://${formatAddress({ host, port: apiPort })}`).origin);
 }

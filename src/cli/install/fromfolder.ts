@@ -15,6 +15,7 @@ import { checkIdentity } from "../../config/identity.ts";
 import { checkCertificates, hangsOn } from "../../net/certificatecheck.ts";
 import { loadTls } from "../../net/certificates.ts";
 import type { TlsMaterial } from "../../net/certificates.ts";
+import { SERVERS_FILE } from "./clusterplan.ts";
 import { places, variablesIn } from "./form.ts";
 import type { Form } from "./form.ts";
 import type { Machine } from "./machine.ts";
@@ -30,6 +31,8 @@ export type MachineFolder = {
   readonly tls: TlsMaterial;
   readonly token: string;
   readonly server: string;
+  /** The current machines, if the members in the settings may be outdated. */
+  readonly servers: readonly string[];
   readonly jobsUser: string | undefined;
 };
 
@@ -64,13 +67,16 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   const tls = loadTls(path) as TlsMaterial;
   const tokenFile = join(path, "admin.token");
   const sources = { file: join(path, "pawl.toml"), flags: {}, env: variablesIn(readFileSync(join(path, "environment"), "utf8")) };
+  const serversFile = join(path, SERVERS_FILE);
+  const servers = existsSync(serversFile) ? readFileSync(serversFile, "utf8").split("\n").filter((line) => URL.canParse(line)) : [];
   // The settings are checked as a node would, before there is a data directory or a user for jobs.
   const dataDir = mkdtempSync(join(tmpdir(), "pawl-install-"));
   try {
     symlinkSync(path, join(dataDir, "tls"));
     const config = loadConfig({ ...sources, flags: { "data-dir": dataDir, "auth-admin-token-file": tokenFile, "shell-enabled": "false" } });
     checkCertificates(path, tls, { cluster: config.cluster.name, node: config.node.id }, nowMs);
-    return { path, config, tls, token: readAdminToken(tokenFile), server: apiUrlsOf(sources, true).own, jobsUser: shellUserOf(sources) };
+    const token = readAdminToken(tokenFile);
+    return { path, config, tls, token, server: apiUrlsOf(sources, true).own, servers, jobsUser: shellUserOf(sources) };
   } finally {
     rmSync(dataDir, { recursive: true });
   }
