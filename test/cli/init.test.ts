@@ -229,6 +229,7 @@ test("--set reaches all machines or the named ones, and keeps passwords out of p
   assert.equal((await admin.init("--set", "worker.slots=7", "--set", "email.inbox=/tmp/a\\b")).code, 0);
   assert.doesNotMatch((await admin.init("--only", "web2", "--set", "worker.slots=8", "--set", "worker.tags=gpu,eu")).stdout, /web1/);
   assert.match((await admin.init(...THREE, "--set", "worker.tags=gpu,eu", "--only", "web2")).stdout, /already exists/);
+  assert.match((await admin.init("--unset", "worker.slots", "--only", "web1")).stderr, /worker\.slots is set for all machines/);
   assert.deepEqual(workers(), ["7 ", "8 gpu,eu"]);
   assert.equal((await admin.init("--unset", "worker.slots")).code, 0);
   assert.deepEqual(workers(), ["100 ", "100 gpu,eu"]);
@@ -247,6 +248,7 @@ test("wrong changes are refused without repeating a password, and nothing is wri
     ["--set shell.user=x", /use --shell-user/], ["--set node.id=x", /can't change node\.id/], ["--unset slots", /got "slots"/],
     ["--set http.ca_file=ca.pem", /absolute path/], ["--set login.client_secret=hunter'2", /single quote/],
     ["--set login.client_secret:hunter2", /expected a setting/], ["--set login.client_secret=hunter\n2", /control character/],
+    ["--set worker.slots=1 --unset worker.slots", /both --set and --unset/],
     ["--only web1", /needs --set/], ["--only web9 --set worker.slots=1", /no machine web9/],
     ["--name other --add a=10.0.0.9", /no cluster/],
   ];

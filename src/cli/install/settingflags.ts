@@ -33,6 +33,8 @@ export async function withSettings(plan: ClusterPlan, { set = [], unset = [], on
     if (text === undefined) throw new PawlError("invalid", `--set ${path} needs a value, like ${path}=${key.example}`);
     given[path] = valueOf(key, text);
   }
+  const both = unset.find((path) => Object.hasOwn(given, path));
+  if (both !== undefined) throw new PawlError("invalid", `${both} is in both --set and --unset; give only one`);
   const paths = [...unset.map((path) => keyAt(path, "--unset").path), ...Object.keys(given)];
   const changed = (before: PlannedSettings = {}, added: PlannedSettings = {}): PlannedSettings | undefined => {
     const kept = Object.entries(before).filter(([path]) => path in added || !paths.includes(path));
@@ -42,6 +44,10 @@ export async function withSettings(plan: ClusterPlan, { set = [], unset = [], on
   if (chosen === undefined) {
     const machines = plan.machines.map((each) => ({ ...each, settings: changed(each.settings) }));
     return { ...plan, machines, settings: changed(plan.settings, given) };
+  }
+  const shared = unset.find((path) => plan.settings?.[path] !== undefined && chosen.some((each) => each.settings?.[path] === undefined));
+  if (shared !== undefined) {
+    throw new PawlError("invalid", `${shared} is set for all machines; unset it without --only, or use --set to give these another value`);
   }
   const machines = plan.machines.map((each) => (chosen.includes(each) ? { ...each, settings: changed(each.settings, given) } : each));
   return { ...plan, machines };
