@@ -170,6 +170,7 @@ test("an alert is made of who is told, of what and of which jobs; without a name
   const asked = fake.asked.length;
   const twoScopes = ["--email", "a", "--in", "a", "--namespace", "b"];
   for (const wrong of [[], ["--email", "a", "--slack", "b"], ["--slack", "no-url"], twoScopes]) assert.equal((await add(...wrong)).code, 2);
+  assert.match((await add("--email", "a", "--in", "*")).stderr, /^pawl: --in: expected [^;]*$/);
   assert.equal(fake.asked.length, asked);
 });
 

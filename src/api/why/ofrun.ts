@@ -68,7 +68,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Tol
   const { status, reason = "", executionId, rangeCount = 1 } = run;
   const id = job.jobId;
   const again = `\`pawl job trigger ${id}\` runs it now`;
-  const others = ["", "", " So was one adjacent run."][rangeCount] ?? ` So were ${rangeCount - 1} other runs around it.`;
+  const others = ["", "", " The same goes for one adjacent run."][rangeCount] ?? ` The same goes for ${rangeCount - 1} adjacent runs.`;
   if (reason === NODE_GONE) {
     return { code: "missed", text: `It was missed: its node was offline and then lost this copy of the job.${others}`, next: SEE_NODES };
   }

@@ -76,7 +76,8 @@ export function addCluster(program: Command, context: Context): void {
     const answer = await context.connect(options).cluster.rotateKey();
     context.io.stderr.write("all users are logged out, because the key also signs logins: they must run `pawl login`; tokens still work\n");
     if (options.json) return context.out.json(answer);
-    context.out.line(`the key was replaced, and ${answer.secrets} secrets were re-encrypted; back up the new cluster.key`);
+    const secrets = answer.secrets === 1 ? "1 secret was" : `${answer.secrets} secrets were`;
+    context.out.line(`the key was replaced, and ${secrets} re-encrypted; back up the new cluster.key`);
   });
   addCerts(cluster, context);
 }

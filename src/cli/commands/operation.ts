@@ -95,7 +95,7 @@ export async function follow(begun: Operation, client: Client, options: GlobalOp
     io.stderr.write(`\nthe operation continues: \`pawl operation get ${id}\` shows progress, \`pawl operation cancel ${id}\` stops it\n`);
     exitNow(exitCodes.ok);
   });
-  const word = begun.dry_run ? "found" : pastTense[action];
+  const word = begun.dry_run ? "found" : action === "backfill" ? "done" : pastTense[action];
   const shown = progress(io, action, (count, perSecond) => `${count} ${word}, ${Math.round(perSecond)} per second`);
   const operation = await endOf(begun, client, io, shown.at);
   shown.end();
