@@ -32,6 +32,7 @@ practice_cluster() {
   await pawl job get once
 }
 
+three_voters() { pawl cluster status --json | jq -e '[.members[] | select(.role != "learner" and .healthy)] | length == 3'; }
 lead() { prints "leader $1," pawl cluster status || { pawl cluster transfer $1; false; }; }
 
 # The cluster of docs/three-machines.md, led by web1. The reader is root on a computer beside it. web4 at 10.0.0.4 is an empty machine.

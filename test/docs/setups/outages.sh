@@ -7,7 +7,6 @@ set_up() {
   ssh web3 systemctl stop pawl
 }
 
-three_voters() { pawl cluster status --json | jq -e '[.members[] | select(.role != "learner" and .healthy)] | length == 3'; }
 wipe() { ssh $1 pawl uninstall --purge --yes; }
 
 # The commands under "A machine lost its disk".

@@ -10,6 +10,7 @@ add_runs() {
   pawl job add --id long --node web1 -- sh -c 'until [ -e /tmp/finish ]; do sleep 0.1; done'
   pawl job add --id stuck --tag nowhere --at 2040-01-01T00:00:00Z -- true
   pawl job trigger stuck
+  pawl job add --id tick --every 1s --node web1 -- sh -c 'echo $PAWL_SCHEDULED_AT >> /tmp/ticks'
   await is long running
 }
 
@@ -33,8 +34,9 @@ before() {
     "scp -q pawl web1:" | "pawl node drain web1"*) echo "$1" >> /tmp/steps;;
     "pawl node drain web3"*) upgrade web2; add_runs;;
     "sudo install"*) upgrade web3;;
-    *"pawl cluster pause") ssh web1 touch /tmp/finish; await is long completed;;
+    "pawl cluster pause"*) ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks;;
     *"while read"*) restore;;
     "pawl node resume web3"*) is long cancelled; is stuck queued;;
+    "pawl cluster status --check") test -z "$(ssh web1 sort /tmp/ticks | uniq -d)"; await three_voters;;
   esac
 }
