@@ -129,6 +129,7 @@ export const hints = byTyped({
   "To add a member: pawl cluster add ID. To set up a cluster: pawl cluster init": "cluster create, cluster new",
   "To remove a member: pawl cluster remove ID": "cluster rm, cluster delete",
   "To show one job: pawl job get JOB. To filter the list, use --search": "job ls NAME",
+  "To list the jobs with a label, use --label": "job ls --select",
   "To run a container once: pawl job add --image IMAGE -- COMMAND": "job trigger --rm, job trigger -d, job trigger -i, job trigger --image",
   "To run an existing job now: pawl job trigger JOB": "job add --from",
   "Change the directory in the command: -- sh -c 'cd DIRECTORY && COMMAND'": "job --cwd, job --workdir",

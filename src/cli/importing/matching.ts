@@ -30,13 +30,18 @@ export async function matchedWithCluster(brought: Brought, client: Client): Prom
   return { ...brought, jobs, refused };
 }
 
-/** A note if no node fits, which is usually a typo. */
-export async function placeNotes({ tags }: ImportPlace, client: Client): Promise<string[]> {
-  const nodes = tags.length === 0 ? undefined : await ifPermitted(client.nodes.list());
-  const fits = nodes?.some((node) => tags.every((tag) => node.tags.includes(tag) || nodeIn([tag]) === node.node_id)) ?? true;
-  if (fits) return [];
-  const what = tags.length === 1 && nodeIn(tags) !== undefined ? `is named ${nodeIn(tags)}` : `is tagged ${tags.join(" and ")}`;
-  return [`no node ${what}, so these jobs won't run until one joins; \`pawl node ls\` lists nodes and their tags`];
+/** A note for each place that no node fits: that of the flags, and those that a translated file names. */
+export async function placeNotes(place: ImportPlace | undefined, jobs: readonly BroughtJob[], client: Client): Promise<string[]> {
+  const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
+  const places = [place?.tags ?? [], ...inFile].filter((tags) => tags.length > 0);
+  const nodes = places.length === 0 ? undefined : await ifPermitted(client.nodes.list());
+  const fits = (tags: readonly string[]): boolean =>
+    nodes?.some((node) => tags.every((tag) => node.tags.includes(tag) || nodeIn([tag]) === node.node_id)) ?? true;
+  return [...new Map(places.map((tags) => [tags.join(), tags])).values()].filter((tags) => !fits(tags)).map((tags) => {
+    const what = tags.length === 1 && nodeIn(tags) !== undefined ? `is named ${nodeIn(tags)}` : `is tagged ${tags.join(" and ")}`;
+    const which = tags.join() === place?.tags.join() ? "these jobs" : "jobs that need it";
+    return `no node ${what}, so ${which} won't run until one joins; \`pawl node ls\` lists nodes and their tags`;
+  });
 }
 
 /** Someone who may only submit jobs can still import. */

@@ -49,7 +49,7 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   const inFile = flags.update ? new JobsOfFile(matched) : undefined;
   const source = inFile?.source ?? matched;
   const tally = new ImportTally(source, from);
-  if (client !== undefined && options.place !== undefined) notes.push(...(await placeNotes(options.place, client)));
+  if (client !== undefined) notes.push(...(await placeNotes(options.place, "brought" in source ? source.brought.jobs : [], client)));
   for (const note of [...(flags.tz === undefined ? zoneNotes(source, options.timezone) : []), ...notes]) tally.note(note);
   const trial = flags.dryRun ? await (await import("./rehearsal.ts")).rehearse(source, tally, client, flags, context) : undefined;
   if (client !== undefined && trial === undefined) await send({ file, source, from, parallel }, tally, client, flags, context);

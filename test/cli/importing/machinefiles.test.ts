@@ -214,3 +214,10 @@ test("--one-node keeps Dkron jobs without a count, and their children, on one no
   assert.deepEqual([code, stdout.match(/runs on any one node with the tag web/g)?.length], [0, 2]);
   assert.equal((await bring("dkron.json", text, "--one-node", "--every-node")).code, 2);
 });
+
+test("a tag in a translated file that no node has gets one note", async (t) => {
+  const { bring } = await machine(t);
+  const work = { schedule: "@daily", tags: { role: "web:1" }, executor: "shell", executor_config: { command: "date" } };
+  const { stderr } = await bring("dkron.json", JSON.stringify([{ name: "a", ...work }, { name: "b", ...work }]), "--dry-run");
+  assert.equal(stderr.match(/no node is tagged role-web, so jobs that need it won't run/g)?.length, 1);
+});
