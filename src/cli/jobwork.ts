@@ -4,6 +4,7 @@
 
 import { parseText } from "../api/json.ts";
 import { PawlError } from "../base/errors.ts";
+import { NAMESPACE } from "../definition/fields.ts";
 
 export type JobBody = Readonly<Record<string, unknown>>;
 /** The text of a file, "-" for standard input. */
@@ -111,4 +112,9 @@ export function recordOf(value: unknown): JobBody {
 
 export function defined(fields: JobBody): JobBody {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
+
+export function checkNamespace(name: string, flag: string): void {
+  if (new RegExp(NAMESPACE).test(name)) return;
+  throw new PawlError("invalid", `${flag}: expected 1 to 63 lowercase letters, digits or inner hyphens, got ${JSON.stringify(name)}`);
 }

@@ -8,6 +8,7 @@ export type ReadingFlags = {
   readonly everyNode?: boolean;
   readonly oneNode?: boolean;
   readonly label?: readonly string[];
+  readonly namespace?: string;
   readonly tag?: readonly string[];
   readonly crontab?: boolean;
   readonly tz?: string;
@@ -24,6 +25,7 @@ export function addReadingOptions(command: Command): Command {
     .option("--tag <tags>", "run the jobs only on nodes with these tags, comma-separated", collect)
     .option("--one-node", "run each Dkron job on one node, even if its tags have no count")
     .option("--label <name=value>", "give every job this label, to select them later; repeatable", collect)
+    .option("--namespace <name>", "put jobs in this namespace, unless the file names one")
     .option("--crontab", "read the file as a crontab; usually detected automatically")
     .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")
     .option("--user-column", "expect a user before each command, as in /etc/crontab")

@@ -5,12 +5,11 @@ import { PawlError } from "../../base/errors.ts";
 import { alertForms } from "../../client/alertforms.ts";
 import type { AlertForm } from "../../client/alertforms.ts";
 import type { Alert, AlertEvent, Changed, Client, Execution, NewJob } from "../../client/index.ts";
-import { NAMESPACE } from "../../definition/fields.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped, typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { pairs } from "../jobwork.ts";
+import { checkNamespace, pairs } from "../jobwork.ts";
 import { plain } from "../output.ts";
 import { alertTable } from "../views.ts";
 import { collect } from "../fieldflags.ts";
@@ -109,9 +108,7 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
   const [way, form] = formOf(options);
   const { in: home, namespace = home } = options;
   if (home !== undefined && namespace !== home) throw new PawlError("invalid", "give only one of --in and --namespace");
-  if (home !== undefined && !new RegExp(NAMESPACE).test(home)) {
-    throw new PawlError("invalid", `--in: expected 1 to 63 lowercase letters, digits or inner hyphens, got ${JSON.stringify(home)}`);
-  }
+  if (home !== undefined) checkNamespace(home, "--in");
   const job = { ...form, ...(home !== undefined && { namespace: home }), alert: alertOf({ ...options, namespace }) };
   const done = await submitted(context.connect(options), name, way, job);
   showDone(done, options, context);

@@ -1,13 +1,14 @@
 // What the reading options of `pawl job import` and `pawl apply` mean to the readers.
 
 import { PawlError } from "../../base/errors.ts";
-import { pairs } from "../jobwork.ts";
+import { checkNamespace, pairs } from "../jobwork.ts";
 import type { ReadingFlags } from "../readingflags.ts";
 import { importPlaceOf } from "./place.ts";
 import type { Source, SourceOptions } from "./source.ts";
 
 export function readOptionsOf(flags: ReadingFlags): SourceOptions {
   if (flags.seconds && flags.years) throw new PawlError("invalid", "give only one of --seconds and --years; both read 7-field lines");
+  if (flags.namespace !== undefined) checkNamespace(flags.namespace, "--namespace");
   if (flags.oneNode && flags.everyNode) throw new PawlError("invalid", "give only one of --one-node and --every-node");
   return {
     timezone: flags.tz ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
@@ -17,6 +18,7 @@ export function readOptionsOf(flags: ReadingFlags): SourceOptions {
     sixth: flags.seconds ? "seconds" : flags.years ? "years" : undefined,
     place: importPlaceOf(flags),
     isOneNode: flags.oneNode === true,
+    namespace: flags.namespace,
     labels: flags.label && pairs(flags.label, "=", "--label"),
   };
 }

@@ -35,8 +35,12 @@ export type Source =
   | { readonly listed: ListedSource }
   | { readonly brought: Brought; readonly isCrontab: boolean; readonly isEmpty?: boolean };
 
-/** `isOneNode`: Dkron jobs without a count run on one node. `labels` are added to every job. */
-export type SourceOptions = CrontabOptions & { readonly isOneNode?: boolean; readonly labels?: Fields | undefined };
+/** `isOneNode`: Dkron jobs without a count run on one node. `labels` go to every job, `namespace` to those without one. */
+export type SourceOptions = CrontabOptions & {
+  readonly isOneNode?: boolean;
+  readonly labels?: Fields | undefined;
+  readonly namespace?: string | undefined;
+};
 
 const PIECE_BYTES = 1024 * 1024;
 const LOOK_BYTES = 64 * 1024;
@@ -44,12 +48,12 @@ const LOOK_BYTES = 64 * 1024;
 /** `crontab`: somebody said that it is one. */
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
   const source = await unplaced(file, crontab, options, context);
-  const { place, prefix, labels } = options;
+  const { place, prefix, labels, namespace } = options;
   if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
     context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
   }
-  if (place === undefined && labels === undefined) return source;
-  const adjusted = <Job extends Fields>(job: Job): Job => labelledJob(place === undefined ? job : placedJob(job, place), labels);
+  if (place === undefined && labels === undefined && namespace === undefined) return source;
+  const adjusted = <Job extends Fields>(job: Job): Job => markedJob(place === undefined ? job : placedJob(job, place), options);
   if ("listed" in source) {
     const text = withEachLine(source.listed.text, (line) => {
       // What isn't a job stays as it is, for the server to refuse.
@@ -64,10 +68,12 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
   return { ...source, brought: { ...source.brought, jobs, notes } };
 }
 
-/** Queues and calendars have no labels, and malformed ones are left for the server to refuse. */
-function labelledJob<Job extends Fields>(job: Job, labels: Fields | undefined): Job {
+/** Queues and calendars stay as they are. So do malformed labels, for the server to refuse. */
+function markedJob<Job extends Fields>(job: Job, { labels, namespace }: SourceOptions): Job {
+  if (!("job_type" in job)) return job;
   const own = job["labels"] ?? {};
-  return labels === undefined || !("job_type" in job) || !isRecord(own) ? job : { ...job, labels: { ...own, ...labels } };
+  const labelled = labels !== undefined && isRecord(own) ? { ...job, labels: { ...own, ...labels } } : job;
+  return namespace === undefined || job["namespace"] !== undefined ? labelled : { ...labelled, namespace };
 }
 
 async function unplaced(file: string, crontab: boolean, options: SourceOptions, { io }: Context): Promise<Source> {

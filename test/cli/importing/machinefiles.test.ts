@@ -221,3 +221,11 @@ test("a tag in a translated file that no node has gets one note", async (t) => {
   const { stderr } = await bring("dkron.json", JSON.stringify([{ name: "a", ...work }, { name: "b", ...work }]), "--dry-run");
   assert.equal(stderr.match(/no node is tagged role-web, so jobs that need it won't run/g)?.length, 1);
 });
+
+test("--namespace takes the jobs that name none", async (t) => {
+  const { backend, bring } = await machine(t);
+  await bring("tab", "@daily /bin/a", "--namespace", "cron");
+  await bring("list.ndjson", lines({ job_id: "a", ...daily }, { job_id: "b", ...daily, namespace: "shop" }), "--namespace", "cron");
+  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.namespace), ["cron", "cron", "shop"]);
+  assert.match((await bring("tab", "@daily /bin/a", "--namespace", "Cron")).stderr, /--namespace: expected 1 to 63 lowercase/);
+});
