@@ -5,6 +5,6 @@ before() {
   case $1 in
     "pawl access map"*)
       scp -qr pawl-cluster/web2 web2: && ssh web2 'web2/pawl install --from web2'
-      prints "^PAWL_LOGIN_CLIENT_SECRET=secret$" ssh web2 'tr "\0" "\n" < /proc/$(systemctl show -P MainPID pawl)/environ';;
+      prints "^PAWL_LOGIN_CLIENT_SECRET=SECRET$" ssh web2 'tr "\0" "\n" < /proc/$(systemctl show -P MainPID pawl)/environ';;
   esac
 }
