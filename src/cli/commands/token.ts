@@ -20,7 +20,7 @@ type Making = GlobalOptions & {
 
 const examples = `
 Examples:
-  pawl token add ci --grant submitter@reports --expires 90d --out ci.token
+  pawl token add app --grant submitter@reports --expires 90d --out app.token
   pawl token add laptop --own --out my.token       for yourself, after \`pawl login\``;
 
 export function addToken(program: Command, context: Context): void {
