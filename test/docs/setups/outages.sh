@@ -1,5 +1,4 @@
-# varies: (?<=leader )web\d|(?<=^web\d +)(?:leader|voter)
-# varies: (?<=unreachable) .*(?= no )|(?<= up ).*(?= yes )
+# varies: (?<=leader )web\d
 # varies: (?<=cluster )[a-z0-9]{20}
 set_up() {
   three_machines
