@@ -8,6 +8,7 @@ before() {
     "pawl token add ci-2"*)
       echo '{"job_id": "daily", "job_type": "noop", "schedule": {"cron": "@daily"}}' > jobs.json
       pawl apply jobs.json --yes --token-file ci.token
+      pawl apply jobs.json --check --token-file ci.token
       prints reports pawl job get daily ;;
     "pawl user rm ben") pawl logout ;;
   esac
