@@ -168,8 +168,13 @@ export class Links {
     const wanted = new Map(peers.filter(({ id }) => id !== identity.node).map((peer) => [peer.id, peer]));
     for (const [id, known] of [...this.peers]) {
       const peer = wanted.get(id);
-      if (peer === undefined && (known.guestOf ?? index) <= index) this.remove(id);
-      if (peer === undefined) continue;
+      if (peer === undefined) {
+        // While this node copies the log, it passes memberships from before its leader was added.
+        const other = this.acceptor.connected(id);
+        if (other !== undefined && knowsMore(own, other)) known.guestOf = other.membership;
+        if ((known.guestOf ?? index) <= index) this.remove(id);
+        continue;
+      }
       known.guestOf = undefined;
       for (const lane of lanes) known.lanes[lane].lookAt([peer, ...(peer.also ?? [])]);
     }

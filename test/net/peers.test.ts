@@ -175,6 +175,19 @@ test("a guest leaves when this node goes by a membership as new that does not ha
   await closeAll(a, b, d);
 });
 
+test("a member that an older membership lacks stays as a guest, so a node that is copying the log can answer its leader", async () => {
+  const [a, b] = await makePair();
+  const d = makeNode("d", await freePorts("d"), { membership: 9, peers: addresses(a) });
+  a.links.setPeers(addresses(a, b, d), 0);
+  await d.links.start();
+  await retried(a, () => upCount(a, "d") === 1 && upCount(d, "a") === 1);
+  a.links.setPeers(addresses(a, b), 5);
+  assert.deepEqual(a.watch.of("down"), []);
+  a.links.setPeers(addresses(a, b), 9);
+  assert.deepEqual(a.watch.of("down").map(({ peer }) => peer), ["d"]);
+  await closeAll(a, b, d);
+});
+
 /** A leads; b was away and does not know whom it follows. Of d they think what the test says. */
 async function leaderAndFollower(leader: string): Promise<[TestNode, TestNode]> {
   return makePair({ stateVersion: 2, leader: () => leader }, { stateVersion: 2 });
