@@ -147,7 +147,7 @@ export async function resync(
     const atMs = system.wallMs();
     writeStandstill(dataDir, { atMs, reason: "a resync was started here and didn't finish", by: "resync", aside });
     await takeOut(dataDir, aside);
-    await beginBlank(use, id, term);
+    await beginBlank(use, term);
     const unlisted = members.filter((member) => !config.cluster.members.some((listed) => listed.id === member.id));
     claimRejoining(dataDir, config.cluster.name, id, atMs, unlisted);
     clearStandstill(dataDir);

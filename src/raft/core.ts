@@ -26,6 +26,8 @@ export class Core {
   readonly options: RaftOptions;
   readonly id: NodeId;
   private readonly joining: boolean;
+  /** A joining node doesn't elect itself alone until its log reaches this term (elections.ts E6). */
+  private catchUpTerm: number;
   readonly memberships: Memberships;
   voters: VoterSets = [];
   /** Every other member, sorted, so that nothing depends on the order of a map. */
@@ -90,6 +92,7 @@ export class Core {
     this.options = options;
     this.id = options.id;
     this.joining = restored.joining;
+    this.catchUpTerm = this.joining && hardState.vote !== this.id ? hardState.term : 0;
     this.log = new RaftLog(log, options.logCacheMaxBytes);
     this.memberships = new Memberships(restored.membership, log.membershipEntries());
     this.quota = new Quota(options.uncommittedMaxBytes);
@@ -135,6 +138,7 @@ export class Core {
 
   /** A leader was heard: whoever hears nothing more from it stands for election after a while. */
   heardLeader(isHeartbeat: boolean): void {
+    if (this.isBlank) this.catchUpTerm = this.term;
     if (isHeartbeat) this.quiet.beat(this.log.lastIndex);
     this.patienceMs = isHeartbeat ? this.quiet.patienceMs(this.options) : 0;
     this.leaderHeardAtMs = this.nowMs;
@@ -204,6 +208,11 @@ export class Core {
     if (this.isVoter) return true;
     const committed = this.memberships.at(this.commit).membership;
     return committed.voters.some((set) => set.includes(this.id));
+  }
+
+  /** (elections.ts E6) */
+  get wasSoleVoter(): boolean {
+    return this.otherVoters.length === 0 && this.log.lastTerm < this.catchUpTerm;
   }
 
   /** New or wiped, and told nothing yet: what it may have promised before is not known. */

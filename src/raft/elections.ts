@@ -6,6 +6,8 @@
 //      may have been made a voter unawares; a joining node does not while its log is empty, for it may have voted before it was wiped.
 // (E5) A voter with evidence of its own that its leader has exited helps others at once, and asks for pre-votes before its timer runs out.
 //      The voters take turns, a heartbeat apart. That ends with any word of a leader, with a new term, and when the timer runs out.
+// (E6) A wiped node that copies the log may pass a membership in which it was the only voter. No other vote would stop it there, so it
+//      doesn't campaign alone until it has an entry from the term in which it began to copy, or was restarted.
 
 import type { Core } from "./core.ts";
 import { tally } from "./quorum.ts";
@@ -53,7 +55,7 @@ function giveWay(core: Core, to: NodeId): void {
 function askForPreVotes(core: Core): void {
   const write = core.writeInFlight;
   const diskStalled = write !== undefined && core.nowMs - write.sinceMs >= core.options.electionTimeoutMs;
-  if (!core.mayCampaign || diskStalled) {
+  if (!core.mayCampaign || core.wasSoleVoter || diskStalled) {
     core.armElection();
     return;
   }

@@ -141,7 +141,7 @@ test("H8: resync has the node demoted first, takes its data out, and leaves one 
   const aside = readdirSync(place.dataDir).filter((name) => name.startsWith("damaged-"));
   assert.deepEqual(aside.map((name) => readdirSync(join(place.dataDir, name)).sort()), [["history", "log-1", "state-1"]]);
   assert.ok(existsSync(join(place.dataDir, "shell")));
-  assert.deepEqual(await logOf(place.dataDir), { hardState: { term: 7, vote: "a", commit: 0 }, lastIndex: 0 });
+  assert.deepEqual(await logOf(place.dataDir), { hardState: { term: 7, vote: "?", commit: 0 }, lastIndex: 0 });
   const claim = claimIdentity(place.dataDir, "test", "a");
   assert.deepEqual([claim.joined, claim.incarnation > NOW_MS / 1000, readStandstill(place.dataDir)], [true, true, undefined]);
 });

@@ -211,7 +211,7 @@ async function answers(raft: Raft, log: RaftLog, message: Message, nowMs: number
 
 test("H8: a voter that lost its data never votes again in a term up to the one in which it was demoted", async () => {
   const disk = simBench().disk();
-  await beginBlank(useOf(disk), "a", 7);
+  await beginBlank(useOf(disk), 7);
   let log = await openLog(disk);
   const { electionTimeoutMs, heartbeatMs, appendsInFlightMax, appendMaxBytes, uncommittedMaxBytes, logCacheMaxBytes } = limits;
   const bounds = { appendsInFlightMax, appendMaxBytes, uncommittedMaxBytes, logCacheMaxBytes, readsWaitingMax: limits.readsWaitingMax };

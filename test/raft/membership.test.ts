@@ -180,3 +180,23 @@ test("a member that was demoted has answered only when it answers a heartbeat of
   made.run(1_000);
   assert.equal(peer().hasAnswered, true);
 });
+
+test("a wiped node that has copied the log up to where it was the only voter doesn't elect itself, even after a restart", () => {
+  const cluster = new SimCluster({ voters: [["b"]], learners: ["a"] }, seed);
+  cluster.checked = false;
+  cluster.wipe("a");
+  cluster.start("a");
+  const node = cluster.node("a");
+  const roleAfter = (prevIndex: number, next: Entry): string => {
+    node.core.step("b", { kind: "append", term: 2, prevIndex, prevTerm: prevIndex, entries: [next], commit: 9 }, node.nowMs);
+    cluster.pump(node);
+    node.core.tick((node.nowMs += 10_000));
+    cluster.pump(node);
+    return node.core.status().role;
+  };
+  assert.equal(roleAfter(0, entry(1, "a")), "follower");
+  cluster.crash("a", true);
+  cluster.start("a");
+  assert.equal(roleAfter(0, entry(1, "a")), "follower");
+  assert.equal(roleAfter(1, { ...entry(2, "a"), term: 2 }), "leader", "the current leader made it the only voter");
+});

@@ -206,7 +206,7 @@ export class SimNode {
     [this.ledUntilMs, this.isLeader] = [Number.NEGATIVE_INFINITY, false];
     const system = world.systemOf(process, () => this.wallOffsetMs(), seeded(Math.floor(world.random() * 2 ** 32)));
     this.system = system;
-    if (this.blankTerm !== undefined) await layBlank(this.storage, this.id, this.blankTerm);
+    if (this.blankTerm !== undefined) await layBlank(this.storage, this.blankTerm);
     this.blankTerm = undefined;
     this.view = this.storage.disk((kind, run) => this.complete(process, kind, run));
     this.view.settles = (rows) => world.promised(rows);
