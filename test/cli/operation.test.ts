@@ -63,3 +63,14 @@ test("a backfill of many takes the recurring jobs that aren't paused, gives all 
   assert.deepEqual(fake.asked.flatMap(({ body }) => body ?? []), [period, period, period, period]);
   for (const words of ["--dry-run", "plain --all"]) assert.match((await backfill(words)).stderr, /either name one job/);
 });
+
+test("a backfill of many waits while the cluster has no room for another operation", async (t) => {
+  // More often than the client retries by itself.
+  const answers = Array.from({ length: 10 }, () => ({ status: 429, body: { code: "overloaded", detail: "no room" } }));
+  const fake = await fakeServer(t, {
+    "GET /api/v1/jobs": { body: [{ job_id: "a", status: "scheduled", schedule: { cron: "* * * * *" } }] },
+    "POST /api/v1/jobs/a/backfill": () => answers.pop() ?? { body: { ...begun, status: "done", done: 2 } },
+  });
+  const { code, stdout, stderr } = await ranWith("job backfill --from 1h --all".split(" "), { env: fake.env });
+  assert.deepEqual([code, stdout, stderr], [0, "a: 2\nran 2 scheduled times of 1 job\n", "waiting: no room\n"]);
+});

@@ -82,12 +82,26 @@ async function backfillMany(period: Period, client: Client, options: Options, co
   const { io, out } = context;
   const ids = await selectedIds(pairs(options.select ?? [], "=", "--select"), client);
   context.onSignal(["SIGINT", "SIGTERM"], () => {
-    io.stderr.write("\nthe backfills in `pawl operation ls` continue, but no more begin; repeat the command for the rest\n");
+    const next = options.rerun ? "repeating the command reruns the finished jobs too" : "repeat the command for the rest";
+    io.stderr.write(`\nthe backfills in \`pawl operation ls\` continue, but no more begin; ${next}\n`);
     context.exitNow(exitCodes.unknown);
   });
   const results: Result[] = [];
+  let hasWaited = false;
+  const begin = async (id: string): Promise<Operation> => {
+    for (;;) {
+      try {
+        return await client.jobs.backfill(id, period);
+      } catch (error) {
+        if (!(error instanceof PawlError) || error.code !== "overloaded" || error.outcome !== "rejected") throw error;
+        if (!hasWaited) io.stderr.write(`waiting: ${plain(error.message)}\n`);
+        hasWaited = true;
+        await new Promise<void>((resolve) => void io.system.after(limits.operationPollMs, resolve));
+      }
+    }
+  };
   await atOnce(ids, limits.backfillJobsAtOnce, async (id) => {
-    const result = await resultOf(id, period, client, context);
+    const result = await resultOf(id, begin, client, context);
     results.push(result);
     if (result.error !== undefined) io.stderr.write(`${plain(id)}: ${plain(result.error)}\n`);
     if (result.done !== 0 && !options.json) out.line(`${plain(id)}: ${result.done ?? "finished; its runs are not counted below"}`);
@@ -118,11 +132,11 @@ function hasPastTimes({ schedule, status, copies }: ListedJob): boolean {
   return isTimed && copies === undefined && ["scheduled", "queued", "running"].includes(status);
 }
 
-async function resultOf(id: string, period: Period, client: Client, { io }: Context): Promise<Result> {
+async function resultOf(id: string, begin: (id: string) => Promise<Operation>, client: Client, { io }: Context): Promise<Result> {
   let begun: Operation | undefined;
   let ended: Operation;
   try {
-    begun = await client.jobs.backfill(id, period);
+    begun = await begin(id);
     ended = await endOf(begun, client, io, () => undefined);
   } catch (error) {
     if (!(error instanceof PawlError) || !ABOUT_ONE_JOB.includes(error.code)) throw error;
