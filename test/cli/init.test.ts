@@ -249,6 +249,7 @@ test("wrong changes are refused without repeating a password, and nothing is wri
     ["--set http.ca_file=ca.pem", /absolute path/], ["--set login.client_secret=hunter'2", /single quote/],
     ["--set login.client_secret:hunter2", /expected a setting/], ["--set login.client_secret=hunter\n2", /control character/],
     ["--set worker.slots=1 --unset worker.slots", /both --set and --unset/],
+    ["--set login.issuer=https://login.example.com", /login\.client_id/], ["--set login.client_id=pawl --only web1", /login\.issuer/],
     ["--only web1", /needs --set/], ["--only web9 --set worker.slots=1", /no machine web9/],
     ["--name other --add a=10.0.0.9", /no cluster/],
   ];

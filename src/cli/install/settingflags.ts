@@ -4,6 +4,7 @@ import { isAbsolute } from "node:path";
 import { PawlError } from "../../base/errors.ts";
 import { allKeys, keys } from "../../config/keys.ts";
 import type { KeySpec } from "../../config/keys.ts";
+import { loginOf } from "../../config/login.ts";
 import { flagOf, shown } from "../../config/place.ts";
 import { settingOf } from "../../config/settings.ts";
 import { typedHidden } from "../hiddeninput.ts";
@@ -43,14 +44,31 @@ export async function withSettings(plan: ClusterPlan, { set = [], unset = [], on
   };
   if (chosen === undefined) {
     const machines = plan.machines.map((each) => ({ ...each, settings: changed(each.settings) }));
-    return { ...plan, machines, settings: changed(plan.settings, given) };
+    return checkedLogin({ ...plan, machines, settings: changed(plan.settings, given) }, paths);
   }
   const shared = unset.find((path) => plan.settings?.[path] !== undefined && chosen.some((each) => each.settings?.[path] === undefined));
   if (shared !== undefined) {
     throw new PawlError("invalid", `${shared} is set for all machines; unset it without --only, or use --set to give these another value`);
   }
   const machines = plan.machines.map((each) => (chosen.includes(each) ? { ...each, settings: changed(each.settings, given) } : each));
-  return { ...plan, machines };
+  return checkedLogin({ ...plan, machines }, paths);
+}
+
+/** These settings only work together. */
+function checkedLogin(plan: ClusterPlan, changed: readonly string[]): ClusterPlan {
+  const together = [keys.loginIssuer, keys.loginClientId, keys.loginDashboardUrl, keys.alertsDashboardUrl].map(({ path }) => path);
+  if (!together.some((path) => changed.includes(path))) return plan;
+  for (const { settings } of plan.machines) {
+    const all = { ...plan.settings, ...settings };
+    const flags = Object.fromEntries(together.map((path) => [flagOf(path).slice(2), all[path]?.toString()]));
+    try {
+      loginOf({ toml: undefined, env: {}, flags }, ({ value }) => value);
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      throw new PawlError("invalid", `${error.field} is required for company login; set it with --set in the same command`);
+    }
+  }
+  return plan;
 }
 
 function keyAt(path: string, flag: string): KeySpec {
