@@ -73,7 +73,7 @@ function markedJob<Job extends Fields>(job: Job, { labels, namespace }: SourceOp
   if (!("job_type" in job)) return job;
   const own = job["labels"] ?? {};
   const labelled = labels !== undefined && isRecord(own) ? { ...job, labels: { ...own, ...labels } } : job;
-  return namespace === undefined || job["namespace"] !== undefined ? labelled : { ...labelled, namespace };
+  return namespace === undefined ? labelled : { ...labelled, namespace: job["namespace"] ?? namespace };
 }
 
 async function unplaced(file: string, crontab: boolean, options: SourceOptions, { io }: Context): Promise<Source> {

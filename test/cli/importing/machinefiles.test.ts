@@ -225,7 +225,8 @@ test("a tag in a translated file that no node has gets one note", async (t) => {
 test("--namespace takes the jobs that name none", async (t) => {
   const { backend, bring } = await machine(t);
   await bring("tab", "@daily /bin/a", "--namespace", "cron");
-  await bring("list.ndjson", lines({ job_id: "a", ...daily }, { job_id: "b", ...daily, namespace: "shop" }), "--namespace", "cron");
+  const list = lines({ job_id: "a", ...daily, namespace: null }, { job_id: "b", ...daily, namespace: "shop" });
+  await bring("list.ndjson", list, "--namespace", "cron");
   assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.namespace), ["cron", "cron", "shop"]);
   assert.match((await bring("tab", "@daily /bin/a", "--namespace", "Cron")).stderr, /--namespace: expected 1 to 63 lowercase/);
 });
