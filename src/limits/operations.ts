@@ -5,6 +5,8 @@ export const operationLimits = {
   operationsMax: 16,
   /** Of one `pawl job backfill`, which leaves half of the operations to others. */
   backfillJobsAtOnce: 8,
+  /** For a place among the operations. */
+  backfillWaitMaxMs: 3_600_000,
   backfillJobsMax: 100_000,
   operationsKeptMax: 256,
   operationShownMs: 86_400_000,

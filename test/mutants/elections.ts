@@ -32,6 +32,11 @@ export const elections: readonly Mutant[] = [
     find: "  const granted = free && core.log.isUpToDate(message.lastIndex, message.lastTerm) && !core.isBlank;",
     put: "  const granted = free && core.log.isUpToDate(message.lastIndex, message.lastTerm);",
   }),
+  mutant("21", "a wiped node elects itself in an old membership of one", raftMembership, {
+    file: "src/raft/elections.ts",
+    find: "!core.mayCampaign || core.wasSoleVoter ||",
+    put: "!core.mayCampaign ||",
+  }),
   mutant("25", "half of an even number is a majority", raftPlays, {
     file: "src/raft/quorum.ts",
     find: "return Math.floor(count / 2) + 1;",

@@ -89,11 +89,12 @@ async function backfillMany(period: Period, client: Client, options: Options, co
   const results: Result[] = [];
   let hasWaited = false;
   const begin = async (id: string): Promise<Operation> => {
-    for (;;) {
+    for (let waitedMs = 0; ; waitedMs += limits.operationPollMs) {
       try {
         return await client.jobs.backfill(id, period);
       } catch (error) {
         if (!(error instanceof PawlError) || error.code !== "overloaded" || error.outcome !== "rejected") throw error;
+        if (waitedMs >= limits.backfillWaitMaxMs) throw error;
         if (!hasWaited) io.stderr.write(`waiting: ${plain(error.message)}\n`);
         hasWaited = true;
         await new Promise<void>((resolve) => void io.system.after(limits.operationPollMs, resolve));
