@@ -286,8 +286,13 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H9", "idle time counts as a break", "test/cluster/leadership.test.ts", {
     file: "src/cluster/leading/leadership.ts",
-    find: "    if (!hasDue && this.proposals.entriesInFlight === 0) this.clock.rests();\n",
+    find: "    if (!hasDue && this.proposals.entriesInFlight === 0 && this.copyKeeper.isIdle) this.clock.rests();\n",
     put: "",
+  }),
+  mutant("H9", "a break is forgotten while copies lack their scheduled time", "test/sim/sim.test.ts", {
+    file: "src/cluster/leading/copykeeper.ts",
+    find: "everyNode.isEmpty || (this.foundNothing",
+    put: "everyNode.isEmpty || true || (this.foundNothing",
   }),
   mutant("H9", "a leader that logged nothing hides a break", "test/cluster/clock.test.ts", {
     file: "src/cluster/time/clock.ts",

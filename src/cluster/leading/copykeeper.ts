@@ -16,6 +16,7 @@ export class CopyKeeper {
   private readonly clock: Pick<TrustedClock, "read">;
   private isSent = false;
   private changesSeen = -1;
+  private foundNothing = false;
   private lookAtMs = 0;
   /** The state's elapsed time stands still between entries, so this leader adds its own since it saw that move. */
   private elapsed = { seenMs: -1, atMs: 0 };
@@ -38,7 +39,14 @@ export class CopyKeeper {
     this.lookAtMs = nowMs + pace.stateUpkeepMs;
     const order = planCopies(state, this.book, reading.nowMs, this.goneAt(nowMs));
     this.isSent = order !== undefined;
+    this.foundNothing = order === undefined;
     return order && { kind: "copies", text: JSON.stringify(order) };
+  }
+
+  /** Otherwise a copy may still get a due time that has passed, so the leader can't know that nothing is due (clock.ts T4). */
+  get isIdle(): boolean {
+    const { everyNode } = this.parts.state;
+    return everyNode.isEmpty || (this.foundNothing && everyNode.changes === this.changesSeen);
   }
 
   /** Its command was applied, or lost. */

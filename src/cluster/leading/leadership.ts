@@ -294,7 +294,7 @@ export class Leadership {
     const nowMs = this.system.monotonicMs();
     const { waiting } = this;
     // What is on its way may bring due times that have passed by then, as after a pause of this process.
-    if (!hasDue && this.proposals.entriesInFlight === 0) this.clock.rests();
+    if (!hasDue && this.proposals.entriesInFlight === 0 && this.copyKeeper.isIdle) this.clock.rests();
     if (waiting === 0 && !hasDue && !this.archiving.isReady(nowMs)) return false;
     if (this.steward.isLowering) return false;
     if (this.isHeld) return false;
