@@ -250,6 +250,18 @@ test("H9: time in which nothing was due is no break: what is due after it is not
   assert.deepEqual(machine.history.map(({ how, scheduledAtMs }) => [how, scheduledAtMs - NOON]), [["skipped", MINUTE]]);
 });
 
+test("H9: while a copy has no due time yet, a leader does not know that nothing was due", () => {
+  const leading = new Leading();
+  const { machine } = leading;
+  machine.entry([{ kind: "raiseVersion", to: 3 }]);
+  machine.create("job", spec({ kind: "every", everyMs: SECOND, anchorMs: 0 }, { everyNode: true }), NOON);
+  assert.equal(machine.state.everyNode.copies.size, 1);
+  leading.pass(2 * limits.servedGapMs);
+  assert.equal(leading.leadership.propose(() => assert.fail("there is nothing to say"), machine.wheel.hasDue), false);
+  leading.clock.plans(leading.wallMs);
+  assert.equal(leading.clock.servedSinceMs(), leading.wallMs);
+});
+
 test("H9: while an entry is on its way a leader does not know that nothing was due", () => {
   const leading = new Leading();
   leading.submit("job");

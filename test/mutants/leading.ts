@@ -289,7 +289,7 @@ export const leading: readonly Mutant[] = [
     find: "    if (!hasDue && this.proposals.entriesInFlight === 0 && this.copyKeeper.isIdle) this.clock.rests();\n",
     put: "",
   }),
-  mutant("H9", "a break is forgotten while copies lack their scheduled time", "test/sim/sim.test.ts", {
+  mutant("H9", "a break is forgotten while copies lack their scheduled time", "test/cluster/leadership.test.ts", {
     file: "src/cluster/leading/copykeeper.ts",
     find: "everyNode.isEmpty || (this.foundNothing",
     put: "everyNode.isEmpty || true || (this.foundNothing",

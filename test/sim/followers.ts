@@ -80,7 +80,8 @@ export class Followers {
 
   private made(who: string, event: StoredEvent): void {
     const jobId = this.nameOf(who, event);
-    this.deleted.delete(jobId);
+    // A new job under the id of a deleted one has no runs yet.
+    if (this.deleted.delete(jobId)) this.newest.delete(jobId);
     const { schedule } = this.specOf(jobId) ?? {};
     if (jobId === ALERT) this.isWatched = true;
     if (schedule?.kind !== "after") return;

@@ -18,12 +18,10 @@ const EDGE_SEEDS = [33, 41, 52];
 const JOINS_SEED = 19;
 /** It kills a worker, which few seeds do. */
 const KILLS_SEED = 20;
-/** After a break, only copies without a due time yet have missed runs. */
-const COPIES_SEED = 562;
 const STORM_MS = 20_000;
 describe("simulation", () => {
   it(`finds no violation in ${SEEDS} seeds`, async (t) => {
-    const seeds = [...new Set([JOINS_SEED, KILLS_SEED, COPIES_SEED, ...Array.from({ length: SEEDS }, (_, i) => SEEDS - i)])];
+    const seeds = [...new Set([JOINS_SEED, KILLS_SEED, ...Array.from({ length: SEEDS }, (_, i) => SEEDS - i)])];
     const next = (): Order | undefined => {
       const seed = seeds.pop();
       return seed === undefined ? undefined : { seed, stormMs: STORM_MS, twice: false };
