@@ -21,6 +21,11 @@ export function collect(value: string, before: readonly string[] = []): readonly
   return [...before, value];
 }
 
+/** Splits "a=1,b=2", but not a comma within a value. */
+export function labelList(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, ...value.split(/,(?=[^,=]+=)/)];
+}
+
 export function fieldOptions(isNewJob: boolean): readonly Option[] {
   return leavesOf(typedFields.filter(({ fixed }) => isNewJob || !fixed)).flatMap(({ flag, help, kind, words, sets }) => {
     if (flag === undefined) return [];

@@ -1,7 +1,7 @@
 // The options that say how files of other tools are read. `pawl job import` and `pawl apply` share them.
 
 import { Command } from "commander";
-import { collect } from "./fieldflags.ts";
+import { collect, labelList } from "./fieldflags.ts";
 
 export type ReadingFlags = {
   readonly node?: string;
@@ -24,7 +24,7 @@ export function addReadingOptions(command: Command): Command {
     .option("--every-node", "run the jobs on every member, or on every node with the --tag")
     .option("--tag <tags>", "run the jobs only on nodes with these tags, comma-separated", collect)
     .option("--one-node", "run each Dkron job on one node, even if its tags have no count")
-    .option("--label <name=value>", "give every job this label, to select them later; repeatable", collect)
+    .option("--label <name=value>", "give every job this label, to select them later; repeatable", labelList)
     .option("--namespace <name>", "put jobs in this namespace, unless the file names one")
     .option("--crontab", "read the file as a crontab; usually detected automatically")
     .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")

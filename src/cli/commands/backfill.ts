@@ -9,11 +9,11 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { numberOf } from "../fieldflags.ts";
+import { labelList, numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
 import { refusalText } from "../messages.ts";
 import { plain } from "../output.ts";
-import { endOf, follow, labelList } from "./operation.ts";
+import { endOf, follow } from "./operation.ts";
 
 type Options = GlobalOptions & {
   readonly from: string;
@@ -73,7 +73,7 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   await follow(begun, client, options, context);
 }
 
-/** "7d" is seven days ago. What is no instant is named by the server. */
+/** "7d" is seven days ago. The server refuses anything else that isn't a time. */
 function instantOf(text: string, what: string, nowMs: number): string {
   return /^\d+(\.\d+)?[a-z]/.test(text) ? formatInstant(nowMs - typedDuration(text, what)) : text;
 }

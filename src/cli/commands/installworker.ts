@@ -1,5 +1,5 @@
 // Owns: `pawl worker install`: installs a worker as the service, starts it and waits until it has attached. It asks no question, so that
-// it can run over ssh. What it changes is install/workerplan.ts's.
+// it can run over ssh. install/workerplan.ts decides what changes.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";

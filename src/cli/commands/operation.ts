@@ -8,7 +8,7 @@ import type { BulkAction, Client, JobSelection, NewOperation, Operation } from "
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { numberOf } from "../fieldflags.ts";
+import { labelList, numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
 import { refusalText } from "../messages.ts";
 import { plain } from "../output.ts";
@@ -37,11 +37,6 @@ export type ManyOptions = GlobalOptions & {
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
   pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "run",
 };
-
-/** A value may have a comma. */
-export function labelList(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, ...value.split(/,(?=[^,=]+=)/)];
-}
 
 /** A command for one job, or for all that are selected. */
 export function takesMany(command: Command): Command {

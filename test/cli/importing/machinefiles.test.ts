@@ -199,6 +199,8 @@ test("--label marks the jobs of every kind of file, beside their own labels", as
   }
   const labels = [...backend.jobs.values()].map(({ spec }) => spec.labels);
   assert.deepEqual(labels, [{ from: "tab" }, { from: "list.ndjson", team: "a" }, { from: "dkron.json" }]);
+  await bring("two", "@daily /bin/b", "--label", "a=1, 2,b=3");
+  assert.deepEqual([...backend.jobs.values()].at(-1)?.spec.labels, { a: "1, 2", b: "3" }, "split as --select splits it");
   assert.match((await bring("tab", files.tab, "--label", "from")).stderr, /--label: expected name=value/);
   assert.match((await bring("bad.ndjson", lines({ job_id: "b", ...daily, labels: "x" }), "--label", "a=b")).stdout, /refused 1/);
 });
