@@ -1,6 +1,6 @@
 // The options that say how files of other tools are read. `pawl job import` and `pawl apply` share them.
 
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { collect, labelList } from "./fieldflags.ts";
 
 export type ReadingFlags = {
@@ -9,6 +9,8 @@ export type ReadingFlags = {
   readonly oneNode?: boolean;
   readonly label?: readonly string[];
   readonly namespace?: string;
+  readonly overlap?: string;
+  readonly atMostOnce?: boolean;
   readonly tag?: readonly string[];
   readonly crontab?: boolean;
   readonly tz?: string;
@@ -26,6 +28,8 @@ export function addReadingOptions(command: Command): Command {
     .option("--one-node", "run each Dkron job on one node, even if its tags have no count")
     .option("--label <name=value>", "give every job this label, to select them later; repeatable", labelList)
     .option("--namespace <name>", "put jobs in this namespace, unless the file names one")
+    .addOption(new Option("--overlap <policy>", "use this policy for jobs that allow overlapping runs").choices(["skip", "queue"]))
+    .option("--at-most-once", "never retry a run, even if its node is lost")
     .option("--crontab", "read the file as a crontab; usually detected automatically")
     .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")
     .option("--user-column", "expect a user before each command, as in /etc/crontab")

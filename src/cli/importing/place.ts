@@ -58,6 +58,19 @@ export function runsOnEveryNode(job: Fields): boolean {
   return job["every_node"] === true || recordIn(job, "schedule")["at_boot"] === true;
 }
 
+export function recursWithOverlap(job: Fields): boolean {
+  return job["overlap"] === "allow" && ["cron", "every", "any_of", "when"].some((key) => key in recordIn(job, "schedule"));
+}
+
+/** Cron runs nothing while its machine is down, but a run that waits for a node is never missed (H9). Copies are (H26c). */
+export function pileUpNotes(jobs: readonly Fields[]): string[] {
+  const count = jobs.filter((job) => recursWithOverlap(job) && tagsOf(job).length > 0 && !runsOnEveryNode(job)).length;
+  if (count === 0) return [];
+  const [which, their] = count === 1 ? ["1 job allows", "its"] : [`${count} jobs allow`, "their"];
+  const effect = `While ${their} nodes are down or drained, runs pile up, and later start together`;
+  return [`${which} overlapping runs. ${effect}; to prevent that, add --overlap skip`];
+}
+
 /** "on web1", "on every node with the tag web". */
 export function whereOf(job: Fields): string {
   const tags = tagsOf(job);

@@ -20,6 +20,8 @@ export function readOptionsOf(flags: ReadingFlags): SourceOptions {
     isOneNode: flags.oneNode === true,
     namespace: flags.namespace,
     labels: flags.label && pairs(flags.label, "=", "--label"),
+    overlap: flags.overlap,
+    isAtMostOnce: flags.atMostOnce === true,
   };
 }
 

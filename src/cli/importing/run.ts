@@ -140,8 +140,8 @@ function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, s
     [flags.key, "--key"], [flags.crontab, "--crontab"], [flags.tz, "--tz"], [flags.userColumn, "--user-column"],
     [flags.prefix, "--prefix"], [flags.update, "--update"], [flags.keep, "--keep"], [flags.userColumn === false, "--no-user-column"],
     [flags.seconds, "--seconds"], [flags.years, "--years"], [flags.node, "--node"], [flags.everyNode, "--every-node"],
-    [flags.tag?.join(), "--tag"], [flags.oneNode, "--one-node"], [flags.namespace, "--namespace"],
-    ...(flags.label ?? []).map((label) => [label, "--label"] as const),
+    [flags.tag?.join(), "--tag"], [flags.oneNode, "--one-node"], [flags.namespace, "--namespace"], [flags.overlap, "--overlap"],
+    [flags.atMostOnce, "--at-most-once"], ...(flags.label ?? []).map((label) => [label, "--label"] as const),
   ] as const;
   const options = given.flatMap(([value, name]) => (!value ? [] : value === true ? [name] : [name, value]));
   const again = ["pawl", "job", "import", file, ...options, "--from", String(cursor)].map(typed).join(" ");

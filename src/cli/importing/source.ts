@@ -19,7 +19,7 @@ import { isRecord } from "./fields.ts";
 import type { Fields } from "./fields.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./foreign.ts";
 import { JsonValues, isOnePerLine } from "./jsonvalues.ts";
-import { jobInLine, placeAdvice, placedJob } from "./place.ts";
+import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./place.ts";
 import { isForeign } from "./recognise.ts";
 import { readTimers } from "./timer.ts";
 import { isUnitText, unitsOf } from "./unitfiles.ts";
@@ -35,11 +35,16 @@ export type Source =
   | { readonly listed: ListedSource }
   | { readonly brought: Brought; readonly isCrontab: boolean; readonly isEmpty?: boolean };
 
-/** `isOneNode`: Dkron jobs without a count run on one node. `labels` go to every job, `namespace` to those without one. */
+/**
+ * `isOneNode`: Dkron jobs without a count run on one node. `labels` go to every job, `namespace` to those without one, and `overlap`
+ * to those that allow overlapping runs.
+ */
 export type SourceOptions = CrontabOptions & {
   readonly isOneNode?: boolean;
   readonly labels?: Fields | undefined;
   readonly namespace?: string | undefined;
+  readonly overlap?: string | undefined;
+  readonly isAtMostOnce?: boolean;
 };
 
 const PIECE_BYTES = 1024 * 1024;
@@ -48,13 +53,13 @@ const LOOK_BYTES = 64 * 1024;
 /** `crontab`: somebody said that it is one. */
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
   const source = await unplaced(file, crontab, options, context);
-  const { place, prefix, labels, namespace } = options;
+  const { place, prefix, labels, namespace, overlap, isAtMostOnce } = options;
   if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
     context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
   }
-  if (place === undefined && labels === undefined && namespace === undefined) return source;
   const adjusted = <Job extends Fields>(job: Job): Job => markedJob(place === undefined ? job : placedJob(job, place), options);
   if ("listed" in source) {
+    if (!isAtMostOnce && [place, labels, namespace, overlap].every((option) => option === undefined)) return source;
     const text = withEachLine(source.listed.text, (line) => {
       // What isn't a job stays as it is, for the server to refuse.
       const job = jobInLine(line);
@@ -65,15 +70,21 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
   const jobs = source.brought.jobs.map((each) => ({ ...each, job: adjusted(each.job) }));
   const outdated = place === undefined ? [] : Object.values(placeAdvice);
   const notes = source.brought.notes.filter((note) => !outdated.some((advice) => note.endsWith(advice)));
-  return { ...source, brought: { ...source.brought, jobs, notes } };
+  return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
 }
 
 /** Queues and calendars stay as they are. So do malformed labels, for the server to refuse. */
-function markedJob<Job extends Fields>(job: Job, { labels, namespace }: SourceOptions): Job {
+function markedJob<Job extends Fields>(job: Job, { labels, namespace, overlap, isAtMostOnce }: SourceOptions): Job {
   if (!("job_type" in job)) return job;
   const own = job["labels"] ?? {};
-  const labelled = labels !== undefined && isRecord(own) ? { ...job, labels: { ...own, ...labels } } : job;
-  return namespace === undefined ? labelled : { ...labelled, namespace: job["namespace"] ?? namespace };
+  return {
+    ...job,
+    ...(labels !== undefined && isRecord(own) && { labels: { ...own, ...labels } }),
+    ...(namespace !== undefined && { namespace: job["namespace"] ?? namespace }),
+    ...(overlap !== undefined && recursWithOverlap(job) && { overlap }),
+    // An alert that isn't retried would be lost while its receiver is down.
+    ...(isAtMostOnce && !job["alert"] && { delivery: "at_most_once" }),
+  };
 }
 
 async function unplaced(file: string, crontab: boolean, options: SourceOptions, { io }: Context): Promise<Source> {

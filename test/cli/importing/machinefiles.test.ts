@@ -232,3 +232,26 @@ test("--namespace takes the jobs that name none", async (t) => {
   assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.namespace), ["cron", "cron", "shop"]);
   assert.match((await bring("tab", "@daily /bin/a", "--namespace", "Cron")).stderr, /--namespace: expected 1 to 63 lowercase/);
 });
+
+test("jobs whose runs would pile up while their node is down get a note, and --overlap prevents it", async (t) => {
+  const { backend, bring } = await machine(t);
+  const tab = "* * * * * /bin/a\n@daily /bin/b\n@reboot /bin/c\n";
+  const warns = async (...flags: string[]): Promise<boolean> => (await bring("tab", tab, "--dry-run", ...flags)).stderr.includes("pile up");
+  assert.match((await bring("tab", tab, "--dry-run", "--node", "web1")).stderr, /note: 2 jobs allow overlapping .*add --overlap skip\n/);
+  assert.deepEqual([await warns(), await warns("--tag", "web"), await warns("--tag", "web", "--every-node")], [false, true, false]);
+  assert.equal(await warns("--node", "web1", "--overlap", "skip"), false);
+  const list = lines(...["allow", "cancel_running"].map((overlap) => ({ job_id: overlap, ...daily, overlap })));
+  await bring("list.ndjson", list, "--overlap", "queue");
+  await bring("tab", "@daily /bin/a", "--overlap", "skip");
+  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.overlap), ["queue", "cancel_running", "skip"]);
+  assert.equal((await bring("tab", tab, "--overlap", "never")).code, 2);
+});
+
+test("--at-most-once applies to every job but alerts", async (t) => {
+  const { backend, bring } = await machine(t);
+  const list = lines({ job_id: "a", ...daily, retry: { max_attempts: 5 } }, { job_id: "b", alert: { on: ["failed"] } });
+  await bring("list.ndjson", list, "--at-most-once");
+  await bring("tab", "@daily /bin/a", "--at-most-once");
+  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.delivery), ["at_most_once", "at_least_once", "at_most_once"]);
+  assert.match((await bring("tab", "@daily /bin/a", "--at-most-once")).stdout, /unchanged 1/);
+});
