@@ -68,7 +68,7 @@ export function pileUpNotes(jobs: readonly Fields[]): string[] {
   if (count === 0) return [];
   const [which, their] = count === 1 ? ["1 job allows", "its"] : [`${count} jobs allow`, "their"];
   const effect = `While ${their} nodes are down or drained, runs pile up, and later start together`;
-  return [`${which} overlapping runs. ${effect}; to prevent that, add --overlap skip`];
+  return [`${which} overlapping runs. ${effect}; to prevent that, add --overlap queue`];
 }
 
 /** "on web1", "on every node with the tag web". */
