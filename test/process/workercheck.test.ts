@@ -1,7 +1,6 @@
 // `pawl worker check` with real nodes: a correct worker passes every case, and each mistake fails the case that is there for it.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { workerCases } from "../../src/cli/workercheck/cases.ts";
@@ -20,9 +19,9 @@ const mistakes: Readonly<Record<string, readonly [mistake: string, why: RegExp]>
   stop: ["just-dies", /without reporting/],
 };
 
-test("the page lists the cases that the program runs", () => {
-  const [, table = ""] = readFileSync(join(root, "docs", "http-workers.md"), "utf8").split("| Case |");
-  assert.deepEqual([...table.matchAll(/^\| `([a-z-]+)`/gm)].map(([, name]) => name), Object.keys(workerCases));
+test("the help lists the cases that the program runs", async () => {
+  const [, list = ""] = (await ran(["worker", "check", "--help"])).stdout.split("Cases:");
+  assert.deepEqual([...list.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name), Object.keys(workerCases));
 });
 
 test("pawl worker check", { concurrency: true }, async (t) => {

@@ -1,4 +1,4 @@
-// The Python worker passes the table of cases in docs/http-workers.md, on real nodes.
+// The Python worker passes the cases of `pawl worker check`, on real nodes.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

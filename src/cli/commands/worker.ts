@@ -59,6 +59,26 @@ function withFlags(command: Command, usualName: string): Command {
     .option("--lost-after <duration>", "reassign its runs if it's silent this long, 15s (the default) to 1h (PAWL_WORKER_LOST_AFTER)");
 }
 
+const cases = `
+Cases:
+  result         twenty jobs; each call goes to another member
+  failure        a job with two attempts fails
+  idle           no work for a while
+  lost-answer    a response with an attempt is lost
+  lost-result    a call with a result is lost, then the next response
+  repeated-call  every call arrives twice
+  unavailable    calls get 503 and 429 for a while
+  cancel         a running attempt is cancelled
+  timeout        an attempt times out
+  checkpoint     the worker is killed and restarted after a checkpoint
+  killed-worker  the worker is killed and restarted during a job
+  at-most-once   the same, with an at-most-once job
+  same-name      a second process uses the name
+  late-result    a result arrives after lost_after
+  drain          the worker is drained, then resumed
+  stop           SIGTERM during a short job
+  killed-member  the leader is killed during a job`;
+
 export function addWorker(program: Command, context: Context): void {
   const worker = withFlags(program.command("worker"), "the host name plus four digits")
     .description("run jobs on this machine, without storing any data")
@@ -78,6 +98,7 @@ export function addWorker(program: Command, context: Context): void {
     .argument("<command...>", "the command that starts your worker, after --")
     .option("--only <cases>", "run only these cases, comma separated")
     .option("--skip <cases>", "skip these cases, comma separated")
+    .addHelpText("after", cases)
     .action(async (words: string[], _: unknown, command: Command) => {
       await (await import("../workercheck/run.ts")).checkWorker(words, command.optsWithGlobals(), context);
     });

@@ -1,4 +1,4 @@
-// The cases of `pawl worker check`, in the order of the table in docs/http-workers.md. A case throws what the worker did wrong.
+// The cases of `pawl worker check`, in the order in which its help lists them. A case throws what the worker did wrong.
 
 import { expect } from "./stage.ts";
 import type { Stage, WorkerUnderTest } from "./stage.ts";
