@@ -155,8 +155,24 @@ test("the first machine of a cluster that grew later rejoins after losing its di
     await until(`${name} votes`, 60_000, allVote);
   }
   await typed(lan, "web1", "sudo pawl uninstall --purge --yes");
+  const others = (verb: string): Promise<string> => typed(lan, ADMIN, `for m in web2 web3; do ssh $m systemctl ${verb} pawl; done`);
+  await others("stop");
+  assert.match(await typed(lan, ADMIN, install("web1"), 1), /web1 wasn't started/);
+  await typed(lan, "web1", "! systemctl is-active pawl && ! systemctl is-enabled pawl");
+  await others("start");
+  await until("the others have a leader", 60_000, async () => (await lan.type(ADMIN, "pawl job ls")).code === 0);
   const resync = /run `(sudo pawl resync .*?)`/.exec(await typed(lan, ADMIN, install("web1"), 1))?.[1] ?? assert.fail("no advice");
   await typed(lan, "web1", resync);
   assert.match(await typed(lan, ADMIN, install("web1")), /The cluster is up with (all|2 of) 3 machines/);
   await until("web1 votes again", 60_000, allVote);
+});
+
+test("the first machine can still start the cluster if a second one was added before it was installed", async (t) => {
+  const lan = await lanOf(t, { web1: MACHINES.web1 });
+  if (lan === undefined) return;
+  copyFileSync(executable, lan.path("web1", "/root/pawl"));
+  await typed(lan, "web1", "./pawl cluster init web1=10.0.0.1 && ./pawl cluster init --add web2=10.0.0.2");
+  const install = "./pawl install --from pawl-cluster/web1";
+  await typed(lan, "web1", /run `(sudo .*?)`/.exec(await typed(lan, "web1", install, 1))?.[1] ?? assert.fail("no advice"));
+  assert.match(await typed(lan, "web1", `${install} && systemctl is-enabled pawl`), /^Installed and started web1.*is up\.\nenabled\n$/s);
 });

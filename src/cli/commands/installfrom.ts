@@ -27,12 +27,7 @@ export async function installFrom(
   if (options.print === true) return out.line(formFor(kind, folder, machine).text.trimEnd());
   const plan = await (options.certificates === true ? planCertificates : planFrom)(kind, folder, machine);
   for (const step of plan.steps) step.run();
-  const witness = machine.has(`${places.data}/identity.json`) ? undefined : await witnessOf(folder);
-  if (witness !== undefined) {
-    const server = listedServers(folder).includes(witness) ? "" : ` --server ${witness}`;
-    const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}${server}\`, then run this again`;
-    throw new PawlError("conflict", `${folder.config.node.id} has been part of this cluster, but its data is gone. ${how}`);
-  }
+  if (!machine.has(`${places.data}/identity.json`)) await refuseEmptyStart(kind, folder);
   if (plan.start !== undefined) start(kind, plan.start, machine);
   plan.finish();
   if (options.json !== true) for (const line of [...changesOf(plan, folder), ...plan.left]) out.line(line);
@@ -43,6 +38,24 @@ export async function installFrom(
   if (options.json !== true) return out.line(sentenceOf(arrival));
   const done = [...plan.steps.map(({ what }) => what), ...(plan.start === undefined ? [] : [`${plan.start} the service`])];
   out.json({ node: folder.config.node.id, done, left: plan.left, cluster: arrival.state, waiting_for: arrival.missing });
+}
+
+async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promise<void> {
+  const { config: { node: { id }, cluster }, servers } = folder;
+  const witness = await witnessOf(folder);
+  if (witness !== undefined) {
+    const server = listedServers(folder).includes(witness) ? "" : ` --server ${witness}`;
+    const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}${server}\`, then run this again`;
+    throw new PawlError("conflict", `${id} has been part of this cluster, but its data is gone. ${how}`);
+  }
+  // A sole founder is its own majority. Once machines were added, only the user can tell a lost disk from a first install.
+  if (cluster.members.length > 1 || servers.length <= 1) return;
+  const sentences = [
+    `${id} wasn't started: it has no data, and no other machine confirms that it's a member`,
+    "If the cluster already exists, run this again when another member is reachable",
+    `To create a new cluster, run \`sudo ${managers[kind].start.join(" ")}\` or restore a backup, then run this again`,
+  ];
+  throw new PawlError("conflict", sentences.join(". "));
 }
 
 export function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): void {
