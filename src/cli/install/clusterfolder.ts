@@ -10,7 +10,7 @@ import { writeDurably } from "../../config/durable.ts";
 import { makeCertificates } from "../../net/certificates.ts";
 import type { Certificate, CertificateMember } from "../../net/certificates.ts";
 import { madeBefore } from "../../net/madecertificates.ts";
-import { SERVERS_FILE, serversOf, settingsFiles } from "./clusterplan.ts";
+import { INSTALLED_FILES, SERVERS_FILE, serversOf, settingsFiles } from "./clusterplan.ts";
 import type { ClusterPlan, MachineAddress } from "./clusterplan.ts";
 import type { Program } from "./form.ts";
 
@@ -49,8 +49,10 @@ export async function createFolder(folder: string, plan: ClusterPlan, writing: W
   });
 }
 
-/** Writes what is missing, what differs between the two plans, and with `renew` all certificates. */
-export async function updateFolder(folder: string, before: ClusterPlan, plan: ClusterPlan, writing: Writing): Promise<void> {
+/** Writes what is missing, what differs between the two plans, and with `renew` all certificates. Returns the machines to reinstall. */
+export async function updateFolder(
+  folder: string, before: ClusterPlan, plan: ClusterPlan, writing: Writing,
+): Promise<readonly MachineAddress[]> {
   refuseLostEdits(folder, before, plan);
   const isCertified = ({ id, host }: MachineAddress): boolean =>
     existsSync(join(folder, id, "node.pem")) && before.machines.some((each) => each.id === id && each.host === host);
@@ -63,7 +65,13 @@ export async function updateFolder(folder: string, before: ClusterPlan, plan: Cl
     const added = writing.renew ? members.filter(({ id }) => !planned.includes(id)) : [];
     ({ nodes } = await makeCertificates(plan.name, [...lacking, ...added], { ...writing, authority }));
   }
-  writingTo(folder, () => writeMachines(folder, before, plan, nodes, writing.program));
+  const contentsOf = ({ id }: MachineAddress): string =>
+    INSTALLED_FILES.map((name) => join(folder, id, name)).map((file) => existsSync(file) && readFileSync(file, "utf8")).join();
+  return writingTo(folder, () => {
+    const old = plan.machines.map(contentsOf);
+    writeMachines(folder, before, plan, nodes, writing.program);
+    return plan.machines.filter((each, at) => contentsOf(each) !== old[at]);
+  });
 }
 
 function refuseLostEdits(folder: string, before: ClusterPlan, plan: ClusterPlan): void {
@@ -113,9 +121,9 @@ function writeMachines(
   writeDurably(join(folder, PLAN), `${JSON.stringify(plan, undefined, 2)}\n`);
 }
 
-function writingTo(folder: string, write: () => void): void {
+function writingTo<T>(folder: string, write: () => T): T {
   try {
-    write();
+    return write();
   } catch (error) {
     if (error instanceof PawlError) throw error;
     throw new PawlError("conflict", `${folder} can't be written (${messageOf(error)})`, { cause: error });

@@ -39,6 +39,9 @@ export type ClusterPlan = {
   readonly settings?: PlannedSettings | undefined;
 };
 
+/** What `pawl install --from` takes from a machine's folder. */
+export const INSTALLED_FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
+
 /** In a machine's folder once the machines have changed: all their URLs, one per line. It's never installed (P1). */
 export const SERVERS_FILE = "servers";
 

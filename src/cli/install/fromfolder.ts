@@ -15,7 +15,7 @@ import { checkIdentity } from "../../config/identity.ts";
 import { checkCertificates, hangsOn } from "../../net/certificatecheck.ts";
 import { loadTls } from "../../net/certificates.ts";
 import type { TlsMaterial } from "../../net/certificates.ts";
-import { SERVERS_FILE } from "./clusterplan.ts";
+import { INSTALLED_FILES, SERVERS_FILE } from "./clusterplan.ts";
 import { places, variablesIn } from "./form.ts";
 import type { Form } from "./form.ts";
 import type { Machine } from "./machine.ts";
@@ -51,7 +51,6 @@ export type FolderPlan = {
 export type WantedFile = Pick<Form, "file" | "text" | "mode">;
 type Receipt = Readonly<Record<string, string>>;
 
-const FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
 export const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
 const TLS = `${places.data}/tls`;
 const PURGE = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
@@ -60,7 +59,7 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   if (existsSync(join(path, "ca-key.pem"))) {
     throw new PawlError("config", `--from: ${path} is the whole cluster's folder; use this machine's folder inside it`);
   }
-  const missing = FILES.find((name) => !existsSync(join(path, name)));
+  const missing = INSTALLED_FILES.find((name) => !existsSync(join(path, name)));
   if (missing !== undefined) {
     throw new PawlError("config", `--from: ${join(path, missing)} is missing; use a machine's folder from \`pawl cluster init\``);
   }
