@@ -237,6 +237,18 @@ test("--set reaches all machines or the named ones, and keeps passwords out of p
   assert.doesNotMatch(admin.read("web1/pawl.toml"), /secret/);
 });
 
+test("init lists the machines whose files changed, or all if none did", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const listed = ({ stdout }: Ran): string => stdout.match(/(?<=--from \S*web)\d/g)?.join("") ?? "";
+  const env = { HOME: admin.home, PAWL_EMAIL_URL: "smtp://mail.example.com", PAWL_EMAIL_FROM: "pawl@example.com" };
+  assert.equal(listed(await ranWith(["cluster", "init", "--add", "web4=10.0.0.4"], { env })), "1234");
+  assert.equal(listed(await admin.init("--only", "web2", "--set", "worker.slots=8")), "2");
+  assert.equal(listed(await admin.init("--unset", "worker.slots")), "2");
+  writeFileSync(join(admin.out, "admin.token"), "0123456789abcdefg\n");
+  assert.equal(listed(await admin.init("--remove", "web4")), "123");
+  assert.equal(listed(await admin.init()), "123");
+});
+
 test("wrong changes are refused without repeating a password, and nothing is written", async (t) => {
   const admin = await adminOf(t, ...THREE);
   const before = admin.read("cluster.json");

@@ -42,6 +42,16 @@ type Options = GlobalOptions & SettingFlags & {
   readonly remove?: readonly string[];
 };
 
+type Written = {
+  readonly status: string;
+  readonly folder: string;
+  readonly plan: ClusterPlan;
+  /** The machines whose files changed. */
+  readonly changed: readonly PlannedMachine[];
+  /** Whether the plan changed. */
+  readonly isChanged: boolean;
+};
+
 const USUAL = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
 const NO_PASSWORD = "--email-url has no password, and prompting needs a terminal; write 'smtp://user:password@host' in single quotes";
 const EXAMPLE = "pawl cluster init web1=10.0.0.1 web2=10.0.0.2 web3=10.0.0.3";
@@ -95,13 +105,14 @@ async function init(words: readonly string[], options: Options, context: Context
   if (before === undefined) refuseSecond(folder, named, io);
   else refuseOther(folder, before, named, io);
   const plan = await withSettings({ ...named, machines: changedMachines((before ?? named).machines, options) }, options, io);
-  await (before === undefined ? createFolder(folder, plan, writing) : updateFolder(folder, before, plan, writing));
+  if (before === undefined) await createFolder(folder, plan, writing);
+  const changed = before === undefined ? plan.machines : await updateFolder(folder, before, plan, writing);
   remember(folder, plan, io);
   const isChanged = JSON.stringify(before) !== JSON.stringify(plan);
   const status = before === undefined ? "created" : writing.renew ? "renewed" : isChanged ? "updated" : "exists";
   const folders = plan.machines.map(({ id, host }) => ({ id, host, folder: join(folder, id) }));
   if (options.json === true) context.out.json({ status, name: plan.name, folder, servers: serversOf(plan), machines: folders });
-  else tell(status, folder, plan, options, isChanged, context);
+  else tell({ status, folder, plan, changed, isChanged }, options, context);
 }
 
 function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
@@ -234,18 +245,10 @@ function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void 
   }
 }
 
-/** Flags that name machines change nothing for the others. */
-function machinesToInstall({ machines }: ClusterPlan, options: Options): readonly PlannedMachine[] {
-  const { add, move, remove, only, renew, set, unset, shell, shellUser, httpAllowAddresses, emailUrl, emailFrom } = options;
-  const forAll = [renew, shell, shellUser, httpAllowAddresses, emailUrl, emailFrom, ...(only === undefined ? [set, unset] : [])];
-  if (forAll.some((flag) => flag !== undefined) || (add ?? move ?? remove ?? only) === undefined) return machines;
-  const names = [...(add ?? []), ...(move ?? []), ...(only?.split(",") ?? [])].map((word) => word.split("=", 1)[0]?.trim());
-  return machines.filter(({ id }) => names.includes(id));
-}
-
-function tell(status: string, folder: string, plan: ClusterPlan, options: Options, isChanged: boolean, { out }: Context): void {
+function tell({ status, folder, plan, changed, isChanged }: Written, options: Options, { out }: Context): void {
   const { name } = plan;
-  const machines = status === "created" ? plan.machines : machinesToInstall(plan, options);
+  // If no folder changed, an earlier run's may still have to be installed.
+  const machines = changed.length === 0 && options.remove === undefined ? plan.machines : changed;
   const near = relative(".", folder);
   const shown = near === "" || near.startsWith("..") ? folder : near;
   const titles: Readonly<Record<string, string>> = {
