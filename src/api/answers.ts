@@ -329,7 +329,8 @@ export const cluster = Type.Object({
       api: text, peer: text, healthy: Type.Boolean(), applied_index: orNull(count), match_index: orNull(count), lag: orNull(count),
       clock_skew_ms: orNull(Type.Integer()), version: text, job_capacity: orNull(count),
       certificate: Type.Optional(Type.Object({
-        file: Type.Enum(["ca.pem", "node.pem"]), expires_at: instant, expires_soon: Type.Boolean(), renew_with: text,
+        file: Type.Enum(["ca.pem", "node.pem"]), expires_at: instant, expires_soon: Type.Boolean(),
+        renew_with: Type.String({ description: "An example command for a cluster set up by hand; see docs/certificates.md" }),
       })),
     }),
   ),

@@ -14,7 +14,8 @@ import type { TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 import { unusedCertificateWarning } from "./unusedcertificates.ts";
 
-const RENEWERS = "`pawl cluster init --renew` or `pawl cluster certs`";
+/** The right command depends on the file, and on how the cluster was set up. */
+const GUIDE = "(see docs/certificates.md)";
 
 export type CertificateHolder = { readonly cluster: string; readonly node: string };
 
@@ -55,14 +56,14 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
   }
   const signers = chainOf(own, between, authorities);
   if (signers === undefined) {
-    throw refused(certFile, `was not signed by the CA in ${caFile}`, "copy both from the same `--out` folder");
+    throw refused(certFile, `was not signed by the CA in ${caFile}`, "copy both from the same folder");
   }
   const terms = [{ file: certFile, certificate: own }, ...signers.map((certificate) => ({ file: caFile, certificate }))];
   // What an authority has signed ends with it: then another authority is needed first.
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
   if (expiresAtMs <= nowMs) {
-    const renew = `renew the certificates with ${RENEWERS}, or correct this machine's clock`;
+    const renew = `renew the certificates ${GUIDE}, or correct this machine's clock`;
     const next = unusedCertificateWarning(directory, holder.node) ?? renew;
     throw refused(first.file, `expired at ${formatInstant(expiresAtMs)} (this machine's time is ${formatInstant(nowMs)})`, next);
   }
@@ -76,7 +77,7 @@ function checkUsable(tls: TlsMaterial, certFile: string): void {
   try {
     createSecureContext(tls);
   } catch (error) {
-    throw refused(certFile, `can't be used for TLS (${messageOf(error)})`, "create new certificates with `pawl cluster certs`");
+    throw refused(certFile, `can't be used for TLS (${messageOf(error)})`, `create new certificates ${GUIDE}`);
   }
 }
 
@@ -85,7 +86,7 @@ function warningOf(file: string, expiresAtMs: number, own: X509Certificate, cert
   if (fromMs > nowMs) return `${certFile} is not valid until ${formatInstant(fromMs)}: check this machine's clock`;
   const days = Math.floor((expiresAtMs - nowMs) / DAY_MS);
   if (days >= limits.certificateWarningDays) return undefined;
-  return `${file} expires in ${days} days, at ${formatInstant(expiresAtMs)}: renew all nodes' certificates with ${RENEWERS}`;
+  return `${file} expires in ${days} days, at ${formatInstant(expiresAtMs)}: renew all nodes' certificates ${GUIDE}`;
 }
 
 function refused(file: string, what: string, next: string): PawlError {
@@ -112,7 +113,7 @@ function checkKey(own: X509Certificate, key: string, certFile: string, keyFile: 
     const what = /ENCRYPTED/.test(key) ? "is protected by a passphrase; store it without one" : "contains no private key; copy it again";
     throw new PawlError("config", `${keyFile} ${what}`, { cause: error });
   }
-  if (!fits) throw refused(keyFile, `does not match ${certFile}`, "copy both from the same folder that `pawl cluster certs` wrote");
+  if (!fits) throw refused(keyFile, `does not match ${certFile}`, "copy both from the same folder");
 }
 
 /** Who signed whom from the node's certificate up to an authority that is trusted; undefined when nobody did. */

@@ -62,7 +62,7 @@ export const refusals = {
   wrong_certificate: {
     status: 403,
     says: "this node's certificate was issued for another name",
-    next: "create one for this node's id with `pawl cluster certs`",
+    next: "create one for this node's id (see docs/certificates.md)",
   },
   unknown_node: {
     status: 403,
@@ -77,7 +77,7 @@ export const refusals = {
   revoked_certificate: {
     status: 403,
     says: "this node's certificate was revoked",
-    next: "create a new one with `pawl cluster certs`",
+    next: "create a new one (see docs/certificates.md)",
   },
   unconfirmed_node: { status: 503, says: "it doesn't know this node yet and is asking the other members", next: "wait a moment" },
   own_node: { status: 403, says: "both nodes have the same id", next: "give each node a unique id" },

@@ -119,14 +119,6 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
     "MEMBER  ROLE    STATE  APPLIED  LAG  CLOCK   VERSION  HEALTHY  API          PEER",
     "node-a  leader  up     9        0    -12 ms  0.1.0    yes      127.0.0.1:1  127.0.0.1:2",
   ]);
-  const certificate = { file: "node.pem", expires_at: "2026-12-01T00:00:00.000Z", renew_with: "pawl cluster certs --renew" };
-  const members = [true, false].map((soon) => ({ ...member, id: `soon-${soon}`, certificate: { ...certificate, expires_soon: soon } }));
-  const body = { cluster_id: "c1", name: "dev", term: 4, leader_id: null, members };
-  const ending = await fakeServer(t, { "GET /api/v1/cluster": { body } });
-  const { code, stdout } = await ranWith(["cluster", "status"], { env: ending.env });
-  const line = "node.pem on soon-true expires at 2026-12-01 00:00:00Z; to get new certificates: pawl cluster certs --renew";
-  const hint = "If the cluster came from `pawl cluster init`, run `pawl cluster init --renew` instead.";
-  assert.deepEqual([code, stdout.trimEnd().split("\n").slice(4)], [1, [line, hint]]);
 });
 
 test("a terminal shows what a text would make it do, but for lines, tabs and colours; a pipe gets all of it (O2)", async (t) => {

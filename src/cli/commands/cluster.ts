@@ -6,6 +6,7 @@ import type { AlertState, Client, Cluster } from "../../client/index.ts";
 import { checkCodes, checkLine, healthOf, healthWithout } from "../clusterhealth.ts";
 import type { ClusterHealth } from "../clusterhealth.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { readClusterNotes } from "../devfile.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { plain } from "../output.ts";
 import { backlogText, haltText, lateText, memberTable } from "../views.ts";
@@ -14,6 +15,9 @@ import { addGrow, jobsLine } from "./grow.ts";
 import { addInit } from "./init.ts";
 import { addMembers } from "./members.ts";
 import { showDone } from "./showing.ts";
+
+const RENEW = "To renew, use `pawl cluster init --renew`, or `pawl cluster certs` in a cluster set up by hand; see docs/certificates.md.";
+const REPLACE_CA = "To replace the CA, see docs/certificates.md.";
 
 export function addCluster(program: Command, context: Context): void {
   const cluster = program.command("cluster").description("set up, inspect and manage the cluster");
@@ -29,7 +33,8 @@ export function addCluster(program: Command, context: Context): void {
     const late = alerts.flatMap(({ job_id, error, late }) => (late === undefined || error !== null ? [] : [{ job_id, ...late }]));
     const ending = status.members.flatMap(({ id, certificate }) => (certificate?.expires_soon === true ? [{ id, ...certificate }] : []));
     if (undelivered.length > 0 || ending.length > 0) context.exit(exitCodes.refused);
-    if (options.json) return context.out.json({ ...status, undelivered_alerts: undelivered, late_alerts: late, health, stale });
+    const added = { undelivered_alerts: undelivered, late_alerts: late, health, stale };
+    if (options.json) return context.out.json({ ...withInitRenewal(status, context), ...added });
     context.out.line(`cluster ${status.name} (${status.cluster_id}): leader ${status.leader_id ?? "none"}, term ${status.term}`);
     const since = context.out.time(status.paused?.at, plain(status.paused?.at));
     if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${since}: no runs start`);
@@ -45,12 +50,10 @@ export function addCluster(program: Command, context: Context): void {
     for (const each of late) {
       context.out.line(context.out.paint("yellow", `the alert ${plain(each.job_id)} was ${lateText(each, context.out.time)}`));
     }
-    for (const { id, file, expires_at: at, renew_with: command } of ending) {
-      const what = `${plain(file)} on ${plain(id)} expires at ${context.out.time(at)}; to get new certificates: ${plain(command)}`;
-      context.out.line(context.out.paint("red", what));
+    for (const { id, file, expires_at: at } of ending) {
+      context.out.line(context.out.paint("red", `${plain(file)} on ${plain(id)} expires at ${context.out.time(at)}`));
     }
-    const isRenewable = ending.some(({ file }) => file === "node.pem");
-    if (isRenewable) context.out.line("If the cluster came from `pawl cluster init`, run `pawl cluster init --renew` instead.");
+    if (ending.length > 0) context.out.line(ending.some(({ file }) => file === "ca.pem") ? REPLACE_CA : RENEW);
   });
   addInit(cluster, context);
   addMembers(cluster, context);
@@ -133,4 +136,15 @@ function addPause(cluster: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     showDone(await context.connect(options).cluster.resume(), options, context);
   });
+}
+
+/** The server doesn't know how its cluster was set up, but the computer on which `init` ran does. */
+function withInitRenewal(status: Cluster, { io }: Context): Cluster {
+  const notes = readClusterNotes(io.env);
+  const urls = status.members.flatMap(({ api }) => [api, `https://${api}`]);
+  if (!notes.some(({ name, servers }) => name === status.name && servers.some((url) => urls.includes(url)))) return status;
+  const command = `pawl cluster init --renew${notes.length > 1 ? ` --name ${status.name}` : ""}`;
+  const members = status.members.map((each) =>
+    each.certificate?.file === "node.pem" ? { ...each, certificate: { ...each.certificate, renew_with: command } } : each);
+  return { ...status, members };
 }

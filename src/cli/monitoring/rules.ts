@@ -17,7 +17,7 @@ const UP = `up{${PAWL_JOBS}}`;
 const CLUSTER = "{{ $labels.job }}";
 const NODE = `{{ $labels.instance }} of ${CLUSTER}`;
 const EXPIRES = `A certificate on ${NODE} expires in {{ $value | humanizeDuration }}.`;
-const RENEW = "Run `pawl cluster status`: it prints the command that renews the certificates.";
+const RENEW = "Run `pawl cluster status`: it shows how to renew the certificates.";
 
 const ended = (statuses: string): string =>
   acrossReplicas(`sum by (job, instance) (rate(pawl_executions_total{status=~"${statuses}"}[5m]))`);
