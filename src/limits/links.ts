@@ -26,6 +26,9 @@ export const linkLimits = {
   /** How long a new cluster waits to begin, for members that have not been heard of: some are started a little later. */
   foundersAwaitedMs: 3_000,
 
+  /** A node with a wrong certificate connects twice a second. */
+  handshakeWarningEveryMs: 60_000,
+
   /** How often certificates that were replaced are looked for, and how long files may be amid being copied. */
   certificateLookMs: 10_000,
   certificateUnfitMs: 60_000,

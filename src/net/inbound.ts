@@ -62,6 +62,7 @@ export class Acceptor {
   private bytesReceived = 0;
   private badFrames = 0;
   private refusals = 0;
+  private nextWarningAtMs = Number.NEGATIVE_INFINITY;
   /** The reason that the operator was last told of a node, so that one that knocks on and on does not fill the log. */
   private readonly told = new Map<string, RefusalReason>();
 
@@ -77,7 +78,10 @@ export class Acceptor {
     server.on("secureConnection", (socket: Socket) => this.watchSocket(socket));
     server.on("tlsClientError", (error: Error) => {
       this.refusals++;
-      context.log.warn({ reason: messageOf(error) }, "refused a connection without a valid certificate");
+      const nowMs = context.system.monotonicMs();
+      if (nowMs < this.nextWarningAtMs) return;
+      this.nextWarningAtMs = nowMs + limits.handshakeWarningEveryMs;
+      context.log.warn({ reason: messageOf(error) }, "refused a connection without a valid certificate; this is logged once a minute");
     });
     server.on("unknownProtocol", (socket: Socket) => socket.destroy());
     server.on("sessionError", () => undefined); // the session's own handler has it

@@ -283,3 +283,17 @@ test("with TLS, two nodes link, and neither believes a node with another's certi
     assert.equal(upCount(connecting, "b"), 0);
   }
 });
+
+test("connections without a valid certificate are all counted, and logged once a minute", async (t) => {
+  const node = makeNode("b", await freePorts("b"), { tls: materialOf(await made(), "b") });
+  t.after(() => closeAll(node));
+  await node.links.start();
+  const warningsAfter = async (refusals: number): Promise<number> => {
+    await assert.rejects(knock(node.port, goodHello, {}));
+    await eventually(() => node.links.stats().inbound.refusals === refusals);
+    return node.watch.of("log").filter(({ message }) => message.includes("without a valid certificate")).length;
+  };
+  assert.deepEqual([await warningsAfter(1), await warningsAfter(2)], [1, 1]);
+  node.system.advance(limits.handshakeWarningEveryMs);
+  assert.equal(await warningsAfter(3), 2);
+});
