@@ -97,7 +97,7 @@ const table: readonly (readonly [asked: string, known: Known, code: Cause["code"
   ["08:00", { runs: [{ ...unrun, status: "unknown", reason: "restore" }] }, "unknown", /before the backup was restored/, /trigger/],
   ["08:00", { runs: [{ ...run, status: "unknown", reason: "lost" }] }, "unknown", /is unknown: lost\./, /pawl execution get/],
   [
-    "08:00", { runs: [{ ...queued, waitingFor: { reason: "placement", text: "no node has the tag gpu" } }] },
+    "08:00", { runs: [{ ...queued, attempt: 0, waitingFor: { reason: "placement", text: "no node has the tag gpu" } }] },
     "waiting", /^It is due, but is waiting: no node has the tag gpu\.$/, /pawl node ls/,
   ],
   ["09:00", { nextDueAtMs: NOW_MS, waitingFor: own }, "waiting", /but is waiting for/, /history/],

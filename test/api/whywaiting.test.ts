@@ -156,3 +156,13 @@ test("a job that was skipped because its upstream can never end as it must is to
     assert.equal(text, "It was skipped: it runs when second succeeds, but second was skipped and won't run again.");
   }
 });
+
+test("a run that waits for another attempt is told apart from one that never started", async () => {
+  const cluster = new Cluster();
+  cluster.oneShot("job");
+  cluster.fire("job", 0, cluster.session);
+  cluster.result(cluster.only("job"), "failed", NOON, "exit code 1");
+  cluster.pause(settingNames.halt);
+  const [text] = await cluster.why("job");
+  assert.match(text, /paused by alice\. Attempt 1 didn't succeed, and may have done part of the work\.$/);
+});

@@ -42,14 +42,21 @@ function told(facts: Facts, run: ExecutionView): Told {
     case "retrying": {
       const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.seenFrom(facts.nowMs, run.nextAttemptAtMs)}`;
       const { waitingFor, nextAttemptAtMs = facts.nowMs } = run;
-      if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return ofWait(facts, waitingFor, nextAttemptAtMs);
+      if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return ofWaitingRun(facts, run, nextAttemptAtMs);
       return { code: "waiting", text: `Attempt ${run.attempt} failed: ${error}. It will be retried${again}.`, next: shows };
     }
     case "queued":
-      return ofWait(facts, run.waitingFor, run.scheduledAtMs);
+      return ofWaitingRun(facts, run, run.scheduledAtMs);
     default:
       return missedOrSkipped(facts, run);
   }
+}
+
+/** Anyone who removes the obstacle must know that the run would repeat work. */
+function ofWaitingRun(facts: Facts, { waitingFor, attempt }: ExecutionView, dueAtMs: number): Told {
+  const wait = ofWait(facts, waitingFor, dueAtMs);
+  if (!attempt) return wait;
+  return { ...wait, text: `${wait.text} Attempt ${attempt} didn't succeed, and may have done part of the work.` };
 }
 
 function begun({ kind, startAtMs, scheduledAtMs }: ExecutionView): string {

@@ -111,8 +111,8 @@ async function backfillMany(period: Period, client: Client, options: Options, co
   if (refused > 0) context.exit(exitCodes.refused);
   if (options.json) return out.json(results);
   const count = results.reduce((sum, { done }) => sum + (done ?? 0), 0);
-  const what = `${count} scheduled time${count === 1 ? "" : "s"} of ${ids.length} job${ids.length === 1 ? "" : "s"}`;
-  out.line(`${options.dryRun ? `${what} would be run` : `ran ${what}`}${refused === 0 ? "" : `, refused ${refused}`}`);
+  const what = `${count} run${count === 1 ? "" : "s"} of ${ids.length} job${ids.length === 1 ? "" : "s"}`;
+  out.line(`${options.dryRun ? `${what} would be added` : `added ${what}`}${refused === 0 ? "" : `, refused ${refused}`}`);
 }
 
 async function selectedIds(labels: Readonly<Record<string, string>>, { jobs }: Client): Promise<readonly string[]> {

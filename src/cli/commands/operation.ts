@@ -34,8 +34,11 @@ export type ManyOptions = GlobalOptions & {
   readonly dependants?: boolean;
 };
 
+/** A backfill ends when its last run is created. */
+const BACKFILL_RESULTS = "some may still be in progress; `pawl job history` shows the results";
+
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
-  pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "run",
+  pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "added",
 };
 
 /** A command for one job, or for all that are selected. */
@@ -111,9 +114,10 @@ function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: 
   const { action, dry_run: isDry, done: count, refused, refusals, reason } = operation;
   if (refused > 0 || reason !== null) exit(exitCodes.refused);
   if (json) return out.json(operation);
-  const what = `${count} ${action === "backfill" ? "scheduled time" : "job"}${count === 1 ? "" : "s"}`;
-  const text = isDry ? `${what} would be ${pastTense[action]}` : action === "backfill" ? `ran ${what}` : `${pastTense[action]} ${what}`;
+  const what = `${count} ${action === "backfill" ? "run" : "job"}${count === 1 ? "" : "s"}`;
+  const text = isDry ? `${what} would be ${pastTense[action]}` : `${pastTense[action]} ${what}`;
   out.line(`${text}${refused === 0 ? "" : `, refused ${refused}`}`);
+  if (action === "backfill" && !isDry && count > 0) out.line(BACKFILL_RESULTS);
   if (reason !== null) io.stderr.write(`the operation stopped early: ${plain(reason)}\n`);
   for (const each of refusals) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
   if (refused > refusals.length) io.stderr.write(`and ${refused - refusals.length} more\n`);
