@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { BACKFILL_RESULTS } from "../../src/cli/commands/operation.ts";
 import { limits } from "../../src/limits.ts";
 import { NOW_MS, fakeServer, ranWith } from "./helpers.ts";
 
@@ -58,7 +59,7 @@ test("a backfill of many takes the recurring jobs that aren't paused, gives all 
   });
   const backfill = (words: string): ReturnType<typeof ranWith> => ranWith(`job backfill --from 1h ${words}`.split(" "), { env: fake.env });
   const { code, stdout, stderr } = await backfill("--select a=1,b=2");
-  assert.deepEqual([code, stdout.split("\n").at(-2), stderr.split(":")[0]], [1, "added 4 runs of 4 jobs, refused 1", "gone"]);
+  assert.deepEqual([code, stdout.split("\n").at(-3), stderr.split(":")[0]], [1, "added 4 runs of 4 jobs, refused 1", "gone"]);
   assert.match(stdout, /^slow: finished; its runs are not counted/m);
   const period = { from: new Date(NOW_MS - 3_600_000).toISOString() };
   assert.deepEqual(fake.asked.flatMap(({ body }) => body ?? []), [period, period, period, period]);
@@ -73,7 +74,7 @@ test("a backfill of many waits while the cluster has no room for another operati
     "POST /api/v1/jobs/a/backfill": () => answers.pop() ?? { body: { ...begun, status: "done", done: 2 } },
   });
   const { code, stdout, stderr } = await ranWith("job backfill --from 1h --all".split(" "), { env: fake.env });
-  assert.deepEqual([code, stdout, stderr], [0, "a: 2\nadded 2 runs of 1 job\n", "waiting: no room\n"]);
+  assert.deepEqual([code, stdout, stderr], [0, `a: 2\nadded 2 runs of 1 job\n${BACKFILL_RESULTS}\n`, "waiting: no room\n"]);
 });
 
 test("a backfill of many refuses too many jobs before it begins any", async (t) => {

@@ -13,7 +13,7 @@ import { labelList, numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
 import { refusalText } from "../messages.ts";
 import { plain } from "../output.ts";
-import { endOf, follow } from "./operation.ts";
+import { BACKFILL_RESULTS, endOf, follow } from "./operation.ts";
 
 type Options = GlobalOptions & {
   readonly from: string;
@@ -113,6 +113,7 @@ async function backfillMany(period: Period, client: Client, options: Options, co
   const count = results.reduce((sum, { done }) => sum + (done ?? 0), 0);
   const what = `${count} run${count === 1 ? "" : "s"} of ${ids.length} job${ids.length === 1 ? "" : "s"}`;
   out.line(`${options.dryRun ? `${what} would be added` : `added ${what}`}${refused === 0 ? "" : `, refused ${refused}`}`);
+  if (!options.dryRun && count > 0) out.line(BACKFILL_RESULTS);
 }
 
 async function selectedIds(labels: Readonly<Record<string, string>>, { jobs }: Client): Promise<readonly string[]> {

@@ -35,7 +35,8 @@ export type ManyOptions = GlobalOptions & {
 };
 
 /** A backfill ends when its last run is created. */
-const BACKFILL_RESULTS = "some may still be in progress; `pawl job history` shows the results";
+export const BACKFILL_RESULTS =
+  "some may still be in progress, and a regular run that overlaps one can be skipped; `pawl job history` shows the results";
 
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
   pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "added",

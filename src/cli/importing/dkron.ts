@@ -71,7 +71,9 @@ function afterParent(value: Fields, parent: string, note: AddNote): Fields {
 
 function timeOf(value: Fields, name: string, { serverZone, nowMs }: TranslationOptions, note: AddNote): Fields {
   const time = (textIn(value, "schedule") ?? "").trim();
-  if (time === "@manually") refuseEntry("it only runs when someone starts it (@manually), and a job in Pawl needs a schedule");
+  if (time === "@manually") {
+    refuseEntry("a job in Pawl needs a schedule instead of @manually; give it any, disable it, and start it with `pawl job trigger`");
+  }
   const [start, end] = [textIn(value, "starts_at") || undefined, textIn(value, "expires_at") || undefined];
   const [, at, grace] = /^@at\s+(\S+)$/.exec(time) ?? /^@after\s+(\S+)\s+<?\+?([^\s>]+)>?$/.exec(time) ?? [];
   if (at !== undefined) {
