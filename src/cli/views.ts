@@ -202,7 +202,7 @@ function attemptRows(attempts: readonly Attempt[]): string[][] {
     const took = end === null ? "" : `, ${roughDuration(Date.parse(end) - Date.parse(start_time))}`;
     const used = (cpuMs === undefined ? "" : `, CPU ${roughDuration(cpuMs)}`) + (memory === undefined ? "" : `, memory ${memory} MB`);
     const outcome = status !== "retried" ? status : error === null ? "didn't succeed" : "failed";
-    const text = `${attempt} ${outcome}${node === null ? "" : ` on ${node}`}${took}${used}${error === null ? "" : `: ${error}`}`;
+    const text = `#${attempt} ${outcome}${node === null ? "" : ` on ${node}`}${took}${used}${error === null ? "" : `: ${error}`}`;
     return [i === 0 ? "attempts" : "", plain(text)];
   });
 }

@@ -94,6 +94,11 @@ const table: readonly (readonly [asked: string, known: Known, code: Cause["code"
   ["08:00", { runs: [overlap], beside: { ...unstarted, endAtMs: at("08:05:00") } }, "skipped", /07:00 never started\.$/, /execution get/],
   ["08:00", { runs: [{ ...unrun, status: "skipped", reason: "capacity" }] }, "skipped", /of unfinished runs/, /pawl job trigger report/],
   ["08:00", { runs: [{ ...range, status: "missed" }] }, "missed", /single catch-up run covers .* 2 adjacent runs/, /pawl job trigger/],
+  [
+    "08:00", { runs: [{ ...run, kind: "backfill", executionId: "c-9" }, { ...range, status: "missed" }] },
+    "missed", /adjacent runs\. A later backfill of this run succeeded\.$/, /^`pawl execution get c-9` shows the backfill$/,
+  ],
+  ["08:00", { runs: [{ ...queued, kind: "redrive" }, { ...run, status: "failed" }] }, "ran", /redrive of this run hasn't finished/, /get/],
   ["08:00", { runs: [{ ...unrun, status: "unknown", reason: "restore" }] }, "unknown", /before the backup was restored/, /trigger/],
   ["08:00", { runs: [{ ...run, status: "unknown", reason: "lost" }] }, "unknown", /is unknown: lost\./, /pawl execution get/],
   [

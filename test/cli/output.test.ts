@@ -100,8 +100,8 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
   assert.deepEqual(await told("job", "ls"), ["none"]);
   assert.deepEqual((await told("job", "get", "a/b")).slice(0, 3), ["FIELD          VALUE", "job_id         report", "job_type       http"]);
   assert.deepEqual((await told("execution", "get", "c-1")).slice(-2), [
-    "attempts      1 failed on a, 250 ms, CPU 31 ms, memory 5 MB: exit code 1",
-    "              2 running on b",
+    "attempts      #1 failed on a, 250 ms, CPU 31 ms, memory 5 MB: exit code 1",
+    "              #2 running on b",
   ]);
   assert.deepEqual(await told("node", "ls"), ["NODE    STATE  RUNNING  SLOTS  TAGS", "node-a  up     3        100    eu, gpu"]);
   const offering = await fakeServer(t, { "GET /api/v1/nodes": { body: [

@@ -167,7 +167,8 @@ test("every setting, variable and code that the manual names exists", () => {
   const pieces = pages.flatMap((page) => codePieces(page).map((piece) => ({ piece, path: page.path })));
   let checked = 0;
   for (const { piece, path } of pieces) {
-    const isSetting = /^[a-z]+\.[a-z_]+$/.test(piece) && tables.has(piece.split(".")[0]) && !/\.(ts|toml|json|md|token|pem|key)$/.test(piece);
+    const isFile = /\.(ts|toml|json|md|token|pem|key)$/.test(piece);
+    const isSetting = /^[a-z]+\.[a-z_]+$/.test(piece) && tables.has(piece.split(".")[0]) && !isFile;
     // Variables of attempts and of the command line, error codes, statuses and fields are words of the sources.
     if (piece.startsWith("pawl_")) continue;
     if (!isSetting && !/^PAWL_[A-Z_]+$|^[a-z]+(_[a-z]+)+$/.test(piece)) continue;

@@ -13,7 +13,16 @@ import { NODE_GONE } from "../../jobs/everynode.ts";
 type Told = Pick<Cause, "code" | "text" | "next">;
 
 export function ofRun(facts: Facts, run: ExecutionView, dueAtMs: number): Cause {
-  return { ...told(facts, run), dueAtMs, run };
+  return { ...withRerun(told(facts, run), facts, run, dueAtMs), dueAtMs, run };
+}
+
+/** Advice to run it now would repeat what a backfill or a redrive has done since. */
+function withRerun(first: Told, { runs }: Facts, run: ExecutionView, dueAtMs: number): Told {
+  const reruns = runs.filter((each) => each !== run && each.scheduledAtMs === dueAtMs && ["backfill", "redrive"].includes(each.kind));
+  const rerun = reruns.find(({ status }) => status === "completed") ?? reruns[0];
+  if (rerun === undefined || run.kind !== "scheduled") return first;
+  const text = `${first.text} A later ${rerun.kind} of this run ${outcomes[rerun.status] ?? "hasn't finished"}.`;
+  return { ...first, text, next: `\`pawl execution get ${rerun.executionId}\` shows the ${rerun.kind}` };
 }
 
 function told(facts: Facts, run: ExecutionView): Told {

@@ -36,7 +36,7 @@ export type ManyOptions = GlobalOptions & {
 
 /** A backfill ends when its last run is created. */
 export const BACKFILL_RESULTS =
-  "some may still be in progress, and a regular run that overlaps one can be skipped; `pawl job history` shows the results";
+  "check the results with `pawl job history`; until the backfill's runs finish, regular runs can be skipped for overlap";
 
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
   pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "added",
