@@ -28,7 +28,7 @@ export function addReadingOptions(command: Command): Command {
     .option("--one-node", "run each Dkron job on one node, even if its tags have no count")
     .option("--label <name=value>", "give every job this label, to select them later; repeatable", labelList)
     .option("--namespace <name>", "put jobs in this namespace, unless the file names one")
-    .addOption(new Option("--overlap <policy>", "use this policy for jobs that allow overlapping runs").choices(["skip", "queue"]))
+    .addOption(new Option("--overlap <policy>", "the policy for recurring jobs that allow overlapping runs").choices(["skip", "queue"]))
     .option("--at-most-once", "never retry a run, even if its node is lost")
     .option("--crontab", "read the file as a crontab; usually detected automatically")
     .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")

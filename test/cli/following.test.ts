@@ -109,7 +109,7 @@ test("one is shown with all that is needed to decide about it", async (t) => {
   const { stdout } = await ranWith(["dead-letter", "show", "load"], { env: fake.env });
   for (const part of [
     /error +no such host/, /failures +4 in a row, since 2026-11-20/, /last_success +2026-11-19T09:00:00.000Z \(x-2\)/,
-    /attempts +3 failed on n/, /payload +\{"url":"http:\/\/x\/"\}/, /response of attempt 3:\nnothing\n/,
+    /attempts +#3 failed on n/, /payload +\{"url":"http:\/\/x\/"\}/, /response of attempt 3:\nnothing\n/,
   ]) assert.match(stdout, part);
   const other = await ranWith(["dead-letter", "show", "loa"], { env: fake.env });
   assert.deepEqual([other.code, /loa has nothing to redrive/.test(other.stderr)], [4, true]);

@@ -262,11 +262,13 @@ function tell({ status, folder, plan, changed, isChanged }: Written, options: Op
     return `sudo ${isPacked ? `${from}/` : ""}pawl install --from ${from}${status === "renewed" && !isChanged ? " --certificates" : ""}`;
   };
   if (machines.length === 0) return out.line(`Deleted the folder of ${options.remove?.join(", ")} from ${shown}/.`);
+  const isSame = changed.length === 0;
   if (machines.every(isHere)) {
-    out.line(`${titles[status]} in ${shown}/. Install it:`);
+    out.line(`${titles[status]} in ${shown}/. ${isSame ? "If it isn't installed yet, run" : "Install it"}:`);
     for (const machine of machines) out.line(`  ${commandOf(machine)}`);
   } else {
-    out.line(`${titles[status]} in ${shown}/. Copy each folder to its machine and install it there:`);
+    const copy = isSame ? "If you haven't yet, copy" : "Copy";
+    out.line(`${titles[status]} in ${shown}/. ${copy} each folder to its machine and install it there:`);
     out.table(["FOLDER", "MACHINE", "COMMAND"], machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]));
     if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
   }

@@ -72,7 +72,7 @@ function afterParent(value: Fields, parent: string, note: AddNote): Fields {
 function timeOf(value: Fields, name: string, { serverZone, nowMs }: TranslationOptions, note: AddNote): Fields {
   const time = (textIn(value, "schedule") ?? "").trim();
   if (time === "@manually") {
-    refuseEntry("a job in Pawl needs a schedule instead of @manually; give it any, disable it, and start it with `pawl job trigger`");
+    refuseEntry("Pawl has no @manually; add this job with `pawl job add` and any schedule, pause it, and use `pawl job trigger`");
   }
   const [start, end] = [textIn(value, "starts_at") || undefined, textIn(value, "expires_at") || undefined];
   const [, at, grace] = /^@at\s+(\S+)$/.exec(time) ?? /^@after\s+(\S+)\s+<?\+?([^\s>]+)>?$/.exec(time) ?? [];
