@@ -3,7 +3,7 @@ set_up() { three_machines; cp /usr/local/bin/pawl .; }
 
 # The page has the reader repeat the commands for web1 on the other two machines.
 upgrade() { sed s/web1/$1/g /tmp/steps > /tmp/repeated; bash -e /tmp/repeated; }
-is() { pawl job history $1 --json | jq -e "map(.status) == [\"$2\"]"; }
+is() { test "$(pawl job history $1 --json | jq -c 'map(.status)')" = "[\"$2\"]"; }
 
 # Both runs are unfinished in the backup. `long` finishes before the rollback, and `stuck` never starts.
 add_runs() {
@@ -34,7 +34,9 @@ before() {
     "scp -q pawl web1:" | "pawl node drain web1"*) echo "$1" >> /tmp/steps;;
     "pawl node drain web3"*) upgrade web2; add_runs;;
     "sudo install"*) upgrade web3;;
-    "pawl cluster pause"*) ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks;;
+    # The page asks for a moment when nothing is due. The restore undoes the pause of `tick`.
+    "pawl cluster pause"*)
+      ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks; pawl job pause tick;;
     *"while read"*) restore;;
     "pawl node resume web3"*) is long cancelled; is stuck queued;;
     "pawl cluster status --check") test -z "$(ssh web1 sort /tmp/ticks | uniq -d)"; await three_voters;;
