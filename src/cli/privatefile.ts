@@ -7,11 +7,12 @@ import type { Io } from "./output.ts";
 const OTHERS_READ = 0o004;
 
 /** Replaces `file` with what `fill` writes. `fill` only runs once the file could be made. */
-export async function writePrivately<T>(file: string, fill: (write: (text: string) => void) => Promise<T>): Promise<T> {
+export async function writePrivately<T>(file: string, fill: (write: (text: string) => void) => Promise<T>, flag = "--out"): Promise<T> {
   const part = `${file}.part`;
   try {
     if (file === "" || file.startsWith("/dev/std") || statSync(file, { throwIfNoEntry: false })?.isFile() === false) {
-      throw new PawlError("config", `--out: ${JSON.stringify(file)} is not a regular file; give a file name, or - for standard output`);
+      const next = `give a file name${flag === "--out" ? ", or - for standard output" : ""}`;
+      throw new PawlError("config", `${flag}: ${JSON.stringify(file)} is not a regular file; ${next}`);
     }
     // A file that is there already would keep its owner and mode.
     rmSync(part, { force: true });

@@ -8,6 +8,8 @@ export const operationLimits = {
   /** For a place among the operations. */
   backfillWaitMaxMs: 3_600_000,
   backfillJobsMax: 100_000,
+  /** For a resumed job to get past its pause. */
+  takeoverWaitMaxMs: 10_000,
   operationsKeptMax: 256,
   operationShownMs: 86_400_000,
   operationRefusalsMax: 10,

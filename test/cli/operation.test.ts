@@ -59,7 +59,7 @@ test("a backfill of many takes the recurring jobs that aren't paused, gives all 
   });
   const backfill = (words: string): ReturnType<typeof ranWith> => ranWith(`job backfill --from 1h ${words}`.split(" "), { env: fake.env });
   const { code, stdout, stderr } = await backfill("--select a=1,b=2");
-  assert.deepEqual([code, stdout.split("\n").at(-3), stderr.split(":")[0]], [1, "added 4 runs of 4 jobs, refused 1", "gone"]);
+  assert.deepEqual([code, stdout.split("\n").at(-3), stderr.split(":")[0]], [1, "checked 4 jobs: added 4 runs, refused 1", "gone"]);
   assert.match(stdout, /^slow: finished; its runs are not counted/m);
   const period = { from: new Date(NOW_MS - 3_600_000).toISOString() };
   assert.deepEqual(fake.asked.flatMap(({ body }) => body ?? []), [period, period, period, period]);
@@ -74,7 +74,7 @@ test("a backfill of many waits while the cluster has no room for another operati
     "POST /api/v1/jobs/a/backfill": () => answers.pop() ?? { body: { ...begun, status: "done", done: 2 } },
   });
   const { code, stdout, stderr } = await ranWith("job backfill --from 1h --all".split(" "), { env: fake.env });
-  assert.deepEqual([code, stdout, stderr], [0, `a: 2\nadded 2 runs of 1 job\n${BACKFILL_RESULTS}\n`, "waiting: no room\n"]);
+  assert.deepEqual([code, stdout, stderr], [0, `a: 2\nchecked 1 job: added 2 runs\n${BACKFILL_RESULTS}\n`, "waiting: no room\n"]);
 });
 
 test("a backfill of many refuses too many jobs before it begins any", async (t) => {

@@ -4,16 +4,18 @@ import type { Command } from "commander";
 import { atOnce } from "../../base/atonce.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { Client, ListedJob, Operation } from "../../client/index.ts";
+import type { Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
+import { backfillerOf, isBackfillable } from "../backfiller.ts";
+import type { BackfillPeriod, BackfillResult } from "../backfiller.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { labelList, numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
-import { refusalText } from "../messages.ts";
 import { plain } from "../output.ts";
-import { BACKFILL_RESULTS, endOf, follow } from "./operation.ts";
+import { counted } from "./node.ts";
+import { BACKFILL_RESULTS, follow } from "./operation.ts";
 
 type Options = GlobalOptions & {
   readonly from: string;
@@ -25,12 +27,7 @@ type Options = GlobalOptions & {
   readonly all?: boolean;
 };
 
-type Period = Parameters<Client["jobs"]["backfill"]>[1];
-/** `done` is null if the backfill finished, but the cluster had dropped its record before it was read. */
-type Result = { readonly job_id: string; readonly done: number | null; readonly error?: string };
-
-/** Any other refusal would repeat for every job. */
-const ABOUT_ONE_JOB: readonly string[] = ["not_found", "conflict", "unprocessable", "forbidden"];
+type Result = Omit<BackfillResult, "beganAt"> & { readonly job_id: string };
 
 const examples = `
 Examples:
@@ -60,7 +57,7 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   const isOfMany = all === true || select !== undefined;
   if (isOfMany === (id !== undefined)) throw new PawlError("invalid", "either name one job, or use --select label=value or --all");
   const nowMs = context.io.system.wallMs();
-  const period: Period = {
+  const period: BackfillPeriod = {
     from: instantOf(from, "--from", nowMs), ...(to !== undefined && { to: instantOf(to, "--to", nowMs) }),
     ...(rerun && { only: "all" }), ...(most !== undefined && { max_concurrent: numberOf(most, "--max-concurrent") }),
     ...(dryRun && { dry_run: true }),
@@ -78,32 +75,19 @@ function instantOf(text: string, what: string, nowMs: number): string {
   return /^\d+(\.\d+)?[a-z]/.test(text) ? formatInstant(nowMs - typedDuration(text, what)) : text;
 }
 
-async function backfillMany(period: Period, client: Client, options: Options, context: Context): Promise<void> {
+async function backfillMany(period: BackfillPeriod, client: Client, options: Options, context: Context): Promise<void> {
   const { io, out } = context;
   const ids = await selectedIds(pairs(options.select ?? [], "=", "--select"), client);
   context.onSignal(["SIGINT", "SIGTERM"], () => {
-    const next = options.rerun ? "repeating the command reruns the finished jobs too" : "repeat the command for the rest";
+    const next = `repeating the command does the rest, but also reruns ${options.rerun ? "all finished" : "failed"} runs`;
     io.stderr.write(`\nthe backfills in \`pawl operation ls\` continue, but no more begin; ${next}\n`);
     context.exitNow(exitCodes.unknown);
   });
   const results: Result[] = [];
-  let hasWaited = false;
-  const begin = async (id: string): Promise<Operation> => {
-    for (let waitedMs = 0; ; waitedMs += limits.operationPollMs) {
-      try {
-        return await client.jobs.backfill(id, period);
-      } catch (error) {
-        if (!(error instanceof PawlError) || error.code !== "overloaded" || error.outcome !== "rejected") throw error;
-        if (waitedMs >= limits.backfillWaitMaxMs) throw error;
-        if (!hasWaited) io.stderr.write(`waiting: ${plain(error.message)}\n`);
-        hasWaited = true;
-        await new Promise<void>((resolve) => void io.system.after(limits.operationPollMs, resolve));
-      }
-    }
-  };
+  const backfillOne = backfillerOf(client, context);
   await atOnce(ids, limits.backfillJobsAtOnce, async (id) => {
-    const result = await resultOf(id, begin, client, context);
-    results.push(result);
+    const { beganAt: _, ...result } = await backfillOne(id, period);
+    results.push({ job_id: id, ...result });
     if (result.error !== undefined) io.stderr.write(`${plain(id)}: ${plain(result.error)}\n`);
     if (result.done !== 0 && !options.json) out.line(`${plain(id)}: ${result.done ?? "finished; its runs are not counted below"}`);
   });
@@ -111,8 +95,9 @@ async function backfillMany(period: Period, client: Client, options: Options, co
   if (refused > 0) context.exit(exitCodes.refused);
   if (options.json) return out.json(results);
   const count = results.reduce((sum, { done }) => sum + (done ?? 0), 0);
-  const what = `${count} run${count === 1 ? "" : "s"} of ${ids.length} job${ids.length === 1 ? "" : "s"}`;
-  out.line(`${options.dryRun ? `${what} would be added` : `added ${what}`}${refused === 0 ? "" : `, refused ${refused}`}`);
+  const what = counted(count, "run");
+  const added = options.dryRun ? `${what} would be added` : `added ${what}`;
+  out.line(`checked ${counted(ids.length, "job")}: ${added}${refused === 0 ? "" : `, refused ${refused}`}`);
   if (!options.dryRun && count > 0) out.line(BACKFILL_RESULTS);
 }
 
@@ -120,32 +105,12 @@ async function selectedIds(labels: Readonly<Record<string, string>>, { jobs }: C
   const wanted = Object.entries(labels);
   const ids: string[] = [];
   for await (const job of jobs.list(wanted[0] === undefined ? {} : { label: wanted[0].join("=") })) {
-    if (!hasPastTimes(job) || !wanted.every(([name, value]) => job.labels?.[name] === value)) continue;
+    // A paused job's backfill would wait forever.
+    const isActive = ["scheduled", "queued", "running"].includes(job.status);
+    if (!isBackfillable(job) || !isActive || !wanted.every(([name, value]) => job.labels?.[name] === value)) continue;
     if (ids.push(job.job_id) > limits.backfillJobsMax) {
       throw new PawlError("unprocessable", `one command can backfill up to ${limits.backfillJobsMax} jobs; choose fewer with --select`);
     }
   }
   return ids;
-}
-
-/** A job on every node runs as its copies, which are listed too. A paused job's backfill would wait forever. */
-function hasPastTimes({ schedule, status, copies }: ListedJob): boolean {
-  const isTimed = schedule !== null && schedule.at_boot !== true && schedule.after_end !== true;
-  return isTimed && copies === undefined && ["scheduled", "queued", "running"].includes(status);
-}
-
-async function resultOf(id: string, begin: (id: string) => Promise<Operation>, client: Client, { io }: Context): Promise<Result> {
-  let begun: Operation | undefined;
-  let ended: Operation;
-  try {
-    begun = await begin(id);
-    ended = await endOf(begun, client, io, () => undefined);
-  } catch (error) {
-    if (!(error instanceof PawlError) || !ABOUT_ONE_JOB.includes(error.code)) throw error;
-    if (begun !== undefined && error.code === "not_found") return { job_id: id, done: null };
-    return { job_id: id, done: 0, error: refusalText(error) };
-  }
-  const [refusal] = ended.refusals;
-  const error = ended.reason ?? (refusal && refusalText(refusal));
-  return { job_id: id, done: ended.done, ...(error !== undefined && { error }) };
 }

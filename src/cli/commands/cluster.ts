@@ -14,7 +14,7 @@ import { addCerts } from "./certs.ts";
 import { addGrow, jobsLine } from "./grow.ts";
 import { addInit } from "./init.ts";
 import { addMembers } from "./members.ts";
-import { showDone } from "./showing.ts";
+import { addPause } from "./pause.ts";
 
 const RENEW = "To renew, use `pawl cluster init --renew`, or `pawl cluster certs` in a cluster set up by hand; see docs/certificates.md.";
 const REPLACE_CA = "To replace the CA, see docs/certificates.md.";
@@ -121,21 +121,6 @@ async function alertsOf({ alerts }: Client): Promise<readonly AlertState[]> {
     if (error instanceof PawlError) return [];
     throw error;
   }
-}
-
-function addPause(cluster: Command, context: Context): void {
-  cluster
-    .command("pause")
-    .description("hold back all new runs until you resume; current runs continue")
-    .option("--reason <text>", "a note for others")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly reason?: string }>();
-      showDone(await context.connect(options).cluster.pause(options.reason), options, context);
-    });
-  cluster.command("resume").description("let a paused cluster start runs again").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    showDone(await context.connect(options).cluster.resume(), options, context);
-  });
 }
 
 /** The server doesn't know how its cluster was set up, but the computer on which `init` ran does. */

@@ -59,11 +59,11 @@ async function demand({ tags, types, ahead, per, ...options }: DemandOptions, co
   if (slots !== undefined) return context.out.line(String(Math.ceil(found.wanted / slots)));
   if (options.json) return context.out.json(found);
   const { wanted, running, waiting, coming, members, workers } = found;
-  const there = `the cluster has ${count(workers, "worker")} and ${count(members, "member slot")}`;
-  context.out.line(`${count(wanted, "slot")} needed: ${running} running, ${waiting} waiting, ${coming} due soon; ${there}`);
+  const there = `the cluster has ${counted(workers, "worker")} and ${counted(members, "member slot")}`;
+  context.out.line(`${counted(wanted, "slot")} needed: ${running} running, ${waiting} waiting, ${coming} due soon; ${there}`);
 }
 
-function count(many: number, what: string): string {
+export function counted(many: number, what: string): string {
   return `${many} ${what}${many === 1 ? "" : "s"}`;
 }
 
@@ -71,23 +71,24 @@ async function drain(id: string, options: DrainOptions, context: Context): Promi
   const waitMs = options.wait === undefined ? 0 : typedDuration(options.wait, "--wait");
   const client = context.connect(options);
   const done = await client.nodes.drain(id, options.reason);
-  const left = await leftAt(id, client, waitMs, context);
+  const left = await runsLeft(client, waitMs, context, id);
   if (left > 0 && options.wait !== undefined) {
-    throw new PawlError("timeout", `${id} is draining, but ${runs(left)} after ${options.wait}; \`pawl node ls\` shows when it is idle`);
+    const next = "`pawl node ls` shows when it is idle";
+    throw new PawlError("timeout", `${id} is draining, but ${inProgressText(left)} after ${options.wait}; ${next}`);
   }
   showDone(done, options, context);
-  if (!options.json) context.io.stderr.write(left > 0 ? `${runs(left)}\n` : "no runs are in progress on this node\n");
+  if (!options.json) context.io.stderr.write(left > 0 ? `${inProgressText(left)}\n` : "no runs are in progress on this node\n");
 }
 
-function runs(count: number): string {
+export function inProgressText(count: number): string {
   return count === 1 ? "1 run is still in progress" : `${count} runs are still in progress`;
 }
 
-/** How many run there, at the latest after this time (N1). */
-async function leftAt(id: string, client: Client, waitMs: number, { io: { system } }: Context): Promise<number> {
+/** How many runs are in progress on this node or on all, at the latest after this time (N1). */
+export async function runsLeft(client: Client, waitMs: number, { io: { system } }: Context, id?: string): Promise<number> {
   for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
-    const node = (await client.nodes.list()).find((each: Node) => each.node_id === id);
-    const running = node?.running ?? 0;
+    const nodes = (await client.nodes.list()).filter((each: Node) => id === undefined || each.node_id === id);
+    const running = nodes.reduce((sum, node) => sum + node.running, 0);
     if (running === 0 || waitedMs >= waitMs) return running;
     await new Promise<void>((resolve) => system.after(limits.memberPollMs, resolve));
   }

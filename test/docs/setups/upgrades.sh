@@ -34,11 +34,10 @@ before() {
     "scp -q pawl web1:" | "pawl node drain web1"*) echo "$1" >> /tmp/steps;;
     "pawl node drain web3"*) upgrade web2; add_runs;;
     "sudo install"*) upgrade web3;;
-    # The page asks for a moment when nothing is due. The restore undoes the pause of `tick`.
-    "pawl cluster pause"*)
-      ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks; pawl job pause tick;;
-    *"while read"*) restore;;
-    "pawl node resume web3"*) is long cancelled; is stuck queued;;
-    "pawl cluster status --check") test -z "$(ssh web1 sort /tmp/ticks | uniq -d)"; await three_voters;;
+    "pawl cluster pause"*) ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks;;
+    "pawl node resume web3"*) restore;;
+    "pawl cluster status --check")
+      is long cancelled; is stuck queued
+      test -z "$(ssh web1 sort /tmp/ticks | uniq -d)"; await three_voters;;
   esac
 }

@@ -1,0 +1,88 @@
+// `pawl cluster pause` and `pawl cluster resume`. With --save and --from, they carry unfinished work across a restore.
+
+import { existsSync } from "node:fs";
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant, parseInstant } from "../../base/time.ts";
+import type { Client } from "../../client/index.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { typedDuration } from "../durations.ts";
+import { exitCodes } from "../exitcodes.ts";
+import { plain } from "../output.ts";
+import { writePrivately } from "../privatefile.ts";
+import { backlogOf, backlogSince, readBacklog } from "../rollback/backlog.ts";
+import type { Backlog } from "../rollback/backlog.ts";
+import { takeOver } from "../rollback/takeover.ts";
+import { counted, inProgressText, runsLeft } from "./node.ts";
+import { showDone } from "./showing.ts";
+
+type PauseOptions = GlobalOptions & { readonly reason?: string; readonly wait?: string; readonly save?: string };
+type ResumeOptions = GlobalOptions & { readonly from?: string };
+
+const RESUME_HELP = `
+After \`pawl restore --paused\`, --from continues where the earlier cluster stopped:
+  - It cancels the backup's unfinished runs, except those that were still waiting at the pause.
+  - It runs everything that has been due since, whatever the misfire policy, and lists what it can't.
+Give it the file from \`pawl cluster pause --save\`. If the earlier cluster failed instead, give the time
+of the failure; runs that were waiting or in progress at that time are then lost.
+For a day, repeating the command adds no run twice.`;
+
+export function addPause(cluster: Command, context: Context): void {
+  cluster
+    .command("pause")
+    .description("hold back all new runs until you resume; current runs continue")
+    .option("--reason <text>", "a note for others")
+    .option("--wait <duration>", "wait up to this long for current runs to finish, like 10m")
+    .option("--save <file>", "then save what hasn't run yet, for `resume --from` after a restore")
+    .action((_: unknown, command: Command) => pause(command.optsWithGlobals<PauseOptions>(), context));
+  cluster
+    .command("resume")
+    .description("let a paused cluster start runs again")
+    .option("--from <file or time>", "after a restore, continue where the earlier cluster stopped")
+    .addHelpText("after", RESUME_HELP)
+    .action((_: unknown, command: Command) => resume(command.optsWithGlobals<ResumeOptions>(), context));
+}
+
+async function pause({ reason, wait, save, ...options }: PauseOptions, context: Context): Promise<void> {
+  const waitMs = wait === undefined ? undefined : typedDuration(wait, "--wait");
+  const client = context.connect(options);
+  const pauseAndWait = async (): Promise<object> => {
+    const done = await client.cluster.pause(reason);
+    const left = (wait ?? save) === undefined ? 0 : await runsLeft(client, waitMs ?? 0, context);
+    if (left === 0) return done;
+    const next = `repeat the command with ${wait === undefined ? "" : "a longer "}--wait`;
+    throw new PawlError("timeout", `the cluster is paused, but ${inProgressText(left)}; ${next}`);
+  };
+  if (save === undefined) return showDone(await pauseAndWait(), options, context);
+  const { next_runs: jobs, waiting } = await writePrivately(save, async (write) => {
+    await pauseAndWait();
+    const backlog = await backlogOf(client);
+    write(`${JSON.stringify(backlog)}\n`);
+    return backlog;
+  }, "--save");
+  if (options.json) return context.out.json({ status: "paused", file: save, jobs: jobs.length, waiting: waiting.length });
+  context.out.line(`paused; saved ${counted(jobs.length, "job")} and ${counted(waiting.length, "waiting run")} in ${plain(save)}`);
+}
+
+async function resume({ from, ...options }: ResumeOptions, context: Context): Promise<void> {
+  const { io, out } = context;
+  const client = context.connect(options);
+  if (from === undefined) return showDone(await client.cluster.resume(), options, context);
+  context.onSignal(["SIGINT", "SIGTERM"], () => {
+    io.stderr.write("\ninterrupted; repeat the command to finish\n");
+    context.exitNow(exitCodes.unknown);
+  });
+  const result = await takeOver(await backlogAt(from, client, context), client, context);
+  const { cancelled, added, problems } = result;
+  if (problems.length > 0) context.exit(exitCodes.refused);
+  if (options.json) return out.json({ status: "resumed", ...result });
+  out.line(`resumed; cancelled ${counted(cancelled, "run")} from the backup, and added ${counted(added, "run")}`);
+  for (const { job_id: id, text } of problems) io.stderr.write(`${plain(id)}: ${plain(text)}\n`);
+}
+
+async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {
+  if (existsSync(from) || !/^\d{4}-/.test(from)) return readBacklog(from);
+  const fromMs = parseInstant(from, "--from");
+  if (fromMs > io.system.wallMs()) throw new PawlError("invalid", "--from: can't be in the future");
+  return backlogSince(formatInstant(fromMs), client);
+}

@@ -1,0 +1,94 @@
+// What `pawl cluster pause --save` and `resume --from` ask of a cluster. test/process/rollback.test.ts runs them on a real one.
+
+import assert from "node:assert/strict";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { fakeServer, folder, ranWith } from "./helpers.ts";
+import type { Canned, FakeServer } from "./helpers.ts";
+
+type Job = { readonly job_id: string; readonly [field: string]: unknown };
+
+const at = (minute: number): string => `2026-11-21T09:${String(minute).padStart(2, "0")}:00.000Z`;
+const recurring = (id: string, fields: object = {}): Job =>
+  ({ job_id: id, status: "scheduled", schedule: { cron: "* * * * *" }, next_run: at(31), ...fields });
+const oneOff = (id: string, minute: number): Job =>
+  ({ job_id: id, status: "unknown", schedule: null, schedule_time: at(minute), next_run: null });
+const added = { body: { operation_id: "1", status: "done", done: 1, began_at: at(30), reason: null, refusals: [] } };
+const history = [
+  { execution_id: null, status: "missed", scheduled_at: at(27) }, { execution_id: "y-1", status: "failed", scheduled_at: at(25) },
+  { execution_id: null, status: "missed", scheduled_at: at(21), range_to: at(24) },
+  { execution_id: null, status: "unknown", scheduled_at: at(2), range_to: at(20) },
+  { execution_id: "x-1", status: "cancelled", scheduled_at: at(1) },
+];
+
+function restored(t: TestContext, jobs: readonly Job[], queued: readonly object[] = []): Promise<FakeServer> {
+  const listed = (url: string): Canned => {
+    const ids = new URL(url, "http://localhost").searchParams.get("job_ids")?.split(",");
+    return { body: jobs.filter(({ job_id: id }) => ids?.includes(id) ?? true) };
+  };
+  return fakeServer(t, {
+    "GET /api/v1/cluster": { body: { cluster_id: "new", paused: { by: "restore", at: at(20) } } },
+    "POST /api/v1/cluster/resume": { body: {} }, "GET /api/v1/jobs": listed,
+    "GET /api/v1/executions": (url) => ({ body: url.includes("status=queued") ? queued : history }),
+    "POST /api/v1/executions/x-1/cancel": { body: {} }, "POST /api/v1/dead-letters/late/redrive": { body: {} },
+    "GET /api/v1/jobs/a/why": { body: { at: at(30) } }, "POST /api/v1/jobs/a/backfill": added,
+  });
+}
+
+function changes({ asked }: FakeServer): unknown[][] {
+  return asked.filter(({ method }) => method !== "GET").map(({ url, body }) => [url.slice("/api/v1/".length), ...(body ? [body] : [])]);
+}
+
+function fileOf(t: TestContext, value: object): string {
+  const file = join(folder(t), "saved.json");
+  writeFileSync(file, JSON.stringify(value));
+  return file;
+}
+
+test("from a time, the backup's runs are cancelled first, and only what was due since is run", async (t) => {
+  const queued = [{ execution_id: "x-1", job_id: "a", scheduled_at: at(1) }, { execution_id: "x-9", job_id: "a", scheduled_at: at(21) }];
+  const jobs = [recurring("a"), recurring("off", { status: "paused", next_run: null }), oneOff("early", 9), oneOff("late", 10)];
+  const fake = await restored(t, jobs, queued);
+  const { code, stdout, stderr } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
+  assert.deepEqual([code, stderr, stdout], [0, "", "resumed; cancelled 1 run from the backup, and added 2 runs\n"]);
+  assert.deepEqual(changes(fake).slice(0, 2), [["executions/x-1/cancel"], ["cluster/resume"]]);
+  assert.deepEqual(changes(fake).slice(2).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
+});
+
+test("a waiting run that the backup lacks is added, and jobs that can't catch up are named", async (t) => {
+  const jobs = [recurring("a"), recurring("held", { next_run: at(5) }), recurring("off", { status: "paused", next_run: null })];
+  const fake = await restored(t, [...jobs, recurring("load", { schedule: null, depends_on: [], next_run: null })]);
+  const next_runs = ["a", "held", "off", "load"].map((id) => ({ job_id: id, at: at(12) }));
+  const file = fileOf(t, { cluster_id: "old", next_runs, waiting: [{ execution_id: "x-2", job_id: "a", scheduled_at: at(7) }] });
+  const { code, stderr } = await ranWith(["cluster", "resume", "--from", file], { env: fake.env });
+  assert.equal(code, 1);
+  assert.match(stderr, /^off: it is paused in the backup; .*09:12:00.000Z\nload: its waiting run .*\nheld: it is held up, .*\n$/);
+  const periods = changes(fake).slice(1).map(([, period]) => period);
+  assert.deepEqual(periods, [{ from: at(7), to: at(7), max_concurrent: 10_000 }, { from: at(12), to: at(24) }]);
+});
+
+test("a wrong --from, or a pause that isn't a restore's, changes nothing", async (t) => {
+  const fake = await fakeServer(t, {
+    "GET /api/v1/cluster": { body: { cluster_id: "new", paused: { by: "anna", at: at(20) } } }, "GET /api/v1/jobs": { body: [] },
+  });
+  const table: readonly (readonly [string, RegExp])[] = [
+    ["nothing.json", /can't read nothing.json/], [fileOf(t, { cluster_id: "old" }), /wasn't written by/],
+    ["2026-11-21T09:00:00", /needs a time zone/], [at(59), /in the future/], [at(10), /paused by anna, not by/],
+  ];
+  for (const [from, refusal] of table) {
+    assert.match((await ranWith(["cluster", "resume", "--from", from], { env: fake.env })).stderr, refusal);
+  }
+  assert.deepEqual(changes(fake), []);
+});
+
+test("nothing is saved while a run is in progress", async (t) => {
+  const fake = await fakeServer(t, {
+    "POST /api/v1/cluster/pause": { body: { status: "paused" } }, "GET /api/v1/nodes": { body: [{ running: 0 }, { running: 2 }] },
+  });
+  const file = join(folder(t), "saved.json");
+  const { stderr } = await ranWith(["cluster", "pause", "--save", file], { env: fake.env });
+  assert.match(stderr, /the cluster is paused, but 2 runs are still in progress; repeat the command with --wait/);
+  assert.equal(existsSync(file), false);
+});
