@@ -11,6 +11,7 @@ export type ReadingFlags = {
   readonly namespace?: string;
   readonly overlap?: string;
   readonly atMostOnce?: boolean;
+  readonly runAs?: string;
   readonly tag?: readonly string[];
   readonly crontab?: boolean;
   readonly tz?: string;
@@ -30,6 +31,7 @@ export function addReadingOptions(command: Command): Command {
     .option("--namespace <name>", "put jobs in this namespace, unless the file names one")
     .addOption(new Option("--overlap <policy>", "the policy for recurring jobs that allow overlapping runs").choices(["skip", "queue"]))
     .option("--at-most-once", "never retry a run, even if its node is lost")
+    .option("--run-as <user>", "run cron and systemd jobs through sudo as this user, or as the one that the file names")
     .option("--crontab", "read the file as a crontab; usually detected automatically")
     .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")
     .option("--user-column", "expect a user before each command, as in /etc/crontab")
@@ -37,6 +39,16 @@ export function addReadingOptions(command: Command): Command {
     .option("--seconds", "read the first of six time fields as seconds")
     .option("--years", "read the last of six time fields as the year")
     .option("--prefix <text>", "prefix for job ids, to keep several machines' crontabs apart");
+}
+
+/** The options as they were typed. */
+export function readingWords(flags: ReadingFlags): string[] {
+  return addReadingOptions(new Command()).options.flatMap((option) => {
+    const value = flags[option.attributeName() as keyof ReadingFlags];
+    const name = option.long as string;
+    if (typeof value === "boolean") return value === option.negate ? [] : [name];
+    return [value ?? []].flat().flatMap((each) => [name, each]);
+  });
 }
 
 export function hasReadingFlags(flags: ReadingFlags): boolean {

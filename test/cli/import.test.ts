@@ -107,6 +107,8 @@ test("a key of one's own is named in the command that goes on", async (t) => {
   const path = file(t, list(5_000));
   backend.chunksLeft = 0;
   assert.match((await run([path, "--key", "monday"])).stderr, /--key monday --from 0\n$/);
+  const flags = "--tag a --tag b --label x=1 --overlap queue --at-most-once --no-user-column";
+  assert.match((await run([path, ...flags.split(" ")])).stderr, new RegExp(`${path} ${flags} --from 0\n$`));
   const spaced = join(folder(t), "my jobs.ndjson");
   writeFileSync(spaced, list(1));
   assert.match((await run([spaced])).stderr, /To continue: pawl job import '\S+\/my jobs.ndjson' --from 0\n$/);

@@ -17,6 +17,7 @@ import { formerIdsIn } from "./formerids.ts";
 import { UniqueNames } from "./names.ts";
 import { NEEDS_A_PLACE } from "./place.ts";
 import type { ImportPlace } from "./place.ts";
+import { RUN_AS_ADVICE } from "./runas.ts";
 
 export type CrontabOptions = {
   /** Of the machine whose crontab it is. */
@@ -89,7 +90,7 @@ class Reader {
   brought(): Brought {
     const { jobs, refused, notes, users, formerIdsAt } = this;
     const counts = [...users].map(([user, count]) => `${user} (${count})`).join(", ");
-    const asUser = `not imported: the user column, which lists ${counts}; commands run as the node's user`;
+    const asUser = `not imported: the user column, which lists ${counts}; ${RUN_AS_ADVICE}`;
     return { jobs, refused, notes: [...new Set(notes), ...(users.size === 0 ? [] : [asUser])], formerIdsAt };
   }
 

@@ -3,6 +3,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { checkNamespace, pairs } from "../jobwork.ts";
 import type { ReadingFlags } from "../readingflags.ts";
+import { isUserName } from "./cronline.ts";
 import { importPlaceOf } from "./place.ts";
 import type { Source, SourceOptions } from "./source.ts";
 
@@ -10,6 +11,9 @@ export function readOptionsOf(flags: ReadingFlags): SourceOptions {
   if (flags.seconds && flags.years) throw new PawlError("invalid", "give only one of --seconds and --years; both read 7-field lines");
   if (flags.namespace !== undefined) checkNamespace(flags.namespace, "--namespace");
   if (flags.oneNode && flags.everyNode) throw new PawlError("invalid", "give only one of --one-node and --every-node");
+  if (flags.runAs !== undefined && !isUserName(flags.runAs)) {
+    throw new PawlError("invalid", `--run-as: expected a user name, like www-data, got ${JSON.stringify(flags.runAs)}`);
+  }
   return {
     timezone: flags.tz ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
     namedZone: flags.tz,
@@ -22,6 +26,7 @@ export function readOptionsOf(flags: ReadingFlags): SourceOptions {
     labels: flags.label && pairs(flags.label, "=", "--label"),
     overlap: flags.overlap,
     isAtMostOnce: flags.atMostOnce === true,
+    runAs: flags.runAs,
   };
 }
 

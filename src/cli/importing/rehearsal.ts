@@ -12,6 +12,7 @@ import { differences, wholeJob } from "./compare.ts";
 import { lookAtEach } from "./existing.ts";
 import { listIn } from "./fields.ts";
 import { whereOf } from "./place.ts";
+import { runAsText } from "./runas.ts";
 import type { Source } from "./source.ts";
 import type { ImportTally } from "./tally.ts";
 import { specOf, timesOf } from "./times.ts";
@@ -139,7 +140,7 @@ function workOf({ job_type: type, payload }: NewJob): string {
   const fields = typeof payload === "object" && payload !== null ? payload : {};
   if ("image" in fields) return [type, fields.image, ...listIn(fields, "entrypoint"), ...listIn(fields, "command")].join(" ");
   if ("command" in fields) return String(fields.command);
-  if ("argv" in fields && Array.isArray(fields.argv)) return fields.argv.join(" ");
+  if ("argv" in fields && Array.isArray(fields.argv)) return runAsText(fields.argv) ?? fields.argv.join(" ");
   return "url" in fields ? `${type} ${"method" in fields ? String(fields.method) : "GET"} ${String(fields.url)}` : type;
 }
 

@@ -9,7 +9,9 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { bar, progress } from "../progress.ts";
 import type { Words } from "../progress.ts";
+import { readingWords } from "../readingflags.ts";
 import type { ReadingFlags } from "../readingflags.ts";
+import { typeable } from "../words.ts";
 import { JobsOfFile } from "./beyond.ts";
 import type { OnExisting, Settled } from "./existing.ts";
 import { matchedWithCluster, placeNotes } from "./matching.ts";
@@ -128,23 +130,11 @@ function wordsOf(tally: ImportTally, source: Source): Words {
   };
 }
 
-/** A word as it is typed in a shell. */
-function typed(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
-}
-
 /** Whatever stopped it, with the command that goes on. */
 function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: ImportTally): unknown {
   if (!(error instanceof PawlError)) return error;
-  const given = [
-    [flags.key, "--key"], [flags.crontab, "--crontab"], [flags.tz, "--tz"], [flags.userColumn, "--user-column"],
-    [flags.prefix, "--prefix"], [flags.update, "--update"], [flags.keep, "--keep"], [flags.userColumn === false, "--no-user-column"],
-    [flags.seconds, "--seconds"], [flags.years, "--years"], [flags.node, "--node"], [flags.everyNode, "--every-node"],
-    [flags.tag?.join(), "--tag"], [flags.oneNode, "--one-node"], [flags.namespace, "--namespace"], [flags.overlap, "--overlap"],
-    [flags.atMostOnce, "--at-most-once"], ...(flags.label ?? []).map((label) => [label, "--label"] as const),
-  ] as const;
-  const options = given.flatMap(([value, name]) => (!value ? [] : value === true ? [name] : [name, value]));
-  const again = ["pawl", "job", "import", file, ...options, "--from", String(cursor)].map(typed).join(" ");
+  const own = [...(flags.key ? ["--key", flags.key] : []), ...(flags.update ? ["--update"] : []), ...(flags.keep ? ["--keep"] : [])];
+  const again = typeable(["pawl", "job", "import", file, ...own, ...readingWords(flags), "--from", String(cursor)]);
   const done = `everything up to line ${cursor} is done (submitted ${submitted}, refused ${refused})`;
   return new PawlError(error.code, `${error.message}; ${done}. To continue: ${again}`, { outcome: error.outcome, cause: error });
 }

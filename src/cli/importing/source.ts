@@ -21,6 +21,7 @@ import { refuseForeign, startsLikeOtherFormat } from "./foreign.ts";
 import { JsonValues, isOnePerLine } from "./jsonvalues.ts";
 import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./place.ts";
 import { isForeign } from "./recognise.ts";
+import { RUN_AS_ADVICE, jobAsUser } from "./runas.ts";
 import { readTimers } from "./timer.ts";
 import { isUnitText, unitsOf } from "./unitfiles.ts";
 
@@ -45,6 +46,7 @@ export type SourceOptions = CrontabOptions & {
   readonly namespace?: string | undefined;
   readonly overlap?: string | undefined;
   readonly isAtMostOnce?: boolean;
+  readonly runAs?: string | undefined;
 };
 
 const PIECE_BYTES = 1024 * 1024;
@@ -53,7 +55,10 @@ const LOOK_BYTES = 64 * 1024;
 /** `crontab`: somebody said that it is one. */
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
   const source = await unplaced(file, crontab, options, context);
-  const { place, prefix, labels, namespace, overlap, isAtMostOnce } = options;
+  const { place, prefix, labels, namespace, overlap, isAtMostOnce, runAs } = options;
+  if (runAs !== undefined && ("listed" in source || !(source.isCrontab || source.isEmpty))) {
+    throw new PawlError("invalid", "--run-as: only applies to crontabs, anacrontabs and systemd timers");
+  }
   if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
     context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
   }
@@ -67,8 +72,9 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
     });
     return { listed: { ...source.listed, text, bytes: undefined } };
   }
-  const jobs = source.brought.jobs.map((each) => ({ ...each, job: adjusted(each.job) }));
-  const outdated = place === undefined ? [] : Object.values(placeAdvice);
+  const jobs = source.brought.jobs
+    .map((each) => ({ ...each, job: adjusted(runAs === undefined ? each.job : jobAsUser(each.job, runAs)) }));
+  const outdated = [...(place === undefined ? [] : Object.values(placeAdvice)), ...(runAs === undefined ? [] : [RUN_AS_ADVICE])];
   const notes = source.brought.notes.filter((note) => !outdated.some((advice) => note.endsWith(advice)));
   return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
 }

@@ -5,6 +5,7 @@ import { limits } from "../../limits.ts";
 import { reasonIn, unreadable } from "./cronfields.ts";
 import { onceWithoutLimit } from "./cronsettings.ts";
 import type { Fields } from "./fields.ts";
+import { RUN_AS_ADVICE } from "./runas.ts";
 import { argvOf, commandLineOf, unitCommandsOf, unitText, unitWords } from "./unitcommands.ts";
 import type { UnitCommand } from "./unitcommands.ts";
 import { unitFlag, unitValues } from "./unitfiles.ts";
@@ -97,7 +98,7 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   const [only] = steps;
   const argv = only !== undefined && steps.length === 1 && setUp.length + cleanUp.length === 0 ? argvOf(only) : undefined;
   const user = service.last("Service", "User");
-  if (user !== undefined) note(`User=${user} isn't imported; commands run as the node's user`);
+  if (user !== undefined) note(`User=${user} isn't imported; ${RUN_AS_ADVICE}`);
   return {
     job_type: "shell",
     payload: { ...(argv ? { argv } : { command: scriptOf(setUp, steps, cleanUp) }), ...(Object.keys(env).length > 0 && { env }), cwd },

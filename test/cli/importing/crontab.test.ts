@@ -76,7 +76,7 @@ test("the user column of /etc is known by its users, or given", () => {
     [{ user: "root" }, { command: "cd / && run-parts /etc/cron.hourly", cwd: "~" }],
     [{ user: "www-data" }, { command: "/usr/bin/php cron.php", cwd: "~" }],
   ]);
-  assert.match(notes.join(), /user column, which lists root \(1\), www-data \(1\); commands run as the node's user/);
+  assert.match(notes.join(), /user column, which lists root \(1\), www-data \(1\); .* unless you add --run-as root/);
   const own = readCrontab("0 0 * * * alice backup", { ...options, userColumn: true });
   assert.deepEqual(own.jobs[0]?.job.payload, { command: "backup", cwd: "~" });
   assert.deepEqual(jobsOf("0 0 * * * alice backup")[0]?.payload, { command: "alice backup", cwd: "~" });

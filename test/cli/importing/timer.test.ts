@@ -49,7 +49,7 @@ test("a timer and its service become one job", async () => {
   }]);
   assert.deepEqual(notes, [
     "a.timer: the random delay is chosen once, as with FixedRandomDelay=yes",
-    "a.timer: User=anna isn't imported; commands run as the node's user",
+    "a.timer: User=anna isn't imported; commands run as the node's user, unless you add --run-as root",
     "a.timer: not imported, so it runs without them: WakeSystem, ConditionACPower, PrivateTmp",
   ]);
   assert.deepEqual((await pair("OnCalendar=daily")).jobs[0]?.job.misfire, { policy: "skip" });

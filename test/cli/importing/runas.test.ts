@@ -1,0 +1,52 @@
+// --run-as: a wrapped command does what the crontab's line did, behind a sudo that drops what the real one drops.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { readCrontab } from "../../../src/cli/importing/crontab.ts";
+import { jobAsUser } from "../../../src/cli/importing/runas.ts";
+import { folder, ranWith } from "../helpers.ts";
+
+type Payload = { readonly argv: readonly string[]; readonly env?: Record<string, string>; readonly stdin?: string };
+
+function payloadOf(crontab: string, userColumn = false): Payload {
+  const [first] = readCrontab(crontab, { timezone: "UTC", userColumn, prefix: "" }).jobs;
+  return jobAsUser(first?.job ?? assert.fail("no job"), "www-data").payload as Payload;
+}
+
+test("quotes, input, the shell and the crontab's variables survive, and no password is on the command line", (t) => {
+  const home = folder(t);
+  const sudo = `#!/bin/sh\necho "$1 $2 $3"; shift 3; unset PYTHONPATH; HOME=${home} PATH=/bin exec "$@"\n`;
+  writeFileSync(join(home, "sudo"), sudo, { mode: 0o755 });
+  const settings = "PATH=/opt/my bin:/usr/bin:/bin\nPYTHONPATH=/it's\nPGPASSWORD=hunter2\n";
+  const line = String.raw`@daily pwd; echo "$PATH" $PYTHONPATH $PGPASSWORD '50\%'; cat # a comment%it's input`;
+  for (const shell of ["", "SHELL=/bin/bash\n"]) {
+    const { argv: [program = "", ...words], env, stdin } = payloadOf(shell + settings + line);
+    const printed = execFileSync(program, words, { env: { ...env, PATH: home }, input: stdin, encoding: "utf8" });
+    assert.equal(printed, `-nEH -u www-data\n${home}\n/opt/my bin:/usr/bin:/bin /it's hunter2 50%\nit's input\n`);
+    assert.deepEqual([env, words.join().includes("hunter2")], [{ PGPASSWORD: "hunter2" }, false]);
+  }
+});
+
+test("the user that the file names comes first", () => {
+  assert.deepEqual(payloadOf("@daily anna:staff/daemon true", true).argv.slice(2, 6), ["-u", "anna", "-g", "staff"]);
+  const timer = { payload: { argv: ["/bin/echo", "a b"], cwd: "/srv/my app" }, labels: { user: "1000" } };
+  const script = "cd '/srv/my app' || exit\nexec /bin/echo 'a b'";
+  assert.deepEqual(jobAsUser(timer, "root").payload, { argv: ["sudo", "-nEH", "-u", "#1000", "/bin/sh", "-c", script], cwd: "/" });
+});
+
+test("a dry run shows the user and the real command under the same id, and other files are refused", async () => {
+  const dry = async (input: string, ...flags: string[]): Promise<string> => {
+    const { stdout, stderr } = await ranWith(["job", "import", "-", "--dry-run", "--tz", "UTC", ...flags], { input });
+    return stdout + stderr;
+  };
+  const input = "PATH=/usr/bin\n0 3 * * * www-data php export.php\n";
+  const [plain, wrapped] = [await dry(input, "--user-column"), await dry(input, "--user-column", "--run-as", "root")];
+  assert.match(wrapped, /^line 2: export-\w+\n.*\n {2}as www-data: php export.php\n/);
+  assert.equal(wrapped.split("\n")[0], plain.split("\n")[0]);
+  assert.deepEqual([plain.includes("--run-as root"), wrapped.includes("--run-as root")], [true, false]);
+  assert.match(await dry('{"job_type":"noop"}', "--run-as", "root"), /--run-as: only applies to crontabs/);
+  assert.match(await dry(input, "--run-as", "a b"), /--run-as: expected a user name/);
+});
