@@ -215,7 +215,7 @@ const jobFields = {
   execution_id: orNull(text),
   error: orNull(text),
   warning,
-  running: count,
+  running: Type.Integer({ minimum: 0, description: "Unfinished executions, including those that are waiting" }),
   revision: count,
   ...shownShapes,
   managed_by: managedBy,

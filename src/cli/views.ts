@@ -19,11 +19,18 @@ export function jobTable(jobs: readonly ListedJob[], { paint, time }: Display): 
   const hasOwners = jobs.some(({ owner }) => owner);
   const rows = jobs.map((job) => [
     plain(job.job_id), plain(job.job_type), wordOf(job, paint), scheduleText(job, time),
-    time(job.next_run), time(lastRunAt(job)), job.copies ? plain(job.copies.text) : statusText(paint, lastResult(job)), plain(job.running),
+    time(job.next_run), time(lastRunAt(job)), job.copies ? plain(job.copies.text) : statusText(paint, lastResult(job)), runningText(job),
     ...(hasOwners ? [plain(job.owner)] : []),
   ]);
   const head = ["JOB", "TYPE", "STATUS", "SCHEDULE", "NEXT RUN", "LAST RUN", "LAST RESULT", "RUNNING", ...(hasOwners ? ["OWNER"] : [])];
   return { head, rows };
+}
+
+/** The API's `running` includes the runs that are waiting. */
+export function runningText({ running: unfinished, recent = [] }: Pick<ListedJob, "running" | "recent">): string {
+  const [running, waiting] = ["running", "queued"].map((wanted) => recent.filter(({ status }) => status === wanted).length);
+  if (running === unfinished || !unfinished) return plain(unfinished);
+  return waiting === unfinished - (running ?? 0) ? `${running} (${waiting} waiting)` : `${unfinished} running or waiting`;
 }
 
 /** `last_run` only counts scheduled runs, but a triggered one has a result too. */

@@ -62,16 +62,16 @@ test("executions as a table, as JSON, and painted on a terminal", async (t) => {
 });
 
 test("jobs, with every kind of schedule", async (t) => {
-  const cron = { ...job, job_id: "c", schedule: { cron: "0 9 * * *", timezone: "Europe/Berlin" } };
+  const cron = { ...job, job_id: "c", schedule: { cron: "0 9 * * *", timezone: "Europe/Berlin" }, running: 9 };
   const schedule = { every: "PT2S", anchor: "2026-11-21T00:00:00Z" };
-  const recent = ["running", "failed", "completed"].map((status) => ({ status }));
-  const every = { ...job, job_id: "e", schedule, last_run: "2026-11-21T09:29:58.000Z", running: 1, recent };
+  const recent = ["running", "queued", "failed", "completed"].map((status) => ({ status }));
+  const every = { ...job, job_id: "e", schedule, last_run: "2026-11-21T09:29:58.000Z", running: 2, recent };
   const server = await fakeServer(t, { "GET /api/v1/jobs": { body: [cron, every, { ...job, job_id: "o", schedule: null }] } });
   const { stdout, stderr } = await ranWith(["job", "ls", "--limit", "2"], { env: server.env });
   assert.deepEqual(stdout.split("\n"), [
     "JOB  TYPE  STATUS     SCHEDULE                 NEXT RUN              LAST RUN              LAST RESULT  RUNNING",
-    "c    http  scheduled  0 9 * * * Europe/Berlin  2026-11-21 10:00:00Z                                     0",
-    "e    http  scheduled  every 2 s                2026-11-21 10:00:00Z  2026-11-21 09:29:58Z  failed       1",
+    "c    http  scheduled  0 9 * * * Europe/Berlin  2026-11-21 10:00:00Z                                     9 running or waiting",
+    "e    http  scheduled  every 2 s                2026-11-21 10:00:00Z  2026-11-21 09:29:58Z  failed       1 (1 waiting)",
     "",
   ]);
   assert.equal(stderr, "there are more than 2; raise --limit to see more\n");

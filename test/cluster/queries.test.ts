@@ -245,6 +245,23 @@ test("an execution with its attempts, as far as events are remembered", async ()
   assert.deepEqual(await attempts(), []);
 });
 
+test("a run whose node went down names that as the cause", async () => {
+  const machine = new Machine();
+  machine.state.idSpace = "c";
+  const session = machine.up("node", { slots: 9 });
+  machine.create("job", spec(everySecond), NOON);
+  machine.fire("job", NOON + HOUR, session);
+  const id = executionId(machine.state.idSpace, machine.state.live.sequence[machine.only("job")] as number);
+  const seen = async (): Promise<unknown[]> => {
+    const run = await queriesOf(machine, busySystem()).answer({ kind: "execution", executionId: id, withAttempts: true });
+    assert.ok(run.kind === "execution");
+    return (run.execution?.attempts ?? []).map(({ error }) => error);
+  };
+  assert.deepEqual(await seen(), [undefined]);
+  machine.entry([{ kind: "nodeLost", session }]);
+  assert.deepEqual(await seen(), ["its node went down or declined it"]);
+});
+
 test("a record is named by who had the number when it was written", async () => {
   const machine = new Machine();
   const session = machine.up("node");

@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { Client, JobFilter, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { jobTable } from "../views.ts";
+import { jobTable, runningText } from "../views.ts";
 import { addBackfill } from "./backfill.ts";
 import { addDefine } from "./definejob.ts";
 import { addExport } from "./export.ts";
@@ -42,7 +42,7 @@ export function addJob(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const client = context.connect(options);
     const found = await client.jobs.get(id);
-    showOne(found, options, context);
+    showOne(options.json ? found : { ...found, running: runningText(found) }, options, context);
     if (options.json) return;
     const blockers = await blockersOf(id, client);
     tellBlockers(blockers, context);

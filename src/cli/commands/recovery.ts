@@ -44,7 +44,7 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   if (options.json) return out.json(restoredJson(config, done));
   const { header, end } = done.backup;
   const asOf = `as of index ${end.index} at ${timeText(header.takenAtMs, context)}`;
-  out.line(`restored cluster ${header.cluster} (${header.clusterId}), ${asOf}, to ${config.node.dataDir}`);
+  out.line(`restored the backup of cluster ${header.cluster}, ${asOf}, to ${config.node.dataDir}`);
   tellOutlook(done.outlook, "restore", context);
   if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
   tellNext(config, context);

@@ -25,6 +25,12 @@ function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }:
   return isRecorded && startAtMs !== undefined && endAtMs !== undefined ? { ...attempt, startAtMs, endAtMs } : attempt;
 }
 
+/** A lost attempt has no error. The state only counts losses, so they can be named when every retried attempt was one. */
+function withLosses(attempts: readonly AttemptView[], { attempt: count, losses }: ExecutionView): readonly AttemptView[] {
+  if (attempts.length !== count || attempts.filter(({ status }) => status === "retried").length !== losses) return attempts;
+  return attempts.map((each) => (each.status === "retried" ? { ...each, error: "its node went down or declined it" } : each));
+}
+
 export class Attempts {
   private readonly state: State;
 
@@ -49,7 +55,7 @@ export class Attempts {
     const last = attempts.at(-1);
     const isOfLast = last?.endAtMs !== undefined && !hadLosses && (last.status === "retried" || last.status === "failed");
     if (last && isOfLast) attempts[attempts.length - 1] = { ...last, error: execution.error };
-    return { ...execution, attempts: attempts.map((each) => asRecorded(each, execution)) };
+    return { ...execution, attempts: withLosses(attempts, execution).map((each) => asRecorded(each, execution)) };
   }
 
   private attemptsIn(events: readonly StoredEvent[]): AttemptView[] {
