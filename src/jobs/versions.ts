@@ -72,7 +72,8 @@ function needsOf(patch: JobPatch & Partial<Pick<JobSpec, "namespace">>): Need[] 
     const cwd = "cwd" in payload ? String(payload.cwd) : "";
     if (/^~(?:\/|$)/.test(cwd)) needs.push({ version: 2, field: "payload.cwd", value: cwd });
   }
-  if (hasEntrypoint(shared?.jobType, payload)) needs.push({ version: 3, field: "payload.entrypoint" });
+  const inContainer = newContainerField(shared?.jobType, payload);
+  if (inContainer !== undefined) needs.push({ version: 3, field: inContainer });
   needs.push(...newFields(policyFields, shared ?? {}, namespace));
   if (schedule?.kind === "any" || schedule?.kind === "days") needs.push({ version: 2, field: newInSchedule(schedule) });
   if (schedule !== undefined && afterEndOf(schedule) !== undefined) needs.push({ version: 3, field: "schedule.after_end" });
@@ -103,8 +104,11 @@ function isCommand(payload: unknown): payload is object {
   return typeof payload === "object" && payload !== null && ("argv" in payload || "command" in payload);
 }
 
-export function hasEntrypoint(jobType = "container", payload: unknown = null): boolean {
-  return jobType === "container" && typeof payload === "object" && payload !== null && "image" in payload && "entrypoint" in payload;
+/** The first field of a container's payload that builds before state version 3 reject. */
+export function newContainerField(jobType = "container", payload: unknown = null): string | undefined {
+  if (jobType !== "container" || typeof payload !== "object" || payload === null || !("image" in payload)) return undefined;
+  const name = ["entrypoint", "cwd"].find((each) => each in payload);
+  return name && `payload.${name}`;
 }
 
 /** The newest thing in a change, of whatever nodes ask each other; undefined when each version has all of it. */

@@ -93,12 +93,13 @@ class Containers {
   }
 
   /** (D1) */
-  private bodyOf({ image, entrypoint, command, env, mounts, memoryMib, cpu }: ContainerOrder, context: RunContext): object {
+  private bodyOf({ image, entrypoint, command, cwd, env, mounts, memoryMib, cpu }: ContainerOrder, context: RunContext): object {
     const bytes = memoryMib === undefined ? undefined : memoryMib * 2 ** 20;
     return {
       Image: image,
       ...(entrypoint && { Entrypoint: entrypoint }),
       ...(command && { Cmd: command }),
+      ...(cwd !== undefined && { WorkingDir: cwd }),
       Env: Object.entries(environmentOf({}, env, context, fileNamesFor(context))).map(([name, value]) => `${name}=${value}`),
       Labels: labelsOf(this.options.owner, context),
       HostConfig: {

@@ -69,6 +69,7 @@ export const payloadForms = {
         type: "array", items: { type: "string" }, minItems: 1, maxItems: limits.argvMax,
         description: "The command, or the arguments if the image has an entrypoint. Default: the image's command",
       },
+      cwd: { type: "string", description: "Working directory, as an absolute path in the container. Default: the image's" },
       env: { ...texts, maxProperties: limits.environmentMax, description: "Environment variables. Names starting with PAWL_ are reserved" },
       mounts: {
         type: "array",

@@ -211,6 +211,18 @@ async function newerFields(page: BrowserPage, client: Client): Promise<void> {
   }
 }
 
+async function containerDirectory(page: BrowserPage): Promise<void> {
+  const payload = async (): Promise<unknown> => JSON.parse(await fieldOf(page, "Definition as JSON").inputValue()).payload;
+  await page.open("/new");
+  await page.write("Type", "container");
+  await page.write("Image", "tool:1");
+  await page.press("All fields as JSON");
+  await page.write("Working directory", "/my app");
+  assert.deepEqual(await payload(), { image: "tool:1", cwd: "/my app" });
+  await page.write("Working directory", "");
+  assert.deepEqual(await payload(), { image: "tool:1" });
+}
+
 async function conflict(page: BrowserPage, client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "shared", job_type: "http", payload: { url: TARGET }, schedule: YEARLY });
   await page.open("/jobs/shared/edit");
@@ -259,6 +271,7 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
     "shows each error at its field": wrongInput,
     "makes a POST from nothing, in the browser's zone": fromNothing,
     "sets every node, boot, inputs, after end and exit codes, and keeps them": newerFields,
+    "sets and clears a container's working directory": containerDirectory,
     "keeps what somebody else changed meanwhile": conflict,
     "shows a run moved from a DST Sunday at its own time, and switches zones on a phone": zones,
   };

@@ -62,12 +62,12 @@ test("a container runs with what its job says and no more, and is removed", asyn
   const { engine, run } = await started();
   let body: unknown;
   const words = { entrypoint: ["/bin/tool"], command: ["say", "out", "err"] };
-  const { answer, text } = await run({ ...words, env: { MODE: "fast" }, memory_mb: 512, cpu: 0.5 });
+  const { answer, text } = await run({ ...words, cwd: "/app", env: { MODE: "fast" }, memory_mb: 512, cpu: 0.5 });
   engine.begun = (container) => (body = container.body);
   assert.deepEqual([await answer, text("stdout"), text("stderr")], ["done", "out", "err"]);
   const { Env: env, Labels: labels, ...others } = body as { Env: string[]; Labels: Record<string, string> };
   assert.deepEqual(others, {
-    Image: "tool:1", Entrypoint: ["/bin/tool"], Cmd: ["say", "out", "err"],
+    Image: "tool:1", Entrypoint: ["/bin/tool"], Cmd: ["say", "out", "err"], WorkingDir: "/app",
     HostConfig: {
       CapDrop: ["ALL"], PidsLimit: 1_024, NetworkMode: "default", LogConfig: { Type: "none" }, Mounts: [],
       Memory: 512 * 2 ** 20, MemorySwap: 512 * 2 ** 20, NanoCpus: 5e8,
@@ -306,6 +306,7 @@ test("a payload that can never run is refused by field", async () => {
     [{ image: "x", registry: "ann:secret" }, "registry"], [{ image: "x", env: { PAWL_JOB_ID: "1" } }, "env.PAWL_JOB_ID"],
     [{ image: "x", mounts: [{ source: "../etc", target: "/x" }] }, "mounts.0.source"],
     [{ image: "x", mounts: [{ source: "a", target: "/" }] }, "mounts.0.target"],
+    ...["app", "~/app", "", "/a\0", 1].map((cwd) => [{ image: "x", cwd }, "cwd"] as const),
   ];
   for (const [payload, field] of wrong) {
     assert.throws(() => executor.validate(payload), { code: "unprocessable", field: `payload.${field}` }, JSON.stringify(payload));

@@ -106,7 +106,7 @@ test("an older worker gets only the starts that it understands, and the others a
   assert.equal(siftForOlder(starts, "w1", 5_000).givenBack, undefined);
 });
 
-test("an older worker gets no inputs, no entrypoint and no message about a warning", () => {
+test("an older worker gets no inputs, no container entrypoint or cwd, and no message about a warning", () => {
   const refusal = (type: string, fields: object, about = ""): string | undefined => {
     const writer = new DetailsWriter(1);
     writer.add({ jobId: "report", specJson: specBytes(spec(hourly, {}, fields)) }, about);
@@ -117,5 +117,7 @@ test("an older worker gets no inputs, no entrypoint and no message about a warni
   const newsOf = (event: string): string => JSON.stringify({ news: { events: [{ event, atMs: 1 }], more: 0 } });
   assert.equal(refusal("shell", { inputs: { month: "11" } }), "inputs");
   assert.deepEqual([refusal("container", { payload }), refusal("own", { payload })], ["payload.entrypoint", undefined]);
+  assert.equal(refusal("container", { payload: { image: "alpine", cwd: "/app" } }), "payload.cwd");
+  assert.equal(refusal("shell", { payload: { command: "date", cwd: "/app" } }), undefined);
   assert.deepEqual([refusal("http", {}, newsOf("warned")), refusal("http", {}, newsOf("failed"))], ["warnings", undefined]);
 });

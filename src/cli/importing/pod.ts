@@ -14,7 +14,7 @@ const POD_FIELDS = [
   "dnsPolicy", "schedulerName", "terminationGracePeriodSeconds",
 ];
 const CONTAINER_FIELDS = [
-  "name", "image", "command", "args", "env", "resources", "volumeMounts", "imagePullPolicy",
+  "name", "image", "command", "args", "workingDir", "env", "resources", "volumeMounts", "imagePullPolicy",
   "terminationMessagePath", "terminationMessagePolicy",
 ];
 const SUFFIXES: Readonly<Record<string, number>> = {
@@ -31,9 +31,6 @@ export function podOf(pod: Fields, note: AddNote): Fields {
   if (!isRecord(container)) refuseEntry("it has no container");
   if (others.length > 0 || isSet(pod["initContainers"])) refuseEntry("its pod has several containers, but a container job runs one");
   if (isSet(container["envFrom"])) refuseEntry("it takes environment variables from a ConfigMap or Secret (envFrom); list them in env");
-  if (isSet(container["workingDir"])) {
-    refuseEntry("it sets workingDir, which container jobs don't support; set WORKDIR in the image, or use cd in its command");
-  }
   const image = textIn(container, "image") || refuseEntry("its container has no image");
   note("it runs in Docker or Podman on a node, without the services, service account and Linux capabilities of a pod");
   const policy = textIn(container, "imagePullPolicy") ?? (/:latest$|^(?:.*\/)?[^/:]+$/.test(image) ? "Always" : "IfNotPresent");
@@ -48,6 +45,7 @@ export function podOf(pod: Fields, note: AddNote): Fields {
       image,
       entrypoint: words("command"),
       command: words("args"),
+      cwd: textIn(container, "workingDir") || undefined,
       env: unlessEmpty(Object.fromEntries(env)),
       mounts: unlessEmpty(listIn(container, "volumeMounts").map((mount) => mountOf(recordIn(mount), pod, note))),
       registry: registryOf(pod, note),

@@ -30,6 +30,13 @@ export function Container({ fields, change }: ContainerProps) {
       />
       <Command isEntrypoint words={entrypoint} set={putWords("entrypoint")} />
       <Command words={wordsIn(payload)} set={putWords("command")} />
+      <Text
+        label="Working directory"
+        field="payload.cwd"
+        hint="the image's default"
+        value={textIn(payload, "cwd")}
+        set={(text) => put("cwd", text.trim() === "" ? undefined : text)}
+      />
       {variables === undefined ? null : (
         <Lines
           label="Environment variables"

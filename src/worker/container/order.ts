@@ -20,6 +20,7 @@ export type ContainerOrder = {
   /** That of the image when undefined. */
   readonly command: readonly string[] | undefined;
   readonly entrypoint: readonly string[] | undefined;
+  readonly cwd: string | undefined;
   readonly env: Environment;
   readonly mounts: readonly Mount[];
   readonly memoryMib: number | undefined;
@@ -40,12 +41,13 @@ export function checkOrder(payload: unknown, isAlert = false): void {
 }
 
 export function parseOrder(payload: unknown, secretOf?: SecretOf): ContainerOrder {
-  const { image, entrypoint, command, env = {}, mounts = [], memory_mb, cpu, registry } = payloadFields(payload, "container");
+  const { image, entrypoint, command, cwd, env = {}, mounts = [], memory_mb, cpu, registry } = payloadFields(payload, "container");
   if (image === undefined) throw unprocessable("payload.image", "is required: an image like ghcr.io/acme/resize:3");
   return {
     image: parseImage(image),
     command: command === undefined ? undefined : parseWords(command, "payload.command"),
     entrypoint: entrypoint === undefined ? undefined : parseWords(entrypoint, "payload.entrypoint"),
+    cwd: cwd === undefined ? undefined : parseCwd(cwd),
     env: parseEnvironment(env, secretOf ?? uncheckedSecret),
     mounts: parseMounts(mounts),
     memoryMib: numberIn(memory_mb, "payload.memory_mb", limits.containerMemoryMinMib, limits.memoryMaxMib, 1),
@@ -73,6 +75,12 @@ function parseWords(value: unknown, field: string): string[] {
     throw unprocessable(field, `expected a list of 1 to ${limits.argvMax} strings, like ["resize", "--all"]`);
   }
   return value.map((word: unknown, at) => passedText(word, `${field}.${at}`));
+}
+
+function parseCwd(value: unknown): string {
+  const cwd = passedText(value, "payload.cwd");
+  if (isAbsolute(cwd)) return cwd;
+  throw unprocessable("payload.cwd", "expected an absolute path in the container, like /app");
 }
 
 function parseMounts(value: unknown): Mount[] {

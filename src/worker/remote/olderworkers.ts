@@ -4,7 +4,7 @@
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { resultOutcome } from "../../jobs/items.ts";
-import { hasEntrypoint } from "../../jobs/versions.ts";
+import { newContainerField } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import { detailsOf } from "../startdetails.ts";
 import type { ResultBatch, StartBatch } from "../types.ts";
@@ -45,8 +45,8 @@ function newIn({ details, sequences, typeNames, types }: StartBatch, i: number):
   if (codes !== undefined) return type === "http" ? "status_codes" : "exit_codes";
   if (inputs !== undefined) return "inputs";
   if (keepOutputMs !== undefined) return "keep_output";
-  if (hasEntrypoint(type, payload)) return "payload.entrypoint";
-  return news?.events.some(({ event }) => event === "warned") === true ? "warnings" : undefined;
+  if (news?.events.some(({ event }) => event === "warned") === true) return "warnings";
+  return newContainerField(type, payload);
 }
 
 function picked(column: ArrayLike<number>, rows: readonly number[]): Float64Array {

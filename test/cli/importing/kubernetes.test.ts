@@ -33,6 +33,7 @@ spec:
             image: busybox:1.28
             command: ["/bin/sh", "-c"]
             args: ["echo $(BOTH) $(date) $$HOME"]
+            workingDir: /app
             env:
             - {name: WHO, value: me}
             - {name: BOTH, value: "$(WHO) and you"}
@@ -47,7 +48,7 @@ test("everything that a container job can express is kept", () => {
     job_id: "shop.report", job_type: "container",
     schedule: { cron: "0 9 1-31/2 * 1", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" } },
     payload: {
-      image: "busybox:1.28", entrypoint: ["/bin/sh", "-c"], command: ["echo me and you $(date) $HOME"],
+      image: "busybox:1.28", entrypoint: ["/bin/sh", "-c"], command: ["echo me and you $(date) $HOME"], cwd: "/app",
       env: { WHO: "me", BOTH: "me and you", KEY: { $secret: "db.password" } },
       mounts: [{ source: "/srv/reports", target: "/data", read_only: true }], registry: { $secret: "ghcr" },
     },
@@ -57,6 +58,7 @@ test("everything that a container job can express is kept", () => {
   });
   checkOrder(wholeJob(JSON.stringify(job), NOW_MS).payload);
   for (const note of [/pawl secret set db\.password/, /becomes the tag disktype-ssd/, /limits each attempt/]) assert.match(notes, note);
+  assert.doesNotMatch(notes, /workingDir/);
 });
 
 test("an image alone is enough, and the defaults that kubectl prints add no notes", () => {
@@ -98,7 +100,6 @@ test("what would do other work, or run elsewhere, is refused", () => {
     [cronJob({}, {}, {}, { envFrom: [{ secretRef: { name: "s" } }] }), /envFrom/],
     [cronJob({}, {}, {}, { env: [{ name: "A", valueFrom: { fieldRef: {} } }] }), /variable A comes from a fieldRef/],
     [cronJob({}, {}, {}, { env: [fromSecret], args: ["--key=$(KEY)"] }), /\$\(KEY\) puts a secret in a string/],
-    [cronJob({}, {}, {}, { workingDir: "/app" }), /workingDir/],
     [cronJob({}, {}, {}, { resources: { limits: { "nvidia.com/gpu": 1 } } }), /needs nvidia\.com\/gpu/],
     [{ apiVersion: "v1", kind: "Pod" }, /it is a Kubernetes Pod/],
   ];

@@ -39,7 +39,7 @@ END
 set_up() {
   engine
   one_node --container-enabled true --container-socket /tmp/engine.sock
-  { cron_jobs; cron_job sync 'workingDir: /app'; } > /tmp/in-kubernetes.yaml
+  { cron_jobs; cron_job sync 'args: [--all]}, {name: proxy, image: envoy'; } > /tmp/in-kubernetes.yaml
   stand_in kubectl 'case $1 in
     get) cat /tmp/in-kubernetes.yaml;;
     patch) sed -n "s,.*metadata: {name: \([a-z]*\).*,cronjob.batch/\1 patched,p" "$3";;

@@ -138,6 +138,7 @@ class _ContainerPayloadRequired(TypedDict):
 class _ContainerPayloadOptional(TypedDict, total=False):
     entrypoint: list[str]
     command: list[str]
+    cwd: str
     env: dict[str, Union[str, HttpPayloadHeadersValue2]]
     mounts: list[ContainerPayloadMountsItem]
     memory_mb: int
