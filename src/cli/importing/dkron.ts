@@ -18,6 +18,9 @@ const READ = [
 ];
 /** What Dkron computes or records itself. */
 const DERIVED = ["id", "success_count", "error_count", "last_success", "last_error", "dependent_jobs", "status", "next"];
+const BOUNDS = ["starts_at", "expires_at", "ephemeral"];
+/** Every job needs a time. Unlike a paused schedule, this one can't be started by resuming the job. */
+const NEVER = "9999-01-01T00:00:00Z";
 const HTTP_TIMEOUT_SECONDS = 30;
 /** For each field of a schedule, the lowest number that ~ can stand for, and how many there are. */
 const HASH_RANGES = [[0, 60], [0, 60], [0, 24], [1, 28], [1, 12], [0, 7]] as const;
@@ -63,7 +66,7 @@ function isTrue(text: string | undefined): boolean {
 
 /** Dkron ignores the schedule of a job that has a parent. */
 function afterParent(value: Fields, parent: string, note: AddNote): Fields {
-  const bound = ["starts_at", "expires_at", "ephemeral"].find((name) => isSet(value[name]));
+  const bound = BOUNDS.find((name) => isSet(value[name]));
   if (bound !== undefined) refuseEntry(`a job that runs after another one can't have ${bound}`);
   if (!/^(?:@manually)?$/.test(textIn(value, "schedule") ?? "")) note("as in Dkron, it runs after its parent and not on its own schedule");
   return { depends_on: [{ job_id: safeName(parent) }] };
@@ -71,9 +74,7 @@ function afterParent(value: Fields, parent: string, note: AddNote): Fields {
 
 function timeOf(value: Fields, name: string, { serverZone, nowMs }: TranslationOptions, note: AddNote): Fields {
   const time = (textIn(value, "schedule") ?? "").trim();
-  if (time === "@manually") {
-    refuseEntry("Pawl has no @manually; add this job with `pawl job add` and any schedule, pause it, and use `pawl job trigger`");
-  }
+  if (time === "@manually") return onlyTriggered(value, note);
   const [start, end] = [textIn(value, "starts_at") || undefined, textIn(value, "expires_at") || undefined];
   const [, at, grace] = /^@at\s+(\S+)$/.exec(time) ?? /^@after\s+(\S+)\s+<?\+?([^\s>]+)>?$/.exec(time) ?? [];
   if (at !== undefined) {
@@ -91,6 +92,13 @@ function timeOf(value: Fields, name: string, { serverZone, nowMs }: TranslationO
   const bounds = { start_at: start, end_at: end, max_executions: isEphemeral ? 1 : undefined };
   const zoned = inGoZone(rule, isIgnored ? serverZone : (own ?? serverZone), DKRON.tool, note);
   return { schedule: present({ ...zoned, ...bounds }), misfire: { policy: "skip" } };
+}
+
+function onlyTriggered(value: Fields, note: AddNote): Fields {
+  note("@manually becomes a one-off job in the year 9999, so it only runs when you use `pawl job trigger`");
+  const bounds = BOUNDS.filter((name) => isSet(value[name]));
+  if (bounds.length > 0) note(`not imported: ${bounds.join(", ")}; you can trigger the job at any time, and more than once`);
+  return { schedule_time: NEVER };
 }
 
 /** Fills in the number that Dkron derives from the job's name for each ~. */

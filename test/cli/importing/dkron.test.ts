@@ -70,6 +70,16 @@ test("schedules that aren't cron expressions, and the server's time zone", () =>
   }
 });
 
+test("@manually becomes a job that is never due, with its other fields as usual", () => {
+  const fields = { retries: 2, concurrency: "forbid", tags: { role: "web:1" } };
+  const { schedule: _, misfire: __, ...usual } = onlyJob(shell(fields)).job;
+  const { job, notes } = onlyJob(shell({ ...fields, schedule: "@manually" }));
+  assert.deepEqual(job, { ...usual, schedule_time: "9999-01-01T00:00:00Z" });
+  assert.match(notes, /year 9999.*pawl job trigger/);
+  const bounded = shell({ schedule: "@manually", ephemeral: true, expires_at: "2030-01-01T00:00:00Z" });
+  assert.match(onlyJob(bounded).notes, /not imported: expires_at, ephemeral/);
+});
+
 test("what works differently is noted", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
     [shell(), /assumed to be UTC; use --tz/],
@@ -90,7 +100,6 @@ test("what would do other work, or run at other times or elsewhere, is refused",
     [shell({ executor: "kafka" }), /^its `executor` is kafka/],
     [shell({ tags: { role: "web:2" } }), /runs on 2 nodes at a time/],
     [shell({ parent_job: "first" }), /after its parent on every node/],
-    [shell({ schedule: "@manually" }), /@manually/],
     [shell({ schedule: "@at 2018-01-02T15:04:00Z" }), /is in the past/],
     [shell({ schedule: "0 4 * * *" }), /Dkron expects 6 fields/],
     [shell({}, { command: "date > /tmp/now" }), /has a >, but Dkron runs it without a shell/],
