@@ -5,6 +5,8 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import { hazardsOf } from "../../src/cli/rollback/hazards.ts";
+import type { RestoredJob } from "../../src/cli/rollback/hazards.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 import type { Canned, FakeServer } from "./helpers.ts";
 
@@ -16,6 +18,7 @@ const recurring = (id: string, fields: object = {}): Job =>
 const oneOff = (id: string, minute: number): Job =>
   ({ job_id: id, status: "unknown", schedule: null, schedule_time: at(minute), next_run: null });
 const added = { body: { operation_id: "1", status: "done", done: 1, began_at: at(30), reason: null, refusals: [] } };
+const operations = [{ operation_id: "3", action: "backfill", status: "running", began_at: at(1) }];
 const history = [
   { execution_id: null, status: "missed", scheduled_at: at(27) }, { execution_id: "y-1", status: "failed", scheduled_at: at(25) },
   { execution_id: null, status: "missed", scheduled_at: at(21), range_to: at(24) },
@@ -31,7 +34,8 @@ function restored(t: TestContext, jobs: readonly Job[], queued: readonly object[
   return fakeServer(t, {
     "GET /api/v1/cluster": { body: { cluster_id: "new", paused: { by: "restore", at: at(20) } } },
     "POST /api/v1/cluster/resume": { body: {} }, "GET /api/v1/jobs": listed,
-    "GET /api/v1/executions": (url) => ({ body: url.includes("status=queued") ? queued : history }),
+    "GET /api/v1/executions": (url) => ({ body: url.includes("queued") ? queued : url.includes("job_id") ? history : [] }),
+    "GET /api/v1/operations": { body: operations }, "POST /api/v1/operations/3/cancel": { body: {} },
     "POST /api/v1/executions/x-1/cancel": { body: {} }, "POST /api/v1/dead-letters/late/redrive": { body: {} },
     "GET /api/v1/jobs/a/why": { body: { at: at(30) } }, "POST /api/v1/jobs/a/backfill": added,
   });
@@ -51,21 +55,22 @@ test("from a time, the backup's runs are cancelled first, and only what was due 
   const queued = [{ execution_id: "x-1", job_id: "a", scheduled_at: at(1) }, { execution_id: "x-9", job_id: "a", scheduled_at: at(21) }];
   const jobs = [recurring("a"), recurring("off", { status: "paused", next_run: null }), oneOff("early", 9), oneOff("late", 10)];
   const fake = await restored(t, jobs, queued);
-  const { code, stdout, stderr } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
-  assert.deepEqual([code, stderr, stdout], [0, "", "resumed; cancelled 1 run from the backup, and added 2 runs\n"]);
-  assert.deepEqual(changes(fake).slice(0, 2), [["executions/x-1/cancel"], ["cluster/resume"]]);
-  assert.deepEqual(changes(fake).slice(2).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
+  const { code, stdout } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
+  assert.deepEqual([code, stdout], [0, "resumed; cancelled 1 run from the backup, and added 2 runs\n"]);
+  assert.deepEqual(changes(fake).slice(0, 3), [["operations/3/cancel"], ["executions/x-1/cancel"], ["cluster/resume"]]);
+  assert.deepEqual(changes(fake).slice(3).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
 });
 
 test("a waiting run that the backup lacks is added, and jobs that can't catch up are named", async (t) => {
   const jobs = [recurring("a"), recurring("held", { next_run: at(5) }), recurring("off", { status: "paused", next_run: null })];
   const fake = await restored(t, [...jobs, recurring("load", { schedule: null, depends_on: [], next_run: null })]);
-  const next_runs = ["a", "held", "off", "load"].map((id) => ({ job_id: id, at: at(12) }));
-  const file = fileOf(t, { cluster_id: "old", next_runs, waiting: [{ execution_id: "x-2", job_id: "a", scheduled_at: at(7) }] });
+  const saved = ["a", "held", "off", "load"].map((id) => ({ job_id: id, next_run: at(12) }));
+  const file = fileOf(t, { cluster_id: "old", jobs: saved, waiting: [{ execution_id: "x-2", job_id: "a", scheduled_at: at(7) }] });
   const { code, stderr } = await ranWith(["cluster", "resume", "--from", file], { env: fake.env });
   assert.equal(code, 1);
-  assert.match(stderr, /^off: it is paused in the backup; .*09:12:00.000Z\nload: its waiting run .*\nheld: it is held up, .*\n$/);
-  const periods = changes(fake).slice(1).map(([, period]) => period);
+  assert.match(stderr, /off: it is paused; .*09:12:00.000Z\n/);
+  assert.match(stderr, /load: its waiting run .*held: it is held up, /s);
+  const periods = changes(fake).slice(2).map(([, period]) => period);
   assert.deepEqual(periods, [{ from: at(7), to: at(7), max_concurrent: 10_000 }, { from: at(12), to: at(24) }]);
 });
 
@@ -83,8 +88,39 @@ test("a wrong --from, or a pause that isn't a restore's, changes nothing", async
   assert.deepEqual(changes(fake), []);
 });
 
-test("nothing is saved while a run is in progress", async (t) => {
+test("a time before the backup doesn't repeat what the backup had done", async (t) => {
+  const fake = await restored(t, [recurring("a")]);
+  await ranWith(["cluster", "resume", "--from", at(0)], { env: fake.env });
+  assert.deepEqual(changes(fake).at(-1), ["jobs/a/backfill", { from: at(2), to: at(24) }]);
+});
+
+test("jobs that would run wrongly after the restore are found", () => {
+  const after = (id: string, on: string): object => ({ schedule: null, next_run: null, depends_on: [{ job_id: id, on }] });
+  const once = (minute: number): object => ({ schedule: null, next_run: at(minute) });
+  /** The job in the backup, the job at the pause, and what is said of it. */
+  const table: readonly (readonly [object, object | undefined, RegExp])[] = [
+    [{}, {}, /^$/], [{}, undefined, /^true .*finished, or was paused or deleted/],
+    [once(15), undefined, /^$/], [once(40), undefined, /^true .*finished/],
+    [once(40), once(40), /^$/], [once(40), once(50), /^true .*time was changed/],
+    [{ executions_made: 2 }, { executions_made: 2 }, /^$/], [{ executions_made: 2 }, { executions_made: 5 }, /^true .*last 3 runs/],
+    [after("due", "success"), {}, /^$/], [after("due", "failure"), {}, /^true .*failure of due/],
+    [after("other", "completion"), {}, /^$/], [after("cut", "completion"), {}, /^true .*completion of cut/],
+    [after("other", "success"), { met: "x" }, /^false .*were x at the pause, but are none/],
+  ];
+  for (const [now, then, said] of table) {
+    const jobs = [recurring("job", now), recurring("due", once(15))].map((job) => ({ ...job, met: "" }) as RestoredJob);
+    const backlog = { cluster_id: "old", jobs: then ? [{ job_id: "job", next_run: null, ...then }] : [], waiting: [] };
+    const found = hazardsOf(backlog, { jobs, restoredAt: at(20), interrupted: new Set(["cut"]) });
+    assert.match(found.map(({ mustPause, text }) => `${mustPause} ${text}`).join(), said, JSON.stringify([now, then]));
+  }
+});
+
+test("nothing is saved while a run or an operation is in progress", async (t) => {
+  const busy = await restored(t, []);
+  const refused = await ranWith(["cluster", "pause", "--save", join(folder(t), "saved.json")], { env: busy.env });
+  assert.deepEqual([/operation 3 \(backfill\) is still running/.test(refused.stderr), changes(busy)], [true, []]);
   const fake = await fakeServer(t, {
+    "GET /api/v1/operations": { body: [] },
     "POST /api/v1/cluster/pause": { body: { status: "paused" } }, "GET /api/v1/nodes": { body: [{ running: 0 }, { running: 2 }] },
   });
   const file = join(folder(t), "saved.json");

@@ -43,6 +43,7 @@ test("pause --save and resume --from neither lose nor repeat a run, even if the 
   await add("failing", { job_type: "noop", payload: { fail: true }, schedule: { every: "PT1S" }, retry: { max_attempts: 1 } });
   for (const id of ["finishes", "stays", "by-hand"]) await add(id, { schedule_time: NEVER, placement: NOWHERE });
   for (const id of ["finishes", "stays"]) await before.client.jobs.trigger(id);
+  await add("deleted", { schedule: { every: "PT1S" }, overlap: "allow" });
   await before.client.queues.set("held", { weight: 1 });
   await before.client.queues.pause("held");
   await add("one-off", { schedule_time: new Date().toISOString(), queue: "held" });
@@ -50,6 +51,7 @@ test("pause --save and resume --from neither lose nor repeat a run, even if the 
 
   await before.client.jobs.update("finishes", { placement: { tags: [] } });
   await before.client.jobs.trigger("by-hand");
+  await before.client.jobs.cancel("deleted");
   await add("newer", { schedule_time: NEVER });
   const seen = timesOf("tick-0").length;
   await until("jobs have run since the backup", 30_000, async () => timesOf("tick-0").length > seen + 1 && timesOf("finishes").length > 0);
@@ -58,19 +60,22 @@ test("pause --save and resume --from neither lose nor repeat a run, even if the 
   await before.nodes[0]?.kill("SIGKILL");
 
   assert.equal((await ran(["restore", backup, "--paused", "--config", (after.nodes[0] as RealNode).configFile])).code, 0);
+  const deletedRuns = timesOf("deleted").length;
   await start(after);
+  const restoredAtMs = Date.parse((await after.client.cluster.status()).paused?.at ?? "");
+  await until("runs have been due since the restore", 30_000, async () => Date.now() > restoredAtMs + 1_500);
   await after.client.queues.resume("held");
-  const problems = /\nnewer: it isn't in the backup.*\nby-hand: its waiting run of \S+ isn't in the backup.*\n$/;
+  const problems = /\nnewer: it isn't in the backup.*\nby-hand: its waiting run of \S+ isn't in the backup/s;
   assert.match(await pawl(after, `cluster resume --from ${saved}`, 1), problems);
   assert.match(await pawl(after, `cluster resume --from ${saved}`, 1), /^resumed; cancelled 0 runs from the backup, and added 0 runs\n/);
   await until("the one-off job has run", 30_000, async () => timesOf("one-off").length > 0);
   await after.client.operations.begin({ action: "pause", select: { prefix: "tick-" } });
   const hasNoGap = (id: string): boolean => new Set(timesOf(id)).size === (Math.max(...timesOf(id)) - Math.min(...timesOf(id))) / 1000 + 1;
-  const resumedAtMs = Date.parse((await runsOf(after.client, "finishes"))[0]?.end_time ?? "");
-  await until("no tick is missing", 30_000, async () => TICKS.every((id) => hasNoGap(id) && Math.max(...timesOf(id)) > resumedAtMs - 1000));
+  await until("no tick is missing", 30_000, async () => TICKS.every((id) => hasNoGap(id) && Math.max(...timesOf(id)) > restoredAtMs));
   for (const id of [...TICKS, "finishes", "one-off"]) assert.deepEqual(timesOf(id), [...new Set(timesOf(id))], id);
   const statuses = async (id: string): Promise<string[]> => (await runsOf(after.client, id)).map(({ status }) => status);
   assert.deepEqual([await statuses("finishes"), await statuses("stays")], [["cancelled"], ["queued"]]);
+  assert.deepEqual([(await after.client.jobs.get("deleted")).status, timesOf("deleted").length], ["paused", deletedRuns]);
   const failures = (await runsOf(after.client, "failing")).filter(({ status }) => status === "failed").map(({ scheduled_at: at }) => at);
   assert.deepEqual(failures, [...new Set(failures)]);
 });

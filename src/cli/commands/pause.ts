@@ -22,10 +22,16 @@ type ResumeOptions = GlobalOptions & { readonly from?: string };
 const RESUME_HELP = `
 After \`pawl restore --paused\`, --from continues where the earlier cluster stopped:
   - It cancels the backup's unfinished runs, except those that were still waiting at the pause.
-  - It runs everything that has been due since, whatever the misfire policy, and lists what it can't.
+  - It pauses jobs that would repeat work, like those that finished after the backup.
+  - It runs what has been due since the pause, and backfills recurring jobs whatever their misfire policy.
+  - It lists the jobs that need your attention, and then exits with 1.
+Runs between the backup and the restore are recorded as unknown, and alerts report them as failed.
+For a day, repeating the command adds no run twice.
+
 Give it the file from \`pawl cluster pause --save\`. If the earlier cluster failed instead, give the time
-of the failure; runs that were waiting or in progress at that time are then lost.
-For a day, repeating the command adds no run twice.`;
+of the failure plus one second (see \`journalctl -u pawl -o short-iso\`). Runs that were waiting or in
+progress at that time are then lost without a record. Check the effects of the jobs that were due shortly
+before, and trigger them if needed. Also check jobs with max_executions or several upstream jobs.`;
 
 export function addPause(cluster: Command, context: Context): void {
   cluster
@@ -54,7 +60,8 @@ async function pause({ reason, wait, save, ...options }: PauseOptions, context: 
     throw new PawlError("timeout", `the cluster is paused, but ${inProgressText(left)}; ${next}`);
   };
   if (save === undefined) return showDone(await pauseAndWait(), options, context);
-  const { next_runs: jobs, waiting } = await writePrivately(save, async (write) => {
+  const { jobs, waiting } = await writePrivately(save, async (write) => {
+    await refuseOperations(client);
     await pauseAndWait();
     const backlog = await backlogOf(client);
     write(`${JSON.stringify(backlog)}\n`);
@@ -62,6 +69,14 @@ async function pause({ reason, wait, save, ...options }: PauseOptions, context: 
   }, "--save");
   if (options.json) return context.out.json({ status: "paused", file: save, jobs: jobs.length, waiting: waiting.length });
   context.out.line(`paused; saved ${counted(jobs.length, "job")} and ${counted(waiting.length, "waiting run")} in ${plain(save)}`);
+}
+
+/** What an operation has left to do can't be saved, and a backfill can't finish during a pause. */
+async function refuseOperations({ operations }: Client): Promise<void> {
+  const found = (await operations.list()).find(({ status }) => status === "running");
+  if (found === undefined) return;
+  const { operation_id: id, action } = found;
+  throw new PawlError("conflict", `operation ${id} (${action}) is still running; wait for it, or use \`pawl operation cancel ${id}\``);
 }
 
 async function resume({ from, ...options }: ResumeOptions, context: Context): Promise<void> {
@@ -77,7 +92,6 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   if (problems.length > 0) context.exit(exitCodes.refused);
   if (options.json) return out.json({ status: "resumed", ...result });
   out.line(`resumed; cancelled ${counted(cancelled, "run")} from the backup, and added ${counted(added, "run")}`);
-  for (const { job_id: id, text } of problems) io.stderr.write(`${plain(id)}: ${plain(text)}\n`);
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {

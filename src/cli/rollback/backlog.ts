@@ -8,37 +8,54 @@ import { limits } from "../../limits.ts";
 import { isRecord } from "../importing/fields.ts";
 
 export type WaitingRun = Pick<Execution, "job_id" | "scheduled_at" | "kind"> & { readonly execution_id: string };
-export type NextRun = { readonly job_id: string; readonly at: string };
+/** A job that was neither finished nor paused. `met`: which of its several upstream jobs had finished. */
+export type SavedJob = Pick<ListedJob, "job_id" | "next_run" | "executions_made"> & { readonly met?: string };
 export type Backlog = {
   /** Of the paused cluster. Absent if the backlog was derived from a time. */
   readonly cluster_id?: string;
-  readonly next_runs: readonly NextRun[];
+  readonly jobs: readonly SavedJob[];
   readonly waiting: readonly WaitingRun[];
 };
+
+export function isActiveJob({ status }: ListedJob): boolean {
+  return ["scheduled", "waiting", "queued", "running"].includes(status);
+}
+
+export function isOneOff({ schedule, depends_on: upstreams, alert }: ListedJob): boolean {
+  return schedule === null && upstreams === undefined && alert === undefined;
+}
 
 /** The cluster must be paused, with no run in progress. */
 export async function backlogOf(client: Client): Promise<Backlog> {
   const { cluster_id } = await client.cluster.status();
-  return { cluster_id, next_runs: await nextRuns(client, (job) => job.next_run), waiting: await waitingRuns(client) };
+  const jobs: SavedJob[] = [];
+  for (const job of await jobsWhere(isActiveJob, client)) {
+    const { job_id, next_run, executions_made } = job;
+    const met = await metOf(job, client);
+    jobs.push({ job_id, next_run, ...(executions_made !== undefined && { executions_made }), ...(met !== "" && { met }) });
+  }
+  return { cluster_id, jobs, waiting: await waitingRuns(client) };
 }
 
 /** For a cluster that failed: everything before `since` counts as done. */
 export async function backlogSince(since: string, client: Client): Promise<Backlog> {
-  const firstUndone = ({ schedule, schedule_time: at, next_run: next, status }: ListedJob): string | null => {
-    if (schedule !== null) return next === null ? null : since;
-    return at !== null && at >= since && (next !== null || status === "unknown") ? at : null;
-  };
-  return { next_runs: await nextRuns(client, firstUndone), waiting: [] };
+  const isUndone = (job: ListedJob): boolean =>
+    isOneOff(job) ? (job.schedule_time ?? "") >= since && (job.next_run !== null || job.status === "unknown") : job.next_run !== null;
+  const jobs = (await jobsWhere(isUndone, client))
+    .filter((job) => isOneOff(job) || job.schedule !== null)
+    .map((job) => ({ job_id: job.job_id, next_run: isOneOff(job) ? job.schedule_time : since }));
+  return { jobs, waiting: [] };
 }
 
-async function nextRuns({ jobs }: Client, firstUndone: (job: ListedJob) => string | null): Promise<NextRun[]> {
-  const found: NextRun[] = [];
-  for await (const job of jobs.list()) {
-    // A job on every node runs as its copies, which are listed too.
-    const at = job.copies === undefined ? firstUndone(job) : null;
-    if (at !== null) checkCount(found.push({ job_id: job.job_id, at }), "jobs");
-  }
+export async function jobsWhere(isWanted: (job: ListedJob) => boolean, { jobs }: Client): Promise<ListedJob[]> {
+  const found: ListedJob[] = [];
+  for await (const job of jobs.list()) if (isWanted(job)) checkCount(found.push(job), "jobs");
   return found;
+}
+
+export async function metOf({ job_id: id, depends_on: wanted = [] }: ListedJob, { jobs }: Client): Promise<string> {
+  const { upstreams = [] } = wanted.length > 1 ? await jobs.get(id) : {};
+  return upstreams.filter(({ met }) => met).map(({ job_id: upstream }) => upstream).join(", ");
 }
 
 export async function waitingRuns({ executions }: Client): Promise<WaitingRun[]> {
@@ -70,6 +87,6 @@ export function readBacklog(file: string): Backlog {
 function isBacklog(value: unknown): value is Backlog {
   const hasTexts = (item: unknown, ...names: string[]): boolean => isRecord(item) && names.every((name) => typeof item[name] === "string");
   const isListOf = (list: unknown, ...names: string[]): boolean => Array.isArray(list) && list.every((item) => hasTexts(item, ...names));
-  return isRecord(value) && hasTexts(value, "cluster_id") && isListOf(value["next_runs"], "job_id", "at")
+  return isRecord(value) && hasTexts(value, "cluster_id") && isListOf(value["jobs"], "job_id")
     && isListOf(value["waiting"], "execution_id", "job_id", "scheduled_at");
 }

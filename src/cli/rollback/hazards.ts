@@ -1,0 +1,48 @@
+// Which jobs of a restored cluster would run wrongly once it resumes, judged against the backlog of the cluster that it replaces.
+
+import type { ListedJob } from "../../client/index.ts";
+import { isOneOff } from "./backlog.ts";
+import type { Backlog, SavedJob } from "./backlog.ts";
+
+export type RestoredJob = ListedJob & { readonly met: string };
+export type RestoredState = {
+  /** Those that are neither finished nor paused. */
+  readonly jobs: readonly RestoredJob[];
+  readonly restoredAt: string;
+  /** The jobs with a run that the restore ended as unknown, or that is about to be cancelled. */
+  readonly interrupted: ReadonlySet<string>;
+};
+export type JobHazard = { readonly job_id: string; readonly text: string; readonly mustPause: boolean };
+
+export function hazardsOf(backlog: Backlog, { jobs, restoredAt, interrupted }: RestoredState): JobHazard[] {
+  const saved = new Map(backlog.jobs.map((job) => [job.job_id, job]));
+  // The restore itself keeps these from running.
+  const isPast = (job: ListedJob): boolean => isOneOff(job) && (job.next_run ?? "") <= restoredAt;
+  const isFromFile = backlog.cluster_id !== undefined;
+  const changed = (job: ListedJob): string | undefined => (isFromFile ? changeOf(job, saved.get(job.job_id)) : undefined);
+  const isCutShort = (job: ListedJob): boolean => job.next_run !== null && (isPast(job) || changed(job) !== undefined);
+  const unsure = new Set([...interrupted, ...jobs.filter(isCutShort).map(({ job_id: id }) => id)]);
+  return jobs.filter((job) => job.copy_of === undefined && !isPast(job)).flatMap((job): JobHazard[] => {
+    const before = saved.get(job.job_id);
+    const why = changed(job) ?? wrongTriggerOf(job, unsure);
+    if (why !== undefined) return [{ job_id: job.job_id, text: `paused, because ${why}`, mustPause: true }];
+    if (!isFromFile || (before?.met ?? "") === job.met) return [];
+    const [then, now] = [before?.met ?? "none", job.met || "none"];
+    const text = `its finished upstream jobs were ${then} at the pause, but are ${now} in the backup; check its next run`;
+    return [{ job_id: job.job_id, text, mustPause: false }];
+  });
+}
+
+function changeOf(job: ListedJob, before: SavedJob | undefined): string | undefined {
+  if (before === undefined) return "it finished, or was paused or deleted, after the backup";
+  if (isOneOff(job) && before.next_run !== null && before.next_run !== job.next_run) {
+    return `its time was changed to ${before.next_run} after the backup; update and resume it`;
+  }
+  const lost = (before.executions_made ?? 0) - (job.executions_made ?? 0);
+  return lost > 0 ? `the backup doesn't count its last ${lost} runs; lower its max_executions, and resume it` : undefined;
+}
+
+function wrongTriggerOf({ depends_on: upstreams = [] }: ListedJob, unsure: ReadonlySet<string>): string | undefined {
+  const culprit = upstreams.find(({ job_id: id, on }) => on !== "success" && unsure.has(id));
+  return culprit && `the restore would count as a ${culprit.on} of ${culprit.job_id}; resume it, and trigger it if it's still needed`;
+}
