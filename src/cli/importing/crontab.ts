@@ -32,6 +32,8 @@ export type CrontabOptions = {
   readonly sixth?: SixthField | undefined;
   /** Without it, what runs at boot is refused. source.ts gives it to the jobs. */
   readonly place?: ImportPlace | undefined;
+  /** source.ts gives it to the jobs. */
+  readonly runAs?: string | undefined;
 };
 
 const LOOKS_TIMED = /^-?[\d*@~]/;

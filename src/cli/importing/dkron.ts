@@ -7,6 +7,7 @@ import { present, recordIn, textIn } from "./fields.ts";
 import type { Fields } from "./fields.ts";
 import { goDurationMs, goSchedule, inGoZone } from "./gocron.ts";
 import type { GoDialect } from "./gocron.ts";
+import { RUN_AS_ADVICE, jobAsUser } from "./runas.ts";
 import { placeAdvice } from "./place.ts";
 import { NO_TIMEOUT, isSet, labelsOf, noteOthers, pairsOf, refuseEntry, safeName, tagOf, unlessEmpty } from "./translation.ts";
 import type { AddNote, TranslationOptions } from "./translation.ts";
@@ -57,7 +58,7 @@ export function dkronJobOf(value: Fields, options: TranslationOptions, note: Add
   if (processors.length > 0) note(`not imported: the processors ${processors.join(", ")}; \`pawl job logs\` shows a run's output`);
   if (isSet(value["owner_email"])) note("not imported: owner_email; to get email: `pawl alert add --on failed --email ADDRESS`");
   noteOthers(value, [...READ, ...DERIVED], note);
-  return job;
+  return executor === "shell" && options.runAs !== undefined ? jobAsUser(job, textIn(config, "su") || options.runAs) : job;
 }
 
 function isTrue(text: string | undefined): boolean {
@@ -136,7 +137,7 @@ function commandOf(config: Fields, name: string, note: AddNote): Fields {
   const command = textIn(config, "command")?.trim() || refuseEntry("it has no command");
   const input = Buffer.from(textIn(config, "payload") ?? "", "base64");
   if (!isUtf8(input)) refuseEntry("its payload is binary, and a command's input must be text");
-  if (isSet(config["su"])) note("not imported: su; commands run as the node's user");
+  if (isSet(config["su"])) note(`not imported: su; ${RUN_AS_ADVICE}`);
   noteOthers(config, ["command", "shell", "env", "cwd", "timeout", "payload", "su", "mem_limit"], note, "executor_config.");
   return {
     payload: present({

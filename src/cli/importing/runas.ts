@@ -1,4 +1,4 @@
-// --run-as: wraps an imported command in sudo, so that it runs as the user that cron or systemd ran it as.
+// --run-as: wraps an imported command in sudo, so that it runs as the user that the old scheduler ran it as.
 
 import { typeable } from "../words.ts";
 import { recordIn, textIn } from "./fields.ts";
@@ -15,20 +15,22 @@ const DROPPED = new RegExp(
     "|PERL5?LIB|PERL5OPT|PYTHON(?:HOME|PATH|USERBASE)|RUBY(?:LIB|OPT)|NODE_(?:OPTIONS|PATH))$",
 );
 
-/** The user that the file names for a job comes before `fallback`. */
-export function jobAsUser<Job extends Fields>(job: Job, fallback: string): Job {
-  const labels = recordIn(job, "labels");
-  const named = textIn(labels, "user") ?? fallback;
+/** The user that a crontab or a timer names for the job, if any. */
+export function namedUser(job: Fields): string | undefined {
+  return textIn(recordIn(job, "labels"), "user");
+}
+
+export function jobAsUser<Job extends Fields>(job: Job, user: string): Job {
   const { command, argv: words, env, cwd, ...rest } = recordIn(job, "payload");
   const variables = Object.entries(recordIn(env));
   const kept = variables.filter(([name]) => !DROPPED.test(name));
   const exports = variables.filter(([name]) => DROPPED.test(name)).map(([name, value]) => `export ${name}=${typeable([String(value)])}`);
   // Like cron, go on without a home folder: many system users have none.
-  const change = cwd === "~" ? "cd 2>/dev/null" : `cd ${typeable([String(cwd)])} || exit`;
+  const change = cwd === "~" ? "cd 2>/dev/null" : `cd ${typeable([typeof cwd === "string" ? cwd : "/"])} || exit`;
   const work = typeof command === "string" ? command : typeable(["exec", ...(Array.isArray(words) ? words.map(String) : [])]);
-  const argv = [...SUDO, ...userFlags(named), "/bin/sh", "-c", `${[...exports, change].join("; ")}\n${work}`];
+  const argv = [...SUDO, ...userFlags(user), "/bin/sh", "-c", `${[...exports, change].join("; ")}\n${work}`];
   const payload = { argv, ...(kept.length > 0 && { env: Object.fromEntries(kept) }), cwd: "/", ...rest };
-  return { ...job, payload, labels: { ...labels, user: named } };
+  return { ...job, payload };
 }
 
 /** FreeBSD writes user:group/class, and systemd takes a numeric id. */

@@ -7,6 +7,7 @@ import { createReadStream, statSync } from "node:fs";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { lenientText } from "../../base/bytes.ts";
 import { textOfFile, utf8Pieces } from "../../base/textfile.ts";
+import type { NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { isAnacrontab, readAnacrontab } from "./anacrontab.ts";
@@ -15,13 +16,13 @@ import { isCrontab, readCrontab } from "./crontab.ts";
 import type { CrontabOptions } from "./crontab.ts";
 import { userColumnAt } from "./cronusers.ts";
 import { withEachLine } from "./eachline.ts";
-import { isRecord } from "./fields.ts";
+import { isRecord, listIn, recordIn } from "./fields.ts";
 import type { Fields } from "./fields.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./foreign.ts";
 import { JsonValues, isOnePerLine } from "./jsonvalues.ts";
 import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./place.ts";
 import { isForeign } from "./recognise.ts";
-import { RUN_AS_ADVICE, jobAsUser } from "./runas.ts";
+import { RUN_AS_ADVICE, jobAsUser, namedUser, runAsText } from "./runas.ts";
 import { readTimers } from "./timer.ts";
 import { isUnitText, unitsOf } from "./unitfiles.ts";
 
@@ -46,7 +47,6 @@ export type SourceOptions = CrontabOptions & {
   readonly namespace?: string | undefined;
   readonly overlap?: string | undefined;
   readonly isAtMostOnce?: boolean;
-  readonly runAs?: string | undefined;
 };
 
 const PIECE_BYTES = 1024 * 1024;
@@ -56,8 +56,8 @@ const LOOK_BYTES = 64 * 1024;
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
   const source = await unplaced(file, crontab, options, context);
   const { place, prefix, labels, namespace, overlap, isAtMostOnce, runAs } = options;
-  if (runAs !== undefined && ("listed" in source || !(source.isCrontab || source.isEmpty))) {
-    throw new PawlError("invalid", "--run-as: only applies to crontabs, anacrontabs and systemd timers");
+  if (runAs !== undefined && !takesRunAs(source)) {
+    throw new PawlError("invalid", "--run-as: only applies to crontabs, anacrontabs, systemd timers and Dkron's commands");
   }
   if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
     context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
@@ -72,11 +72,18 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
     });
     return { listed: { ...source.listed, text, bytes: undefined } };
   }
-  const jobs = source.brought.jobs
-    .map((each) => ({ ...each, job: adjusted(runAs === undefined ? each.job : jobAsUser(each.job, runAs)) }));
+  const wrapped = (job: NewJob): NewJob => (runAs !== undefined && source.isCrontab ? jobAsUser(job, namedUser(job) ?? runAs) : job);
+  const jobs = source.brought.jobs.map((each) => ({ ...each, job: adjusted(wrapped(each.job)) }));
   const outdated = [...(place === undefined ? [] : Object.values(placeAdvice)), ...(runAs === undefined ? [] : [RUN_AS_ADVICE])];
   const notes = source.brought.notes.filter((note) => !outdated.some((advice) => note.endsWith(advice)));
   return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
+}
+
+/** Dkron's reader has wrapped its commands already. */
+function takesRunAs(source: Source): boolean {
+  if ("listed" in source) return false;
+  const { isCrontab: isOfMachine, brought: { jobs } } = source;
+  return isOfMachine || jobs.length === 0 || jobs.some(({ job }) => runAsText(listIn(recordIn(job, "payload"), "argv")) !== undefined);
 }
 
 /** Queues and calendars stay as they are. So do malformed labels, for the server to refuse. */
@@ -116,7 +123,8 @@ async function unplaced(file: string, crontab: boolean, options: SourceOptions, 
   if (form === "units") return { brought: readTimers(await unitsOf(text, file, (path) => wholeText(path, io)), options), isCrontab: true };
   if (form !== "document") return refuseForeign(text, name);
   const { readDocuments } = await import("./documents.ts");
-  const asked = { serverZone: options.namedZone, prefix: options.prefix, isOneNode: options.isOneNode, nowMs: io.system.wallMs() };
+  const { namedZone: serverZone, prefix, isOneNode, runAs } = options;
+  const asked = { serverZone, prefix, isOneNode, runAs, nowMs: io.system.wallMs() };
   return { brought: readDocuments(text, name, asked), isCrontab: false };
 }
 

@@ -13,7 +13,7 @@ import { idOfName } from "./names.ts";
 import { NEEDS_A_PLACE } from "./place.ts";
 import { unitText } from "./unitcommands.ts";
 import type { TimerUnits } from "./unitfiles.ts";
-import { UnitReader, readSetting, serviceFieldsOf } from "./unitservice.ts";
+import { UnitReader, checkRunAs, readSetting, serviceFieldsOf } from "./unitservice.ts";
 import { calendarEventOf, timeSpanMs } from "./unittimes.ts";
 import type { OnCalendarEvent } from "./unittimes.ts";
 
@@ -43,12 +43,13 @@ export function readTimers(timers: readonly TimerUnits[], options: CrontabOption
   return { jobs, refused, notes: [...notes] };
 }
 
-function jobsOf(units: TimerUnits, { timezone, prefix, place }: CrontabOptions, note: Note): TimerJob[] {
+function jobsOf(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOptions, note: Note): TimerJob[] {
   const name = units.timer.name.replace(/\.timer$/, "");
   const timer = new UnitReader(units.timer);
   const triggers = triggersOf(timer, timezone, note);
   const service = new UnitReader(serviceOf(units, name));
   if (place === undefined && triggers.some(({ suffix }) => suffix === "boot")) throw unreadable(NEEDS_A_PLACE);
+  if (runAs !== undefined) checkRunAs(service, runAs, note);
   const jobId = `${prefix}${idOfName(name)}`;
   const described = [service, timer].map((each) => each.last("Unit", "Description")).find((text) => text !== undefined) ?? "";
   const description = descriptionOf(described.replace(/%[%inNpI]/g, (specifier) => unitText(specifier, service.unit).literal ?? ""));

@@ -17,6 +17,8 @@ export type TranslationOptions = {
   readonly prefix: string;
   /** Dkron jobs whose tags have no count run on one node, not on all. */
   readonly isOneNode?: boolean | undefined;
+  /** Dkron's commands run as this user, unless they name one. */
+  readonly runAs?: string | undefined;
   readonly nowMs: number;
 };
 

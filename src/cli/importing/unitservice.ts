@@ -109,6 +109,18 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   };
 }
 
+/** --run-as must not give a service more rights than it had. */
+export function checkRunAs(service: UnitReader, runAs: string, note: (text: string) => void): void {
+  const { unit } = service;
+  const valuesOf = (key: string): readonly string[] => service.all("Service", key, (text) => text);
+  if (runAs === "root" && valuesOf("User").length === 0 && (unit.isOfUser || service.flag("Service", "DynamicUser"))) {
+    throw unreadable(`${unit.name} didn't run as root; import it separately, with --run-as and another user`);
+  }
+  if (STEPS.concat("ExecCondition", "ExecStopPost").flatMap(valuesOf).some((line) => /^[-:]*[+!]/.test(line))) {
+    note("commands with the prefix + or ! run as the job's user, not as root");
+  }
+}
+
 function scriptOf(setUp: readonly string[], steps: readonly UnitCommand[], cleanUp: readonly UnitCommand[]): string {
   const chainOf = (commands: readonly UnitCommand[]): string => commands.map(commandLineOf).join(" && ");
   const after = cleanUp.length === 0 ? [] : ["status=$?", `${chainOf(cleanUp)} && exit $status`];

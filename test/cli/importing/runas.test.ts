@@ -11,9 +11,9 @@ import { folder, ranWith } from "../helpers.ts";
 
 type Payload = { readonly argv: readonly string[]; readonly env?: Record<string, string>; readonly stdin?: string };
 
-function payloadOf(crontab: string, userColumn = false): Payload {
-  const [first] = readCrontab(crontab, { timezone: "UTC", userColumn, prefix: "" }).jobs;
-  return jobAsUser(first?.job ?? assert.fail("no job"), "www-data").payload as Payload;
+function payloadOf(crontab: string, user = "www-data"): Payload {
+  const [first] = readCrontab(crontab, { timezone: "UTC", userColumn: false, prefix: "" }).jobs;
+  return jobAsUser(first?.job ?? assert.fail("no job"), user).payload as Payload;
 }
 
 test("quotes, input, the shell and the crontab's variables survive, and no password is on the command line", (t) => {
@@ -30,11 +30,23 @@ test("quotes, input, the shell and the crontab's variables survive, and no passw
   }
 });
 
-test("the user that the file names comes first", () => {
-  assert.deepEqual(payloadOf("@daily anna:staff/daemon true", true).argv.slice(2, 6), ["-u", "anna", "-g", "staff"]);
-  const timer = { payload: { argv: ["/bin/echo", "a b"], cwd: "/srv/my app" }, labels: { user: "1000" } };
+test("a user can have a group or be a number, and a command can be a list of words", () => {
+  assert.deepEqual(payloadOf("@daily true", "anna:staff/daemon").argv.slice(2, 6), ["-u", "anna", "-g", "staff"]);
+  const timer = { payload: { argv: ["/bin/echo", "a b"], cwd: "/srv/my app" } };
   const script = "cd '/srv/my app' || exit\nexec /bin/echo 'a b'";
-  assert.deepEqual(jobAsUser(timer, "root").payload, { argv: ["sudo", "-nEH", "-u", "#1000", "/bin/sh", "-c", script], cwd: "/" });
+  assert.deepEqual(jobAsUser(timer, "1000").payload, { argv: ["sudo", "-nEH", "-u", "#1000", "/bin/sh", "-c", script], cwd: "/" });
+});
+
+test("a service that never ran as root doesn't become root, and a lost privilege is named", async () => {
+  const dry = async (service: string, folder = "/etc/systemd/system"): Promise<string> => {
+    const input =
+      `# ${folder}/a.timer\n[Timer]\nOnCalendar=daily\n\n# ${folder}/a.service\n[Service]\nExecStart=/bin/true\n${service}\n`;
+    return (await ranWith(["job", "import", "-", "--dry-run", "--run-as", "root"], { input })).stderr;
+  };
+  assert.match(await dry("DynamicUser=yes"), /a.service didn't run as root/);
+  assert.match(await dry("", "/home/anna/.config/systemd/user"), /a.service didn't run as root/);
+  assert.match(await dry("User=anna\nExecStartPre=+/bin/true"), /prefix \+ or ! run as the job's user/);
+  assert.doesNotMatch(await dry(""), /as root/);
 });
 
 test("a dry run shows the user and the real command under the same id, and other files are refused", async () => {
@@ -47,6 +59,10 @@ test("a dry run shows the user and the real command under the same id, and other
   assert.match(wrapped, /^line 2: export-\w+\n.*\n {2}as www-data: php export.php\n/);
   assert.equal(wrapped.split("\n")[0], plain.split("\n")[0]);
   assert.deepEqual([plain.includes("--run-as root"), wrapped.includes("--run-as root")], [true, false]);
+  const dkron = (config: object): string =>
+    JSON.stringify([{ name: "a", schedule: "@daily", executor: "shell", metadata: { user: "bob" }, executor_config: config }]);
+  assert.match(await dry(dkron({ command: "date -u" }), "--run-as", "dkron"), /as dkron: exec date -u\n/);
+  assert.match(await dry(dkron({ command: "date", su: "anna" }), "--run-as", "dkron"), /as anna: exec date\n/);
   assert.match(await dry('{"job_type":"noop"}', "--run-as", "root"), /--run-as: only applies to crontabs/);
   assert.match(await dry(input, "--run-as", "a b"), /--run-as: expected a user name/);
 });
