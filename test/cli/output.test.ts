@@ -121,6 +121,16 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
   ]);
 });
 
+test("the status from a follower explains its blank fields", async (t) => {
+  const stderrWith = async (lag: number | null): Promise<string> => {
+    const members = [{ id: "a", role: "leader", state: "up", healthy: true, api: "10.0.0.1:7500", lag }];
+    const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body: { leader_id: "a", members } } });
+    return (await ranWith(["cluster", "status"], { env })).stderr;
+  };
+  assert.match(await stderrWith(null), /only the leader knows .* --server 10.0.0.1:7500\n$/);
+  assert.equal(await stderrWith(0), "");
+});
+
 test("a terminal shows what a text would make it do, but for lines, tabs and colours; a pipe gets all of it (O2)", async (t) => {
   const text = "a\tb\r\n\u001b[1;31mred\u001b[0m 50%\r\u0007\u001b]0;title\u0007\u001b[2J\u001b[8mhidden\u001b[0;08m \u009b2J \u202e";
   const shown = "a\tb\r\n\u001b[1;31mred\u001b[0m 50%^M^G^[]0;title^G^[[2J^[[8mhidden^[[0;08m \\u009b2J \\u202e";

@@ -40,6 +40,8 @@ export function addCluster(program: Command, context: Context): void {
     if (status.paused) context.out.line(`paused ${haltText(status.paused)}, since ${since}: no runs start`);
     const { head, rows } = memberTable(status, context.out.paint);
     context.out.table(head, rows);
+    const leader = status.members.find(({ id, lag, healthy }) => id === status.leader_id && lag === null && healthy);
+    if (leader) context.io.stderr.write(`only the leader knows the blank fields; to see them, add --server ${plain(leader.api)}\n`);
     const jobs = jobsLine(status);
     if (jobs !== undefined) context.out.line(jobs);
     if (hasNoMajority) context.out.line(context.out.paint("red", missingText(status)));
