@@ -104,3 +104,7 @@ export function output(io: Io): Output {
     table: (head, rows) => tableLines(paint, head, rows).forEach((text) => line(text)),
   };
 }
+
+export function counted(many: number, what: string): string {
+  return `${many} ${what}${many === 1 ? "" : "s"}`;
+}

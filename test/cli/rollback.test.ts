@@ -26,7 +26,11 @@ const history = [
   { execution_id: "x-1", status: "cancelled", scheduled_at: at(1) },
 ];
 
-function restored(t: TestContext, jobs: readonly Job[], queued: readonly object[] = []): Promise<FakeServer> {
+function restored(t: TestContext, jobs: readonly Job[], queued: readonly object[] = [], keys: string[] = []): Promise<FakeServer> {
+  const noting = (answer: Canned) => (_: string, key: string): Canned => {
+    keys.push(key);
+    return answer;
+  };
   const listed = (url: string): Canned => {
     const ids = new URL(url, "http://localhost").searchParams.get("job_ids")?.split(",");
     return { body: jobs.filter(({ job_id: id }) => ids?.includes(id) ?? true) };
@@ -36,8 +40,8 @@ function restored(t: TestContext, jobs: readonly Job[], queued: readonly object[
     "POST /api/v1/cluster/resume": { body: {} }, "GET /api/v1/jobs": listed,
     "GET /api/v1/executions": (url) => ({ body: url.includes("queued") ? queued : url.includes("job_id") ? history : [] }),
     "GET /api/v1/operations": { body: operations }, "POST /api/v1/operations/3/cancel": { body: {} },
-    "POST /api/v1/executions/x-1/cancel": { body: {} }, "POST /api/v1/dead-letters/late/redrive": { body: {} },
-    "GET /api/v1/jobs/a/why": { body: { at: at(30) } }, "POST /api/v1/jobs/a/backfill": added,
+    "POST /api/v1/executions/x-1/cancel": { body: {} }, "POST /api/v1/dead-letters/late/redrive": noting({ body: {} }),
+    "GET /api/v1/jobs/a/why": { body: { at: at(30) } }, "POST /api/v1/jobs/a/backfill": noting(added),
   });
 }
 
@@ -59,6 +63,14 @@ test("from a time, the backup's runs are cancelled first, and only what was due 
   assert.deepEqual([code, stdout], [0, "resumed; cancelled 1 run from the backup, and added 2 runs\n"]);
   assert.deepEqual(changes(fake).slice(0, 3), [["operations/3/cancel"], ["executions/x-1/cancel"], ["cluster/resume"]]);
   assert.deepEqual(changes(fake).slice(3).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
+});
+
+test("a repeated command sends the same idempotency keys, a different one for each request", async (t) => {
+  const keys: string[] = [];
+  const { env } = await restored(t, [recurring("a"), oneOff("late", 10)], [], keys);
+  await ranWith(["cluster", "resume", "--from", at(10)], { env });
+  await ranWith(["cluster", "resume", "--from", at(10)], { env });
+  assert.deepEqual([keys.length, new Set(keys).size], [4, 2]);
 });
 
 test("a waiting run that the backup lacks is added, and jobs that can't catch up are named", async (t) => {

@@ -48,6 +48,7 @@ test("pause --save and resume --from neither lose nor repeat a run, even if the 
   await before.client.queues.pause("held");
   await add("one-off", { schedule_time: new Date().toISOString(), queue: "held" });
   await pawl(before, `backup ${backup}`);
+  assert.match(await pawl(before, "cluster resume --from 2026-01-01T00:00:00Z", 1), /its history shows no restore/);
 
   await before.client.jobs.update("finishes", { placement: { tags: [] } });
   await before.client.jobs.trigger("by-hand");
@@ -67,7 +68,8 @@ test("pause --save and resume --from neither lose nor repeat a run, even if the 
   await after.client.queues.resume("held");
   const problems = /\nnewer: it isn't in the backup.*\nby-hand: its waiting run of \S+ isn't in the backup/s;
   assert.match(await pawl(after, `cluster resume --from ${saved}`, 1), problems);
-  assert.match(await pawl(after, `cluster resume --from ${saved}`, 1), /^resumed; cancelled 0 runs from the backup, and added 0 runs\n/);
+  assert.match(await pawl(after, `cluster resume --from ${saved}`, 1), /^already running; added 0 runs\n/);
+  assert.match(await pawl(after, `cluster resume --from ${new Date().toISOString()}`), /^already running; /);
   await until("the one-off job has run", 30_000, async () => timesOf("one-off").length > 0);
   await after.client.operations.begin({ action: "pause", select: { prefix: "tick-" } });
   const hasNoGap = (id: string): boolean => new Set(timesOf(id)).size === (Math.max(...timesOf(id)) - Math.min(...timesOf(id))) / 1000 + 1;

@@ -13,8 +13,7 @@ import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { labelList, numberOf } from "../fieldflags.ts";
 import { pairs } from "../jobwork.ts";
-import { plain } from "../output.ts";
-import { counted } from "./node.ts";
+import { counted, plain } from "../output.ts";
 import { BACKFILL_RESULTS, follow } from "./operation.ts";
 
 type Options = GlobalOptions & {

@@ -4,10 +4,10 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration } from "../../base/time.ts";
-import type { Client, Node } from "../../client/index.ts";
-import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
+import { inProgressText, runsLeft } from "../inprogress.ts";
+import { counted } from "../output.ts";
 import { nodeTable } from "../views.ts";
 import { showDone } from "./showing.ts";
 
@@ -63,10 +63,6 @@ async function demand({ tags, types, ahead, per, ...options }: DemandOptions, co
   context.out.line(`${counted(wanted, "slot")} needed: ${running} running, ${waiting} waiting, ${coming} due soon; ${there}`);
 }
 
-export function counted(many: number, what: string): string {
-  return `${many} ${what}${many === 1 ? "" : "s"}`;
-}
-
 async function drain(id: string, options: DrainOptions, context: Context): Promise<void> {
   const waitMs = options.wait === undefined ? 0 : typedDuration(options.wait, "--wait");
   const client = context.connect(options);
@@ -78,18 +74,4 @@ async function drain(id: string, options: DrainOptions, context: Context): Promi
   }
   showDone(done, options, context);
   if (!options.json) context.io.stderr.write(left > 0 ? `${inProgressText(left)}\n` : "no runs are in progress on this node\n");
-}
-
-export function inProgressText(count: number): string {
-  return count === 1 ? "1 run is still in progress" : `${count} runs are still in progress`;
-}
-
-/** How many runs are in progress on this node or on all, at the latest after this time (N1). */
-export async function runsLeft(client: Client, waitMs: number, { io: { system } }: Context, id?: string): Promise<number> {
-  for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
-    const nodes = (await client.nodes.list()).filter((each: Node) => id === undefined || each.node_id === id);
-    const running = nodes.reduce((sum, node) => sum + node.running, 0);
-    if (running === 0 || waitedMs >= waitMs) return running;
-    await new Promise<void>((resolve) => system.after(limits.memberPollMs, resolve));
-  }
 }

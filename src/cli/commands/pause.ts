@@ -8,12 +8,12 @@ import type { Client } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { plain } from "../output.ts";
+import { inProgressText, runsLeft } from "../inprogress.ts";
+import { counted, plain } from "../output.ts";
 import { writePrivately } from "../privatefile.ts";
 import { backlogOf, backlogSince, readBacklog } from "../rollback/backlog.ts";
 import type { Backlog } from "../rollback/backlog.ts";
 import { takeOver } from "../rollback/takeover.ts";
-import { counted, inProgressText, runsLeft } from "./node.ts";
 import { showDone } from "./showing.ts";
 
 type PauseOptions = GlobalOptions & { readonly reason?: string; readonly wait?: string; readonly save?: string };
@@ -87,11 +87,12 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
     io.stderr.write("\ninterrupted; repeat the command to finish\n");
     context.exitNow(exitCodes.unknown);
   });
-  const result = await takeOver(await backlogAt(from, client, context), client, context);
+  const { wasPaused, ...result } = await takeOver(await backlogAt(from, client, context), client, context);
   const { cancelled, added, problems } = result;
   if (problems.length > 0) context.exit(exitCodes.refused);
   if (options.json) return out.json({ status: "resumed", ...result });
-  out.line(`resumed; cancelled ${counted(cancelled, "run")} from the backup, and added ${counted(added, "run")}`);
+  const before = wasPaused ? `resumed; cancelled ${counted(cancelled, "run")} from the backup, and` : "already running;";
+  out.line(`${before} added ${counted(added, "run")}`);
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {

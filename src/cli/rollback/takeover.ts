@@ -17,14 +17,19 @@ import { hazardsOf } from "./hazards.ts";
 import type { RestoredJob } from "./hazards.ts";
 
 export type TakeoverProblem = { readonly job_id: string; readonly text: string };
-export type TakeoverResult = { readonly cancelled: number; readonly added: number; readonly problems: readonly TakeoverProblem[] };
+export type TakeoverResult = {
+  readonly wasPaused: boolean;
+  readonly cancelled: number;
+  readonly added: number;
+  readonly problems: readonly TakeoverProblem[];
+};
 
 const ALREADY_RUNNING =
-  "note: the cluster is already running. If it was restored without --paused, the backup's unfinished runs may have run again\n";
+  "note: if the cluster was restored without --paused, the backup's unfinished runs may have run again\n";
 
 export async function takeOver(backlog: Backlog, client: Client, context: Context): Promise<TakeoverResult> {
   const cluster = await client.cluster.status();
-  refuseUnrestored(cluster, backlog);
+  await refuseUnrestored(cluster, backlog, client);
   const problems: TakeoverProblem[] = [];
   // At once, because an interrupted command wouldn't find all of them again.
   const report: ReportProblem = (id, text) => {
@@ -36,10 +41,10 @@ export async function takeOver(backlog: Backlog, client: Client, context: Contex
   const undone = await undoneByJob(backlog, client);
   if (cluster.paused) await client.cluster.resume();
   const added = await new GapFiller(cluster.cluster_id, client, context, report).fillAll(undone);
-  return { cancelled, added, problems };
+  return { wasPaused: Boolean(cluster.paused), cancelled, added, problems };
 }
 
-function refuseUnrestored({ cluster_id: id, paused }: Cluster, backlog: Backlog): void {
+async function refuseUnrestored({ cluster_id: id, paused }: Cluster, backlog: Backlog, { executions }: Client): Promise<void> {
   if (id === backlog.cluster_id) {
     throw new PawlError("conflict", "this is the cluster that was saved, not a restored one; resume it without --from");
   }
@@ -47,6 +52,10 @@ function refuseUnrestored({ cluster_id: id, paused }: Cluster, backlog: Backlog)
     const next = "resume it without --from";
     throw new PawlError("conflict", `the cluster was paused by ${paused.by}, not by \`pawl restore --paused\`; ${next}`);
   }
+  if (paused || backlog.cluster_id !== undefined) return;
+  // Otherwise a time would redrive jobs that must run at most once, on any running cluster.
+  for await (const { reason } of executions.list({ status: "unknown" })) if (reason === "restore") return;
+  throw new PawlError("conflict", "the cluster is running, and its history shows no restore; to run missed runs, use `pawl job backfill`");
 }
 
 /** (T1) Returns how many runs it cancelled. */
