@@ -234,6 +234,8 @@ function fieldText(name: string, field: unknown, time: ShowTime = (_, piped = ""
   if (Array.isArray(field)) return field.length === 0 ? "none" : field.map((item: unknown) => itemText(name, item)).join(", ");
   const parts = Object.entries(field)
     .map(([inner, part]) => inner + (name === "labels" ? `=${part}` : ` ${fieldText(inner, part, time)}`));
+  // A job has an `overlap` of its own.
+  if (name === "dst") return `(${parts.join(", ")})`;
   return parts.length === 0 ? "none" : parts.join(", ");
 }
 

@@ -208,7 +208,7 @@ test("adding, moving and removing a machine leaves the others' folders alone (P1
   const { stdout } = await admin.init("--add", "web4=10.0.0.4");
   assert.match(stdout, /pawl cluster add web4 --peer 10\.0\.0\.4:7600 --api https:\/\/10\.0\.0\.4:7500 --no-wait/);
   assert.doesNotMatch(stdout, /web1/);
-  assert.match((await admin.init("--add", "web4=10.0.0.4")).stdout, /already exists .* If you haven't yet, copy/);
+  assert.match((await admin.init("--add", "web4=10.0.0.4")).stdout, /already exists .* No settings changed\. If you haven't installed/);
   assert.equal((await admin.init("--move", "web3=10.0.0.13")).code, 0);
   assert.match(new X509Certificate(admin.read("web3/node.pem")).subjectAltName ?? "", /10\.0\.0\.13/);
   assert.match((await admin.init("--remove", "web1")).stdout, /^Deleted the folder of web1/);

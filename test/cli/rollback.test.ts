@@ -74,7 +74,8 @@ test("a repeated command sends the same idempotency keys, a different one for ea
 });
 
 test("a waiting run that the backup lacks is added, and jobs that can't catch up are named", async (t) => {
-  const jobs = [recurring("a"), recurring("held", { next_run: at(5) }), recurring("off", { status: "paused", next_run: null })];
+  const skipping = recurring("a", { overlap: "skip" });
+  const jobs = [skipping, recurring("held", { next_run: at(5) }), recurring("off", { status: "paused", next_run: null })];
   const fake = await restored(t, [...jobs, recurring("load", { schedule: null, depends_on: [], next_run: null })]);
   const saved = ["a", "held", "off", "load"].map((id) => ({ job_id: id, next_run: at(12) }));
   const file = fileOf(t, { cluster_id: "old", jobs: saved, waiting: [{ execution_id: "x-2", job_id: "a", scheduled_at: at(7) }] });
@@ -82,6 +83,7 @@ test("a waiting run that the backup lacks is added, and jobs that can't catch up
   assert.equal(code, 1);
   assert.match(stderr, /off: it is paused; .*09:12:00.000Z\n/);
   assert.match(stderr, /load: its waiting run .*held: it is held up, /s);
+  assert.match(stderr, /skip their regular runs during a backfill/);
   const periods = changes(fake).slice(2).map(([, period]) => period);
   assert.deepEqual(periods, [{ from: at(7), to: at(7), max_concurrent: 10_000 }, { from: at(12), to: at(24) }]);
 });

@@ -183,7 +183,7 @@ test("each credential ends with its owner at all nodes, and a restored cluster a
     await desk.refuse({ code, password: PASSWORD });
     await desk.expect("ben", own, await desk.logIn("ben"));
     await desk.expect("deploy", deploy);
-    assert.match(printed, /users and tokens: 3\. All users must log in again/);
+    assert.match(printed, /All users must log in again/);
   });
   await t.test("in the restored cluster", () => eachEnds(desk));
 });

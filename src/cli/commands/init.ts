@@ -267,8 +267,8 @@ function tell({ status, folder, plan, changed, isChanged }: Written, options: Op
     out.line(`${titles[status]} in ${shown}/. ${isSame ? "If it isn't installed yet, run" : "Install it"}:`);
     for (const machine of machines) out.line(`  ${commandOf(machine)}`);
   } else {
-    const copy = isSame ? "If you haven't yet, copy" : "Copy";
-    out.line(`${titles[status]} in ${shown}/. ${copy} each folder to its machine and install it there:`);
+    const copy = isSame ? "No settings changed. If you haven't installed a folder yet, copy it" : "Copy each folder";
+    out.line(`${titles[status]} in ${shown}/. ${copy} to its machine and install it there:`);
     out.table(["FOLDER", "MACHINE", "COMMAND"], machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]));
     if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
   }

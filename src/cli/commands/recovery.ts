@@ -73,8 +73,8 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   out.line(`unfinished runs: ${goOn} continue (with a new fencing token if they had started); ${ended}`);
   out.line(`new fencing tokens will be above ${tokenText(outlook.tokenCounter, SHARD)}`);
   if (outlook.principals === 0) return;
-  out.line(`users and tokens: ${outlook.principals}. All users must log in again. Later deletions and changes to passwords or grants`);
-  out.line("are lost: check `pawl user ls` and `pawl token ls`, and make those changes again");
+  out.line("All users must log in again. Later deletions of users and tokens, and changes to passwords or grants, are lost:");
+  out.line("check `pawl user ls` and `pawl token ls`, and make those changes again");
 }
 
 function tellNext({ node }: Config, { out }: Context): void {

@@ -23,7 +23,7 @@ const switches = [
   ["pause", "pause", "stop scheduling a job until you resume it"],
   ["resume", "resume", "schedule a paused job again"],
   ["redrive", "redrive", "run a job again after its last run failed"],
-  ["rm", "cancel", "delete a job, so that it never runs again"],
+  ["rm", "cancel", "delete a job; it never runs again, and is listed as cancelled until its history expires"],
 ] as const;
 
 const aboutOneJob: readonly string[] = ["not_found", "conflict", "forbidden", "has_dependants", "superseded", "invalid", "unprocessable"];

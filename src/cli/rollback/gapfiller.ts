@@ -19,10 +19,13 @@ export type ReportProblem = (id: string, text: string) => void;
 const GONE = "it isn't in the backup, so add it again";
 const HELD_UP = "it is held up, so its gap isn't filled yet; see `pawl job why`, and repeat this command once it has started";
 const BACKFILLING = "backfilling; this takes as long as the runs do. If you interrupt it, repeat the command\n";
+const DISPLACING =
+  "note: jobs with overlap `skip` skip their regular runs during a backfill; check `pawl execution ls --status skipped` afterward\n";
 
 export class GapFiller {
   private added = 0;
   private hasBegun = false;
+  private canDisplace = false;
   /** By the cluster's clock, just after it resumed. */
   private startedAt = "";
   private readonly clusterId: string;
@@ -54,6 +57,7 @@ export class GapFiller {
       left = jobs.filter(isBehind).map(({ job_id: id }) => id);
     }
     for (const id of left) this.report(id, HELD_UP);
+    if (this.canDisplace) this.context.io.stderr.write(DISPLACING);
     return this.added;
   }
 
@@ -75,8 +79,11 @@ export class GapFiller {
     if (status === "paused") return this.report(id, `it is paused; if it should run, resume it, and backfill from ${from}`);
     const gap = await this.gapOf(id, from);
     if (gap === undefined) return;
-    if (isActiveJob(job)) await this.add(id, gap);
-    else this.report(id, `its schedule has ended, so its runs from ${gap.from} to ${gap.to} can't be backfilled; add a job for them`);
+    if (!isActiveJob(job)) {
+      return this.report(id, `its schedule has ended, so its runs from ${gap.from} to ${gap.to} can't be backfilled; add a job for them`);
+    }
+    this.canDisplace ||= job.overlap === "skip";
+    await this.add(id, gap);
   }
 
   private async fillOneOff({ job_id: id, status, schedule_time: at }: ListedJob, from: string | null, isWaiting: boolean): Promise<void> {
