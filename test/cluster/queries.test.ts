@@ -259,7 +259,7 @@ test("a run whose node went down names that as the cause", async () => {
   };
   assert.deepEqual(await seen(), [undefined]);
   machine.entry([{ kind: "nodeLost", session }]);
-  assert.deepEqual(await seen(), ["its node went down or declined it"]);
+  assert.deepEqual(await seen(), ["its node went down or gave it up, possibly midway"]);
 });
 
 test("a record is named by who had the number when it was written", async () => {

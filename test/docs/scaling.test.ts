@@ -1,14 +1,12 @@
 // The manual's KEDA example, read as the metrics-api scaler documents it: a number in the JSON response to a GET with a bearer token.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { face, TOKEN } from "../api/harness.ts";
-import { blocksOf, pageAt } from "./pages.ts";
-
-const page = pageAt("docs/workers.md");
 
 test("KEDA finds a number where the manual says", async () => {
-  const [yaml = ""] = blocksOf(page, "yaml");
+  const yaml = readFileSync(new URL("../../docs/install/keda.yaml", import.meta.url), "utf8");
   const given = (name: string): string => new RegExp(`^ +${name}: "(.*)"$`, "m").exec(yaml)?.[1] ?? assert.fail(name);
   const { pathname, search } = new URL(given("url"));
   assert.equal(given("authMode"), "bearer");

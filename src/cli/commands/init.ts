@@ -253,7 +253,8 @@ function tell({ status, folder, plan, changed, isChanged }: Written, options: Op
   const shown = near === "" || near.startsWith("..") ? folder : near;
   const titles: Readonly<Record<string, string>> = {
     created: `Created the cluster ${name}`, renewed: `Renewed the certificates of the cluster ${name}`,
-    updated: `Changed the settings of the cluster ${name}`, exists: `The cluster ${name} already exists`,
+    updated: `Changed the settings of the cluster ${name}`,
+    exists: changed.length === 0 ? `The cluster ${name} already exists` : `Updated the folders of the cluster ${name}`,
   };
   const { addresses, program: { isPacked } } = new Machine();
   const isHere = ({ host }: PlannedMachine): boolean => isLoopback(host) || addresses.includes(host);

@@ -36,7 +36,7 @@ export type ManyOptions = GlobalOptions & {
 
 /** A backfill ends when its last run is created. */
 export const BACKFILL_RESULTS =
-  "check the results with `pawl job history`; with overlap `skip`, a job skips its regular runs until these finish";
+  "check the results with `pawl job history`; a job with overlap `skip` skips regular runs that are due during its backfill";
 
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
   pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "added",
