@@ -139,3 +139,14 @@ test("rotating the key says that everybody is logged out", async (t) => {
   const { env } = await fakeServer(t, { "POST /api/v1/cluster/key": { body: { status: "replaced", secrets: 2 } } });
   assert.match((await ranWith(["cluster", "rotate-key"], { env })).stderr, /^all users are logged out.*`pawl login`/);
 });
+
+test("the audit log doesn't claim that a setting had no earlier value", async (t) => {
+  const record = (action: string, change: object): object => ({ at: "2026-11-21T09:00:00.000Z", principal: "anna", action, change });
+  const body = [
+    record("drain.delete", { drain: [null, null] }), record("queue.set", { queue: [null, { weight: 2 }] }),
+    record("user.create", { grants: [[], ["admin@*"]] }),
+  ];
+  const { env } = await fakeServer(t, { "GET /api/v1/audit": { body } });
+  const { stdout } = await ranWith(["audit", "ls"], { env });
+  assert.match(stdout, /drain\.delete *\n.*queue\.set +queue \{"weight":2\}\n.*grants none -> admin@\*\n/);
+});

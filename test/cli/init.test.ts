@@ -69,7 +69,7 @@ test("init never makes a second cluster by accident (I1)", async (t) => {
   const identity = (): string[] => ["ca-key.pem", "admin.token", "web1/node.pem"].map((path) => admin.read(path));
   const before = identity();
   rmSync(join(out, "web3"), { recursive: true });
-  assert.match((await admin.init(...THREE.toReversed())).stdout, /^The cluster pawl already exists/);
+  assert.match((await admin.init(...THREE.toReversed())).stdout, /^Updated the folders of the cluster pawl/);
   assert.equal(readFolder(join(out, "web3"), LATER_MS).tls.ca, admin.read("ca.pem"));
   const other = ["--out", join(home, "other")];
   for (const words of [[...THREE, ...other], [...THREE, ...other, "--name", "b"], ["web1=10.0.0.9"], [...THREE, "--api-port", "8500"]]) {

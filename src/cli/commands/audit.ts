@@ -143,13 +143,19 @@ async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undef
 function tableOf(records: readonly AuditRecord[], { time }: Display): TableView {
   const rows = records.map(({ at, principal, via, from, action, target, count, until, namespace, change }) => {
     const what = count === undefined ? (target ?? "") : `${count}, ${target ?? ""} to ${until ?? ""}`;
-    const changed = Object.entries(change ?? {}).map(([name, [before, after]]) => `${name} ${textOf(before)} -> ${textOf(after)}`);
+    const changed = Object.entries(change ?? {}).flatMap(([name, [before, after]]) => changeTexts(action, name, before, after));
     return [
       time(at), plain(principal), plain(via ?? ""), plain(from ?? ""), plain(action), plain(what), plain(namespace ?? ""),
       plain(changed.join("; ")),
     ];
   });
   return { head: ["TIME", "BY", "VIA", "FROM", "ACTION", "TARGET", "NAMESPACE", "CHANGE"], rows };
+}
+
+/** A setting's record has no earlier value, which must not read as if there had been none. */
+function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
+  if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${textOf(before)} -> ${textOf(after)}`];
+  return after === null ? [] : [`${name} ${textOf(after)}`];
 }
 
 function textOf(value: unknown): string {

@@ -68,7 +68,7 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   if (unsureFromMs !== undefined) {
     const from = timeText(unsureFromMs, { out });
     out.line(`runs due from ${from} until now, in ${unsureJobs} jobs: recorded as unknown (${reason}) and not started`);
-  } else if (reason === "restore") out.line("no scheduled run is recorded as unknown");
+  }
   const ended = `${unknown} end as unknown, ${cancelled} as cancelled`;
   out.line(`unfinished runs: ${goOn} continue (with a new fencing token if they had started); ${ended}`);
   out.line(`new fencing tokens will be above ${tokenText(outlook.tokenCounter, SHARD)}`);
