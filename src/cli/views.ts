@@ -196,6 +196,7 @@ export function fieldTable(value: object, { paint, time }: Display): TableView {
   const rows = Object.entries(value)
     .filter(([, field]) => field !== null && field !== undefined && field !== "")
     .flatMap(([name, field]) => {
+      if (name === "schedule_text" && "alert" in value) return [];
       if (name === "copies") return copyRows(field as JobCopies);
       if (name === "attempts") return attemptRows(field as readonly Attempt[]);
       return [[plain(name), name === "status" ? statusText(paint, String(field)) : plain(fieldText(name, field, time))]];
@@ -236,7 +237,7 @@ function fieldText(name: string, field: unknown, time: ShowTime = (_, piped = ""
     .map(([inner, part]) => inner + (name === "labels" ? `=${part}` : ` ${fieldText(inner, part, time)}`));
   // A job has an `overlap` of its own.
   if (name === "dst") return `(${parts.join(", ")})`;
-  return parts.length === 0 ? "none" : parts.join(", ");
+  return parts.length > 0 ? parts.join(", ") : name === "match" ? "all jobs" : "none";
 }
 
 export function skipText({ at, by, reason }: Skip, time: ShowTime): string {

@@ -147,6 +147,7 @@ test("the audit log doesn't claim that a setting had no earlier value", async (t
     record("user.create", { grants: [[], ["admin@*"]] }),
   ];
   const { env } = await fakeServer(t, { "GET /api/v1/audit": { body } });
-  const { stdout } = await ranWith(["audit", "ls"], { env });
+  const { stdout, stderr } = await ranWith(["audit", "ls"], { env });
+  assert.match(stderr, /add --book work/);
   assert.match(stdout, /drain\.delete *\n.*queue\.set +queue \{"weight":2\}\n.*grants none -> admin@\*\n/);
 });

@@ -150,7 +150,7 @@ async function crontab(project: Project): Promise<void> {
   assert.match((await project.pawl("job", "import", file, ...flags)).stdout, /submitted 2/);
   assert.match((await project.pawl("job", "import", file, ...flags)).stdout, /unchanged 2/);
   assert.match(await project.apply(1, "--yes", ...flags), /add --adopt/);
-  assert.match(await project.apply(0, "--yes", "--adopt", ...flags), /Plan: 2 to change\./);
+  assert.match(await project.apply(0, "--yes", "--adopt", ...flags), /Plan: 2 to adopt unchanged\./);
   await project.apply(0, "--check", ...flags);
   // The same line of another machine must not take the job away from this one.
   assert.match(await project.apply(2, "--yes", ...flags.with(-1, "b")), /already runs on a/);

@@ -36,7 +36,7 @@ export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
     lines = [];
   }
   if (lines.at(-1) !== "") lines.push("");
-  out.line([...lines, summaryText(countsOf(plan, prunes))].join("\n"));
+  out.line([...lines, summaryText(plan, prunes)].join("\n"));
 }
 
 function addBlock(lines: string[], item: PlanEntry, prunes: boolean, { paint }: Output): void {
@@ -85,13 +85,16 @@ export function changeCount(counts: PlanCounts): number {
   return counts.create + counts.update + counts.replace + counts.delete;
 }
 
-function summaryText(counts: PlanCounts): string {
+function summaryText(plan: WholePlan, prunes: boolean): string {
+  const counts = countsOf(plan, prunes);
+  const adopt = plan.wanted.filter(({ plan: { action } }) => action === "adopt").length;
+  const shown = { ...counts, adopt, update: counts.update - adopt };
   const words = {
-    create: "to create", update: "to change", replace: "to replace", delete: "to delete",
+    create: "to create", adopt: "to adopt unchanged", update: "to change", replace: "to replace", delete: "to delete",
     left: "no longer in the files", unchanged: "unchanged",
   } as const;
   const parts = Object.entries(words).flatMap(([name, text]) => {
-    const count = counts[name as keyof typeof words];
+    const count = shown[name as keyof typeof words];
     return count === 0 ? [] : `${count} ${text}`;
   });
   const drift = counts.drifted === 0 ? "" : ` This overwrites changes made by hand to ${counts.drifted} of them.`;

@@ -44,6 +44,7 @@ export function addAudit(program: Command, context: Context): void {
       const { by: principal, from, to } = options;
       const filter = { book: bookOf(options), principal, from: wholeInstant(from), to: wholeInstant(to), limit: pageSize(limit) };
       await showFirst(context.connect(options).audit.list(filter), limit, options, context, (records) => tableOf(records, context.out));
+      if (options.book === undefined && !options.json) context.io.stderr.write("for changes to jobs and runs, add --book work\n");
     });
   audit
     .command("verify")

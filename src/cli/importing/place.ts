@@ -59,7 +59,8 @@ export function runsOnEveryNode(job: Fields): boolean {
 }
 
 export function recursWithOverlap(job: Fields): boolean {
-  return job["overlap"] === "allow" && ["cron", "every", "any_of", "when"].some((key) => key in recordIn(job, "schedule"));
+  const isRecurring = ["cron", "every", "any_of", "when"].some((key) => key in recordIn(job, "schedule"));
+  return job["overlap"] === "allow" && (isRecurring || job["depends_on"] !== undefined);
 }
 
 /** Cron runs nothing while its machine is down, but a run that waits for a node is never missed (H9). Copies are (H26c). */
