@@ -10,6 +10,8 @@ export const operationLimits = {
   backfillJobsMax: 100_000,
   /** For a resumed job to get past its pause. */
   takeoverWaitMaxMs: 10_000,
+  /** For the last backfilled runs, to see which regular runs they displaced. */
+  takeoverBackfillWaitMaxMs: 600_000,
   operationsKeptMax: 256,
   operationShownMs: 86_400_000,
   operationRefusalsMax: 10,

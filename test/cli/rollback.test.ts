@@ -23,10 +23,12 @@ const history = [
   { execution_id: null, status: "missed", scheduled_at: at(27) }, { execution_id: "y-1", status: "failed", scheduled_at: at(25) },
   { execution_id: null, status: "missed", scheduled_at: at(21), range_to: at(24) },
   { execution_id: null, status: "unknown", scheduled_at: at(2), range_to: at(20) },
-  { execution_id: "x-1", status: "cancelled", scheduled_at: at(1) },
+  { execution_id: "x-1", status: "cancelled", scheduled_at: at(1), start_time: at(1), end_time: at(29) },
 ];
 
-function restored(t: TestContext, jobs: readonly Job[], queued: readonly object[] = [], keys: string[] = []): Promise<FakeServer> {
+function restored(
+  t: TestContext, jobs: readonly Job[], queued: readonly object[] = [], keys: string[] = [], later = (): readonly object[] => [],
+): Promise<FakeServer> {
   const noting = (answer: Canned) => (_: string, key: string): Canned => {
     keys.push(key);
     return answer;
@@ -38,7 +40,7 @@ function restored(t: TestContext, jobs: readonly Job[], queued: readonly object[
   return fakeServer(t, {
     "GET /api/v1/cluster": { body: { cluster_id: "new", paused: { by: "restore", at: at(20) } } },
     "POST /api/v1/cluster/resume": { body: {} }, "GET /api/v1/jobs": listed,
-    "GET /api/v1/executions": (url) => ({ body: url.includes("queued") ? queued : url.includes("job_id") ? history : [] }),
+    "GET /api/v1/executions": (url) => ({ body: url.includes("queued") ? queued : url.includes("job_id") ? [...later(), ...history] : [] }),
     "GET /api/v1/operations": { body: operations }, "POST /api/v1/operations/3/cancel": { body: {} },
     "POST /api/v1/executions/x-1/cancel": { body: {} }, "POST /api/v1/dead-letters/late/redrive": noting({ body: {} }),
     "GET /api/v1/jobs/a/why": { body: { at: at(30) } }, "POST /api/v1/jobs/a/backfill": noting(added),
@@ -60,7 +62,7 @@ test("from a time, the backup's runs are cancelled first, and only what was due 
   const jobs = [recurring("a"), recurring("off", { status: "paused", next_run: null }), oneOff("early", 9), oneOff("late", 10)];
   const fake = await restored(t, jobs, queued);
   const { code, stdout } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
-  assert.deepEqual([code, stdout], [0, "resumed; cancelled 1 run from the backup, and added 2 runs\n"]);
+  assert.deepEqual([code, stdout], [0, "resumed; added 2 runs, and cancelled 1 run that would have run twice\n"]);
   assert.deepEqual(changes(fake).slice(0, 3), [["operations/3/cancel"], ["executions/x-1/cancel"], ["cluster/resume"]]);
   assert.deepEqual(changes(fake).slice(3).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
 });
@@ -74,8 +76,7 @@ test("a repeated command sends the same idempotency keys, a different one for ea
 });
 
 test("a waiting run that the backup lacks is added, and jobs that can't catch up are named", async (t) => {
-  const skipping = recurring("a", { overlap: "skip" });
-  const jobs = [skipping, recurring("held", { next_run: at(5) }), recurring("off", { status: "paused", next_run: null })];
+  const jobs = [recurring("a"), recurring("held", { next_run: at(5) }), recurring("off", { status: "paused", next_run: null })];
   const fake = await restored(t, [...jobs, recurring("load", { schedule: null, depends_on: [], next_run: null })]);
   const saved = ["a", "held", "off", "load"].map((id) => ({ job_id: id, next_run: at(12) }));
   const file = fileOf(t, { cluster_id: "old", jobs: saved, waiting: [{ execution_id: "x-2", job_id: "a", scheduled_at: at(7) }] });
@@ -83,9 +84,29 @@ test("a waiting run that the backup lacks is added, and jobs that can't catch up
   assert.equal(code, 1);
   assert.match(stderr, /off: it is paused; .*09:12:00.000Z\n/);
   assert.match(stderr, /load: its waiting run .*held: it is held up, /s);
-  assert.match(stderr, /skip their regular runs during a backfill/);
   const periods = changes(fake).slice(2).map(([, period]) => period);
   assert.deepEqual(periods, [{ from: at(7), to: at(7), max_concurrent: 10_000 }, { from: at(12), to: at(24) }]);
+});
+
+test("regular runs that a backfill displaced are added, unless the job can't catch up", async (t) => {
+  const ran = (minute: number, start: number, end?: number): object =>
+    ({ scheduled_at: at(minute), status: end ? "failed" : "running", start_time: at(start), end_time: end ? at(end) : null });
+  const made = (minute: number, start: number, end?: number): object => ({ ...ran(minute, start, end), kind: "backfill" });
+  const skip = (minute: number, more = {}): object =>
+    ({ execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(minute), ...more });
+  /** The job's new records after each backfill, the times that are backfilled after the gap, and the last words. */
+  const table: readonly (readonly [readonly object[][], readonly number[], RegExp])[] = [
+    [[[made(10, 30, 32), skip(31)], [made(31, 32, 34), skip(33)], [made(33, 34, 35), skip(36)]], [31, 33], /repeat the command\n$/],
+    [[[ran(29, 30, 32), skip(31)], [made(31, 32, 33)]], [31], /repeat the command\n$/],
+    [[[made(10, 30, 50), skip(31, { range_to: at(32), range_count: 2 })]], [], /a: its runs are too slow/],
+    [[[made(10, 30), skip(31)]], [], /a: it skips regular runs until/],
+  ];
+  for (const [rounds, minutes, said] of table) {
+    const keys: string[] = [];
+    const fake = await restored(t, [recurring("a", { overlap: "skip" })], [], keys, () => rounds.slice(0, keys.length).flat());
+    assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, said);
+    assert.deepEqual(changes(fake).slice(3).map(([, period]) => period), minutes.map((minute) => ({ from: at(minute), to: at(minute) })));
+  }
 });
 
 test("a wrong --from, or a pause that isn't a restore's, changes nothing", async (t) => {

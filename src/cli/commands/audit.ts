@@ -23,6 +23,7 @@ type OfBook = GlobalOptions & { readonly book?: string };
 
 const BOOK = "which audit log: access (permissions, settings and members; the default) or work (jobs)";
 
+const OTHER_BOOK = "changes to jobs and runs are listed separately; to see them, add --book work\n";
 const MISSING = "is missing";
 const FILTERED = "gaps are expected if the list was filtered, or exported without audit:read@*";
 
@@ -44,7 +45,7 @@ export function addAudit(program: Command, context: Context): void {
       const { by: principal, from, to } = options;
       const filter = { book: bookOf(options), principal, from: wholeInstant(from), to: wholeInstant(to), limit: pageSize(limit) };
       await showFirst(context.connect(options).audit.list(filter), limit, options, context, (records) => tableOf(records, context.out));
-      if (options.book === undefined && !options.json) context.io.stderr.write("for changes to jobs and runs, add --book work\n");
+      if (options.book === undefined && !options.json) context.io.stderr.write(OTHER_BOOK);
     });
   audit
     .command("verify")

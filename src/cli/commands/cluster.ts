@@ -41,7 +41,7 @@ export function addCluster(program: Command, context: Context): void {
     const { head, rows } = memberTable(status, context.out.paint);
     context.out.table(head, rows);
     const leader = status.members.find(({ id, lag, healthy }) => id === status.leader_id && lag === null && healthy);
-    if (leader) context.io.stderr.write(`only the leader knows the blank fields; to see them, add --server ${plain(leader.api)}\n`);
+    if (leader) context.io.stderr.write(`only the leader knows each member's lag; to see it, add --server ${plain(leader.api)}\n`);
     const jobs = jobsLine(status);
     if (jobs !== undefined) context.out.line(jobs);
     if (hasNoMajority) context.out.line(context.out.paint("red", missingText(status)));

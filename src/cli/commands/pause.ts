@@ -21,9 +21,10 @@ type ResumeOptions = GlobalOptions & { readonly from?: string };
 
 const RESUME_HELP = `
 After \`pawl restore --paused\`, --from continues where the earlier cluster stopped:
-  - It cancels the backup's unfinished runs, except those that were still waiting at the pause.
+  - It cancels runs that were unfinished in the backup but finished later, so that they don't run twice.
   - It pauses jobs that would repeat work, like those that finished after the backup.
   - It runs what has been due since the pause, and backfills recurring jobs whatever their misfire policy.
+  - It then adds the regular runs that jobs skipped during their backfill.
   - It lists the jobs that need your attention, and then exits with 1.
 Runs between the backup and the restore are recorded as unknown, and alerts report them as failed.
 For a day, repeating the command adds no run twice.
@@ -91,8 +92,8 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   const { cancelled, added, problems } = result;
   if (problems.length > 0) context.exit(exitCodes.refused);
   if (options.json) return out.json({ status: "resumed", ...result });
-  const before = wasPaused ? `resumed; cancelled ${counted(cancelled, "run")} from the backup, and` : "already running;";
-  out.line(`${before} added ${counted(added, "run")}`);
+  const repeats = cancelled === 0 ? "" : `, and cancelled ${counted(cancelled, "run")} that would have run twice`;
+  out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${repeats}`);
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {

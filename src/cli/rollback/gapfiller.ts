@@ -3,7 +3,7 @@
 
 import { hash } from "node:crypto";
 import { atOnce } from "../../base/atonce.ts";
-import type { Client, ListedJob } from "../../client/index.ts";
+import type { Client, Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { backfillerOf, isAboutOneJob, isBackfillable } from "../backfiller.ts";
 import type { Backfiller, BackfillPeriod } from "../backfiller.ts";
@@ -11,6 +11,7 @@ import type { Context } from "../context.ts";
 import { refusalText } from "../messages.ts";
 import { isActiveJob, isOneOff } from "./backlog.ts";
 import type { WaitingRun } from "./backlog.ts";
+import { displacedIn } from "./displaced.ts";
 
 /** What one job still has to run: everything scheduled from `from` on, and waiting runs that the backup lacks. */
 export type UndoneWork = { readonly from: string | null; readonly runs: WaitingRun[] };
@@ -19,13 +20,14 @@ export type ReportProblem = (id: string, text: string) => void;
 const GONE = "it isn't in the backup, so add it again";
 const HELD_UP = "it is held up, so its gap isn't filled yet; see `pawl job why`, and repeat this command once it has started";
 const BACKFILLING = "backfilling; this takes as long as the runs do. If you interrupt it, repeat the command\n";
-const DISPLACING =
-  "note: jobs with overlap `skip` skip their regular runs during a backfill; check `pawl execution ls --status skipped` afterward\n";
+const STILL_BACKFILLING = "it skips regular runs until it has caught up; repeat this command then, to add them";
+const TOO_SLOW = "its runs are too slow to catch up, so the ones that it skipped meanwhile stay skipped; see `pawl job history`";
 
 export class GapFiller {
   private added = 0;
   private hasBegun = false;
-  private canDisplace = false;
+  /** The jobs that may skip regular runs during their backfill. */
+  private readonly skipping = new Set<string>();
   /** By the cluster's clock, just after it resumed. */
   private startedAt = "";
   private readonly clusterId: string;
@@ -43,11 +45,11 @@ export class GapFiller {
   }
 
   /** Returns how many runs it added. A job's gap is known only once the job has got past the pause. */
-  async fillAll(undone: ReadonlyMap<string, UndoneWork>): Promise<number> {
+  async fillAll(undone: ReadonlyMap<string, UndoneWork>, wasPaused: boolean): Promise<number> {
     const isBehind = ({ next_run: next, copies }: ListedJob): boolean => next !== null && next <= this.startedAt && copies === undefined;
     let left = [...undone.keys()];
     for (let waitedMs = 0; left.length > 0 && waitedMs <= limits.takeoverWaitMaxMs; waitedMs += limits.operationPollMs) {
-      if (waitedMs > 0) await new Promise<void>((resolve) => void this.context.io.system.after(limits.operationPollMs, resolve));
+      if (waitedMs > 0) await this.nextPoll();
       const found = await this.client.jobs.find(left);
       for (const id of left) if (!found.has(id)) this.report(id, GONE);
       const jobs = [...found.values()];
@@ -57,8 +59,34 @@ export class GapFiller {
       left = jobs.filter(isBehind).map(({ job_id: id }) => id);
     }
     for (const id of left) this.report(id, HELD_UP);
-    if (this.canDisplace) this.context.io.stderr.write(DISPLACING);
+    await this.fillAllDisplaced(wasPaused ? this.startedAt : "");
     return this.added;
+  }
+
+  private nextPoll(): Promise<void> {
+    return new Promise((resolve) => void this.context.io.system.after(limits.operationPollMs, resolve));
+  }
+
+  private async fillAllDisplaced(resumedAt: string): Promise<void> {
+    const { system } = this.context.io;
+    const beganMs = system.monotonicMs();
+    for (let polls = 0; this.skipping.size > 0; polls++) {
+      if (Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs) > limits.takeoverBackfillWaitMaxMs) break;
+      if (polls > 0) await this.nextPoll();
+      await atOnce([...this.skipping], limits.backfillJobsAtOnce, (id) => this.fillDisplaced(id, resumedAt));
+    }
+    for (const id of this.skipping) this.report(id, STILL_BACKFILLING);
+  }
+
+  /** The job stays in `skipping` while a backfill runs, because that can displace more. */
+  private async fillDisplaced(id: string, resumedAt: string): Promise<void> {
+    const history: Execution[] = [];
+    for await (const record of this.client.executions.list({ job_id: id })) history.push(record);
+    const displaced = displacedIn(history, resumedAt);
+    if (displaced === undefined) return this.announce();
+    this.skipping.delete(id);
+    if (displaced.isTooSlow) return this.report(id, TOO_SLOW);
+    for (const period of displaced.periods) if (await this.add(id, period)) this.skipping.add(id);
   }
 
   private async fill(job: ListedJob, { from, runs }: UndoneWork): Promise<void> {
@@ -70,6 +98,7 @@ export class GapFiller {
     if (isOneOff(job)) return this.fillOneOff(job, from, times.length > 0);
     if (job.depends_on !== undefined && from !== null) this.lost(id, from);
     if (!isBackfillable(job)) return;
+    if (job.overlap === "skip" && isActiveJob(job)) this.skipping.add(id);
     for (const at of times) {
       // These were all queued before, so one needn't finish before the next is added.
       if ((await this.add(id, { from: at, to: at, max_concurrent: limits.backfillTimesMax })) === 0) this.lost(id, at);
@@ -82,7 +111,6 @@ export class GapFiller {
     if (!isActiveJob(job)) {
       return this.report(id, `its schedule has ended, so its runs from ${gap.from} to ${gap.to} can't be backfilled; add a job for them`);
     }
-    this.canDisplace ||= job.overlap === "skip";
     await this.add(id, gap);
   }
 
@@ -115,12 +143,16 @@ export class GapFiller {
 
   /** How many runs the backfill has, or undefined if that isn't known. */
   private async add(id: string, period: BackfillPeriod): Promise<number | undefined> {
-    if (!this.hasBegun) this.context.io.stderr.write(BACKFILLING);
-    this.hasBegun = true;
+    this.announce();
     const { done, error, beganAt = "" } = await this.backfill(id, period, this.keyOf(id, period));
     if (error !== undefined) this.report(id, error);
     if (beganAt >= this.startedAt) this.added += done ?? 0;
     return error === undefined ? (done ?? undefined) : undefined;
+  }
+
+  private announce(): void {
+    if (!this.hasBegun) this.context.io.stderr.write(BACKFILLING);
+    this.hasBegun = true;
   }
 
   private lost(id: string, at: string): void {

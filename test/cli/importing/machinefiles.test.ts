@@ -245,6 +245,9 @@ test("jobs whose runs would pile up while their node is down get a note, and --o
   await bring("tab", "@daily /bin/a", "--overlap", "skip");
   assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.overlap), ["queue", "cancel_running", "skip"]);
   assert.equal((await bring("tab", tab, "--overlap", "never")).code, 2);
+  const chained = lines({ job_id: "next", job_type: "noop", depends_on: [{ job_id: "allow" }], overlap: "allow" });
+  await bring("next.ndjson", chained, "--overlap", "queue");
+  assert.equal(backend.jobs.get("next")?.spec.class.overlap, "queue");
 });
 
 test("--at-most-once applies to every job but alerts", async (t) => {
