@@ -196,7 +196,8 @@ export function fieldTable(value: object, { paint, time }: Display): TableView {
   const rows = Object.entries(value)
     .filter(([, field]) => field !== null && field !== undefined && field !== "")
     .flatMap(([name, field]) => {
-      if (name === "schedule_text" && "alert" in value) return [];
+      // An alert's `alert` says the same, and "retries 0" next to `retry` reads as if retries were off.
+      if ((name === "schedule_text" && "alert" in value) || (name === "retries" && field === 0 && "retry" in value)) return [];
       if (name === "copies") return copyRows(field as JobCopies);
       if (name === "attempts") return attemptRows(field as readonly Attempt[]);
       return [[plain(name), name === "status" ? statusText(paint, String(field)) : plain(fieldText(name, field, time))]];

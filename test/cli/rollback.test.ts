@@ -14,7 +14,7 @@ type Job = { readonly job_id: string; readonly [field: string]: unknown };
 
 const at = (minute: number): string => `2026-11-21T09:${String(minute).padStart(2, "0")}:00.000Z`;
 const recurring = (id: string, fields: object = {}): Job =>
-  ({ job_id: id, status: "scheduled", schedule: { cron: "* * * * *" }, next_run: at(31), ...fields });
+  ({ job_id: id, status: "scheduled", schedule: { cron: "* * * * *" }, overlap: "allow", next_run: at(31), ...fields });
 const oneOff = (id: string, minute: number): Job =>
   ({ job_id: id, status: "unknown", schedule: null, schedule_time: at(minute), next_run: null });
 const added = { body: { operation_id: "1", status: "done", done: 1, began_at: at(30), reason: null, refusals: [] } };
@@ -43,6 +43,7 @@ function restored(
     "GET /api/v1/executions": (url) => ({ body: url.includes("queued") ? queued : url.includes("job_id") ? [...later(), ...history] : [] }),
     "GET /api/v1/operations": { body: operations }, "POST /api/v1/operations/3/cancel": { body: {} },
     "POST /api/v1/executions/x-1/cancel": { body: {} }, "POST /api/v1/dead-letters/late/redrive": noting({ body: {} }),
+    "GET /api/v1/jobs/a": { body: jobs[0] },
     "GET /api/v1/jobs/a/why": { body: { at: at(30) } }, "POST /api/v1/jobs/a/backfill": noting(added),
   });
 }
@@ -94,18 +95,36 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
   const made = (minute: number, start: number, end?: number): object => ({ ...ran(minute, start, end), kind: "backfill" });
   const skip = (minute: number, more = {}): object =>
     ({ execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(minute), ...more });
-  /** The job's new records after each backfill, the times that are backfilled after the gap, and the last words. */
-  const table: readonly (readonly [readonly object[][], readonly number[], RegExp])[] = [
+  const slow = [made(10, 30, 33), skip(31, { range_to: at(31), range_count: 30 })];
+  /** The job's new records after each backfill, the times that are backfilled after the gap, the last words, and the job. */
+  const table: readonly (readonly [readonly object[][], readonly number[], RegExp, object?])[] = [
     [[[made(10, 30, 32), skip(31)], [made(31, 32, 34), skip(33)], [made(33, 34, 35), skip(36)]], [31, 33], /repeat the command\n$/],
     [[[ran(29, 30, 32), skip(31)], [made(31, 32, 33)]], [31], /repeat the command\n$/],
-    [[[made(10, 30, 50), skip(31, { range_to: at(32), range_count: 2 })]], [], /a: its runs are too slow/],
+    [[slow], [], /a: its runs are too slow/],
+    [[slow, [made(31, 33, 34)]], [31], /repeat the command\n$/, { max_concurrent: 9, overlap: "queue" }],
+    [[[{ ...ran(2, 2), status: "queued" }]], [], /repeat the command\n$/],
     [[[made(10, 30), skip(31)]], [], /a: it skips regular runs until/],
   ];
-  for (const [rounds, minutes, said] of table) {
+  for (const [rounds, minutes, said, fields] of table) {
     const keys: string[] = [];
-    const fake = await restored(t, [recurring("a", { overlap: "skip" })], [], keys, () => rounds.slice(0, keys.length).flat());
+    const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], keys, () => rounds.slice(0, keys.length).flat());
     assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, said);
     assert.deepEqual(changes(fake).slice(3).map(([, period]) => period), minutes.map((minute) => ({ from: at(minute), to: at(minute) })));
+  }
+});
+
+test("a job that has a limit or has finished gets no more runs, and only runs that it never got are named", async (t) => {
+  const skipped = { execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(31) };
+  const made = (minute: number): object =>
+    ({ kind: "backfill", status: "completed", scheduled_at: at(minute), start_time: at(32), end_time: at(32) });
+  const file = fileOf(t, { cluster_id: "old", jobs: [{ job_id: "a", next_run: at(12), executions_made: 1 }], waiting: [] });
+  const table: readonly (readonly [object, RegExp])[] = [
+    [{ executions_made: 1 }, /^$/], [{ status: "completed", next_run: null }, /^a: it has finished .* from \S+:31:\S+ to [^\n]+\n$/],
+  ];
+  for (const [fields, said] of table) {
+    const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], [], () => [skipped, made(24)]);
+    assert.match((await ranWith(["cluster", "resume", "--from", file], { env: fake.env })).stderr, said);
+    assert.deepEqual(changes(fake).at(-1), ["cluster/resume"]);
   }
 });
 

@@ -45,8 +45,8 @@ function told(facts: Facts, run: ExecutionView): Told {
       return { code: "running", text: `It has been running${where} since ${since}${ending}.`, next };
     }
     case "cancelled": {
-      const text = run.startAtMs === undefined ? "It was cancelled before it started." : "It ran and was cancelled.";
-      return { code: "cancelled", text, next: shows };
+      const when = run.startAtMs === undefined ? "before it started" : "after it started, so it may have done part of its work";
+      return { code: "cancelled", text: `It was cancelled ${when}.`, next: shows };
     }
     case "retrying": {
       const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.seenFrom(facts.nowMs, run.nextAttemptAtMs)}`;

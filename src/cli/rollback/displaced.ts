@@ -1,22 +1,22 @@
-// A job that skips overlapping runs also skips the regular runs that are due while it catches up. This finds them in its history.
+// Unless a job allows overlapping runs, it can skip the regular runs that are due while it catches up. This finds them in its history.
 
 import type { Execution } from "../../client/index.ts";
 
+export type RunPeriod = { readonly from: string; readonly to: string };
 export type DisplacedRuns = {
   /** Those that no backfill has made up for, oldest first. */
-  readonly periods: readonly { readonly from: string; readonly to: string }[];
+  readonly periods: readonly RunPeriod[];
   /** Its runs outlast its interval, so making up for these would displace even more. */
   readonly isTooSlow: boolean;
 };
 
-/** Undefined while a late run is unfinished, because it can displace more. Late runs are backfilled, or were due by `resumedAt`. */
-export function displacedIn(history: readonly Execution[], resumedAt: string): DisplacedRuns | undefined {
-  const late = history.filter(({ kind, scheduled_at: at }) => kind === "backfill" || (kind === undefined && at <= resumedAt));
+const LATE_MS = 1_000;
+
+/** Undefined while a late run is unfinished, because it can displace more. `atOnce`: how many runs the job allows at a time. */
+export function displacedIn(history: readonly Execution[], atOnce: number): DisplacedRuns | undefined {
+  const late = [...history.filter(({ kind }) => kind === "backfill"), ...overdueIn(history)];
   if (late.some(({ status }) => status === "queued" || status === "running")) return undefined;
-  // A run from the backup that was cancelled or lost seems to have lasted through the restore.
-  const ran = late
-    .filter(({ status }) => status === "completed" || status === "failed")
-    .flatMap(({ start_time: start, end_time: end }) => (start && end ? [{ start, end }] : []));
+  const ran = late.filter(hasRun).flatMap(({ start_time: start, end_time: end }) => (start && end ? [{ start, end }] : []));
   const endedAt = ran.reduce((last, { end }) => (end > last ? end : last), "");
   const madeUp = new Set(history.filter(({ kind }) => kind === "backfill").map(({ scheduled_at: at }) => at));
   const periods = history
@@ -24,7 +24,23 @@ export function displacedIn(history: readonly Execution[], resumedAt: string): D
     .map(({ scheduled_at: from, range_to: to = from }) => ({ from, to }))
     .sort((a, b) => (a.from < b.from ? -1 : 1));
   const busyMs = ran.reduce((sum, { start, end }) => sum + Date.parse(end) - Date.parse(start), 0);
-  return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length >= intervalMsOf(history) };
+  return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length / atOnce >= intervalMsOf(history) };
+}
+
+/** A run from the backup that was cancelled, lost or put back still has its start time from before the restore. */
+function hasRun({ status }: Execution): boolean {
+  return status === "running" || status === "completed" || status === "failed";
+}
+
+/** The regular runs that were waiting when the job first started after the restore, except those that wait for a retry. */
+function overdueIn(history: readonly Execution[]): Execution[] {
+  const regular = history.filter(({ kind }) => kind === undefined);
+  const [firstStart] = regular.filter(hasRun).flatMap(({ start_time: start }) => start ?? []).sort();
+  return regular.filter((run) => {
+    const { status, scheduled_at: at, start_time: start } = run;
+    if (firstStart !== undefined && at > firstStart) return false;
+    return start ? hasRun(run) && Date.parse(start) - Date.parse(at) >= LATE_MS : status === "queued";
+  });
 }
 
 /** The average. Every scheduled time has exactly one regular record. */

@@ -12,6 +12,7 @@ import { refusalText } from "../messages.ts";
 import { isActiveJob, isOneOff } from "./backlog.ts";
 import type { WaitingRun } from "./backlog.ts";
 import { displacedIn } from "./displaced.ts";
+import type { RunPeriod } from "./displaced.ts";
 
 /** What one job still has to run: everything scheduled from `from` on, and waiting runs that the backup lacks. */
 export type UndoneWork = { readonly from: string | null; readonly runs: WaitingRun[] };
@@ -27,7 +28,7 @@ export class GapFiller {
   private added = 0;
   private hasBegun = false;
   /** The jobs that may skip regular runs during their backfill. */
-  private readonly skipping = new Set<string>();
+  private readonly skipping = new Map<string, ListedJob>();
   /** By the cluster's clock, just after it resumed. */
   private startedAt = "";
   private readonly clusterId: string;
@@ -45,7 +46,7 @@ export class GapFiller {
   }
 
   /** Returns how many runs it added. A job's gap is known only once the job has got past the pause. */
-  async fillAll(undone: ReadonlyMap<string, UndoneWork>, wasPaused: boolean): Promise<number> {
+  async fillAll(undone: ReadonlyMap<string, UndoneWork>): Promise<number> {
     const isBehind = ({ next_run: next, copies }: ListedJob): boolean => next !== null && next <= this.startedAt && copies === undefined;
     let left = [...undone.keys()];
     for (let waitedMs = 0; left.length > 0 && waitedMs <= limits.takeoverWaitMaxMs; waitedMs += limits.operationPollMs) {
@@ -59,7 +60,7 @@ export class GapFiller {
       left = jobs.filter(isBehind).map(({ job_id: id }) => id);
     }
     for (const id of left) this.report(id, HELD_UP);
-    await this.fillAllDisplaced(wasPaused ? this.startedAt : "");
+    await this.fillAllDisplaced();
     return this.added;
   }
 
@@ -67,26 +68,30 @@ export class GapFiller {
     return new Promise((resolve) => void this.context.io.system.after(limits.operationPollMs, resolve));
   }
 
-  private async fillAllDisplaced(resumedAt: string): Promise<void> {
+  private async fillAllDisplaced(): Promise<void> {
     const { system } = this.context.io;
     const beganMs = system.monotonicMs();
     for (let polls = 0; this.skipping.size > 0; polls++) {
       if (Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs) > limits.takeoverBackfillWaitMaxMs) break;
       if (polls > 0) await this.nextPoll();
-      await atOnce([...this.skipping], limits.backfillJobsAtOnce, (id) => this.fillDisplaced(id, resumedAt));
+      await atOnce([...this.skipping.values()], limits.backfillJobsAtOnce, (job) => this.fillDisplaced(job));
     }
-    for (const id of this.skipping) this.report(id, STILL_BACKFILLING);
+    for (const id of this.skipping.keys()) this.report(id, STILL_BACKFILLING);
   }
 
   /** The job stays in `skipping` while a backfill runs, because that can displace more. */
-  private async fillDisplaced(id: string, resumedAt: string): Promise<void> {
+  private async fillDisplaced(job: ListedJob): Promise<void> {
+    const { job_id: id, max_concurrent: runsAtOnce } = job;
     const history: Execution[] = [];
     for await (const record of this.client.executions.list({ job_id: id })) history.push(record);
-    const displaced = displacedIn(history, resumedAt);
+    const displaced = displacedIn(history, runsAtOnce ?? 1);
     if (displaced === undefined) return this.announce();
     this.skipping.delete(id);
     if (displaced.isTooSlow) return this.report(id, TOO_SLOW);
-    for (const period of displaced.periods) if (await this.add(id, period)) this.skipping.add(id);
+    for (const period of displaced.periods) {
+      if (!isActiveJob(await this.client.jobs.get(id))) this.stopped(id, period);
+      else if (await this.add(id, period)) this.skipping.set(id, job);
+    }
   }
 
   private async fill(job: ListedJob, { from, runs }: UndoneWork): Promise<void> {
@@ -98,20 +103,19 @@ export class GapFiller {
     if (isOneOff(job)) return this.fillOneOff(job, from, times.length > 0);
     if (job.depends_on !== undefined && from !== null) this.lost(id, from);
     if (!isBackfillable(job)) return;
-    if (job.overlap === "skip" && isActiveJob(job)) this.skipping.add(id);
+    // A job with a limit makes up for lost runs by running longer.
+    const isLimited = job.executions_made !== undefined;
+    if (job.overlap !== "allow" && !isLimited) this.skipping.set(id, job);
     for (const at of times) {
       // These were all queued before, so one needn't finish before the next is added.
       if ((await this.add(id, { from: at, to: at, max_concurrent: limits.backfillTimesMax })) === 0) this.lost(id, at);
     }
-    // A job with a limit makes up for the gap by running longer.
-    if (from === null || from > this.startedAt || job.executions_made !== undefined) return;
+    if (from === null || from > this.startedAt || isLimited) return;
     if (status === "paused") return this.report(id, `it is paused; if it should run, resume it, and backfill from ${from}`);
     const gap = await this.gapOf(id, from);
     if (gap === undefined) return;
-    if (!isActiveJob(job)) {
-      return this.report(id, `its schedule has ended, so its runs from ${gap.from} to ${gap.to} can't be backfilled; add a job for them`);
-    }
-    await this.add(id, gap);
+    if (isActiveJob(job)) await this.add(id, { from: gap.from, to: gap.to });
+    else if (!gap.isBackfilled) this.stopped(id, gap);
   }
 
   private async fillOneOff({ job_id: id, status, schedule_time: at }: ListedJob, from: string | null, isWaiting: boolean): Promise<void> {
@@ -128,17 +132,21 @@ export class GapFiller {
   }
 
   /** The unknown and missed times before the job's first new run. Earlier times ran before the backup, and later ones since. */
-  private async gapOf(id: string, from: string): Promise<{ readonly from: string; readonly to: string } | undefined> {
+  private async gapOf(id: string, from: string): Promise<(RunPeriod & { readonly isBackfilled: boolean }) | undefined> {
     const bounds: string[] = [];
+    const backfilled: string[] = [];
     let firstRun: string | undefined;
     for await (const record of this.client.executions.list({ job_id: id })) {
       const { execution_id: run, kind, status, reason, scheduled_at: at, range_to: end = at } = record;
+      if (kind === "backfill") backfilled.push(at);
       if (end < from || kind !== undefined) continue;
       if (run === null && (status === "unknown" || status === "missed")) bounds.push(at < from ? from : at, end);
       else if (run !== null && status !== "cancelled" && reason !== "restore" && at < (firstRun ?? "~")) firstRun = at;
     }
     const [first, ...rest] = bounds.filter((at) => firstRun === undefined || at < firstRun).sort();
-    return first === undefined ? undefined : { from: first, to: rest.at(-1) ?? first };
+    if (first === undefined) return undefined;
+    const to = rest.at(-1) ?? first;
+    return { from: first, to, isBackfilled: backfilled.includes(to) };
   }
 
   /** How many runs the backfill has, or undefined if that isn't known. */
@@ -153,6 +161,10 @@ export class GapFiller {
   private announce(): void {
     if (!this.hasBegun) this.context.io.stderr.write(BACKFILLING);
     this.hasBegun = true;
+  }
+
+  private stopped(id: string, { from, to }: RunPeriod): void {
+    this.report(id, `it has finished or is paused, so its runs from ${from} to ${to} can't be backfilled; add a job for them`);
   }
 
   private lost(id: string, at: string): void {

@@ -40,9 +40,8 @@ export async function takeOver(backlog: Backlog, client: Client, context: Contex
   const cancelled = cluster.paused ? await stopRepeats(backlog, cluster.paused.at, client, report) : 0;
   const undone = await undoneByJob(backlog, client);
   if (cluster.paused) await client.cluster.resume();
-  const wasPaused = Boolean(cluster.paused);
-  const added = await new GapFiller(cluster.cluster_id, client, context, report).fillAll(undone, wasPaused);
-  return { wasPaused, cancelled, added, problems };
+  const added = await new GapFiller(cluster.cluster_id, client, context, report).fillAll(undone);
+  return { wasPaused: Boolean(cluster.paused), cancelled, added, problems };
 }
 
 async function refuseUnrestored({ cluster_id: id, paused }: Cluster, backlog: Backlog, { executions }: Client): Promise<void> {
