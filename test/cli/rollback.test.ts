@@ -102,7 +102,8 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
     [[[ran(29, 30, 32), skip(31)], [made(31, 32, 33)]], [31], /repeat the command\n$/],
     [[slow], [], /a: its runs are too slow/],
     [[slow, [made(31, 33, 34)]], [31], /repeat the command\n$/, { max_concurrent: 9, overlap: "queue" }],
-    [[[{ ...ran(2, 2), status: "queued" }]], [], /repeat the command\n$/],
+    [[[{ scheduled_at: at(2), status: "queued", attempt: 1 }]], [], /repeat the command\n$/],
+    [[[{ scheduled_at: at(29), status: "queued", attempt: 0 }]], [], /a: it skips regular runs until/],
     [[[made(10, 30), skip(31)]], [], /a: it skips regular runs until/],
   ];
   for (const [rounds, minutes, said, fields] of table) {

@@ -27,7 +27,7 @@ export function displacedIn(history: readonly Execution[], atOnce: number): Disp
   return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length / atOnce >= intervalMsOf(history) };
 }
 
-/** A run from the backup that was cancelled, lost or put back still has its start time from before the restore. */
+/** A run from the backup that was cancelled or lost still has its start time from before the restore. */
 function hasRun({ status }: Execution): boolean {
   return status === "running" || status === "completed" || status === "failed";
 }
@@ -37,9 +37,9 @@ function overdueIn(history: readonly Execution[]): Execution[] {
   const regular = history.filter(({ kind }) => kind === undefined);
   const [firstStart] = regular.filter(hasRun).flatMap(({ start_time: start }) => start ?? []).sort();
   return regular.filter((run) => {
-    const { status, scheduled_at: at, start_time: start } = run;
+    const { status, attempt, scheduled_at: at, start_time: start } = run;
     if (firstStart !== undefined && at > firstStart) return false;
-    return start ? hasRun(run) && Date.parse(start) - Date.parse(at) >= LATE_MS : status === "queued";
+    return start ? hasRun(run) && Date.parse(start) - Date.parse(at) >= LATE_MS : status === "queued" && attempt === 0;
   });
 }
 
