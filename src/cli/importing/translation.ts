@@ -106,7 +106,7 @@ export function safeName(text: string): string {
 /** Nodes have plain tags, so role=web becomes role-web. */
 export function tagOf(name: string, value: string, note: AddNote): string {
   const tag = safeName(`${name}-${value}`);
-  note(`${name}=${value} becomes the tag ${tag}; add it to worker.tags on those nodes`);
+  note(`${name}=${value} becomes the tag ${tag}, which nodes get from worker.tags`);
   return tag;
 }
 
