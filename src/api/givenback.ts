@@ -36,6 +36,6 @@ export function submissionOf(value: unknown): unknown {
   if (typeof value["copy_of"] === "string") {
     throw new PawlError("unprocessable", `copy_of: this is a copy of ${value["copy_of"]}; submit that job instead`, { field: "copy_of" });
   }
-  const why = `the job is ${String(value["status"])}, so submitting it would run it again; if you want that, remove status and revision`;
+  const why = `the job is ${String(value["status"])}, so submitting it would run it again; if you want that, set status to "scheduled"`;
   throw new PawlError("unprocessable", `status: ${why}`, { field: "status" });
 }

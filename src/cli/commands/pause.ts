@@ -27,7 +27,7 @@ After \`pawl restore --paused\`, --from continues where the earlier cluster stop
   - It then adds the regular runs that jobs skipped while catching up. Chained jobs can skip some, by their overlap policy.
   - It lists the jobs that need your attention, and then exits with 1.
 Runs between the backup and the restore are recorded as unknown, and alerts report them as failed.
-For a day, repeating the command adds no run twice.
+Within a day, repeating the command adds no run twice.
 
 Give it the file from \`pawl cluster pause --save\`. If the earlier cluster failed instead, give the time
 of the failure plus one second (see \`journalctl -u pawl -o short-iso\`). Runs that were waiting or in

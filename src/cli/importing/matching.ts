@@ -33,7 +33,10 @@ export async function matchedWithCluster(brought: Brought, client: Client): Prom
 /** A note for each place that no node fits: that of the flags, and those that a translated file names. */
 export async function placeNotes(place: ImportPlace | undefined, jobs: readonly BroughtJob[], client: Client): Promise<string[]> {
   const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
-  const places = [place?.tags ?? [], ...inFile].filter((tags) => tags.length > 0);
+  const given = place?.tags ?? [];
+  // Jobs that name their own nodes ignore the flags.
+  const isGivenUsed = jobs.length === 0 || jobs.some(({ job }) => given.every((tag) => tagsOf(job).includes(tag)));
+  const places = [isGivenUsed ? given : [], ...inFile].filter((tags) => tags.length > 0);
   const nodes = places.length === 0 ? undefined : await ifPermitted(client.nodes.list());
   const fits = (tags: readonly string[]): boolean =>
     nodes?.some((node) => tags.every((tag) => node.tags.includes(tag) || nodeIn([tag]) === node.node_id)) ?? true;
