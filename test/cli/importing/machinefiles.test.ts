@@ -221,6 +221,8 @@ test("a tag in a translated file that no node has gets one note", async (t) => {
   const { bring } = await machine(t);
   const work = { schedule: "@daily", tags: { role: "web:1" }, executor: "shell", executor_config: { command: "date" } };
   const { stderr } = await bring("dkron.json", JSON.stringify([{ name: "a", ...work }, { name: "b", ...work }]), "--dry-run");
+  const unused = await bring("dkron.json", JSON.stringify([{ name: "a", ...work }]), "--dry-run", "--tag", "dkron");
+  assert.doesNotMatch(unused.stderr, /tagged dkron/);
   assert.equal(stderr.match(/no node is tagged role-web, so jobs that need it won't run/g)?.length, 1);
 });
 
