@@ -24,7 +24,7 @@ After \`pawl restore --paused\`, --from continues where the earlier cluster stop
   - It cancels runs that were unfinished in the backup but finished later, so that they don't run twice.
   - It pauses jobs that would repeat work, like one that was deleted or had its last run after the backup.
   - It runs what has been due since the pause, and backfills recurring jobs whatever their misfire policy.
-  - It then adds the regular runs that jobs skipped while catching up. Chained jobs can skip some, by their overlap policy.
+  - If a recurring job skips runs while it catches up, it backfills those too. It doesn't backfill chained jobs.
   - It lists the jobs that need your attention, and then exits with 1.
 Runs between the backup and the restore are recorded as unknown, and alerts report them as failed.
 Within a day, repeating the command adds no run twice.
