@@ -13,7 +13,9 @@ const BAR_MAX_PX = 100;
 const MOVING = `[...document.querySelectorAll("*")].map((each) => getComputedStyle(each))
   .filter(({ transitionDuration: time, animationName: name }) => /[1-9]/.test(time) || name !== "none").length`;
 
-const SIZES = `[document.documentElement.scrollWidth - innerWidth, document.querySelector(".bar")?.offsetHeight ?? 0]`;
+/** On a phone, "Not live" takes a third row, and a busy machine can cause it on any page. */
+const BAR = `document.querySelector(".bar:not(:has(.tools .down))")`;
+const SIZES = `[document.documentElement.scrollWidth - innerWidth, ${BAR}?.offsetHeight ?? 0]`;
 
 const TOO_WIDE = `[...document.querySelectorAll("main :is(table, h1, p, li)")]
   .filter((each) => each.getBoundingClientRect().right > innerWidth).map((each) => each.textContent.slice(0, 200)).join(" | ")`;
