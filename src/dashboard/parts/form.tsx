@@ -225,11 +225,9 @@ function When({ fields, change, isNew }: WhenProps) {
 /** What is typed here counts as soon as it is JSON. */
 function Json({ fields, set }: FormProps) {
   const told = JSON.stringify(fields, null, 2);
-  const [text, type] = useState(told);
+  const [draft, type] = useState(told);
   const [error, fail] = useState<string>();
-  useEffect(() => {
-    if (error === undefined && !isSameJson(text, told)) type(told);
-  }, [told]);
+  const text = error !== undefined || isSameJson(draft, told) ? draft : told;
   const put = (typed: string): void => {
     type(typed);
     try {
