@@ -11,10 +11,13 @@ import type { Context } from "../context.ts";
 import { plain } from "../output.ts";
 import { isActiveJob, jobsWhere, metOf, waitingRuns } from "./backlog.ts";
 import type { Backlog, WaitingRun } from "./backlog.ts";
+import { catchUp } from "./catchup.ts";
 import { GapFiller } from "./gapfiller.ts";
-import type { ReportProblem, UndoneWork } from "./gapfiller.ts";
+import type { UndoneWork } from "./gapfiller.ts";
 import { hazardsOf } from "./hazards.ts";
 import type { RestoredJob } from "./hazards.ts";
+import { RunAdder } from "./runadder.ts";
+import type { ReportProblem } from "./runadder.ts";
 
 export type TakeoverProblem = { readonly job_id: string; readonly text: string };
 export type TakeoverResult = {
@@ -40,8 +43,10 @@ export async function takeOver(backlog: Backlog, client: Client, context: Contex
   const cancelled = cluster.paused ? await stopRepeats(backlog, cluster.paused.at, client, report) : 0;
   const undone = await undoneByJob(backlog, client);
   if (cluster.paused) await client.cluster.resume();
-  const added = await new GapFiller(cluster.cluster_id, client, context, report).fillAll(undone);
-  return { wasPaused: Boolean(cluster.paused), cancelled, added, problems };
+  const takeover = { client, context, report };
+  const adder = new RunAdder(cluster.cluster_id, takeover);
+  await catchUp(await new GapFiller(adder, takeover).fillAll(undone), adder, takeover);
+  return { wasPaused: Boolean(cluster.paused), cancelled, added: adder.added, problems };
 }
 
 async function refuseUnrestored({ cluster_id: id, paused }: Cluster, backlog: Backlog, { executions }: Client): Promise<void> {

@@ -1,0 +1,64 @@
+// Follows the jobs of a restored cluster until they have caught up, and makes up for the regular runs that they skip meanwhile.
+
+import { atOnce } from "../../base/atonce.ts";
+import type { Execution, ListedJob } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import { isBackfillable } from "../backfiller.ts";
+import { isActiveJob } from "./backlog.ts";
+import { displacedIn } from "./displaced.ts";
+import { nextPoll } from "./gapfiller.ts";
+import type { RunAdder, Takeover } from "./runadder.ts";
+
+const STILL_BACKFILLING = "it skips regular runs until it has caught up; repeat this command then, to add them";
+const TOO_SLOW = "its runs are too slow to catch up, so the ones that it skipped meanwhile stay skipped; see `pawl job history`";
+const SKIPPED_IN_CHAIN = "it was busy when an upstream job finished, and skipped that run; see `pawl job history`";
+
+/** `jobs`: those whose gap has been filled. */
+export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeover: Takeover): Promise<void> {
+  const { context, report } = takeover;
+  const { system } = context.io;
+  const beganMs = system.monotonicMs();
+  // A job with a limit makes up for lost runs by running longer.
+  const behind = new Set(jobs.filter((job) => isBackfillable(job) && job.overlap !== "allow" && job.executions_made === undefined));
+  for (let polls = 0; behind.size > 0; polls++) {
+    if (Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs) > limits.takeoverBackfillWaitMaxMs) break;
+    if (polls > 0) await nextPoll(context);
+    await atOnce([...behind], limits.backfillJobsAtOnce, async (job) => {
+      if (!(await fillDisplaced(job, adder, takeover))) behind.delete(job);
+    });
+  }
+  for (const { job_id: id } of behind) report(id, STILL_BACKFILLING);
+  await reportChains(jobs, takeover);
+}
+
+/** Returns whether the job is still behind. It is while a backfill runs, because that can displace more. */
+async function fillDisplaced(job: ListedJob, adder: RunAdder, { client, report }: Takeover): Promise<boolean> {
+  const { job_id: id, max_concurrent: runsAtOnce } = job;
+  const history: Execution[] = [];
+  for await (const record of client.executions.list({ job_id: id })) history.push(record);
+  const displaced = displacedIn(history, runsAtOnce ?? 1);
+  if (displaced === undefined) {
+    adder.announce();
+    return true;
+  }
+  if (displaced.isTooSlow) {
+    report(id, TOO_SLOW);
+    return false;
+  }
+  let isBehind = false;
+  for (const period of displaced.periods) {
+    if (!isActiveJob(await client.jobs.get(id))) adder.reportStopped(id, period);
+    else if (await adder.backfill(id, period)) isBehind = true;
+  }
+  return isBehind;
+}
+
+/** A chained job can't be backfilled. One that queues its runs merges them, as it does at any other time, and records nothing. */
+async function reportChains(jobs: readonly ListedJob[], { client, report }: Takeover): Promise<void> {
+  const skipping = jobs.filter(({ depends_on: upstreams, overlap }) => upstreams !== undefined && overlap === "skip");
+  await atOnce(skipping, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
+    for await (const { reason } of client.executions.list({ job_id: id, status: "skipped" })) {
+      if (reason === "overlap") return report(id, SKIPPED_IN_CHAIN);
+    }
+  });
+}
