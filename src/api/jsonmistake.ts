@@ -22,7 +22,7 @@ export function mistakeIn(text: string): string {
   const mistake = firstMistake(text);
   if (mistake === undefined) return "";
   const { at, why } = mistake;
-  if (at >= text.length) return ": it ends early, with an unclosed bracket";
+  if (at >= text.length) return text.trim() === "" ? ": it is empty" : ": it ends early, with an unclosed bracket";
   const shown = JSON.stringify(text.slice(at, at + SHOWN_CHARS));
   return ` at character ${at + 1}, ${shown}${why === undefined ? "" : `: ${why}`}`;
 }

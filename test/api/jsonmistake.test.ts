@@ -19,7 +19,7 @@ test("the place is named, and what to write there", () => {
     ['{"a": "x}', ' at character 7, "\\"x}": this string has no closing quote, or an unescaped line break or backslash'],
     ["// x\n{}", ' at character 1, "// x\\n{}": JSON has no comments'],
     ["{} {}", ' at character 4, "{}": unexpected text after the end'],
-    ['{"a": [1', ": it ends early, with an unclosed bracket"],
+    ['{"a": [1', ": it ends early, with an unclosed bracket"], ["\n", ": it is empty"],
   ];
   for (const [text, said] of cases) assert.equal(mistakeIn(text), said, text);
 });
