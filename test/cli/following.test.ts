@@ -30,7 +30,7 @@ test("a job is not deleted under those that run after it, unless they may go too
   const fake = await fakeServer(t, { "DELETE /api/v1/jobs/a": (url) => (url.includes("dependants=cancel") ? done : refused) });
   const { code, stderr } = await ranWith(["job", "rm", "a"], { env: fake.env });
   assert.deepEqual([code, stderr], [1, "pawl: load runs after it; delete it too: --dependants\n"]);
-  assert.equal((await ranWith(["job", "delete", "a", "--dependants"], { env: fake.env })).stdout, "cancelled a\n");
+  assert.equal((await ranWith(["job", "delete", "a", "--dependants"], { env: fake.env })).stdout, "deleted a\n");
 });
 
 const node = (id: string, last: "completed" | "failed" | null = null): JobGraph["nodes"][number] => {

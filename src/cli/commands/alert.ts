@@ -13,7 +13,7 @@ import { checkNamespace, pairs } from "../jobwork.ts";
 import { plain } from "../output.ts";
 import { alertTable } from "../views.ts";
 import { collect } from "../fieldflags.ts";
-import { showDone } from "./showing.ts";
+import { showDeleted, showDone } from "./showing.ts";
 
 type FormName = keyof typeof alertForms;
 type AddOptions = GlobalOptions & { readonly [Name in FormName]?: string } & {
@@ -74,7 +74,7 @@ export function addAlert(program: Command, context: Context): void {
     const client = context.connect(options);
     const job = await client.jobs.get(id);
     if (job.alert === undefined) throw new PawlError("conflict", `${id} is not an alert. To delete the job: \`pawl job rm ${id}\``);
-    showDone(await client.jobs.cancel(id), options, context);
+    showDeleted(await client.jobs.cancel(id), options, context);
   });
 }
 

@@ -39,7 +39,7 @@ export const BACKFILL_RESULTS =
   "check the results with `pawl job history`. The job may skip its next scheduled run if the backfill is still running then";
 
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
-  pause: "paused", resume: "resumed", cancel: "cancelled", trigger: "triggered", redrive: "redriven", backfill: "added",
+  pause: "paused", resume: "resumed", cancel: "deleted", trigger: "triggered", redrive: "redriven", backfill: "added",
 };
 
 /** A command for one job, or for all that are selected. */

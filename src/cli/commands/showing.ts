@@ -28,6 +28,11 @@ export function showDone(value: object, options: GlobalOptions, { out, io }: Con
   if ("managed_by" in value) io.stderr.write(`note: ${plain(managedNote(value))}\n`);
 }
 
+/** The API calls a deleted job "cancelled", which would read as if only a run had been stopped. */
+export function showDeleted(value: object, options: GlobalOptions, context: Context): void {
+  showDone(options.json ? value : { ...value, status: "deleted" }, options, context);
+}
+
 /** Below that it runs by the time that this is read. */
 const NOW_MS = 1_000;
 

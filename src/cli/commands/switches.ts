@@ -10,7 +10,7 @@ import { refusalText } from "../messages.ts";
 import { plain } from "../output.ts";
 import { changeMany, isOfMany, pastTense, takesMany } from "./operation.ts";
 import type { ManyOptions } from "./operation.ts";
-import { blockersOf, showDone, tellBlockers } from "./showing.ts";
+import { blockersOf, showDeleted, showDone, tellBlockers } from "./showing.ts";
 import { collect } from "../fieldflags.ts";
 import { setInputs } from "../inputflags.ts";
 
@@ -68,7 +68,7 @@ async function changeNamed(action: BulkAction, named: readonly string[], options
     try {
       const done = await change(action, id, options, client);
       results.push(done);
-      if (!options.json || named.length === 1) showDone(done, options, context);
+      if (!options.json || named.length === 1) (action === "cancel" ? showDeleted : showDone)(done, options, context);
       if (!options.json && action !== "pause" && action !== "cancel") tellBlockers(await blockersOf(id, client), context);
     } catch (error) {
       if (named.length === 1 || !(error instanceof PawlError)) throw error;
