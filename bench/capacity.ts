@@ -1,5 +1,4 @@
 // Owns: `npm run capacity`, and the table in docs/capacity.md: what a workload needs, computed from the records in docs/benchmarks/.
-//   node bin/run.mjs capacity --jobs n [--runs-per-day n] [--one-shots-per-day n] [--peak n] [--payload-bytes n] [--retention-days n]
 // (C1) Measured figures are read from the records, so the answers follow when a benchmark is recorded again.
 
 import { limits } from "../src/limits.ts";
@@ -192,7 +191,19 @@ function askedWorkload(): Workload {
   };
 }
 
-if (import.meta.main) {
+const HELP = `Estimates what a workload needs. Write numbers like 5000, 200k or 2.5M.
+
+  --jobs <n>               jobs that exist at once (default: the peak)
+  --peak <n>               one-off jobs due in the same second (default: 0)
+  --runs-per-day <n>       runs of recurring jobs (default: one per job outside the peak)
+  --one-shots-per-day <n>  one-off jobs (default: the peak)
+  --payload-bytes <n>      average payload size (default: ${none.payloadBytes})
+  --retention-days <n>     days of history (default: ${none.retentionDays})
+`;
+
+if (import.meta.main && process.argv.includes("--help")) {
+  process.stdout.write(HELP);
+} else if (import.meta.main) {
   const needs = needsOf(askedWorkload());
   for (const [head, cell] of columns) process.stdout.write(`${head.padEnd(20)}${cell(needs)}\n`);
 }
