@@ -41,9 +41,13 @@ export class CronSettings {
   }
 }
 
+export function endsInBackground(command: string): boolean {
+  return /[^&\\>]&$/.test(command);
+}
+
 /** Pawl kills what is still running when the shell exits. A single command also keeps its exit code, which `wait` would lose. */
 function inForeground(run: string): string {
-  if (!/[^&\\>]&$/.test(run)) return run;
+  if (!endsInBackground(run)) return run;
   const rest = run.slice(0, -1).trimEnd();
   return /(?<![&>])&(?![&>])/.test(rest) ? `${run} wait` : rest;
 }

@@ -9,7 +9,7 @@ import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "./brought.ts
 import { reasonIn, unreadable } from "./cronfields.ts";
 import { CRON_SETTING, anacronLineOf, cronLineOf, firstWord, isUserName, withInput, withoutOptions } from "./cronline.ts";
 import type { CronLine } from "./cronline.ts";
-import { CronSettings, descriptionOf, onceWithoutLimit, unquoted } from "./cronsettings.ts";
+import { CronSettings, descriptionOf, onceWithoutLimit, unquoted, endsInBackground } from "./cronsettings.ts";
 import { cronScheduleOf, wrapsAround } from "./crontime.ts";
 import type { SixthField } from "./crontime.ts";
 import { hasUserColumn, possibleUser } from "./cronusers.ts";
@@ -39,6 +39,7 @@ export type CrontabOptions = {
 const LOOKS_TIMED = /^-?[\d*@~]/;
 const DETACHES = /\bscreen\s+(?:-\S+\s+)*-\w*d|\btmux\s+new\S*\s.*-d\b|\s--(?:daemon|daemonize|fork)\b|\bsetsid\s|\bpm2\s|&\s*disown\b/;
 const STOPS_DAEMONS = "Pawl stops whatever a command leaves running in the background; start a daemon as a service instead";
+const WAITS_FOR_DAEMONS = "Pawl runs this in the foreground, and stops it after 30 days; if it's a daemon, leave it out of the import";
 
 /** Whether the first line that says something is one of a crontab, and some line runs a command. */
 export function isCrontab(text: string): boolean {
@@ -137,6 +138,7 @@ class Reader {
     const note = (text: string): void => void this.notes.push(`line ${origin.line}: ${text}`);
     if (wrapsAround(time)) note("a range runs backward; Pawl wraps it around, but cron may never have run this line");
     if (DETACHES.test(command)) note(STOPS_DAEMONS);
+    else if ("at_boot" in schedule && endsInBackground(command)) note(WAITS_FOR_DAEMONS);
     const job = {
       job_id: jobId, job_type: "shell", schedule, payload: this.settings.payloadOf(withInput(command)),
       overlap: isSingle || "after_end" in schedule ? "skip" : "allow", ...onceWithoutLimit,

@@ -160,7 +160,7 @@ test("@reboot runs at boot once it has a place, and a command in the background 
   const { jobs, notes } = readCrontab(text, { ...options, place });
   assert.deepEqual([jobs[0]?.job.schedule, jobs[0]?.job.payload], [{ at_boot: true }, { command: "a && b 2>&1", cwd: "~" }]);
   assert.deepEqual(jobs[2]?.job.payload, { command: "a & b & wait", cwd: "~" });
-  assert.deepEqual(notes.map((note) => note.startsWith("line 2: Pawl stops whatever")), [true]);
+  assert.deepEqual(notes.map((note) => note.slice(0, 18)), ["line 1: Pawl runs ", "line 2: Pawl stops"]);
 });
 
 test("a step is written out only where daylight saving time makes a difference", () => {
