@@ -28,7 +28,7 @@ function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }:
 /** A lost attempt has no error. The state only counts losses, so they can be named when every retried attempt was one. */
 function withLosses(attempts: readonly AttemptView[], { attempt: count, losses }: ExecutionView): readonly AttemptView[] {
   if (attempts.length !== count || attempts.filter(({ status }) => status === "retried").length !== losses) return attempts;
-  const error = "its node was lost, or gave up the attempt; it may have done part of its work";
+  const error = "it was interrupted on its node; it may have done part of its work";
   return attempts.map((each) => (each.status === "retried" ? { ...each, error } : each));
 }
 
