@@ -64,7 +64,7 @@ function variablesOf(container: Fields, note: AddNote): Variables {
     else if (source === "secretKeyRef") {
       const reference = recordIn(each, "valueFrom", source);
       const secret = `${textIn(reference, "name")}.${textIn(reference, "key")}`;
-      note(`${name} comes from the secret ${secret}; set it in the job's namespace with \`pawl secret set ${secret}\``);
+      note(`${name} comes from the Pawl secret ${secret}, in the job's namespace`);
       env.set(name, { $secret: secret });
     } else refuseEntry(`the environment variable ${name} comes from a ${source}; write its value instead`);
   }
@@ -95,8 +95,7 @@ function mountOf(mount: Fields, pod: Fields, note: AddNote): Fields {
 function registryOf(pod: Fields, note: AddNote): SecretReference | undefined {
   const [name, ...others] = listIn(pod, "imagePullSecrets").map((each) => textIn(recordIn(each), "name") ?? "");
   if (name === undefined) return undefined;
-  const how = `set it to user:password in the job's namespace with \`pawl secret set ${name}\``;
-  note(`the image is pulled with the secret ${name}; ${how}`);
+  note(`the image is pulled with the Pawl secret ${name}, in the job's namespace; its value must be user:password`);
   if (others.length > 0) note(`not imported: the imagePullSecrets ${others.join(", ")}`);
   return { $secret: name };
 }

@@ -57,7 +57,7 @@ test("everything that a container job can express is kept", () => {
     misfire: { policy: "skip", within: "PT200S" }, namespace: "shop", labels: { team: "a" }, paused: true,
   });
   checkOrder(wholeJob(JSON.stringify(job), NOW_MS).payload);
-  for (const note of [/pawl secret set db\.password/, /becomes the tag disktype-ssd/, /limits each attempt/]) assert.match(notes, note);
+  for (const note of [/the Pawl secret db\.password/, /becomes the tag disktype-ssd/, /limits each attempt/]) assert.match(notes, note);
   assert.doesNotMatch(notes, /workingDir/);
 });
 
