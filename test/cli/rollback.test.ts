@@ -118,12 +118,13 @@ test("a chained job that skipped a run while its upstream job caught up is named
   const chained = (id: string, overlap: string): Job => recurring(id, { schedule: null, depends_on: [], next_run: null, overlap });
   const jobs = [recurring("a"), chained("skips", "skip"), chained("merges", "queue")];
   const file = fileOf(t, { cluster_id: "old", jobs: jobs.map(({ job_id }) => ({ job_id, next_run: null })), waiting: [] });
-  for (const [reason, code, said] of [["overlap", 1, /^skips: it was busy [^\n]*\n/], ["paused", 0, /^$/]] as const) {
+  for (const [reason, code, said] of [["overlap", 1, /^skips: it was busy /], ["paused", 0, /^$/]] as const) {
     const { env } = await restored(t, jobs, [], [], () => [{ execution_id: null, status: "skipped", reason, scheduled_at: at(31) }]);
     const done = await ranWith(["cluster", "resume", "--from", file], { env });
     assert.equal(done.code, code);
     assert.match(done.stderr, said);
     assert.doesNotMatch(done.stderr, /merges/);
+    assert.match(done.stdout, /^resumed; added 0 runs\nthat doesn't count overdue runs/);
   }
 });
 

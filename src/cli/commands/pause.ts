@@ -24,7 +24,7 @@ After \`pawl restore --paused\`, --from continues where the earlier cluster stop
   - It cancels runs that were unfinished in the backup but finished later, so that they don't run twice.
   - It pauses jobs that would repeat work, like one that was deleted or had its last run after the backup.
   - It runs what has been due since the pause, and backfills recurring jobs whatever their misfire policy.
-  - If a recurring job skips runs while it catches up, it backfills those too. It doesn't backfill chained jobs.
+  - It also backfills the runs that a recurring job skips while catching up. It doesn't backfill chained jobs.
   - It lists the jobs that need your attention, and then exits with 1.
 Runs between the backup and the restore are recorded as unknown, and alerts report them as failed.
 Within a day, repeating the command adds no run twice.
@@ -94,6 +94,7 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   if (options.json) return out.json({ status: "resumed", ...result });
   const repeats = cancelled === 0 ? "" : `, and cancelled ${counted(cancelled, "run")} that would have run twice`;
   out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${repeats}`);
+  if (wasPaused && added === 0) out.line("that doesn't count overdue runs, which the cluster starts by itself");
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {

@@ -10,7 +10,7 @@ import { refusalText } from "../messages.ts";
 export type ReportProblem = (id: string, text: string) => void;
 export type Takeover = { readonly client: Client; readonly context: Context; readonly report: ReportProblem };
 
-const BACKFILLING = "backfilling; this takes as long as the runs do. If you interrupt it, repeat the command\n";
+const CATCHING_UP = "catching up; this takes as long as the runs do. If you interrupt it, repeat the command\n";
 
 export class RunAdder {
   added = 0;
@@ -48,7 +48,7 @@ export class RunAdder {
 
   /** Says, once, why the command is taking a while. */
   announce(): void {
-    if (!this.hasBegun) this.takeover.context.io.stderr.write(BACKFILLING);
+    if (!this.hasBegun) this.takeover.context.io.stderr.write(CATCHING_UP);
     this.hasBegun = true;
   }
 
