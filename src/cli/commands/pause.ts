@@ -94,7 +94,7 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   if (options.json) return out.json({ status: "resumed", ...result });
   const repeats = cancelled === 0 ? "" : `, and cancelled ${counted(cancelled, "run")} that would have run twice`;
   out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${repeats}`);
-  if (wasPaused && added === 0) out.line("that doesn't count overdue runs, which the cluster starts by itself");
+  if (wasPaused && added === 0) out.line("any runs due since the restore start by themselves, and aren't counted");
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {
