@@ -124,7 +124,7 @@ test("a chained job that skipped a run while its upstream job caught up is named
     assert.equal(done.code, code);
     assert.match(done.stderr, said);
     assert.doesNotMatch(done.stderr, /merges/);
-    assert.match(done.stdout, /^resumed; added 0 runs\nany runs due since the restore/);
+    assert.equal(done.stdout.includes("nothing needed a backfill"), code === 0);
   }
 });
 

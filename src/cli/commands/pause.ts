@@ -24,9 +24,10 @@ After \`pawl restore --paused\`, --from continues where the earlier cluster stop
   - It cancels runs that were unfinished in the backup but finished later, so that they don't run twice.
   - It pauses jobs that would repeat work, like one that was deleted or had its last run after the backup.
   - It runs what has been due since the pause, and backfills recurring jobs whatever their misfire policy.
-  - It also backfills the runs that a recurring job skips while catching up. It doesn't backfill chained jobs.
+  - If a backfill makes a job skip regular runs, it backfills those too. It doesn't backfill chained jobs.
   - It lists the jobs that need your attention, and then exits with 1.
 Runs between the backup and the restore are recorded as unknown, and alerts report them as failed.
+A backfilled run gets a second record, but runs only once.
 Within a day, repeating the command adds no run twice.
 
 Give it the file from \`pawl cluster pause --save\`. If the earlier cluster failed instead, give the time
@@ -94,7 +95,7 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   if (options.json) return out.json({ status: "resumed", ...result });
   const repeats = cancelled === 0 ? "" : `, and cancelled ${counted(cancelled, "run")} that would have run twice`;
   out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${repeats}`);
-  if (wasPaused && added === 0) out.line("any runs due since the restore start by themselves, and aren't counted");
+  if (wasPaused && added + problems.length === 0) out.line("nothing needed a backfill; the cluster starts overdue runs by itself");
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {
