@@ -254,7 +254,9 @@ test("the other changes and reads ask for what they say", async (t) => {
   ];
   const said: string[] = [];
   for (const argv of lines) said.push((await ranWith(argv, { env: server.env })).stdout.split("\n")[0] ?? "");
-  assert.deepEqual(said, ["done a", "done a", "done a", "done a", "triggered a c1-1", "cancelling c1-1", "FIELD         VALUE", "none"]);
+  assert.deepEqual(said, [
+    "deleted a", "deleted a", "done a", "done a", "triggered a c1-1", "cancelling c1-1", "FIELD         VALUE", "none",
+  ]);
   assert.deepEqual(server.asked.map(({ method, url }) => `${method} ${url.replace("/api/v1", "")}`), [
     "DELETE /jobs/a?running=leave", "DELETE /jobs/a?running=cancel", "POST /jobs/a/pause", "POST /jobs/a/resume", "POST /jobs/a/trigger",
     "POST /executions/c1-1/cancel", "GET /executions/c1-1", "GET /executions?job_id=a&limit=4",
