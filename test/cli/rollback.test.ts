@@ -128,6 +128,16 @@ test("a chained job that skipped a run while its upstream job caught up is named
   }
 });
 
+test("from a time too, a chained job is judged only once its upstream job has caught up", async (t) => {
+  const jobs = [recurring("a"), recurring("skips", { schedule: null, depends_on: [{ job_id: "a" }], next_run: null, overlap: "skip" })];
+  const backfill = { kind: "backfill", scheduled_at: at(10), status: "running", start_time: at(30) };
+  const skipped = { execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(40) };
+  let reads = 0;
+  const later = (): object[] => (++reads < 5 ? [backfill] : [{ ...backfill, status: "completed", end_time: at(31) }, skipped]);
+  const { env } = await restored(t, jobs, [], [], later);
+  assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env })).stderr, /\nskips: it was busy /);
+});
+
 test("a job that has a limit or has finished gets no more runs, and only runs that it never got are named", async (t) => {
   const skipped = { execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(31) };
   const made = (minute: number): object =>

@@ -4,7 +4,7 @@ import { atOnce } from "../../base/atonce.ts";
 import type { Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isBackfillable } from "../backfiller.ts";
-import { isActiveJob } from "./backlog.ts";
+import { isActiveJob, jobsWhere } from "./backlog.ts";
 import { displacedIn } from "./displaced.ts";
 import { nextPoll } from "./gapfiller.ts";
 import type { RunAdder, Takeover } from "./runadder.ts";
@@ -15,11 +15,14 @@ const SKIPPED_IN_CHAIN = "it was busy when an upstream job finished, and skipped
 
 /** `jobs`: those whose gap has been filled. */
 export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeover: Takeover): Promise<void> {
-  const { context, report } = takeover;
+  const { client, context, report } = takeover;
   const { system } = context.io;
   const beganMs = system.monotonicMs();
+  const chained = await jobsWhere(({ depends_on: upstreams, overlap }) => upstreams !== undefined && overlap === "skip", client);
+  const upstreamIds = new Set(chained.flatMap(({ depends_on: upstreams = [] }) => upstreams.map(({ job_id: id }) => id)));
+  const causesSkips = ({ job_id: id, overlap }: ListedJob): boolean => overlap !== "allow" || upstreamIds.has(id);
   // A job with a limit makes up for lost runs by running longer.
-  const behind = new Set(jobs.filter((job) => isBackfillable(job) && job.overlap !== "allow" && job.executions_made === undefined));
+  const behind = new Set(jobs.filter((job) => isBackfillable(job) && causesSkips(job) && job.executions_made === undefined));
   for (let polls = 0; behind.size > 0; polls++) {
     if (Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs) > limits.takeoverBackfillWaitMaxMs) break;
     if (polls > 0) await nextPoll(context);
@@ -28,7 +31,7 @@ export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeo
     });
   }
   for (const { job_id: id } of behind) report(id, STILL_BACKFILLING);
-  await reportChains(jobs, takeover);
+  await reportChains(chained, takeover);
 }
 
 /** Returns whether the job is still behind. It is while a backfill runs, because that can displace more. */
@@ -54,9 +57,8 @@ async function fillDisplaced(job: ListedJob, adder: RunAdder, { client, report }
 }
 
 /** A chained job can't be backfilled. One that queues its runs merges them, as it does at any other time, and records nothing. */
-async function reportChains(jobs: readonly ListedJob[], { client, report }: Takeover): Promise<void> {
-  const skipping = jobs.filter(({ depends_on: upstreams, overlap }) => upstreams !== undefined && overlap === "skip");
-  await atOnce(skipping, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
+async function reportChains(chained: readonly ListedJob[], { client, report }: Takeover): Promise<void> {
+  await atOnce(chained, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
     for await (const { reason } of client.executions.list({ job_id: id, status: "skipped" })) {
       if (reason === "overlap") return report(id, SKIPPED_IN_CHAIN);
     }
