@@ -56,7 +56,7 @@ async function fillDisplaced(job: ListedJob, adder: RunAdder, { client, report }
   return isBehind;
 }
 
-/** A chained job can't be backfilled. One that queues its runs merges them, as it does at any other time, and records nothing. */
+/** Pawl can't backfill a chained job, so this only lists skipped runs. With `overlap: queue`, runs merge and leave no record. */
 async function reportChains(chained: readonly ListedJob[], { client, report }: Takeover): Promise<void> {
   await atOnce(chained, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
     for await (const { reason } of client.executions.list({ job_id: id, status: "skipped" })) {
