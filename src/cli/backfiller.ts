@@ -23,8 +23,13 @@ export function isBackfillable({ schedule, copies }: ListedJob): boolean {
   return schedule !== null && schedule.at_boot !== true && schedule.after_end !== true && copies === undefined;
 }
 
+export function nextPoll({ io }: Context): Promise<void> {
+  return new Promise((resolve) => void io.system.after(limits.operationPollMs, resolve));
+}
+
 /** Waits for room among the cluster's operations, and mentions that once. */
-export function backfillerOf(client: Client, { io }: Context): Backfiller {
+export function backfillerOf(client: Client, context: Context): Backfiller {
+  const { io } = context;
   let hasWaited = false;
   const begin: (...given: Parameters<Backfiller>) => Promise<Operation> = async (id, period, idempotencyKey) => {
     for (let waitedMs = 0; ; waitedMs += limits.operationPollMs) {
@@ -35,7 +40,7 @@ export function backfillerOf(client: Client, { io }: Context): Backfiller {
         if (waitedMs >= limits.backfillWaitMaxMs) throw error;
         if (!hasWaited) io.stderr.write(`waiting: ${plain(error.message)}\n`);
         hasWaited = true;
-        await new Promise<void>((resolve) => void io.system.after(limits.operationPollMs, resolve));
+        await nextPoll(context);
       }
     }
   };

@@ -7,6 +7,7 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { hazardsOf } from "../../src/cli/rollback/hazards.ts";
 import type { RestoredJob } from "../../src/cli/rollback/hazards.ts";
+import { limits } from "../../src/limits.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 import type { Canned, FakeServer } from "./helpers.ts";
 
@@ -103,8 +104,8 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
     [[slow], [], /a: its runs are too slow/],
     [[slow, [made(31, 33, 34)]], [31], /repeat the command\n$/, { max_concurrent: 9, overlap: "queue" }],
     [[[{ scheduled_at: at(2), status: "queued", attempt: 1 }]], [], /repeat the command\n$/],
-    [[[{ scheduled_at: at(29), status: "queued", attempt: 0 }]], [], /a: it skips regular runs until/],
-    [[[made(10, 30), skip(31)]], [], /a: it skips regular runs until/],
+    [[[{ scheduled_at: at(29), status: "queued", attempt: 0 }]], [], /a: it hasn't caught up/],
+    [[[made(10, 30), skip(31)]], [], /a: it hasn't caught up/],
   ];
   for (const [rounds, minutes, said, fields] of table) {
     const keys: string[] = [];
@@ -112,6 +113,14 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
     assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, said);
     assert.deepEqual(changes(fake).slice(3).map(([, period]) => period), minutes.map((minute) => ({ from: at(minute), to: at(minute) })));
   }
+});
+
+test("a job that no node can run holds the command only briefly", async (t) => {
+  const waiting = { scheduled_at: at(29), status: "queued", attempt: 0, waiting_for: { reason: "placement", text: "no node is up" } };
+  const fake = await restored(t, [recurring("a", { overlap: "skip" })], [], [], () => [waiting]);
+  assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, /\na: it hasn't caught up/);
+  const polls = fake.asked.filter(({ url }) => url.includes("executions?job_id=a")).length;
+  assert.ok(polls > 2 && polls < 2 * limits.takeoverWaitMaxMs / limits.operationPollMs, `${polls} polls`);
 });
 
 test("a chained job that skipped a run while its upstream job caught up is named", async (t) => {

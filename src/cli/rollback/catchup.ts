@@ -3,13 +3,13 @@
 import { atOnce } from "../../base/atonce.ts";
 import type { Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { isBackfillable } from "../backfiller.ts";
+import { isBackfillable, nextPoll } from "../backfiller.ts";
 import { isActiveJob, jobsWhere } from "./backlog.ts";
 import { displacedIn } from "./displaced.ts";
-import { nextPoll } from "./gapfiller.ts";
 import type { RunAdder, Takeover } from "./runadder.ts";
 
-const STILL_BACKFILLING = "it skips regular runs until it has caught up; repeat this command then, to add them";
+const STILL_BEHIND =
+  "it hasn't caught up, so it or its chained jobs can still skip runs; see `pawl job why`, and repeat this command once it has";
 const TOO_SLOW = "its runs are too slow to catch up, so the ones that it skipped meanwhile stay skipped; see `pawl job history`";
 const SKIPPED_IN_CHAIN = "it was busy when an upstream job finished, and skipped that run; see `pawl job history`";
 
@@ -24,21 +24,31 @@ export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeo
   // A job with a limit makes up for lost runs by running longer.
   const behind = new Set(jobs.filter((job) => isBackfillable(job) && causesSkips(job) && job.executions_made === undefined));
   for (let polls = 0; behind.size > 0; polls++) {
-    if (Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs) > limits.takeoverBackfillWaitMaxMs) break;
+    const waitedMs = Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs);
+    if (waitedMs > limits.takeoverBackfillWaitMaxMs) break;
     if (polls > 0) await nextPoll(context);
     await atOnce([...behind], limits.backfillJobsAtOnce, async (job) => {
-      if (!(await fillDisplaced(job, adder, takeover))) behind.delete(job);
+      const history = await historyOf(job, takeover);
+      // A worker that has just been started needs a moment to join.
+      const isStuck = waitedMs > limits.takeoverWaitMaxMs && history.some(({ waiting_for: cause }) => cause?.reason === "placement");
+      if (isStuck) report(job.job_id, STILL_BEHIND);
+      if (isStuck || !(await fillDisplaced(job, history, adder, takeover))) behind.delete(job);
     });
   }
-  for (const { job_id: id } of behind) report(id, STILL_BACKFILLING);
+  for (const { job_id: id } of behind) report(id, STILL_BEHIND);
   await reportChains(chained, takeover);
 }
 
-/** Returns whether the job is still behind. It is while a backfill runs, because that can displace more. */
-async function fillDisplaced(job: ListedJob, adder: RunAdder, { client, report }: Takeover): Promise<boolean> {
-  const { job_id: id, max_concurrent: runsAtOnce } = job;
+async function historyOf({ job_id: id }: ListedJob, { client }: Takeover): Promise<Execution[]> {
   const history: Execution[] = [];
   for await (const record of client.executions.list({ job_id: id })) history.push(record);
+  return history;
+}
+
+/** Returns whether the job is still behind. It is while a backfill runs, because that can displace more. */
+async function fillDisplaced(job: ListedJob, history: readonly Execution[], adder: RunAdder, takeover: Takeover): Promise<boolean> {
+  const { client, report } = takeover;
+  const { job_id: id, max_concurrent: runsAtOnce } = job;
   const displaced = displacedIn(history, runsAtOnce ?? 1);
   if (displaced === undefined) {
     adder.announce();

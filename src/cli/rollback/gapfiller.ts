@@ -3,8 +3,7 @@
 import { atOnce } from "../../base/atonce.ts";
 import type { ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { isBackfillable } from "../backfiller.ts";
-import type { Context } from "../context.ts";
+import { isBackfillable, nextPoll } from "../backfiller.ts";
 import { isActiveJob, isOneOff } from "./backlog.ts";
 import type { WaitingRun } from "./backlog.ts";
 import type { RunPeriod } from "./displaced.ts";
@@ -15,10 +14,6 @@ export type UndoneWork = { readonly from: string | null; readonly runs: WaitingR
 
 const GONE = "it isn't in the backup, so add it again";
 const HELD_UP = "it is held up, so its gap isn't filled yet; see `pawl job why`, and repeat this command once it has started";
-
-export function nextPoll({ io }: Context): Promise<void> {
-  return new Promise((resolve) => void io.system.after(limits.operationPollMs, resolve));
-}
 
 export class GapFiller {
   private readonly adder: RunAdder;
@@ -42,7 +37,7 @@ export class GapFiller {
       const found = await client.jobs.find(left);
       for (const id of left) if (!found.has(id)) this.report(id, GONE);
       const jobs = [...found.values()];
-      if (adder.startedAt === "" && jobs[0] !== undefined) adder.startedAt = (await client.jobs.why(jobs[0].job_id)).at;
+      if (jobs[0] !== undefined) await adder.readClock(jobs[0].job_id);
       const ready = jobs.filter((job) => !isBehind(job));
       await atOnce(ready, limits.backfillJobsAtOnce, (job) => this.fill(job, undone.get(job.job_id) as UndoneWork));
       filled.push(ready);

@@ -14,8 +14,7 @@ const CATCHING_UP = "catching up; this takes as long as the runs do. If you inte
 
 export class RunAdder {
   added = 0;
-  /** By the cluster's clock, just after it resumed. A backfill that began earlier belongs to an earlier command. */
-  startedAt = "";
+  private clockAt = "";
   private hasBegun = false;
   private readonly clusterId: string;
   private readonly takeover: Takeover;
@@ -25,6 +24,16 @@ export class RunAdder {
     this.clusterId = clusterId;
     this.takeover = takeover;
     this.backfiller = backfillerOf(takeover.client, takeover.context);
+  }
+
+  /** By the cluster's clock, just after it resumed. A backfill that began earlier belongs to an earlier command. */
+  get startedAt(): string {
+    return this.clockAt;
+  }
+
+  /** Only the first call counts. Older releases show their clock only in an answer about a job, so this needs one that exists. */
+  async readClock(id: string): Promise<void> {
+    this.clockAt ||= (await this.takeover.client.jobs.why(id)).at;
   }
 
   /** How many runs the backfill has, or undefined if that isn't known. */
