@@ -106,6 +106,13 @@ test("a node that has the tag is named, with what it lacks", async () => {
   }
 });
 
+test("a job that is pinned to a node is explained without its hidden tag", async () => {
+  const cluster = new Cluster();
+  cluster.entry([{ kind: "nodeLost", session: cluster.worker("w", {}) }]);
+  cluster.oneShot("job", { placement: { tags: ["node:w"], mode: "all" } });
+  assert.equal((await cluster.why("job"))[0], "It is due, but is waiting: it runs only on w, and w is down.");
+});
+
 test("a job that waits for its key is told how many run, and isn't advised to raise a limit", async () => {
   const cluster = new Cluster();
   const concurrencyKey = "default/db";

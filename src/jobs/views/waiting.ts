@@ -5,6 +5,7 @@
 import { formatInstant } from "../../base/time.ts";
 import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, takes } from "../apply/admission.ts";
 import type { Obstacle } from "../apply/admission.ts";
+import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax } from "../../definition/spec.ts";
 import type { ClassSpec, PlacementSpec, ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
@@ -121,7 +122,7 @@ function nowhereText(state: State, spec: ClassSpec): string {
   const up = all.filter((node) => takes(node, spec));
   const tagged = up.filter((node) => hasTags(node, placement));
   const unfit = tagged.length === 0 && placement.tags.length > 0 ? unfitText(state, spec) : undefined;
-  if (unfit !== undefined) return `no available node has ${tagText(placement)} (${unfit})`;
+  if (unfit !== undefined) return unfit;
   if (up.length === 0) return `no available node runs ${jobType} jobs for this namespace`;
   if (tagged.length === 0) return `no node has ${tagText(placement)}`;
   const able = tagged.filter((node) => offers(node, resources));
@@ -141,8 +142,13 @@ function unfitText(state: State, spec: ClassSpec): string | undefined {
   const tagged = listedNodes(state, state.clockMs).filter((node) => hasTags(node, spec.placement));
   if (tagged.length === 0) return undefined;
   const named = tagged.sort((a, b) => Number(a.session === 0) - Number(b.session === 0)).slice(0, NODES_NAMED);
-  const lacks = named.map((node) => `${node.id} has ${spec.placement.tags.length === 1 ? "it" : "them"}, but ${lackOf(node, spec)}`);
-  return [...lacks, ...(tagged.length > named.length ? [`and ${tagged.length - named.length} more`] : [])].join("; ");
+  const { tags } = spec.placement;
+  const isPinned = tags.every(isNodeTag);
+  const having = isPinned ? "" : ` has ${tags.length === 1 ? "it" : "them"}, but`;
+  const more = tagged.length > named.length ? [`and ${tagged.length - named.length} more`] : [];
+  const lacks = [...named.map((node) => `${node.id}${having} ${lackOf(node, spec)}`), ...more].join("; ");
+  if (isPinned) return `it runs only on ${tags.map(nodeInTag).join(" or ")}, and ${lacks}`;
+  return `no available node has ${tagText(spec.placement)} (${lacks})`;
 }
 
 /** It doesn't name the namespaces that a worker serves: they may be another team's. */
