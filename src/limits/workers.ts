@@ -43,4 +43,6 @@ export const workerLimits = {
   takeBehindMs: 500,
   /** An attempt that was declined or interrupted waits so long, since the same worker may get it again. */
   takeGivenBackMs: 1_000,
+  /** Longer than a lease. */
+  fullDiskGivenBackMs: 30_000,
 } as const;

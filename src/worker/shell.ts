@@ -10,6 +10,7 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import fs from "node:fs";
 import type { Readable } from "node:stream";
+import { notStartedError } from "../base/notstarted.ts";
 import type { System } from "../system.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import type { Journal } from "./journal.ts";
@@ -64,6 +65,12 @@ export function shellExecutor(options: ShellOptions): Executor {
   };
 }
 
+/** A full disk isn't the job's fault, so it uses up no attempt. A node that stops over it has lost its lease by the next one. */
+function handedBack(error: unknown): RunOutcome | undefined {
+  if (!messageOf(error).includes("ENOSPC")) return undefined;
+  return { ok: false, error: notStartedError("its node's disk is full"), waitMs: limits.fullDiskGivenBackMs, isGivenBack: true };
+}
+
 class Commands {
   readonly usages = new Usages();
   private readonly options: ShellOptions;
@@ -92,7 +99,8 @@ class Commands {
     if (started instanceof Error || session === undefined) {
       saved.end(false);
       if (cgroup !== undefined) removeCgroup(cgroup);
-      return failedWith(started instanceof Error ? `cannot start: ${messageOf(started)}` : await whyNotStarted(started.child, command));
+      if (started instanceof Error) return handedBack(started) ?? failedWith(`cannot start: ${messageOf(started)}`);
+      return failedWith(await whyNotStarted(started.child, command));
     }
     const { jobId, executionId, token } = context;
     const run = { session, startedAt: this.options.table.startOf(session), jobId, executionId, token, cgroup };
@@ -188,7 +196,7 @@ class Commands {
       const refused = this.openGate(run, child);
       child.once("exit", (code, name) => {
         stop.cancel();
-        if (refused !== undefined) resolve(failedWith(refused));
+        if (refused !== undefined) resolve(refused);
         else if (code === null) resolve(failedWith(`killed by ${name}`));
         else resolve(exitOutcome(code, codes, aborted.aborted || this.memory.usedMore(run.cgroup ?? "")));
       });
@@ -196,12 +204,12 @@ class Commands {
   }
 
   /** Returns why the command may not run. */
-  private openGate(run: SessionRun, child: ChildProcess): string | undefined {
+  private openGate(run: SessionRun, child: ChildProcess): RunOutcome | undefined {
     try {
       this.options.journal.add({ ...run, group: run.session });
     } catch (error) {
       signal(-run.session, "SIGKILL");
-      return `cannot write the journal of running commands: ${messageOf(error)}`;
+      return handedBack(error) ?? failedWith(notStartedError(`cannot write the journal of running commands: ${messageOf(error)}`));
     }
     enterCgroup(run.session, run.cgroup, this.options.account);
     const gate = child.stdio[3];

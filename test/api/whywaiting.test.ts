@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { causeAt, causeNow } from "../../src/api/why/cause.ts";
 import type { Facts } from "../../src/api/why/facts.ts";
 import { Clock } from "../../src/api/why/moment.ts";
+import { notStartedError, wasNeverStarted } from "../../src/base/notstarted.ts";
 import type { WorkerOffer } from "../../src/jobs/attach.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
@@ -172,4 +173,16 @@ test("a run that waits for another attempt is told apart from one that never sta
   cluster.pause(settingNames.halt);
   const [text] = await cluster.why("job");
   assert.match(text, /paused by alice\. Attempt 1 didn't succeed, and may have done part of the work\.$/);
+});
+
+test("a run is said to have done no work only if its one attempt says so", async () => {
+  const cluster = new Cluster();
+  cluster.oneShot("job");
+  cluster.fire("job", 0, cluster.session);
+  cluster.result(cluster.only("job"), "notStarted", NOON, notStartedError("no room"));
+  cluster.pause(settingNames.halt);
+  const [text] = await cluster.why("job");
+  assert.match(text, /It has done no work yet: attempt 1 was not started: no room\.$/);
+  const others = [{ attempt: 1, error: "its node left" }, { attempt: 2, error: notStartedError("no room") }, { attempt: 1 }];
+  assert.deepEqual(others.filter(wasNeverStarted), []);
 });

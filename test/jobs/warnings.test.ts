@@ -127,7 +127,7 @@ test("the history finds warnings among other notes, in written blocks and in the
   assert.equal(store.scan({ endingMask: 1, limit: 2 }).rows[1]?.ordinal, count - 1);
 });
 
-test("a run that is cancelled between attempts doesn't say that it never started", () => {
+test("a run that is cancelled between attempts keeps its last error", () => {
   const notes = [2, 3].map((version) => {
     const cluster = new Cluster(version);
     return (["failed", "notStarted"] as const).map((outcome) => {
@@ -138,7 +138,8 @@ test("a run that is cancelled between attempts doesn't say that it never started
     });
   });
   const never = "cancelled before it started";
-  assert.deepEqual(notes, [[never, never], ["cancelled while it waited for its next attempt", never]]);
+  const waited = "cancelled while it waited for its next attempt; last error: exit code 1";
+  assert.deepEqual(notes, [[never, never], [waited, waited]]);
 });
 
 test("the refusal of an ended job's id offers another id first, and says what deleting does", () => {

@@ -190,3 +190,13 @@ test("a command whose group cannot be journalled does not run (S2)", async () =>
   assert.match(outcome.ok ? "it ran" : outcome.error, /cannot write the journal of running commands/);
   assert.equal(fs.existsSync(marker), false);
 });
+
+test("a command that finds the disk full is handed back, and uses up no attempt", async (t) => {
+  const journal = new Journal(path.join(folder, "full", "journal"));
+  t.mock.method(journal, "add", () => fs.writeFileSync("/dev/full", "x"));
+  const marker = path.join(folder, "ran on a full disk");
+  const shell = shellIn(path.join(folder, "full"), system, undefined, journal);
+  const outcome = await shell.run(commandContext({ argv: ["touch", marker] }).context);
+  assert.deepEqual(outcome, { ok: false, error: "not started: its node's disk is full", waitMs: 30_000, isGivenBack: true });
+  assert.equal(fs.existsSync(marker), false);
+});

@@ -1,5 +1,6 @@
 // Owns: what the record of a due time says, or its execution that has not ended, in words.
 
+import { wasNeverStarted } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import { limits } from "../../limits.ts";
@@ -62,9 +63,11 @@ function told(facts: Facts, run: ExecutionView): Told {
 }
 
 /** Anyone who removes the obstacle must know that the run would repeat work. */
-function ofWaitingRun(facts: Facts, { waitingFor, attempt }: ExecutionView, dueAtMs: number): Told {
+function ofWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Told {
+  const { waitingFor, attempt, error } = run;
   const wait = ofWait(facts, waitingFor, dueAtMs);
   if (!attempt) return wait;
+  if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} It has done no work yet: attempt 1 was ${error}.` };
   return { ...wait, text: `${wait.text} Attempt ${attempt} didn't succeed, and may have done part of the work.` };
 }
 

@@ -2,6 +2,7 @@
 // - Events are a ring: of what is older, or was before this node started, some attempts or all are missing.
 // - The state keeps one error for an execution: it is shown with the attempt that it is known to be of.
 
+import { wasNeverStarted } from "../../base/notstarted.ts";
 import { parseExecutionId, tokenText } from "../../base/token.ts";
 import type { StoredEvent } from "../../jobs/tables/eventlog.ts";
 import type { State } from "../../jobs/state.ts";
@@ -26,9 +27,10 @@ function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }:
 }
 
 /** A lost attempt has no error. The state only counts losses, so they can be named when every retried attempt was one. */
-function withLosses(attempts: readonly AttemptView[], { attempt: count, losses }: ExecutionView): readonly AttemptView[] {
+function withLosses(attempts: readonly AttemptView[], run: ExecutionView): readonly AttemptView[] {
+  const { attempt: count, losses } = run;
   if (attempts.length !== count || attempts.filter(({ status }) => status === "retried").length !== losses) return attempts;
-  const error = "it was interrupted on its node; it may have done part of its work";
+  const error = wasNeverStarted(run) ? run.error : "its node handed it back or was lost; it may have done part of its work";
   return attempts.map((each) => (each.status === "retried" ? { ...each, error } : each));
 }
 

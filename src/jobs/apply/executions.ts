@@ -17,7 +17,7 @@ import { hasRoom, runsMost, sharedObstacle } from "./admission.ts";
 import { timeRun } from "../tables/classes.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { utf8Bytes } from "../../base/bytes.ts";
+import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
 import { decodeDefinition, encodeLeft } from "../definition.ts";
 import type { Definition } from "../definition.ts";
@@ -178,10 +178,15 @@ export function cancelLive(state: State, slot: number): "cancelled" | "cancellin
     return "cancelling";
   }
   if (live.state[slot] === liveState.cancelling) return "cancelling";
-  const hasRun = state.version > 2 && ((live.attempt[slot] as number) > (live.losses[slot] as number) || live.lostNodes(slot) > 0);
-  const note = hasRun ? "cancelled while it waited for its next attempt" : "cancelled before it started";
-  endExecution(state, slot, ending.cancelled, state.clockMs, note);
+  endExecution(state, slot, ending.cancelled, state.clockMs, cancelNote(state, slot));
   return "cancelled";
+}
+
+/** It keeps the last error, which tells people whether the run did any work. */
+function cancelNote({ version, live, cold }: State, slot: number): string {
+  if (version <= 2 || live.attempt[slot] === 0) return "cancelled before it started";
+  const error = cold.get(coldKeys.note(live.sequence[slot] as number));
+  return `cancelled while it waited for its next attempt${error ? `; last error: ${utf8Text(error)}` : ""}`;
 }
 
 /**
