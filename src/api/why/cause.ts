@@ -169,5 +169,7 @@ function ownCauseNow(facts: Facts): Cause {
   if (nextDueAtMs === undefined) return ofUntimed(job);
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}.`;
   const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
-  return { code: "not_due", text, next: runNow(jobId), dueAtMs: nextDueAtMs };
+  if (execution?.status !== "failed") return { code: "not_due", text, next: runNow(jobId), dueAtMs: nextDueAtMs };
+  const next = `\`pawl execution logs ${execution.executionId}\` shows its output`;
+  return { code: "not_due", text: `${text} Its last run failed: ${execution.error ?? ""}.`, next, dueAtMs: nextDueAtMs };
 }
