@@ -41,7 +41,7 @@ type Env = Readonly<Record<string, string | undefined>>;
 export function findConnection(options: ConnectionOptions, env: Env): Connection {
   const { servers, near } = locate(options, env);
   const login = near?.kind === "dev" ? undefined : findLogin(env, servers);
-  const ofLogin = login && { token: login.token, tokenFrom: `your login as ${login.name}, which may have expired; run \`pawl login\`` };
+  const ofLogin = login && { token: login.token, tokenFrom: `your login as ${login.name}, which may have ended; run \`pawl login\`` };
   const given = givenToken(options, env) ?? ofLogin ?? (near === undefined ? noToken() : nearbyToken(near));
   const ca = givenCa(options, env, login?.caFile ?? near?.caFile);
   const guessed = ca === undefined ? guessedServers(options, env) : [];

@@ -36,7 +36,7 @@ export type ManyOptions = GlobalOptions & {
 
 /** A backfill ends when its last run is created. */
 export const BACKFILL_RESULTS =
-  "check the results with `pawl job history`. Until the backfill has finished, the job may skip scheduled runs";
+  "check the results with `pawl job history`. A regular run that is due while one of these is in progress may be skipped";
 
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
   pause: "paused", resume: "resumed", cancel: "deleted", trigger: "triggered", redrive: "redriven", backfill: "added",

@@ -29,6 +29,7 @@ After \`pawl restore --paused\`, --from continues where the earlier cluster stop
 Runs between the backup and the restore are recorded as unknown, and alerts report them as failed.
 A backfilled run gets a second record, but runs only once.
 Within a day, repeating the command adds no run twice.
+If you restore again, the file still works, but any runs since the first restore are repeated.
 
 Give it the file from \`pawl cluster pause --save\`. If the earlier cluster failed instead, give the time
 of the failure plus one second (see \`journalctl -u pawl -o short-iso\`). Runs that were waiting or in

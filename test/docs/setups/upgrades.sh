@@ -14,11 +14,9 @@ add_runs() {
   await is long running
 }
 
-# The steps between the two blocks under "Roll back", as in backup.md.
+# The steps of backup.md that "From the backup" refers to.
 restore() {
   ssh web1 cat /var/lib/pawl/cluster.key > cluster.key
-  for m in web1 web2 web3; do scp -q pawl.old $m: && ssh $m 'systemctl stop pawl && install pawl.old /usr/local/bin/pawl'; done
-  install pawl.old /usr/local/bin/pawl && pawl cluster init
   scp -q last.pawl cluster.key web1:
   ssh web1 'cd /var/lib && mv pawl pawl.old && mkdir -m 700 pawl && cp -a pawl.old/tls pawl/'
   ssh web1 'pawl restore last.pawl --paused --config /etc/pawl/pawl.toml --cluster-key cluster.key && systemctl start pawl'
@@ -33,7 +31,7 @@ before() {
   case $1 in
     "scp -q pawl web1:" | "pawl node drain web1"*) echo "$1" >> /tmp/steps;;
     "pawl node drain web3"*) upgrade web2; add_runs;;
-    "sudo install"*) upgrade web3;;
+    "sudo install pawl "*) upgrade web3;;
     "pawl cluster pause"*) ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks;;
     "pawl node resume web3"*) restore;;
     "pawl cluster status --check")
