@@ -73,10 +73,16 @@ export function counted(count: number): string {
 }
 
 /** What happened, without the words of others. */
-function headOf({ event, jobId, text }: StoredNewsEvent): string {
+function headOf(news: StoredNewsEvent): string {
+  const { event, jobId, text } = news;
   if (event === "test") return "Test alert";
   if (jobId === undefined) return event === "recovered" ? `Resolved: ${plain(text)}` : plain(text) || "The cluster needs attention";
-  return `${jobId} ${VERBS[event]}`;
+  return `${jobId} ${isOfRestore(news) ? "has runs with an unknown outcome" : VERBS[event]}`;
+}
+
+/** A restore records the runs since its backup as unknown, with this reason and no attempt. */
+function isOfRestore({ event, text, attempts = 0 }: StoredNewsEvent): boolean {
+  return event === "failed" && text === "restore" && attempts === 0;
 }
 
 const VERBS = {
@@ -88,6 +94,7 @@ export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => strin
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
   const error = plain(text);
   if (event.event === "test") return `Test alert: ${error}`;
+  if (isOfRestore(event)) return `${headOf(event)}: they were due between a backup and its restore, and may have run`;
   const isOfDue = event.event === "missed" || event.event === "overdue";
   const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
   const tries = event.event === "failed" && attempts > 1 ? ` after ${attempts} attempts` : "";

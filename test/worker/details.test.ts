@@ -28,6 +28,12 @@ function numbered(word: string, from: number, to: number): string[] {
   return Array.from({ length: to - from + 1 }, (_, at) => `${word} ${from + at}`);
 }
 
+test("runs that a restore left unknown aren't said to have failed", () => {
+  const restored = { event: "failed", atMs, jobId: "load", text: "restore" } as const;
+  assert.match(detailedText({ events: [restored], more: 0 }), /^load has runs with an unknown outcome: they were due between a backup /);
+  assert.match(detailedText({ events: [{ ...restored, attempts: 1 }], more: 0 }), /^load failed at /);
+});
+
 test("a failure is described with its time, node, output and next step", () => {
   assert.deepEqual(detailedText({ ...briefing, events: [failed, { ...failed, executionId: "x-2" }], more: 5 }).split("\n"), [
     "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3",
