@@ -82,8 +82,8 @@ test("refused lines are told by number, and say so by the exit code", async (t) 
   assert.deepEqual([told.lines, told.submitted, told.refused, told.errors[1].code], [5, 2, 3, "too_large"]);
   assert.equal(backend.jobs.size, 2);
   const many = await run([file(t, "x\n".repeat(5_000))]);
-  assert.equal(many.stderr.trimEnd().split("\n").length, limits.importErrorsShown + 1);
-  assert.match(many.stderr, /and 4900 more lines were refused\n$/);
+  const shown = Array.from({ length: limits.importErrorsShown }, (_, at) => `line ${at + 1}`).join(", ");
+  assert.equal(many.stderr.replace(/^[^\n(]+/, ""), `(${shown})\nand 4900 more lines were refused\n`);
 });
 
 test("after a break it goes on where it is told, or from any place before it, and does nothing twice", async (t) => {

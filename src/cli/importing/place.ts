@@ -69,7 +69,7 @@ export function pileUpNotes(jobs: readonly Fields[]): string[] {
   if (count === 0) return [];
   const [which, their] = count === 1 ? ["1 job allows", "its"] : [`${count} jobs allow`, "their"];
   const effect = `While ${their} nodes are down or drained, runs pile up, and later start together`;
-  const cure = "To prevent that, add --overlap queue. It skips a run only if that run is still waiting when the next is due";
+  const cure = "To prevent that, add --overlap queue. Then only the newest run waits, and older waiting runs are skipped";
   return [`${which} overlapping runs. ${effect}. ${cure}`];
 }
 

@@ -12,6 +12,24 @@ import type { Source } from "./source.ts";
 type Told = Pick<RefusedLine, "line" | "code" | "message" | "field" | "text">;
 
 const TEXT_CHARS = 120;
+const REPEATS_MAX = 10;
+
+/** A job's name if the line has one, because a file can have all its jobs on one line. */
+function nameOf({ line, text }: Told): string {
+  return /^\S{1,63}$/.test(text) ? text : `line ${line}`;
+}
+
+/** A reason that many lines share is given once, so that it doesn't bury the others. */
+function refusalLines(errors: readonly Told[]): string[] {
+  const byReason = Map.groupBy(errors, ({ message }) => message);
+  return errors.flatMap((error) => {
+    const { line, text, message } = error;
+    const alike = byReason.get(message) ?? [];
+    if (alike.length > REPEATS_MAX) return error === alike[0] ? `${message} (${alike.map(nameOf).join(", ")})` : [];
+    const own = text === "" ? "" : `${text.length > TEXT_CHARS ? `${text.slice(0, TEXT_CHARS)}...` : text}: `;
+    return `line ${line}: ${own}${message}`;
+  });
+}
 
 export class ImportTally {
   /** Everything up to this line is done or refused, with so many bytes. */
@@ -84,10 +102,7 @@ export class ImportTally {
       return out.json({ lines: cursor, ...counts, errors: shown, ...others, ...(notes.length > 0 ? { notes } : {}) });
     }
     for (const note of notes) io.stderr.write(`note: ${plain(note)}\n`);
-    for (const { line, text, message } of errors) {
-      const own = text === "" ? "" : `${text.length > TEXT_CHARS ? `${text.slice(0, TEXT_CHARS)}...` : text}: `;
-      io.stderr.write(`line ${line}: ${plain(own + message)}\n`);
-    }
+    for (const text of refusalLines(errors)) io.stderr.write(`${plain(text)}\n`);
     if (refused > errors.length) io.stderr.write(`and ${refused - errors.length} more lines were refused\n`);
     out.line(sum);
   }

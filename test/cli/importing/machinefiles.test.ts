@@ -240,7 +240,7 @@ test("jobs whose runs would pile up while their node is down get a note, and --o
   const tab = "* * * * * /bin/a\n@daily /bin/b\n@reboot /bin/c\n";
   const warns = async (...flags: string[]): Promise<boolean> => (await bring("tab", tab, "--dry-run", ...flags)).stderr.includes("pile up");
   const { stderr } = await bring("tab", tab, "--dry-run", "--node", "web1");
-  assert.match(stderr, /note: 2 jobs allow overlapping .*add --overlap queue\. It skips /);
+  assert.match(stderr, /note: 2 jobs allow overlapping .*add --overlap queue\. Then only the newest run waits/);
   assert.deepEqual([await warns(), await warns("--tag", "web"), await warns("--tag", "web", "--every-node")], [false, true, false]);
   assert.equal(await warns("--node", "web1", "--overlap", "skip"), false);
   const list = lines(...["allow", "cancel_running"].map((overlap) => ({ job_id: overlap, ...daily, overlap })));
