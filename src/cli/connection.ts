@@ -26,6 +26,8 @@ type Token = {
   readonly token: string;
   /** Where it was found, for whom it is not known. */
   readonly tokenFrom: string;
+  /** The user, if the token is that of a login. */
+  readonly loginName?: string;
 };
 
 /** `ca`: PEM text of the authority to trust instead of the system's. `guessed`: servers whose https:// nobody wrote. */
@@ -41,7 +43,7 @@ type Env = Readonly<Record<string, string | undefined>>;
 export function findConnection(options: ConnectionOptions, env: Env): Connection {
   const { servers, near } = locate(options, env);
   const login = near?.kind === "dev" ? undefined : findLogin(env, servers);
-  const ofLogin = login && { token: login.token, tokenFrom: `your login as ${login.name}, which may have ended; run \`pawl login\`` };
+  const ofLogin = login && { token: login.token, tokenFrom: "your login", loginName: login.name };
   const given = givenToken(options, env) ?? ofLogin ?? (near === undefined ? noToken() : nearbyToken(near));
   const ca = givenCa(options, env, login?.caFile ?? near?.caFile);
   const guessed = ca === undefined ? guessedServers(options, env) : [];
@@ -107,11 +109,14 @@ function givenCa({ caFile }: ConnectionOptions, env: Env, known: string | undefi
 }
 
 /** Says of a token that is not known to the server where it came from, and of a server that is asked in the wrong way how to ask it. */
-export function whoseToken(error: unknown, { token, tokenFrom }: Token): unknown {
+export function whoseToken(error: unknown, { token, tokenFrom, loginName }: Token): unknown {
   if (error instanceof PawlError && error.code === "unavailable") {
     return new PawlError(error.code, withAdvice(error.message), { cause: error, outcome: error.outcome });
   }
   if (!(error instanceof PawlError) || error.code !== "unauthorized" || token === "" || !error.message.includes("token")) return error;
+  if (loginName !== undefined) {
+    return new PawlError(error.code, `your login as ${loginName} has expired or was ended; run \`pawl login\``, { cause: error });
+  }
   const { tokenMinChars: least } = limits;
   const short = token.length < least ? `, and has only ${token.length} characters (tokens have at least ${least})` : "";
   return new PawlError(error.code, `${error.message}; the token came from ${tokenFrom}${short}`, { cause: error });

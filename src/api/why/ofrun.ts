@@ -53,7 +53,8 @@ function told(facts: Facts, run: ExecutionView): Told {
       const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.seenFrom(facts.nowMs, run.nextAttemptAtMs)}`;
       const { waitingFor, nextAttemptAtMs = facts.nowMs } = run;
       if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return ofWaitingRun(facts, run, nextAttemptAtMs);
-      return { code: "waiting", text: `Attempt ${run.attempt} failed: ${error}. It will be retried${again}.`, next: shows };
+      const soFar = wasNeverStarted(run) ? noWorkText(error) : `Attempt ${run.attempt} failed: ${error}.`;
+      return { code: "waiting", text: `${soFar} It will be retried${again}.`, next: shows };
     }
     case "queued":
       return ofWaitingRun(facts, run, run.scheduledAtMs);
@@ -64,11 +65,15 @@ function told(facts: Facts, run: ExecutionView): Told {
 
 /** Anyone who removes the obstacle must know that the run would repeat work. */
 function ofWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Told {
-  const { waitingFor, attempt, error } = run;
+  const { waitingFor, attempt, error = "" } = run;
   const wait = ofWait(facts, waitingFor, dueAtMs);
   if (!attempt) return wait;
-  if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} It has done no work yet: attempt 1 was ${error}.` };
+  if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} ${noWorkText(error)}` };
   return { ...wait, text: `${wait.text} Attempt ${attempt} didn't succeed, and may have done part of the work.` };
+}
+
+function noWorkText(error: string): string {
+  return `It has done no work yet: attempt 1 was ${error}.`;
 }
 
 function begun({ kind, startAtMs, scheduledAtMs }: ExecutionView): string {

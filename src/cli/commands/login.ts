@@ -17,7 +17,9 @@ Examples:
   pawl login --server https://pawl.example.com         with your company account, if the cluster offers that
   pawl login anna --server https://10.0.0.1:7500       asks for the password
   pawl login --server https://10.0.0.1:7500 --code 4hT9...   first login: asks for a new password
-  pawl login anna < password.txt                       from a script; programs should use a token: pawl token add`;
+  pawl login anna < password.txt                       from a script, also with --code: one line with the password
+
+Programs should use a token instead: pawl token add`;
 
 export function addLogin(program: Command, context: Context): void {
   program
