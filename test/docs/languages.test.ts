@@ -1,8 +1,8 @@
-// Runs the Go and Java programs of docs/web-application.md against a real node, where those languages are installed.
+// Runs the Go and Java programs of docs/examples/ against a real node, where those languages are installed.
 
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -11,7 +11,7 @@ import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { underLoad } from "../support/load.ts";
 import { TOKEN, layOut, until } from "../support/processes.ts";
-import { blocksOf, pageAt } from "./pages.ts";
+import { root } from "./pages.ts";
 
 const languages = [
   { program: "go", probe: "version", args: ["run"], file: "enqueue.go" },
@@ -42,7 +42,7 @@ for (const { program, probe, args, file } of languages) {
   const skip = spawnSync(program, [probe]).status !== 0 && `not tried: needs ${program}`;
   await test(`${file} queues its job`, { skip }, async (t) => {
     const { api, folder } = await started(t);
-    const [source = ""] = blocksOf(pageAt("docs/web-application.md"), program);
+    const source = readFileSync(join(root, "docs", "examples", file), "utf8");
     writeFileSync(join(folder, file), source.replace("http://127.0.0.1:7500", api));
     writeFileSync(join(folder, "shop.token"), `${TOKEN}\n`);
     const { stdout } = await promisify(execFile)(program, [...args, file], { cwd: folder, timeout: underLoad(60_000) });
