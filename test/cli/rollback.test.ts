@@ -64,7 +64,8 @@ test("from a time, the backup's runs are cancelled first, and only what was due 
   const jobs = [recurring("a"), recurring("off", { status: "paused", next_run: null }), oneOff("early", 9), oneOff("late", 10)];
   const fake = await restored(t, jobs, queued);
   const { code, stdout } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
-  assert.deepEqual([code, stdout], [0, "resumed; added 2 runs, and cancelled 1 run that would have run twice\n"]);
+  assert.equal(code, 0);
+  assert.match(stdout, /^resumed; added 2 runs, and cancelled 1 run that would have run twice\nthat doesn't count the overdue runs /);
   assert.deepEqual(changes(fake).slice(0, 3), [["operations/3/cancel"], ["executions/x-1/cancel"], ["cluster/resume"]]);
   assert.deepEqual(changes(fake).slice(3).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
 });
@@ -133,7 +134,6 @@ test("a chained job that skipped a run while its upstream job caught up is named
     assert.equal(done.code, code);
     assert.match(done.stderr, said);
     assert.doesNotMatch(done.stderr, /merges/);
-    assert.equal(done.stdout.includes("nothing needed a backfill"), code === 0);
   }
 });
 

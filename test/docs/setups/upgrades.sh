@@ -14,12 +14,8 @@ add_runs() {
   await is long running
 }
 
-# The steps of backup.md that "From the backup" refers to.
-restore() {
-  ssh web1 cat /var/lib/pawl/cluster.key > cluster.key
-  scp -q last.pawl cluster.key web1:
-  ssh web1 'cd /var/lib && mv pawl pawl.old && mkdir -m 700 pawl && cp -a pawl.old/tls pawl/'
-  ssh web1 'pawl restore last.pawl --paused --config /etc/pawl/pawl.toml --cluster-key cluster.key && systemctl start pawl'
+# As in backup.md.
+bring_members_back() {
   for n in 2 3; do
     pawl cluster add web$n --peer 10.0.0.$n:7600 --api https://10.0.0.$n:7500 --no-wait
     ssh web$n 'pawl resync --config /etc/pawl/pawl.toml && systemctl start pawl'
@@ -31,9 +27,10 @@ before() {
   case $1 in
     "scp -q pawl web1:" | "pawl node drain web1"*) echo "$1" >> /tmp/steps;;
     "pawl node drain web3"*) upgrade web2; add_runs;;
+    "pawl backup before"*) ssh web1 cat /var/lib/pawl/cluster.key > cluster.key;;
     "sudo install pawl "*) upgrade web3;;
     "pawl cluster pause"*) ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks;;
-    "pawl node resume web3"*) restore;;
+    "pawl node resume web3"*) bring_members_back;;
     "pawl cluster status --check")
       is long cancelled; is stuck queued
       test -z "$(ssh web1 sort /tmp/ticks | uniq -d)"; await three_voters;;
