@@ -151,3 +151,11 @@ test("the audit log doesn't claim that a setting had no earlier value", async (t
   assert.match(stderr, /add --book work/);
   assert.match(stdout, /drain\.delete *\n.*queue\.set +queue \{"weight":2\}\n.*grants none -> admin@\*\n/);
 });
+
+test("from a pipe, `pawl password` reads the current password and then the new one", async (t) => {
+  const server = await fakeServer(t, { "POST /api/v1/auth/password": { body: { name: "anna", expires_at: UNTIL, token: "pawl_s_2" } } });
+  const env = { ...server.env, HOME: folder(t) };
+  assert.match((await ranWith(["password"], { env, input: "old words\n" })).stderr, /expected two lines/);
+  assert.equal((await ranWith(["password"], { env, input: "old words\r\nnew wörds\n" })).code, 0);
+  assert.deepEqual(server.asked.map(({ body }) => body), [{ password: "old words", new_password: "new wörds" }]);
+});

@@ -21,6 +21,8 @@ Examples:
 
 Programs should use a token instead: pawl token add`;
 
+const PASSWORD_HELP = "\nWithout a terminal, it reads two lines from standard input: the current password, then the new one.";
+
 export function addLogin(program: Command, context: Context): void {
   program
     .command("login")
@@ -45,13 +47,15 @@ export function addLogin(program: Command, context: Context): void {
     .command("logout")
     .description("log out on this machine")
     .action((_: unknown, command: Command) => logOut(command.optsWithGlobals<GlobalOptions>(), context));
-  program.command("password").description("change your password; this logs you out everywhere").action(
+  program.command("password").description("change your password; this logs you out everywhere").addHelpText("after", PASSWORD_HELP).action(
     async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const place = findPlace(options, context.io.env);
       const { auth } = context.connect(options);
-      const present = await secretLine(context, "Current password: ");
-      keep(await auth.setPassword(present, await newPassword(context)), place, options, context);
+      const typed = await typedHidden(context.io, "Current password: ");
+      const [present = "", next] = typed === undefined ? await pipedLines(context) : [typed, await newPassword(context)];
+      if (typed === undefined && !next) throw new PawlError("invalid", "expected two lines: the current password, then the new one");
+      keep(await auth.setPassword(present, next ?? ""), place, options, context);
     });
   program.command("whoami").description("show who you are and your permissions").action(
     async (_: unknown, command: Command) => {
@@ -112,21 +116,22 @@ async function namedLogin(context: Context, given: string | undefined): Promise<
 
 async function newPassword(context: Context): Promise<string> {
   const password = await typedHidden(context.io, `New password, ${limits.passwordMinChars} characters or more: `);
-  if (password === undefined) return piped(context);
+  if (password === undefined) return (await pipedLines(context))[0] ?? "";
   if ((await typedHidden(context.io, "Repeat the password: ")) === password) return password;
   throw new PawlError("invalid", "the passwords don't match; nothing was changed");
 }
 
 async function secretLine(context: Context, question: string): Promise<string> {
-  return (await typedHidden(context.io, question)) ?? piped(context);
+  return (await typedHidden(context.io, question)) ?? (await pipedLines(context))[0] ?? "";
 }
 
-/** The first line of a pipe. */
-async function piped({ io }: Context): Promise<string> {
+/** A pipe can be read only once. */
+async function pipedLines({ io }: Context): Promise<string[]> {
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   let text = "";
   for await (const piece of io.input()) {
-    text += Buffer.from(piece).toString();
+    text += decoder.decode(piece, { stream: true });
     if (text.length > 8 * limits.passwordMaxChars) break;
   }
-  return text.split(/\r?\n/, 1)[0] ?? "";
+  return text.split(/\r?\n/);
 }
