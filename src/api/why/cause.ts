@@ -169,7 +169,14 @@ function ownCauseNow(facts: Facts): Cause {
   if (nextDueAtMs === undefined) return ofUntimed(job);
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}.`;
   const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
-  if (execution?.status !== "failed") return { code: "not_due", text, next: runNow(jobId), dueAtMs: nextDueAtMs };
-  const next = `\`pawl execution logs ${execution.executionId}\` shows its output`;
-  return { code: "not_due", text: `${text} Its last run failed: ${execution.error ?? ""}.`, next, dueAtMs: nextDueAtMs };
+  const trouble = execution && troubleOf(execution);
+  return { code: "not_due", text: trouble ? `${text} ${trouble.text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
+}
+
+/** After such a run, advising a trigger could repeat work. */
+function troubleOf({ status, executionId: id, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
+  if (status === "failed") return { text: `Its last run failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
+  if (id === "" || (status !== "cancelled" && status !== "unknown")) return undefined;
+  const text = status === "cancelled" ? "Its last run was cancelled." : "The outcome of its last run is unknown.";
+  return { text, next: `\`pawl execution get ${id}\` shows its attempts` };
 }
