@@ -82,7 +82,8 @@ export function addCluster(program: Command, context: Context): void {
     context.io.stderr.write("all users are logged out, because the key also signs logins: they must run `pawl login`; tokens still work\n");
     if (options.json) return context.out.json(answer);
     const secrets = answer.secrets === 1 ? "1 secret was" : `${answer.secrets} secrets were`;
-    context.out.line(`the key was replaced, and ${secrets} re-encrypted; back up the new cluster.key`);
+    context.out.line(`the key was replaced, and ${secrets} re-encrypted`);
+    context.out.line("back up the new cluster.key, and keep your copy of the old one for older backups");
   });
   addCerts(cluster, context);
 }

@@ -89,7 +89,7 @@ function changesOf({ start: how, hasNewCertificates, isFirst }: FolderPlan, { co
     const jobs = jobsUser === undefined ? [] : [`Shell jobs run as the user ${jobsUser}.`];
     return [`Installed and started ${id}. Its settings are in ${places.settings}, its data in ${places.data}.`, ...jobs];
   }
-  if (how !== undefined) return [how === "start" ? `Started ${id}.` : `Installed the new settings and restarted ${id}.`];
+  if (how !== undefined) return [how === "start" ? `Started ${id}.` : `Installed the changed files and restarted ${id}.`];
   return [hasNewCertificates ? `Installed new certificates. ${id} switches to them without a restart.` : `${id} is already installed.`];
 }
 

@@ -96,7 +96,7 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   if (options.json) return out.json({ status: "resumed", ...result });
   const repeats = cancelled === 0 ? "" : `, and cancelled ${counted(cancelled, "run")} that would have run twice`;
   out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${repeats}`);
-  if (wasPaused) out.line("that doesn't count the overdue runs that the cluster starts by itself");
+  if (wasPaused) out.line("note: the cluster also starts overdue runs by itself; `pawl execution ls` lists all runs");
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {
