@@ -43,6 +43,7 @@ export const workerLimits = {
   takeBehindMs: 500,
   /** An attempt that was declined or interrupted waits so long, since the same worker may get it again. */
   takeGivenBackMs: 1_000,
-  /** Longer than a lease. */
+  /** Longer than a lease, so that a member that stops over its full disk gets no further attempt. */
   fullDiskGivenBackMs: 30_000,
+  fullDiskGivenBackMax: 3,
 } as const;

@@ -65,10 +65,10 @@ export function shellExecutor(options: ShellOptions): Executor {
   };
 }
 
-/** A full disk isn't the job's fault, so it uses up no attempt. A node that stops over it has lost its lease by the next one. */
-function handedBack(error: unknown): RunOutcome | undefined {
-  if (!messageOf(error).includes("ENOSPC")) return undefined;
-  return { ok: false, error: notStartedError("its node's disk is full"), waitMs: limits.fullDiskGivenBackMs, isGivenBack: true };
+/** A full disk isn't the job's fault, so at first it uses up no attempt. If it lasts, the run fails, and so raises an alert. */
+function handedBack(error: unknown, attempt: number): RunOutcome | undefined {
+  if (!messageOf(error).includes("ENOSPC") || attempt > limits.fullDiskGivenBackMax) return undefined;
+  return { ok: false, error: notStartedError(attempt), waitMs: limits.fullDiskGivenBackMs, isGivenBack: true };
 }
 
 class Commands {
@@ -99,7 +99,7 @@ class Commands {
     if (started instanceof Error || session === undefined) {
       saved.end(false);
       if (cgroup !== undefined) removeCgroup(cgroup);
-      if (started instanceof Error) return handedBack(started) ?? failedWith(`cannot start: ${messageOf(started)}`);
+      if (started instanceof Error) return handedBack(started, context.attempt) ?? failedWith(`cannot start: ${messageOf(started)}`);
       return failedWith(await whyNotStarted(started.child, command));
     }
     const { jobId, executionId, token } = context;
@@ -190,10 +190,10 @@ class Commands {
   }
 
   /** Notes the run, lets the command begin (S1), and waits for the end of its first process. */
-  private outcomeOf(run: SessionRun, child: ChildProcess, { signal: aborted, codes }: RunContext): Promise<RunOutcome> {
+  private outcomeOf(run: SessionRun, child: ChildProcess, { signal: aborted, codes, attempt }: RunContext): Promise<RunOutcome> {
     return new Promise((resolve) => {
       const stop = this.stopper(run, aborted);
-      const refused = this.openGate(run, child);
+      const refused = this.openGate(run, child, attempt);
       child.once("exit", (code, name) => {
         stop.cancel();
         if (refused !== undefined) resolve(refused);
@@ -204,12 +204,12 @@ class Commands {
   }
 
   /** Returns why the command may not run. */
-  private openGate(run: SessionRun, child: ChildProcess): RunOutcome | undefined {
+  private openGate(run: SessionRun, child: ChildProcess, attempt: number): RunOutcome | undefined {
     try {
       this.options.journal.add({ ...run, group: run.session });
     } catch (error) {
       signal(-run.session, "SIGKILL");
-      return handedBack(error) ?? failedWith(notStartedError(`cannot write the journal of running commands: ${messageOf(error)}`));
+      return handedBack(error, attempt) ?? failedWith(`not started: cannot write the journal of running commands: ${messageOf(error)}`);
     }
     enterCgroup(run.session, run.cgroup, this.options.account);
     const gate = child.stdio[3];

@@ -179,10 +179,13 @@ test("a run is said to have done no work only if its one attempt says so", async
   const cluster = new Cluster();
   cluster.oneShot("job");
   cluster.fire("job", 0, cluster.session);
-  cluster.result(cluster.only("job"), "notStarted", NOON, notStartedError("no room"));
+  cluster.result(cluster.only("job"), "notStarted", NOON, notStartedError(1));
   cluster.pause(settingNames.halt);
   const [text] = await cluster.why("job");
-  assert.match(text, /It has done no work yet: attempt 1 was not started: no room\.$/);
-  const others = [{ attempt: 1, error: "its node left" }, { attempt: 2, error: notStartedError("no room") }, { attempt: 1 }];
+  assert.match(text, / Attempt 1 did no work: /);
+  const others = [
+    { attempt: 1, losses: 1, error: "its node left" }, { attempt: 2, losses: 2, error: notStartedError(1) },
+    { attempt: 1, error: notStartedError(1) },
+  ];
   assert.deepEqual(others.filter(wasNeverStarted), []);
 });

@@ -259,7 +259,7 @@ test("a run whose node went down names that as the cause", async () => {
   };
   assert.deepEqual(await seen(), [undefined]);
   machine.entry([{ kind: "nodeLost", session }]);
-  assert.deepEqual(await seen(), ["its node handed it back or was lost; it may have done part of its work"]);
+  assert.deepEqual(await seen(), ["it was interrupted or never started; this record doesn't show which"]);
 });
 
 test("a record is named by who had the number when it was written", async () => {

@@ -6,6 +6,7 @@ import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import type { OutputSink, OutputStream, RunContext } from "../../src/worker/executor.ts";
+import { notStartedError } from "../../src/base/notstarted.ts";
 import { limits } from "../../src/limits.ts";
 import { Journal } from "../../src/worker/journal.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
@@ -191,12 +192,14 @@ test("a command whose group cannot be journalled does not run (S2)", async () =>
   assert.equal(fs.existsSync(marker), false);
 });
 
-test("a command that finds the disk full is handed back, and uses up no attempt", async (t) => {
+test("a command that finds the disk full is handed back, but not forever", async (t) => {
   const journal = new Journal(path.join(folder, "full", "journal"));
   t.mock.method(journal, "add", () => fs.writeFileSync("/dev/full", "x"));
   const marker = path.join(folder, "ran on a full disk");
   const shell = shellIn(path.join(folder, "full"), system, undefined, journal);
   const outcome = await shell.run(commandContext({ argv: ["touch", marker] }).context);
-  assert.deepEqual(outcome, { ok: false, error: "not started: its node's disk is full", waitMs: 30_000, isGivenBack: true });
+  assert.deepEqual(outcome, { ok: false, error: notStartedError(1), waitMs: 30_000, isGivenBack: true });
+  const later = await shell.run({ ...commandContext({ argv: ["touch", marker] }).context, attempt: limits.fullDiskGivenBackMax + 1 });
+  assert.ok(!later.ok && later.isGivenBack === undefined && later.error.includes("ENOSPC"));
   assert.equal(fs.existsSync(marker), false);
 });

@@ -26,6 +26,8 @@ function withRerun(first: Told, { runs }: Facts, run: ExecutionView, dueAtMs: nu
   return { ...first, text, next: `\`pawl execution get ${rerun.executionId}\` shows the ${rerun.kind}` };
 }
 
+const NEVER_STARTED = "Attempt 1 did no work: it didn't start, because its node's disk was full.";
+
 function told(facts: Facts, run: ExecutionView): Told {
   const { status, executionId: id, error = "", nodeId } = run;
   const shows = `\`pawl execution get ${id}\` shows its attempts`;
@@ -53,7 +55,7 @@ function told(facts: Facts, run: ExecutionView): Told {
       const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.seenFrom(facts.nowMs, run.nextAttemptAtMs)}`;
       const { waitingFor, nextAttemptAtMs = facts.nowMs } = run;
       if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return ofWaitingRun(facts, run, nextAttemptAtMs);
-      const soFar = wasNeverStarted(run) ? noWorkText(error) : `Attempt ${run.attempt} failed: ${error}.`;
+      const soFar = wasNeverStarted(run) ? NEVER_STARTED : `Attempt ${run.attempt} failed: ${error}.`;
       return { code: "waiting", text: `${soFar} It will be retried${again}.`, next: shows };
     }
     case "queued":
@@ -65,15 +67,11 @@ function told(facts: Facts, run: ExecutionView): Told {
 
 /** Anyone who removes the obstacle must know that the run would repeat work. */
 function ofWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Told {
-  const { waitingFor, attempt, error = "" } = run;
+  const { waitingFor, attempt } = run;
   const wait = ofWait(facts, waitingFor, dueAtMs);
   if (!attempt) return wait;
-  if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} ${noWorkText(error)}` };
+  if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} ${NEVER_STARTED}` };
   return { ...wait, text: `${wait.text} Attempt ${attempt} didn't succeed, and may have done part of the work.` };
-}
-
-function noWorkText(error: string): string {
-  return `It has done no work yet: attempt 1 was ${error}.`;
 }
 
 function begun({ kind, startAtMs, scheduledAtMs }: ExecutionView): string {

@@ -30,7 +30,7 @@ function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }:
 function withLosses(attempts: readonly AttemptView[], run: ExecutionView): readonly AttemptView[] {
   const { attempt: count, losses } = run;
   if (attempts.length !== count || attempts.filter(({ status }) => status === "retried").length !== losses) return attempts;
-  const error = wasNeverStarted(run) ? run.error : "its node handed it back or was lost; it may have done part of its work";
+  const error = wasNeverStarted(run) ? run.error : "it was interrupted or never started; this record doesn't show which";
   return attempts.map((each) => (each.status === "retried" ? { ...each, error } : each));
 }
 
