@@ -77,12 +77,12 @@ function headOf(news: StoredNewsEvent): string {
   const { event, jobId, text } = news;
   if (event === "test") return "Test alert";
   if (jobId === undefined) return event === "recovered" ? `Resolved: ${plain(text)}` : plain(text) || "The cluster needs attention";
-  return `${jobId} ${isOfRestore(news) ? "has runs with an unknown outcome" : VERBS[event]}`;
+  return `${jobId} ${isOfRestore(news) ? "has an unknown outcome" : VERBS[event]}`;
 }
 
-/** A restore records the runs since its backup as unknown, with this reason and no attempt. */
-function isOfRestore({ event, text, attempts = 0 }: StoredNewsEvent): boolean {
-  return event === "failed" && text === "restore" && attempts === 0;
+/** A restore ends runs as unknown with this reason, and an unknown outcome is reported as `failed`. */
+function isOfRestore({ event, text }: StoredNewsEvent): boolean {
+  return event === "failed" && text === "restore";
 }
 
 const VERBS = {
@@ -92,9 +92,8 @@ const VERBS = {
 
 export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => string = formatInstant): string {
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
-  const error = plain(text);
+  const error = isOfRestore(event) ? "a backup was restored, and the job may have run before that" : plain(text);
   if (event.event === "test") return `Test alert: ${error}`;
-  if (isOfRestore(event)) return `${headOf(event)}: they were due between a backup and its restore, and may have run`;
   const isOfDue = event.event === "missed" || event.event === "overdue";
   const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
   const tries = event.event === "failed" && attempts > 1 ? ` after ${attempts} attempts` : "";

@@ -30,8 +30,7 @@ function numbered(word: string, from: number, to: number): string[] {
 
 test("runs that a restore left unknown aren't said to have failed", () => {
   const restored = { event: "failed", atMs, jobId: "load", text: "restore" } as const;
-  assert.match(detailedText({ events: [restored], more: 0 }), /^load has runs with an unknown outcome: they were due between a backup /);
-  assert.match(detailedText({ events: [{ ...restored, attempts: 1 }], more: 0 }), /^load failed at /);
+  assert.match(detailedText({ events: [restored], more: 0 }), /^load has an unknown outcome at .*: a backup was restored, /);
 });
 
 test("a failure is described with its time, node, output and next step", () => {
