@@ -232,6 +232,7 @@ function fieldText(name: string, field: unknown, time: ShowTime = (_, piped = ""
   if (name === "waiting_for" && "text" in field) return withTimes(String(field.text), time);
   if (name === "skips") return (field as readonly Skip[]).map((skip) => skipText(skip, time)).join("; ");
   if (name === "inputs") return Object.entries(field).map(([input, value]) => (value === "" ? input : `${input}=${value}`)).join(", ");
+  if (name === "placement" && "tags" in field && String(field.tags) === "") return "needs no tags";
   if (name === "awaited_run") return runText(field as AwaitedRun);
   if (Array.isArray(field)) return field.length === 0 ? "none" : field.map((item: unknown) => itemText(name, item)).join(", ");
   const parts = Object.entries(field)

@@ -9,6 +9,7 @@ const cases: readonly (readonly [what: string, fields: object, shown: RegExp, hi
   ["retries that happened are shown", { retries: 2, retry: { max_attempts: 3 } }, /^retries +2$/m],
   ["an alert's events are shown once", { schedule_text: "x", alert: { on: ["failed"] } }, /^alert +on failed$/m, /^schedule_text/m],
   ["an alert without a filter matches all jobs", { alert: { match: {} } }, /^alert +match all jobs$/m],
+  ["an empty placement doesn't read as all nodes", { placement: { tags: [], mode: "all" } }, /^placement +needs no tags$/m],
   ["the overlap of DST isn't taken for the job's", { schedule: { dst: { overlap: "once" } } }, /^schedule +dst \(overlap once\)$/m],
 ];
 

@@ -47,7 +47,7 @@ export function addLogin(program: Command, context: Context): void {
     .command("logout")
     .description("log out on this machine")
     .action((_: unknown, command: Command) => logOut(command.optsWithGlobals<GlobalOptions>(), context));
-  program.command("password").description("change your password; this logs you out everywhere").addHelpText("after", PASSWORD_HELP).action(
+  program.command("password").description("change your password; this logs you out everywhere else").addHelpText("after", PASSWORD_HELP).action(
     async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const place = findPlace(options, context.io.env);
@@ -55,7 +55,9 @@ export function addLogin(program: Command, context: Context): void {
       const typed = await typedHidden(context.io, "Current password: ");
       const [present = "", next] = typed === undefined ? await pipedLines(context) : [typed, await newPassword(context)];
       if (typed === undefined && !next) throw new PawlError("invalid", "expected two lines: the current password, then the new one");
-      keep(await auth.setPassword(present, next ?? ""), place, options, context);
+      const login = await auth.setPassword(present, next ?? "");
+      if (!options.json) context.out.line("changed your password, and ended your other logins");
+      keep(login, place, options, context);
     });
   program.command("whoami").description("show who you are and your permissions").action(
     async (_: unknown, command: Command) => {
