@@ -197,7 +197,7 @@ test("a command that finds the disk full is handed back, but not forever", async
   t.mock.method(journal, "add", () => fs.writeFileSync("/dev/full", "x"));
   const marker = path.join(folder, "ran on a full disk");
   const shell = shellIn(path.join(folder, "full"), system, undefined, journal);
-  const outcome = await shell.run(commandContext({ argv: ["touch", marker] }).context);
+  const outcome = await shell.run({ ...commandContext({ argv: ["touch", marker] }).context, attempt: 1 });
   assert.deepEqual(outcome, { ok: false, error: notStartedError(1), waitMs: 30_000, isGivenBack: true });
   const later = await shell.run({ ...commandContext({ argv: ["touch", marker] }).context, attempt: limits.fullDiskGivenBackMax + 1 });
   assert.ok(!later.ok && later.isGivenBack === undefined && later.error.includes("ENOSPC"));

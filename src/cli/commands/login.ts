@@ -47,7 +47,8 @@ export function addLogin(program: Command, context: Context): void {
     .command("logout")
     .description("log out on this machine")
     .action((_: unknown, command: Command) => logOut(command.optsWithGlobals<GlobalOptions>(), context));
-  program.command("password").description("change your password; this logs you out everywhere else").addHelpText("after", PASSWORD_HELP).action(
+  const password = program.command("password").description("change your password; this logs you out everywhere else");
+  password.addHelpText("after", PASSWORD_HELP).action(
     async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const place = findPlace(options, context.io.env);
