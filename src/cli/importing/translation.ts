@@ -10,8 +10,8 @@ import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "./brought.ts
 import { isRecord } from "./fields.ts";
 import type { Fields } from "./fields.ts";
 
-/** A longer list would hide the note. */
-const LINES_IN_FRONT_MAX = 10;
+/** For a note about every job. A longer list would only hide the note. */
+const LINES_LISTED_MAX = 10;
 
 export type TranslationOptions = {
   /** The time zone of the old scheduler's server, if the user named it. */
@@ -69,8 +69,8 @@ export class Translations {
   /** A note that applies to several entries appears once, with all their lines. */
   brought(): Brought {
     const notes = [...this.linesOfNote].map(([text, lines]) => {
-      const where = `${lines.size === 1 ? "line" : "lines"} ${[...lines].join(", ")}`;
-      return lines.size > LINES_IN_FRONT_MAX ? `${text} (${where})` : `${where}: ${text}`;
+      if (lines.size > LINES_LISTED_MAX && this.jobs.every(({ line }) => lines.has(line))) return `every job: ${text}`;
+      return `${lines.size === 1 ? "line" : "lines"} ${[...lines].join(", ")}: ${text}`;
     });
     return { jobs: this.jobs, refused: this.refused, notes };
   }

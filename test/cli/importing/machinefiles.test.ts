@@ -261,3 +261,14 @@ test("--at-most-once applies to every job but alerts", async (t) => {
   assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.delivery), ["at_most_once", "at_least_once", "at_most_once"]);
   assert.match((await bring("tab", "@daily /bin/a", "--at-most-once")).stdout, /unchanged 1/);
 });
+
+test("a note about many jobs lists their lines unless it's about all, and a flag that follows its advice removes it", async (t) => {
+  const { bring } = await machine(t);
+  const job = (at: number): object => ({ name: `j${at}`, schedule: "@daily", executor: "shell", executor_config: { command: "date" } });
+  const jobs = Array.from({ length: 12 }, (_, at) => job(at));
+  const notes = async (list: readonly object[], ...flags: string[]): Promise<string> =>
+    (await bring("dkron.json", JSON.stringify(list, undefined, 1), "--dry-run", ...flags)).stderr;
+  assert.match(await notes(jobs), /note: every job: it runs on every member/);
+  assert.match(await notes([...jobs, { ...job(12), tags: { role: "web:1" } }]), /note: lines [\d, ]+: it runs on every member/);
+  assert.doesNotMatch(await notes(jobs, "--tag", "web"), /every member/);
+});
