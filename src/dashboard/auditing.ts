@@ -1,5 +1,6 @@
 // Owns: audit records in plain words, and the question that the filters of the page ask. Pure.
 
+import { auditWords } from "../client/auditwords.ts";
 import { offsetMinutes } from "./instants.ts";
 import { grantWords, listed } from "./rights.ts";
 import type { AuditRecord } from "./types.ts";
@@ -7,54 +8,6 @@ import { typeable } from "./words.ts";
 
 export const BOOKS = { access: "access", work: "jobs" } as const;
 export const PAGE = 100;
-
-/** What was done to what is named after it. */
-const ACTIONS: Readonly<Record<string, string>> = {
-  "user.create": "added the user",
-  "user.delete": "deleted the user",
-  "user.password": "set a new password for",
-  "user.code": "created a login code for",
-  "user.logout": "ended a session of",
-  "dashboard.code": "created a dashboard login link",
-  "token.logout": "ended a dashboard session of the token",
-  "token.create": "created the token",
-  "token.delete": "deleted the token",
-  "group.create": "mapped the group",
-  "group.delete": "removed the grants of the group",
-  "secret.put": "set the secret",
-  "secret.delete": "deleted the secret",
-  "secret.reseal": "re-encrypted the secret",
-  "queue.set": "updated the queue",
-  "queue.delete": "reset the queue",
-  "drain.set": "drained",
-  "drain.delete": "resumed the node",
-  "pause.set": "paused the cluster",
-  "pause.delete": "resumed the cluster",
-  "namespace.set": "changed the limits of",
-  "namespace.delete": "removed the limits of",
-  "member.add": "added the member",
-  "member.remove": "removed the member",
-  "member.promote": "promoted the member",
-  "member.demote": "demoted the member",
-  "cluster.transfer": "transferred leadership to",
-  "cluster.clock": "set the cluster's clock",
-  "cluster.grow": "raised the job limit to",
-  "cluster.backup": "created a backup",
-  "cluster.key": "changed the cluster's key",
-  "cluster.admin_file": "replaced the admin token on",
-  "job.create": "created",
-  "job.update": "updated",
-  "job.cancel": "deleted",
-  "job.pause": "paused",
-  "job.resume": "resumed",
-  "job.trigger": "ran",
-  "job.skip": "skipped a run of",
-  "job.backfill": "backfilled",
-  "job.redrive": "redrove",
-  "job.put_aside": "set aside the failure of",
-  "alert.mute": "muted or unmuted",
-  "execution.cancel": "cancelled the run",
-};
 
 const grantsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : []);
 const mays = (grants: readonly string[]): string => (grants.length === 0 ? "may not do anything" : listed(grants.map(grantWords)));
@@ -67,7 +20,7 @@ export function whatWords({ action, target = "", namespace, count = 1, until, ch
     if (before?.join() === after?.join()) return `changed how ${target} logs in`;
     return `changed the grants of ${target}; now: ${mays(after ?? [])}; before: ${mays(before ?? [])}`;
   }
-  const done = `${ACTIONS[action] ?? action} ${target}`.trim();
+  const done = `${auditWords[action] ?? action} ${target}`.trim();
   if (action === "group.create") return `${done}, whose members ${mays(after ?? [])}`;
   if (action.endsWith(".create") && after !== undefined)
     return `${done}, who ${mays(after)}`.replace(/^created the token (.*), who /, "created the token $1, which ");

@@ -72,7 +72,7 @@ test("a job that isn't due yet is told of the pause that it will meet, and isn't
   assert.deepEqual(await cluster.why("job", NOON + HOUR), [`It will be due at 13:00. ${held}`, resumeCluster]);
   const [text, next] = await cluster.why("follower");
   assert.equal(text, "It is waiting for job. It also can't start while the cluster is paused by alice.");
-  assert.equal(next, `\`pawl job graph follower\` shows their progress; ${resumeCluster}`);
+  assert.equal(next, `\`pawl job graph follower\` shows the chain; ${resumeCluster}`);
 });
 
 test("a pause is named even if the cluster's clock hasn't reached the due time yet", async () => {

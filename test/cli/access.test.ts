@@ -159,3 +159,9 @@ test("from a pipe, `pawl password` reads the current password and then the new o
   assert.equal((await ranWith(["password"], { env, input: "old words\r\nnew wörds\n" })).code, 0);
   assert.deepEqual(server.asked.map(({ body }) => body), [{ password: "old words", new_password: "new wörds" }]);
 });
+
+test("an access record without changed values says in words what happened", async (t) => {
+  const record = { at: UNTIL, book: "access", principal: "admin", action: "cluster.transfer", target: "web1" };
+  const { env } = await fakeServer(t, { "GET /api/v1/audit": { body: [record] } });
+  assert.match((await ranWith(["audit", "ls"], { env })).stdout, /cluster\.transfer +web1 +transferred leadership to web1\n/);
+});

@@ -201,5 +201,5 @@ const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"]) => string
   paused: (job) => `\`pawl queue resume ${queueOf(job)}\` or \`pawl cluster resume\` ends the pause`,
   slot: () => "`pawl top` shows what is running; `worker.slots` sets how many runs a node takes at once",
   placement: () => SEE_NODES,
-  upstream: ({ jobId }) => `\`pawl job graph ${jobId}\` shows their progress`,
+  upstream: ({ jobId }) => `\`pawl job graph ${jobId}\` shows the chain`,
 };

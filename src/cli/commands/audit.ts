@@ -5,6 +5,7 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import { auditWords } from "../../client/auditwords.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
 import { Rights } from "../../jobs/access.ts";
 import { hashOf } from "../../jobs/tables/audit.ts";
@@ -143,12 +144,14 @@ async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undef
 }
 
 function tableOf(records: readonly AuditRecord[], { time }: Display): TableView {
-  const rows = records.map(({ at, principal, via, from, action, target, count, until, namespace, change }) => {
+  const rows = records.map(({ at, book, principal, via, from, action, target, count, until, namespace, change }) => {
     const what = count === undefined ? (target ?? "") : `${count}, ${target ?? ""} to ${until ?? ""}`;
     const changed = Object.entries(change ?? {}).flatMap(([name, [before, after]]) => changeTexts(action, name, before, after));
+    // The actions of the other book are named like the commands.
+    const words = book === "access" && Object.hasOwn(auditWords, action) ? `${auditWords[action]} ${what}`.trim() : "";
     return [
       time(at), plain(principal), plain(via ?? ""), plain(from ?? ""), plain(action), plain(what), plain(namespace ?? ""),
-      plain(changed.join("; ")),
+      plain(changed.join("; ") || words),
     ];
   });
   return { head: ["TIME", "BY", "VIA", "FROM", "ACTION", "TARGET", "NAMESPACE", "CHANGE"], rows };
