@@ -66,6 +66,8 @@ export const followingLimits = {
   redrivesAtOnce: 64,
 
   errorGroupsMax: 100,
+  /** A node remembers why at least this many of the latest attempts were retried. */
+  attemptErrorsPerGeneration: 2_048,
   /** Kinds of errors that are counted to find the most frequent ones. */
   errorKindsMax: 10_000,
 } as const;

@@ -237,8 +237,10 @@ test("an execution with its attempts, as far as events are remembered", async ()
   machine.start(slot, session);
   machine.create("other", spec(everySecond), NOON);
   machine.result(slot, "completed");
-  assert.deepEqual(await attempts(), [[1, "node", "retried", undefined], [2, "node", "completed", undefined]]);
+  assert.deepEqual(await attempts(), [[1, "node", "retried", "exit code 3"], [2, "node", "completed", undefined]]);
   const { events } = machine.state;
+  for (let i = 1; i <= 2 * limits.attemptErrorsPerGeneration; i++) events.attemptErrors.add(-i, "another run's");
+  assert.deepEqual(await attempts(), [[1, "node", "retried", undefined], [2, "node", "completed", undefined]]);
   const { index, at: place } = events.newest();
   const isKept = (): boolean => events.oldest().index < index || events.oldest().at <= place;
   for (let i = 0; i < 300_000 && isKept(); i++) events.add(0, 0, 0, 0, 0, 0, 0, 0);
@@ -259,7 +261,7 @@ test("a run whose node went down names that as the cause", async () => {
   };
   assert.deepEqual(await seen(), [undefined]);
   machine.entry([{ kind: "nodeLost", session }]);
-  assert.deepEqual(await seen(), ["it was interrupted or never started; this record doesn't show which"]);
+  assert.deepEqual(await seen(), ["its node was lost; it may have done part of its work"]);
 });
 
 test("a record is named by who had the number when it was written", async () => {

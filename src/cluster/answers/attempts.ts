@@ -1,8 +1,7 @@
 // Owns: the attempts of one execution, put together from the events that this node remembers.
 // - Events are a ring: of what is older, or was before this node started, some attempts or all are missing.
-// - The state keeps one error for an execution: it is shown with the attempt that it is known to be of.
+// - The state keeps one error for an execution: it is shown with the attempt that it is known to be of. Others come with the events.
 
-import { wasNeverStarted } from "../../base/notstarted.ts";
 import { parseExecutionId, tokenText } from "../../base/token.ts";
 import type { StoredEvent } from "../../jobs/tables/eventlog.ts";
 import type { State } from "../../jobs/state.ts";
@@ -24,14 +23,6 @@ const endings: Readonly<Partial<Record<StoredEvent["type"], AttemptView["status"
 function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }: ExecutionView): AttemptView {
   const isRecorded = attempt.attempt === last && attempt.status !== "retried" && attempt.status !== "running";
   return isRecorded && startAtMs !== undefined && endAtMs !== undefined ? { ...attempt, startAtMs, endAtMs } : attempt;
-}
-
-/** A lost attempt has no error. The state only counts losses, so they can be named when every retried attempt was one. */
-function withLosses(attempts: readonly AttemptView[], run: ExecutionView): readonly AttemptView[] {
-  const { attempt: count, losses } = run;
-  if (attempts.length !== count || attempts.filter(({ status }) => status === "retried").length !== losses) return attempts;
-  const error = wasNeverStarted(run) ? run.error : "it was interrupted or never started; this record doesn't show which";
-  return attempts.map((each) => (each.status === "retried" ? { ...each, error } : each));
 }
 
 export class Attempts {
@@ -57,12 +48,12 @@ export class Attempts {
     const attempts = this.attemptsIn(found.reverse());
     const last = attempts.at(-1);
     const isOfLast = last?.endAtMs !== undefined && !hadLosses && (last.status === "retried" || last.status === "failed");
-    if (last && isOfLast) attempts[attempts.length - 1] = { ...last, error: execution.error };
-    return { ...execution, attempts: withLosses(attempts, execution).map((each) => asRecorded(each, execution)) };
+    if (last && isOfLast && last.error === undefined) attempts[attempts.length - 1] = { ...last, error: execution.error };
+    return { ...execution, attempts: attempts.map((each) => asRecorded(each, execution)) };
   }
 
   private attemptsIn(events: readonly StoredEvent[]): AttemptView[] {
-    const { nodes, shard } = this.state;
+    const { nodes, shard, events: { attemptErrors } } = this.state;
     const attempts: AttemptView[] = [];
     for (const { type, atMs, attempt, token, node } of events) {
       const last = attempts.at(-1);
@@ -70,7 +61,10 @@ export class Attempts {
       if (type === "execution.started") {
         const nodeId = nodes.number(node)?.id;
         attempts.push({ attempt, fencingToken: tokenText(token, shard), nodeId, startAtMs: atMs, status: "running" });
-      } else if (status !== undefined && last?.status === "running") attempts[attempts.length - 1] = { ...last, endAtMs: atMs, status };
+      } else if (status !== undefined && last?.status === "running") {
+        const error = status === "retried" ? attemptErrors.of(token) : undefined;
+        attempts[attempts.length - 1] = { ...last, endAtMs: atMs, status, ...(error !== undefined && { error }) };
+      }
     }
     return attempts;
   }

@@ -126,10 +126,13 @@ function detach(state: State, slot: number, node = state.nodes.withSession(state
   state.live.session[slot] = 0;
 }
 
+const HANDED_BACK = "its node handed it back, or never confirmed its start";
+
 /** The attempt failed and is tried again at `atMs`. */
 export function retryExecution(state: State, slot: number, atMs: number, error: string): void {
   detach(state, slot);
   if (error !== "") state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(error));
+  if (error !== "") state.events.attemptErrors.add(state.live.token[slot] as number, error);
   queue(state, slot, Math.max(atMs, state.clockMs));
   event(state, eventCode["execution.retrying"], slot, 0);
 }
@@ -139,7 +142,7 @@ export function retryExecution(state: State, slot: number, atMs: number, error: 
  * then later and later, so that a node that can start nothing does not keep the log busy; not for ever, since attempts are counted.
  * `notBeforeMs`: the node gave it back until then, and says why.
  */
-export function requeueExecution(state: State, slot: number, notBeforeMs = 0, why = ""): void {
+export function requeueExecution(state: State, slot: number, notBeforeMs = 0, why = "", cause = why || HANDED_BACK): void {
   const losses = (state.live.losses[slot] as number) + 1;
   if (losses > limits.requeuesMax) {
     return endExecution(state, slot, ending.failed, state.clockMs, `not started or lost ${losses} times`);
@@ -147,6 +150,7 @@ export function requeueExecution(state: State, slot: number, notBeforeMs = 0, wh
   detach(state, slot);
   state.live.losses[slot] = losses;
   if (why !== "") state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(why));
+  state.events.attemptErrors.add(state.live.token[slot] as number, cause);
   const usualMs = state.clockMs + Math.min(limits.requeueDelayMaxMs, (losses - 1) * limits.requeueDelayStepMs);
   queue(state, slot, Math.max(usualMs, notBeforeMs));
   event(state, eventCode["execution.retrying"], slot, 0);
@@ -165,7 +169,7 @@ export function loseExecution(state: State, slot: number): void {
     return endExecution(state, slot, ending.failed, state.clockMs, `lost with its node ${limits.lossesMax} times`);
   }
   if (state.version > 1) live.loseNode(slot);
-  requeueExecution(state, slot);
+  requeueExecution(state, slot, 0, "", "its node was lost; it may have done part of its work");
 }
 
 /** Asks the node to stop a running execution; queued ones end at once. */

@@ -3,6 +3,7 @@
 // (E1) Events are ordered by (log index, position within the entry), and every replica gives the same ones the same positions.
 
 import type { EventPosition, EventType } from "../views.ts";
+import { AttemptErrors } from "./attempterrors.ts";
 
 export const eventTypes: readonly EventType[] = [
   "job.submitted",
@@ -41,6 +42,7 @@ export type StoredEvent = {
 export class EventLog {
   /** How many of each type there were, since the process began. */
   readonly counts = new Float64Array(eventTypes.length);
+  readonly attemptErrors = new AttemptErrors();
   private readonly size: number;
   private readonly indexes: Float64Array;
   private readonly places: Uint32Array;

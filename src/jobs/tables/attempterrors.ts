@@ -1,0 +1,19 @@
+// Why the latest retried attempts didn't succeed, by fencing token. The state keeps only a run's last error.
+// Like events, these aren't replicated state: a node remembers what it has applied since it started.
+
+import { limits } from "../../limits.ts";
+
+export class AttemptErrors {
+  // Two generations, so that forgetting costs nothing per attempt.
+  private newer = new Map<number, string>();
+  private older = new Map<number, string>();
+
+  add(token: number, error: string): void {
+    if (this.newer.size >= limits.attemptErrorsPerGeneration) [this.older, this.newer] = [this.newer, new Map<number, string>()];
+    this.newer.set(token, error);
+  }
+
+  of(token: number): string | undefined {
+    return this.newer.get(token) ?? this.older.get(token);
+  }
+}
