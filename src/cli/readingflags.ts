@@ -31,7 +31,7 @@ export function addReadingOptions(command: Command): Command {
     .option("--namespace <name>", "put jobs in this namespace, unless the file names one")
     .addOption(new Option("--overlap <policy>", "the policy for jobs that allow overlapping runs").choices(["skip", "queue"]))
     .option("--at-most-once", "never retry a run, even if its node is lost or the file asks for retries")
-    .option("--run-as <user>", "run cron, systemd and Dkron jobs through sudo as this user, or as the one that the file names")
+    .option("--run-as <user>", "run cron, systemd and Dkron jobs through sudo as this user, unless the file names another")
     .option("--crontab", "read the file as a crontab; usually detected automatically")
     .option("--tz <zone>", "time zone for other tools' files (default for crontabs and timers: this machine's)")
     .option("--user-column", "expect a user before each command, as in /etc/crontab")
