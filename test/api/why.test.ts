@@ -198,8 +198,8 @@ test("why it does not run now", () => {
   };
   assert.deepEqual(now({}), ["not_due", "It isn't due now. Its next run is at 10:00."]);
   const failed = now({ execution: { ...run, status: "failed", error: "exit code 2" } });
-  assert.deepEqual(failed, ["not_due", "It isn't due now. Its next run is at 10:00. Its last run failed: exit code 2."]);
-  assert.match(now({ execution: { ...run, status: "cancelled" } })[1] ?? "", / Its last run was cancelled\.$/);
+  assert.deepEqual(failed, ["not_due", "Its last run failed: exit code 2. It isn't due now. Its next run is at 10:00."]);
+  assert.match(now({ execution: { ...run, status: "cancelled" } })[1] ?? "", /^Its last run was cancelled\. /);
   const halted = now({ status: "paused", nextDueAtMs: undefined, turns: [paused] });
   assert.deepEqual(halted, ["paused", "It has been paused by alice since 07:10."]);
   const live = { ...run, status: "running", endAtMs: undefined } as const;

@@ -170,7 +170,7 @@ function ownCauseNow(facts: Facts): Cause {
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}.`;
   const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
   const trouble = execution && troubleOf(execution);
-  return { code: "not_due", text: trouble ? `${text} ${trouble.text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
+  return { code: "not_due", text: trouble ? `${trouble.text} ${text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
 }
 
 /** After such a run, advising a trigger could repeat work. */

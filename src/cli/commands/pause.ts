@@ -27,7 +27,7 @@ After \`pawl restore --paused\`, --from continues where the earlier cluster stop
   - If a backfill makes a job skip regular runs, it backfills those too. It doesn't backfill chained jobs.
   - It lists the jobs that need your attention, and then exits with 1.
 Runs between the backup and the restore are recorded as unknown, which raises \`failed\` alerts.
-A backfilled run gets a second record, but runs only once.
+A backfilled run gets a second record, but runs only once. It can start after newer runs.
 Within a day, repeating the command adds no run twice.
 If you restore again, the file still works, but any runs since the first restore are repeated.
 
