@@ -149,7 +149,7 @@ test("the audit log doesn't claim that a setting had no earlier value", async (t
   const { env } = await fakeServer(t, { "GET /api/v1/audit": { body } });
   const { stdout, stderr } = await ranWith(["audit", "ls"], { env });
   assert.match(stderr, /add --book work/);
-  assert.match(stdout, /drain\.delete *\n.*queue\.set +queue \{"weight":2\}\n.*grants none -> admin@\*\n/);
+  assert.match(stdout, /drain\.delete *\n.*queue\.set +weight 2\n.*grants none -> admin@\*\n/);
 });
 
 test("from a pipe, `pawl password` reads the current password and then the new one", async (t) => {
@@ -164,4 +164,7 @@ test("an access record without changed values says in words what happened", asyn
   const record = { at: UNTIL, book: "access", principal: "admin", action: "cluster.transfer", target: "web1" };
   const { env } = await fakeServer(t, { "GET /api/v1/audit": { body: [record] } });
   assert.match((await ranWith(["audit", "ls"], { env })).stdout, /cluster\.transfer +web1 +transferred leadership to web1\n/);
+  const limit = { ...record, action: "namespace.set", target: "shop", change: { jobs: [null, { jobs: 10 }] } };
+  const other = await fakeServer(t, { "GET /api/v1/audit": { body: [limit] } });
+  assert.match((await ranWith(["audit", "ls"], { env: other.env })).stdout, /shop +jobs 10\n/);
 });

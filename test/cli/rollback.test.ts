@@ -65,7 +65,7 @@ test("from a time, the backup's runs are cancelled first, and only what was due 
   const fake = await restored(t, jobs, queued);
   const { code, stdout } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
   assert.equal(code, 0);
-  assert.match(stdout, /^resumed; added 2 runs, and cancelled 1 run that would have run twice\nnote: the cluster also starts /);
+  assert.match(stdout, /^resumed; added 2 runs besides the overdue .*, and cancelled 1 run that would have run twice\n$/);
   assert.deepEqual(changes(fake).slice(0, 3), [["operations/3/cancel"], ["executions/x-1/cancel"], ["cluster/resume"]]);
   assert.deepEqual(changes(fake).slice(3).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
 });

@@ -12,6 +12,7 @@ import { hashOf } from "../../jobs/tables/audit.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
+import { isRecord } from "../importing/fields.ts";
 import { plain } from "../output.ts";
 import type { Display } from "../output.ts";
 import type { TableView } from "../views.ts";
@@ -160,7 +161,8 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
 /** A setting's record has no earlier value, which must not read as if there had been none. */
 function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
   if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${textOf(before)} -> ${textOf(after)}`];
-  return after === null ? [] : [`${name} ${textOf(after)}`];
+  if (after === null) return [];
+  return isRecord(after) ? Object.entries(after).map(([key, value]) => `${key} ${textOf(value)}`) : [`${name} ${textOf(after)}`];
 }
 
 function textOf(value: unknown): string {

@@ -61,7 +61,7 @@ export function addUser(program: Command, context: Context): void {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).users.remove(name);
       if (options.json) context.out.json(done);
-      else context.out.line(`${name} deleted, along with their personal tokens`);
+      else context.out.line(`${name} deleted, along with their personal tokens; the jobs, users and other tokens that they created remain`);
     });
 }
 
