@@ -200,6 +200,7 @@ test("why it does not run now", () => {
   const failed = now({ execution: { ...run, status: "failed", error: "exit code 2" } });
   assert.deepEqual(failed, ["not_due", "Its last run failed: exit code 2. It isn't due now. Its next run is at 10:00."]);
   assert.match(now({ execution: { ...run, status: "cancelled" } })[1] ?? "", /^Its last run was cancelled\. /);
+  assert.match(now({ execution: run, lastScheduledAtMs: run.scheduledAtMs })[1] ?? "", /last due at 08:00, and that run completed\.$/);
   const halted = now({ status: "paused", nextDueAtMs: undefined, turns: [paused] });
   assert.deepEqual(halted, ["paused", "It has been paused by alice since 07:10."]);
   const live = { ...run, status: "running", endAtMs: undefined } as const;

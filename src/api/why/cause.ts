@@ -167,7 +167,9 @@ function ownCauseNow(facts: Facts): Cause {
   if (isDue) return { ...ofWait(facts, waitingFor, nextDueAtMs), dueAtMs: nextDueAtMs };
   if (waitingFor !== undefined) return ofWait(facts, waitingFor, nowMs);
   if (nextDueAtMs === undefined) return ofUntimed(job);
-  const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}.`;
+  const isDone = execution?.status === "completed" && execution.scheduledAtMs === job.lastScheduledAtMs;
+  const result = isDone ? ", and that run completed" : "";
+  const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}${result}.`;
   const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
   const trouble = execution && troubleOf(execution);
   return { code: "not_due", text: trouble ? `${trouble.text} ${text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
