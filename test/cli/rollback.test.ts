@@ -65,7 +65,7 @@ test("from a time, the backup's runs are cancelled first, and only what was due 
   const fake = await restored(t, jobs, queued);
   const { code, stdout } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
   assert.equal(code, 0);
-  assert.match(stdout, /^resumed; added 2 runs besides the overdue .*, and cancelled 1 run that would have run twice\n$/);
+  assert.match(stdout, /^resumed; added 2 runs, and cancelled 1 run that would have run twice\nother overdue runs start /);
   assert.deepEqual(changes(fake).slice(0, 3), [["operations/3/cancel"], ["executions/x-1/cancel"], ["cluster/resume"]]);
   assert.deepEqual(changes(fake).slice(3).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
 });
@@ -122,6 +122,15 @@ test("a job that no node can run holds the command only briefly", async (t) => {
   assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, /\na: it hasn't caught up/);
   const polls = fake.asked.filter(({ url }) => url.includes("executions?job_id=a")).length;
   assert.ok(polls > 2 && polls < 2 * limits.takeoverWaitMaxMs / limits.operationPollMs, `${polls} polls`);
+});
+
+test("a job whose node is away for a moment, long after the resume, still catches up", async (t) => {
+  const backfill = { kind: "backfill", scheduled_at: at(10), status: "running", start_time: at(30) };
+  const away = { ...backfill, status: "queued", waiting_for: { reason: "placement", text: "no node is up" } };
+  let reads = 0;
+  const later = (): object[] => [++reads < 40 ? backfill : reads < 43 ? away : { ...backfill, status: "completed", end_time: at(31) }];
+  const { env } = await restored(t, [recurring("a", { overlap: "skip" })], [], [], later);
+  assert.equal((await ranWith(["cluster", "resume", "--from", at(10)], { env })).code, 0);
 });
 
 test("a chained job that skipped a run while its upstream job caught up is named", async (t) => {

@@ -94,9 +94,9 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   const { cancelled, added, problems } = result;
   if (problems.length > 0) context.exit(exitCodes.refused);
   if (options.json) return out.json({ status: "resumed", ...result });
-  const others = wasPaused ? " besides the overdue ones that start by themselves" : "";
   const repeats = cancelled === 0 ? "" : `, and cancelled ${counted(cancelled, "run")} that would have run twice`;
-  out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${others}${repeats}`);
+  out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${repeats}`);
+  if (wasPaused) out.line("other overdue runs start by themselves, and aren't counted here");
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {

@@ -23,14 +23,16 @@ export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeo
   const causesSkips = ({ job_id: id, overlap }: ListedJob): boolean => overlap !== "allow" || upstreamIds.has(id);
   // A job with a limit makes up for lost runs by running longer.
   const behind = new Set(jobs.filter((job) => isBackfillable(job) && causesSkips(job) && job.executions_made === undefined));
+  const hadNodeAtMs = new Map<ListedJob, number>();
   for (let polls = 0; behind.size > 0; polls++) {
     const waitedMs = Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs);
     if (waitedMs > limits.takeoverBackfillWaitMaxMs) break;
     if (polls > 0) await nextPoll(context);
     await atOnce([...behind], limits.backfillJobsAtOnce, async (job) => {
       const history = await historyOf(job, takeover);
+      if (!history.some(({ waiting_for: cause }) => cause?.reason === "placement")) hadNodeAtMs.set(job, waitedMs);
       // A worker that has just been started needs a moment to join.
-      const isStuck = waitedMs > limits.takeoverWaitMaxMs && history.some(({ waiting_for: cause }) => cause?.reason === "placement");
+      const isStuck = waitedMs - (hadNodeAtMs.get(job) ?? 0) > limits.takeoverWaitMaxMs;
       if (isStuck) report(job.job_id, STILL_BEHIND);
       if (isStuck || !(await fillDisplaced(job, history, adder, takeover))) behind.delete(job);
     });
