@@ -24,7 +24,7 @@ export type ReadingFlags = {
 export function addReadingOptions(command: Command): Command {
   return command
     .option("--node <name>", "run the jobs on this node, except those that name their own nodes or tags")
-    .option("--every-node", "run the jobs on every member, or on every node with the --tag; same exception")
+    .option("--every-node", "run jobs that name no nodes or tags on every member, or on every node with the --tag")
     .option("--tag <tags>", "require these tags, comma-separated; jobs that name their own nodes or tags keep those", collect)
     .option("--one-node", "run each Dkron job on one node, even if its tags have no count")
     .option("--label <name=value>", "give every job this label, to select them later; repeatable", labelList)

@@ -422,7 +422,8 @@ export class Runner {
   /** (R7) */
   private addGivenBack({ sequence, token, deliverOnce }: Attempt): void {
     const endAtMs = this.options.system.wallMs();
-    if (!deliverOnce) this.results.add(sequence, token, resultOutcome.notStarted, 0, endAtMs, "its node left", endAtMs + 1);
+    const why = "its node left; it may have done part of its work";
+    if (!deliverOnce) this.results.add(sequence, token, resultOutcome.notStarted, 0, endAtMs, why, endAtMs + 1);
   }
 
   private noteLateness({ past, scheduledAtMs }: StartBatch, i: number, startAtMs: number): void {

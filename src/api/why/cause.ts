@@ -176,9 +176,9 @@ function ownCauseNow(facts: Facts): Cause {
 }
 
 /** After such a run, advising a trigger could repeat work. */
-function troubleOf({ status, executionId: id, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
+function troubleOf({ status, executionId: id, jobId, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
   if (status === "failed") return { text: `Its last run failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
-  if (id === "" || (status !== "cancelled" && status !== "unknown")) return undefined;
+  if (status !== "cancelled" && status !== "unknown") return undefined;
   const text = status === "cancelled" ? "Its last run was cancelled." : "The outcome of its last run is unknown.";
-  return { text, next: `\`pawl execution get ${id}\` shows its attempts` };
+  return { text, next: id === "" ? `\`pawl job history ${jobId}\` shows why` : `\`pawl execution get ${id}\` shows its attempts` };
 }

@@ -126,7 +126,7 @@ function detach(state: State, slot: number, node = state.nodes.withSession(state
   state.live.session[slot] = 0;
 }
 
-const HANDED_BACK = "its node handed it back, or never confirmed its start";
+const HANDED_BACK = "its node reported no result; it may have done part of its work";
 
 /** The attempt failed and is tried again at `atMs`. */
 export function retryExecution(state: State, slot: number, atMs: number, error: string): void {
