@@ -78,8 +78,8 @@ test("a clone that was never built builds itself before it is packed", async (t)
   writeFileSync(join(clone, "src", "index.ts"), "export const one: number = 1;\n");
   // The dashboard, and what it shares with the nodes.
   const shared = [
-    "base/alertservices", "base/errors", "client/alertforms", "jobs/access", "definition/fields", "definition/row", "definition/table",
-    "base/nearest", "definition/codes", "limits",
+    "base/alertservices", "base/errors", "client/alertforms", "client/auditwords", "jobs/access", "definition/fields", "definition/row",
+    "definition/table", "base/nearest", "definition/codes", "limits",
     ...readdirSync(join(root, "src/limits")).map((name) => `limits/${name.replace(".ts", "")}`),
   ];
   for (const name of ["dashboard", "base/native", ...shared.map((each) => `${each}.ts`)]) {
