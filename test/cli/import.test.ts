@@ -93,13 +93,20 @@ test("after a break it goes on where it is told, or from any place before it, an
   const broken = await run([path]);
   assert.equal(broken.code, 5, broken.stderr);
   const [, from = ""] = /To continue: pawl job import \S+ --from (\d+)/.exec(broken.stderr) ?? [];
-  assert.ok(Number(from) > 0 && Number(from) <= 29 * 512 && Number(from) % 512 === 0, broken.stderr);
+  // Requests run in parallel, so later ones can use up all chunks before the first has finished.
+  assert.ok(from !== "" && Number(from) <= 29 * 512 && Number(from) % 512 === 0, broken.stderr);
   assert.equal(backend.jobs.size, 29 * 512);
   backend.chunksLeft = Number.POSITIVE_INFINITY;
   assert.deepEqual(await run([path, "--from", from]), { code: 0, stdout: `submitted ${30_000 - Number(from)}\n`, stderr: "" });
   assert.equal(backend.jobs.size, 30_000);
   for (const place of ["0", "5", "4096", "4600", "29999", "30000"]) assert.equal((await run([path, "--from", place])).code, 0);
   assert.equal(backend.jobs.size, 30_000);
+});
+
+test("with one request at a time, it goes on after the last whole request", async (t) => {
+  const { backend, run } = await cluster(t);
+  backend.chunksLeft = 9;
+  assert.match((await run([file(t, list(6_000)), "--parallel", "1"])).stderr, /--from 4096\n$/);
 });
 
 test("a key of one's own is named in the command that goes on", async (t) => {
