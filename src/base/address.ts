@@ -15,6 +15,11 @@ export function isLoopback(host: string): boolean {
   return host.toLowerCase() === "localhost";
 }
 
+/** Whether a secret can travel to this address: that takes TLS beyond this machine. */
+export function isProtected(url: URL): boolean {
+  return url.protocol === "https:" || (url.protocol === "http:" && isLoopback(url.hostname.replace(/^\[|\]$/g, "")));
+}
+
 /** All interfaces of a machine: an address to listen on, and none that leads anywhere. */
 export function isUnspecified(host: string): boolean {
   return host === "0.0.0.0" || (/^[0:]*:[0:]*$/.test(host) && isIPv6(host));

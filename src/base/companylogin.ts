@@ -5,6 +5,8 @@ export type CompanySettings = {
   readonly clientId: string;
   /** Undefined for a public client. Never in an answer or a log line. */
   readonly clientSecret: string | undefined;
+  /** For logins by code, where the provider requires another kind of client than a web application. */
+  readonly deviceClient?: Pick<CompanySettings, "clientId" | "clientSecret"> | undefined;
   /** Without a slash at the end. */
   readonly dashboardUrl: string;
   readonly sessionMaxMs: number;

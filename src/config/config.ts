@@ -24,6 +24,7 @@ import { readAuthorities } from "./authorities.ts";
 import { checkIdentity, hasJoined } from "./identity.ts";
 import { isName, keys, nameExpected } from "./keys.ts";
 import { loginOf } from "./login.ts";
+import { withOAuth } from "./mailoauth.ts";
 import { parseMailServer } from "./mailserver.ts";
 import type { MailServer } from "./mailserver.ts";
 import type { KeySpec, LogLevel } from "./keys.ts";
@@ -379,7 +380,7 @@ function emailOf(sources: Sources): Pick<Config, "email" | "inbox"> {
   const inbox = settingOf<string>(sources, keys.emailInbox);
   if (server === undefined) return inbox ? { inbox: { folder: pathOf(inbox), from: from ?? INBOX_SENDER } } : {};
   if (from === undefined) refuse(placeIn(sources.toml, keys.emailFrom.path), keys.emailFrom, "required when email.url is set");
-  return { email: { server, from } };
+  return { email: { server: withOAuth(sources, server, from), from } };
 }
 
 function alertsOf(sources: Sources, ownUrl: string | undefined): Config["alerts"] {

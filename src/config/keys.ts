@@ -7,7 +7,7 @@ import { parseMailAddress } from "../base/mailaddress.ts";
 import { limits } from "../limits.ts";
 import { isCidr, parseAddress } from "./address.ts";
 import { dashboardUrlIn, isTimeZone } from "./alerts.ts";
-import { isIssuer, isLoginOrigin, isProxyUrl, sessionMsIn } from "./loginvalues.ts";
+import { isIssuer, isLoginOrigin, isProxyUrl, isTokenUrl, sessionMsIn } from "./loginvalues.ts";
 import { parseMailServer } from "./mailserver.ts";
 
 export type KeyKind = "text" | "integer" | "boolean" | "list" | "members" | "plugins";
@@ -130,6 +130,29 @@ export const keys = {
     "email.from", "text", "an email address", "pawl@example.com", "sender of email jobs",
     (value) => parseMailAddress(String(value)) !== undefined,
   ),
+  emailOauthTokenUrl: key(
+    "email.oauth_token_url", "text", "an https URL", "https://login.example.com/token",
+    "token endpoint, to log in to the mail server with OAuth", (value) => isTokenUrl(String(value)),
+  ),
+  emailOauthClientId: key("email.oauth_client_id", "text", "a string", "pawl", "OAuth client id for the mail server", filled),
+  emailOauthClientSecret: {
+    ...key("email.oauth_client_secret", "text", "a string", "secret", "that client's secret; best set in the environment", filled),
+    isSecret: true,
+  },
+  emailOauthRefreshToken: {
+    ...key(
+      "email.oauth_refresh_token", "text", "a string", "token",
+      "refresh token; without one, Pawl uses the client credentials grant; best set in the environment", filled,
+    ),
+    isSecret: true,
+  },
+  emailOauthScope: key(
+    "email.oauth_scope", "text", "a string", "https://outlook.office365.com/.default", "scope of the access token; default: none", filled,
+  ),
+  emailOauthUser: key(
+    "email.oauth_user", "text", "a user name", "pawl@example.com", "mailbox to log in to with OAuth; default: the address in `email.from`",
+    (value) => /^[^\s\p{Cc}]+$/u.test(String(value)),
+  ),
   emailInbox: key(
     "email.inbox", "text", "a path", "./inbox",
     "for development: a folder that catches email instead of sending it, unless `email.url` is set", filled,
@@ -155,6 +178,13 @@ export const keys = {
   loginClientId: key("login.client_id", "text", "a string", "pawl", "Pawl's client id at the provider", filled),
   loginClientSecret: {
     ...key("login.client_secret", "text", "a string", "secret", "the client's secret, if it has one; best set in the environment", filled),
+    isSecret: true,
+  },
+  loginDeviceClientId: key(
+    "login.device_client_id", "text", "a string", "pawl-cli", "client id for logins by code (SSH); default: the client above", filled,
+  ),
+  loginDeviceClientSecret: {
+    ...key("login.device_client_secret", "text", "a string", "secret", "secret of `login.device_client_id`, if it has one", filled),
     isSecret: true,
   },
   loginDashboardUrl: key(

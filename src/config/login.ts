@@ -21,6 +21,8 @@ export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => 
   const clientId = text(keys.loginClientId) ?? missing(keys.loginClientId, keys.loginIssuer);
   const url = text(keys.loginDashboardUrl) ?? text(keys.alertsDashboardUrl) ?? "";
   if (!isLoginOrigin(url)) missing(keys.loginDashboardUrl, keys.loginIssuer);
+  const [deviceId, deviceSecret] = [text(keys.loginDeviceClientId), text(keys.loginDeviceClientSecret)];
+  if (deviceId === undefined && deviceSecret !== undefined) missing(keys.loginDeviceClientId, keys.loginDeviceClientSecret);
   const caFile = settingOf<string>(sources, keys.loginCaFile);
   const login = {
     issuer, clientId, clientSecret: text(keys.loginClientSecret), dashboardUrl: new URL(url).origin,
@@ -28,6 +30,7 @@ export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => 
     groupsClaim: text(keys.loginGroupsClaim) ?? "groups", nameClaim: text(keys.loginNameClaim),
     scopes: settingOf<readonly string[]>(sources, keys.loginScopes)?.value,
     proxy: text(keys.loginProxy), ca: caFile && authoritiesIn(pathOf(caFile), caFile),
+    ...(deviceId !== undefined && { deviceClient: { clientId: deviceId, clientSecret: deviceSecret } }),
   };
   return { login };
 }

@@ -1,12 +1,12 @@
-// Checks single values of the [login] settings.
+// Checks single values of the [login] and OAuth settings.
 
-import { isLoopback } from "../base/address.ts";
+import { isProtected } from "../base/address.ts";
 import { limits } from "../limits.ts";
 import { dashboardUrlIn } from "./alerts.ts";
 
-/** Codes and tokens travel to and from these addresses, so they need TLS beyond this machine. */
-function isProtected(url: URL): boolean {
-  return url.protocol === "https:" || (url.protocol === "http:" && isLoopback(url.hostname.replace(/^\[|\]$/g, "")));
+export function isTokenUrl(text: string): boolean {
+  const url = URL.parse(text);
+  return url !== null && isProtected(url) && url.href === url.origin + url.pathname + url.search;
 }
 
 /** With the address of the discovery document itself, openid-client would skip its check of the issuer. */

@@ -1,5 +1,7 @@
 // Owns: what `email.url` says: the server that takes the mail of email jobs, and how it is spoken to. Speaking is src/worker/email.ts's.
 
+import type { MailOAuth } from "../base/mailoauth.ts";
+
 export type MailServer = {
   readonly host: string;
   readonly port: number;
@@ -8,25 +10,36 @@ export type MailServer = {
   /** For a server without TLS, or whose certificate is wrong. */
   readonly tls: "offered" | "required" | "never";
   readonly login?: { readonly user: string; readonly password: string } | undefined;
+  readonly oauth?: MailOAuth | undefined;
+  /** What the node calls itself in its greeting. */
+  readonly name?: string | undefined;
 };
 
 const PORTS: Readonly<Record<string, number>> = { "smtp:": 587, "smtps:": 465 };
-const TLS: Readonly<Record<string, MailServer["tls"]>> = { "": "offered", "?tls=required": "required", "?tls=never": "never" };
+/** A domain, or an address in brackets (RFC 5321, section 4.1.1.1). */
+const GREETING_NAME = /^(?:[a-z0-9][a-z0-9.-]{0,252}|\[(?:IPv6:)?[0-9a-f:.]{2,45}\])$/i;
 
 /** Undefined for what is no such URL. */
 export function parseMailServer(text: string): MailServer | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const port = PORTS[url?.protocol ?? ""];
-  const tls = TLS[url?.search ?? ""];
-  if (url === undefined || port === undefined || tls === undefined || url.hostname === "" || !/^\/?$/.test(url.pathname)) return undefined;
+  const asked = url && parseQuery(url.searchParams);
+  if (url === undefined || port === undefined || !asked || url.hostname === "" || !/^\/?$/.test(url.pathname)) return undefined;
   if (url.hash !== "") return undefined;
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: url.port === "" ? port : Number(url.port),
     isSecure: url.protocol === "smtps:",
-    tls,
+    ...asked,
     ...(url.username !== "" && { login: { user: decoded(url.username), password: decoded(url.password) } }),
   };
+}
+
+function parseQuery(query: URLSearchParams): Pick<MailServer, "tls" | "name"> | undefined {
+  const [tls, name] = [query.get("tls"), query.get("name")];
+  if (query.size !== Number(tls !== null) + Number(name !== null)) return undefined;
+  if ((tls !== null && tls !== "required" && tls !== "never") || (name !== null && !GREETING_NAME.test(name))) return undefined;
+  return { tls: tls ?? "offered", ...(name !== null && { name }) };
 }
 
 /** What is no %XX of UTF-8 stands for itself: a password may have a % in it. */

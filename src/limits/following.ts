@@ -52,6 +52,9 @@ export const followingLimits = {
   emailConnectTimeoutMs: 10_000,
   emailGreetingTimeoutMs: 60_000,
   emailReplyTimeoutMs: 120_000,
+  /** Of the OAuth token endpoint. */
+  emailTokenTimeoutMs: 20_000,
+  emailTokenMaxBytes: 262_144,
   emailRecipientsMax: 100,
   emailSubjectMaxChars: 900,
 

@@ -5,20 +5,27 @@
 // (L3) An attempt is done when the server has taken the message for all recipients. A retry goes only to those who don't have it yet.
 // (L4) An alert is also done when some have it and the rest are refused for good: if it failed, its news would go to all of them again.
 
+import { addAbortListener } from "node:events";
+import { hostname } from "node:os";
 import type { SMTPSentMessageInfo } from "nodemailer";
 import type { MailAddress } from "../base/mailaddress.ts";
+import type { MailOAuth } from "../base/mailoauth.ts";
 import { formatAddress } from "../base/address.ts";
 import { messageOf as reasonOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
+import { realSystem } from "../system.ts";
 import { connector } from "./email/connection.ts";
 import { mailFailureText, quotedReply } from "./email/failures.ts";
 import type { MailFailure } from "./email/failures.ts";
 import { messageOf, parseEmail } from "./email/message.ts";
 import type { EmailMessage } from "./email/message.ts";
+import { AccessTokens, TokenFailure } from "./email/oauth.ts";
 import { Recipients } from "./email/recipients.ts";
+import { greetingName, requiresTls } from "./email/session.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import { failedWith, succeeded } from "./executor.ts";
 import { allAuthorities, isUnknownAuthority } from "./http/authorities.ts";
+import { Mask } from "./secrets/mask.ts";
 
 export type EmailOptions = {
   readonly server: {
@@ -27,6 +34,8 @@ export type EmailOptions = {
     readonly isSecure: boolean;
     readonly tls: "offered" | "required" | "never";
     readonly login?: { readonly user: string; readonly password: string } | undefined;
+    readonly oauth?: MailOAuth | undefined;
+    readonly name?: string | undefined;
   };
   readonly from: MailAddress;
   /** Certificates (PEM) of authorities to believe besides the usual ones. */
@@ -38,11 +47,11 @@ const REFUSALS_NAMED = 2;
 
 /** `to` is what the header shows, `envelopeTo` who gets this copy. */
 type Outgoing = EmailMessage & { readonly envelopeTo: string[] };
-type Send = (message: Outgoing, signal: AbortSignal) => Promise<SMTPSentMessageInfo>;
 
 export function emailExecutor(options: EmailOptions): Executor {
   const place = formatAddress(options.server);
-  const senders = new Senders(options);
+  const sender = new Sender(options);
+  const login = options.server.oauth ? "oauth" : options.server.login && "password";
   return {
     type: "email",
     validate: (payload) => void parseEmail(payload),
@@ -50,16 +59,17 @@ export function emailExecutor(options: EmailOptions): Executor {
       const message = messageOf(context, options.from);
       const recipients = new Recipients(message.to, context);
       try {
-        const info = await senders.send({ ...message, envelopeTo: recipients.pending }, context.signal);
+        const info = await sender.send({ ...message, envelopeTo: recipients.pending }, context.signal);
         context.output.write("response", `${info.response}\n`);
         if (info.rejected.length === 0) return succeeded;
         recipients.noteDelivered(info.accepted);
         return partialOutcome(noteRefusals(info, context), recipients, place, context);
       } catch (error) {
         if (context.signal.aborted) return failedWith(reasonOf(context.signal.reason));
+        if (error instanceof TokenFailure) return failedWith(error.message);
         const refusals = noteRefusals(error, context);
         const isPartial = recipients.deliveredCount > 0 && (error as MailFailure).command === "RCPT TO";
-        return isPartial ? partialOutcome(refusals, recipients, place, context) : failedWith(mailFailureText(error, place));
+        return isPartial ? partialOutcome(refusals, recipients, place, context) : failedWith(mailFailureText(error, place, login));
       }
     },
   };
@@ -88,51 +98,78 @@ function noteRefusals(from: unknown, { output }: RunContext): readonly MailFailu
   return rejectedErrors;
 }
 
-class Senders {
+class Sender {
   private readonly options: EmailOptions;
-  private sender: Promise<Send> | undefined;
-  private isWider = false;
+  private readonly connect: ReturnType<typeof connector>;
+  private readonly tokens: AccessTokens | undefined;
+  /** Read when a server's certificate first needs them. */
+  private authorities: string[] | undefined;
 
   constructor(options: EmailOptions) {
+    const { server, ca } = options;
     this.options = options;
+    this.connect = connector(server);
+    this.tokens = server.oauth && new AccessTokens(server.oauth, realSystem, ca);
   }
 
   async send(message: Outgoing, signal: AbortSignal): Promise<SMTPSentMessageInfo> {
-    this.sender ??= senderFor(this.options, undefined);
+    const { authorities, options: { server, ca } } = this;
+    const accessToken = this.tokens && await unlessAborted(this.tokens.get(), signal);
     try {
-      return await (await this.sender)(message, signal);
+      return await this.transmit(message, accessToken, signal);
     } catch (error) {
-      const { originalCode: code } = error as MailFailure;
-      if (this.isWider || !isUnknownAuthority(Object.assign(new Error(""), { code }))) throw error;
-      this.isWider = true;
-      this.sender = senderFor(this.options, allAuthorities(this.options.ca));
-      return (await this.sender)(message, signal);
+      const failure = error as MailFailure;
+      if (failure.code === "EAUTH") {
+        this.tokens?.forget();
+        throw withoutSecret(failure, accessToken ?? server.login?.password ?? "");
+      }
+      if (authorities !== undefined || !isUnknownAuthority(Object.assign(new Error(""), { code: failure.originalCode }))) throw error;
+      this.authorities ??= allAuthorities(ca);
+      return this.send(message, signal);
     }
+  }
+
+  private async transmit(message: Outgoing, accessToken: string | undefined, signal: AbortSignal): Promise<SMTPSentMessageInfo> {
+    const { authorities: ca, options: { server, from } } = this;
+    const { login, oauth, name = greetingName(hostname(), from) } = server;
+    const { createTransport } = await import("nodemailer");
+    const transport = createTransport({
+      host: server.host,
+      port: server.port,
+      secure: server.isSecure,
+      requireTLS: requiresTls(server, (login ?? oauth) !== undefined),
+      ignoreTLS: server.tls === "never",
+      ...(name !== undefined && { name }),
+      ...(login && { auth: { user: login.user, pass: login.password } }),
+      ...(oauth && accessToken !== undefined && { auth: { type: "OAuth2", user: oauth.user, accessToken } }),
+      ...(ca && { tls: { ca } }),
+      getSocket: this.connect,
+      // Nodemailer counts the wait for the greeting as part of connecting.
+      connectionTimeout: limits.emailConnectTimeoutMs + limits.emailGreetingTimeoutMs,
+      greetingTimeout: limits.emailGreetingTimeoutMs,
+      socketTimeout: limits.emailReplyTimeoutMs,
+      disableFileAccess: true,
+      disableUrlAccess: true,
+    });
+    const { to, envelopeTo, subject, text, messageId } = message;
+    return transport.sendMail({
+      from: { ...from }, to: to.map((each) => ({ ...each })), subject, text, messageId, signal,
+      envelope: { from: { ...from }, to: envelopeTo.map((address) => ({ name: "", address })) },
+      // So that no machine answers with "I am on holiday" (RFC 3834).
+      headers: { "auto-submitted": "auto-generated" },
+    });
   }
 }
 
-async function senderFor({ server, from }: EmailOptions, ca: string[] | undefined): Promise<Send> {
-  const { createTransport } = await import("nodemailer");
-  const transport = createTransport({
-    host: server.host,
-    port: server.port,
-    secure: server.isSecure,
-    requireTLS: server.tls === "required",
-    ignoreTLS: server.tls === "never",
-    ...(server.login && { auth: { user: server.login.user, pass: server.login.password } }),
-    ...(ca && { tls: { ca } }),
-    getSocket: connector(server),
-    // Nodemailer counts the wait for the greeting as part of connecting.
-    connectionTimeout: limits.emailConnectTimeoutMs + limits.emailGreetingTimeoutMs,
-    greetingTimeout: limits.emailGreetingTimeoutMs,
-    socketTimeout: limits.emailReplyTimeoutMs,
-    disableFileAccess: true,
-    disableUrlAccess: true,
-  });
-  return ({ to, envelopeTo, subject, text, messageId }, signal) => transport.sendMail({
-    from: { ...from }, to: to.map((each) => ({ ...each })), subject, text, messageId, signal,
-    envelope: { from: { ...from }, to: envelopeTo.map((address) => ({ name: "", address })) },
-    // So that no machine answers with "I am on holiday" (RFC 3834).
-    headers: { "auto-submitted": "auto-generated" },
+/** A server that doesn't understand a login may repeat it. */
+function withoutSecret(failure: MailFailure, secret: string): MailFailure {
+  if (failure.response === undefined || secret === "") return failure;
+  return Object.assign(failure, { response: new Mask(new Map([["login", secret]])).text(failure.response) });
+}
+
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const listener = addAbortListener(signal, () => reject(signal.reason));
+    void work.then(resolve, reject).finally(() => listener[Symbol.dispose]());
   });
 }

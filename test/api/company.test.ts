@@ -260,6 +260,83 @@ test("the command line gets a token by a code", async (t) => {
   refused(await poll(), 401, /invalid_grant/);
 });
 
+test("a login by code can have a client of its own, and follows the dialects of Google and Auth0", async (t) => {
+  const at = await site(t);
+  const { provider } = at;
+  provider.canned.set("/device/auth", [400, { error: "unauthorized_client" }]);
+  refused(await at.begin({ flow: "device" }), 401, /set login\.device_client_id/);
+  provider.canned.clear();
+  await at.open({ deviceClient: { clientId: "typo", clientSecret: undefined } });
+  refused(await at.begin({ flow: "device" }), 401, /check login\.device_client_id and login\.device_client_secret$/);
+  await at.open({ deviceClient: { clientId: "pawl-cli", clientSecret: undefined } });
+  provider.edit = (body) => {
+    if ("user_code" in body) Object.assign(body, { verification_url: body["verification_uri"], verification_uri: undefined });
+  };
+  const { url = "", user_code: code = "", pending } = (await at.begin({ flow: "device" })).body;
+  const poll = async (): Promise<Answer["body"]> => (await at.ask("POST /auth/company/finish", { pending })).body;
+  const replies = [[429, "slow_down", "slow_down"], [403, "slow_down", "slow_down"], [428, "authorization_pending", "pending"]] as const;
+  for (const [status, error, meant] of replies) {
+    provider.canned.set("/token", [status, { error }]);
+    assert.deepEqual(await poll(), { status: meant });
+  }
+  provider.canned.clear();
+  await new Visitor().enterCode(url, code);
+  assert.deepEqual([(await poll())["name"], (await at.logIn()).body["name"]], ["anna", "anna"]);
+});
+
+test("a refusal names its cause, and the log has the provider's words without secrets", async (t) => {
+  const at = await site(t);
+  const { provider } = at;
+  const code = "a-code-that-the-provider-repeats";
+  const description = `AADSTS7000222: The provided client secret keys are expired: ${CLIENT_SECRET}, ${code}`;
+  provider.canned.set("/token", [401, { error: "invalid_client", error_description: description }]);
+  refused(await at.logIn(), 401, /\(invalid_client, AADSTS7000222\): the client secret has expired/);
+  assert.match(at.written, /"providerSaid":"AADSTS7000222: The provided client secret keys are expired: \[secret client_secret\], \*\*\*"/);
+  provider.canned.set("/token", [403, {}]);
+  refused(await at.logIn(), 401, /failed Pawl's checks \(\w+, status 403\)/);
+  provider.canned.clear();
+  const denied = async (why: string): Promise<Answer> => {
+    at.system.advance(60_000);
+    const { answer, cookie } = await at.visit();
+    return at.finish({ answer: `${answer}&error=access_denied&error_description=${why}`, cookie });
+  };
+  refused(await denied("User+is+not+assigned+to+the+client+application"), 401, /: your account isn't assigned/);
+  refused(await denied("Call+0800-SCAM"), 401, /either you declined, or/);
+  assert.doesNotMatch(at.written, /SCAM/);
+});
+
+test("a provider that is set up wrongly is told from one that is down", async (t) => {
+  const at = await site(t);
+  const { provider } = at;
+  for (const algorithms of [["HS256"], ["RS256"]]) {
+    provider.edit = (body) => {
+      if ("issuer" in body) body["id_token_signing_alg_values_supported"] = algorithms;
+      if ("id_token" in body) body["id_token"] = String(body["id_token"]).replace(/^[^.]+/, btoa('{"alg":"HS256"}'));
+    };
+    refused(await at.logIn(), 401, /signs ID tokens with HS256: choose an RSA or EC signing key/);
+  }
+  provider.edit = (body) => void (body["issuer"] = `${provider.issuer}/o/pawl/`);
+  refused(await at.begin(), 503, /calls itself "http:\/\/localhost:\d+\/o\/pawl\/"; login\.issuer must match/);
+  provider.edit = () => undefined;
+  provider.accounts.set("1", { preferred_username: "anna" });
+  provider.canned.set("/me", [502, {}]);
+  refused(await at.logIn(), 503, /status 502 \(at http:\/\/localhost:\d+\/me\)$/);
+});
+
+test("Google's missing groups and Entra's overage are recognized, and an overage costs no grants", async (t) => {
+  const at = await site(t);
+  const login = await at.logIn();
+  at.provider.accounts.set("1", { preferred_username: "anna" });
+  at.provider.forged = { claims: { _claim_names: { groups: "src1" } } };
+  refused(await at.logIn(), 403, /anna is in too many groups/);
+  assert.deepEqual(await at.grants(login), ["operator@*"]);
+  at.provider.forged = { claims: { hd: "example.com" } };
+  refused(await at.logIn(), 403, /Google sends no groups.*"hd".*"email"/);
+  await at.ask("PUT /groups/example.com", { grants: ["viewer@*"] }, admin);
+  await at.open({ groupsClaim: "hd" });
+  assert.deepEqual(await at.grants(await at.logIn()), ["viewer@*"]);
+});
+
 test("a public client, and one that must use HTTP Basic", async (t) => {
   const at = await site(t);
   for (const method of ["client_secret_basic", "none"] as const) {

@@ -26,6 +26,10 @@ export class TestProvider {
   fault: "none" | "down" | "slow" | "failing" | "busy" | "slow_down" = "none";
   /** Claims to put into ID tokens, and another key to sign them with. */
   forged: { readonly claims?: Fields; readonly key?: KeyObject } | undefined;
+  /** Fixed responses by path, in place of the provider's own. */
+  readonly canned = new Map<string, readonly [status: number, body: object]>();
+  /** Changes each JSON response of the provider. */
+  edit: (body: Fields) => void = () => undefined;
   /** Every token that was issued, how often somebody had to log in, and how many requests were left unanswered. */
   readonly issued: string[] = [];
   prompts = 0;
@@ -37,7 +41,10 @@ export class TestProvider {
   async start(t: TestContext, dashboardUrl: string, tls?: { readonly key: string; readonly cert: string }): Promise<this> {
     const server = tls === undefined ? createServer() : createTlsServer(tls);
     server.on("request", (request: IncomingMessage, response: ServerResponse) => {
-      if (this.fault === "slow_down" && request.method === "POST") {
+      const canned = this.canned.get(request.url ?? "");
+      if (canned !== undefined) {
+        response.writeHead(canned[0], { "content-type": "application/json" }).end(JSON.stringify(canned[1]));
+      } else if (this.fault === "slow_down" && request.method === "POST") {
         response.writeHead(400, { "content-type": "application/json" }).end(JSON.stringify({ error: "slow_down" }));
       } else if (this.fault === "none" || this.fault === "slow_down") this.serve(request, response);
       if (this.fault === "busy") response.writeHead(429).end();
@@ -62,6 +69,7 @@ export class TestProvider {
       if (context.path.startsWith("/interaction/")) return context.redirect(await this.logIn(provider, context.req, context.res));
       await next();
       const body = context.body as { id_token?: string; access_token?: string } | undefined;
+      if (typeof body === "object" && body !== null) this.edit(body);
       if (body?.id_token === undefined) return;
       body.id_token = this.forge(body.id_token);
       this.issued.push(body.id_token, body.access_token ?? "");
@@ -75,6 +83,9 @@ export class TestProvider {
       clients: [{
         client_id: "pawl", client_secret: CLIENT_SECRET, redirect_uris: [this.returnUrl],
         grant_types: ["authorization_code", "urn:ietf:params:oauth:grant-type:device_code"],
+      }, {
+        client_id: "pawl-cli", application_type: "native", token_endpoint_auth_method: "none", response_types: [],
+        grant_types: ["urn:ietf:params:oauth:grant-type:device_code"],
       }],
       jwks: { keys: [this.key.export({ format: "jwk" })] },
       cookies: { keys: [randomUUID()] },
@@ -94,7 +105,7 @@ export class TestProvider {
   private async logIn(provider: Provider, request: IncomingMessage, response: ServerResponse): Promise<string> {
     this.prompts++;
     const { params } = await provider.interactionDetails(request, response);
-    const grant = new provider.Grant({ accountId: this.subject, clientId: "pawl" });
+    const grant = new provider.Grant({ accountId: this.subject, clientId: String(params["client_id"]) });
     grant.addOIDCScope(String(params["scope"]));
     return provider.interactionResult(request, response, { login: { accountId: this.subject }, consent: { grantId: await grant.save() } });
   }

@@ -2,8 +2,11 @@
 
 import assert from "node:assert/strict";
 import dns from "node:dns";
+import { once } from "node:events";
+import http from "node:http";
 import net from "node:net";
 import type { AddressInfo } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import { after, test } from "node:test";
 import { generate } from "selfsigned";
 import { SMTPServer } from "smtp-server";
@@ -12,7 +15,9 @@ import type { News } from "../../src/jobs/about.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
 import { emailExecutor } from "../../src/worker/email.ts";
 import type { EmailOptions } from "../../src/worker/email.ts";
-import { contextOf } from "./fixtures.ts";
+import { AccessTokens } from "../../src/worker/email/oauth.ts";
+import { greetingName, requiresTls } from "../../src/worker/email/session.ts";
+import { TestSystem, contextOf } from "./fixtures.ts";
 
 type Arrived = { readonly from: string; readonly to: readonly string[]; readonly lines: readonly string[] };
 
@@ -149,6 +154,107 @@ test("a refusal is blamed on its true cause, whichever command it answers", asyn
     refusal = Object.assign(new Error(reply), { responseCode });
     const sent = await Promise.all([atSender, atRecipient].map(({ port }) => send(mailer(port), { to: "ops@example.com" })));
     for (const { error = "" } of sent) assert.match(error, words);
+  }
+});
+
+test("the greeting has a real domain, or the name that the URL gives", async () => {
+  const hosts = ["3f2a9c", "10.0.0.1", "localhost.localdomain", "Annas-Mac.local", "node-a.example.org"];
+  assert.deepEqual(hosts.map((name) => greetingName(name, from)), [...Array<string>(4).fill("example.com"), "node-a.example.org"]);
+  assert.equal(greetingName("box", { name: "", address: "a@bücher.example" }), "xn--bcher-kva.example");
+  const names: string[] = [];
+  const { port } = await mailServer({ onMailFrom: (_, session, done) => done(void names.push(session.hostNameAppearsAs)) });
+  for (const server of [{}, { name: "pawl.example.net" }]) await send(mailer(port, server), { to: "ops@example.com" });
+  assert.match(names.join(" "), /^[a-z0-9-]+\.\S+ pawl\.example\.net$/);
+  const relay = net.createServer((socket) => {
+    socket.on("data", () => socket.end("421 4.7.0 Try again later, closing connection. (EHLO)\r\n")).write("220 ready\r\n");
+  }).listen(0, host);
+  closings.push(() => relay.close());
+  await once(relay, "listening");
+  const { error = "" } = await send(mailer((relay.address() as AddressInfo).port), { to: "ops@example.com" });
+  assert.match(error, /rejected this node's greeting: .*\?name=/);
+});
+
+test("a login needs TLS beyond this machine, unless the URL says never", async () => {
+  const needs = (name: string, tls: string, hasLogin = true): boolean => requiresTls({ host: name, tls }, hasLogin);
+  assert.deepEqual([needs("example.com", "offered"), needs("10.0.0.1", "offered"), needs(host, "required", false)], [true, true, true]);
+  assert.deepEqual([needs(host, "offered"), needs("10.0.0.1", "never"), needs("10.0.0.1", "offered", false)], [false, false, false]);
+  const { port } = await mailServer({ disabledCommands: ["STARTTLS"], onAuth: () => assert.fail("the password was sent") });
+  const { error = "" } = await send(mailer(port, { tls: "required", login: { user: "pawl", password: "right" } }), { to: "a@example.com" });
+  assert.match(error, /the login wasn't sent: .* set \?tls=never in email\.url/);
+});
+
+test("the refusals of Microsoft 365 and Gmail get their own advice, and no reply shows the password", async () => {
+  const cases: readonly (readonly [code: number, reply: string, words: RegExp])[] = [
+    [535, "5.7.139 Authentication unsuccessful, basic authentication is disabled.", /doesn't accept passwords/],
+    [550, "5.7.30 Basic authentication is not supported for Client Submission.", /doesn't accept passwords/],
+    [535, "5.7.139 Authentication unsuccessful, SmtpClientAuthentication is disabled for the Tenant.", /turn on Authenticated SMTP/],
+    [535, "5.7.139 Authentication unsuccessful, the user credentials were incorrect.", /check the user and password/],
+    [534, "5.7.9 Application-specific password required.", /takes an app password/],
+    [500, `what is ${btoa("\0pawl\0hunter2-hunter2")} or hunter2-hunter2?`, /what is \w{0,9}\[secret login\]\S{0,3} or \[secret login\]/],
+  ];
+  await Promise.all(cases.map(async ([responseCode, reply, words]) => {
+    const { port } = await mailServer({ onAuth: (_, __, done) => done(Object.assign(new Error(reply), { responseCode })) });
+    const { error = "" } = await send(mailer(port, { login: { user: "pawl", password: "hunter2-hunter2" } }), { to: "ops@example.com" });
+    assert.match(error, words);
+  }));
+});
+
+/** Issues token-1, token-2 and so on, unless it is given another reply. */
+async function tokenEndpoint() {
+  const endpoint = { forms: [] as Record<string, string>[], reply: undefined as readonly [number, string] | undefined };
+  const server = http.createServer((request, response) => void textOf(request).then((form) => {
+    const count = endpoint.forms.push(Object.fromEntries(new URLSearchParams(form)));
+    const issued = JSON.stringify({ access_token: `token-${count}`, refresh_token: `refresh-${count}`, expires_in: 3_600 });
+    const [status, body] = endpoint.reply ?? [200, issued];
+    response.writeHead(status).end(body);
+  })).listen(0, host);
+  closings.push(() => server.close());
+  await once(server, "listening");
+  const tokenUrl = `http://${host}:${(server.address() as AddressInfo).port}/token`;
+  return Object.assign(endpoint, { oauth: { user: from.address, tokenUrl, clientId: "pawl", clientSecret: "s3cret~of+pawl" } });
+}
+
+test("OAuth: messages share a token, and one that is rejected is replaced", async () => {
+  const { forms, oauth } = await tokenEndpoint();
+  let valid = "token-1";
+  const { arrived, port } = await mailServer({
+    authMethods: ["PLAIN", "XOAUTH2"], authOptional: false,
+    onAuth({ username, accessToken }, _, done) {
+      if (username === from.address && accessToken === valid) done(null, { user: 1 });
+      else done(new Error(`5.7.3 Authentication unsuccessful: ${accessToken}`));
+    },
+  });
+  const executor = mailer(port, { tls: "required", oauth: { ...oauth, scope: "mail/.default" } }, cert);
+  const sent = async (): Promise<string | undefined> => (await send(executor, { to: "ops@example.com" })).error;
+  assert.deepEqual(await Promise.all([sent(), sent()]), [undefined, undefined]);
+  const client = { client_id: "pawl", client_secret: oauth.clientSecret };
+  assert.deepEqual(forms, [{ grant_type: "client_credentials", ...client, scope: "mail/.default" }]);
+  valid = "token-2";
+  assert.match((await sent()) ?? "", /rejected the access token: check email\.oauth_scope.* unsuccessful: \[secret login\]"\)$/);
+  assert.deepEqual([await sent(), arrived.length, forms.length], [undefined, 3, 2]);
+});
+
+test("OAuth: a token is renewed in time with the newest refresh token, and a refusal is explained without secrets", async () => {
+  const endpoint = await tokenEndpoint();
+  const system = new TestSystem();
+  const oauth = { ...endpoint.oauth, refreshToken: "refresh-0" };
+  const tokens = new AccessTokens(oauth, system, undefined);
+  assert.deepEqual([await tokens.get(), await tokens.get()], ["token-1", "token-1"]);
+  system.advance(1_800_000);
+  assert.equal(await tokens.get(), "token-2");
+  const grants = endpoint.forms.map((form) => `${form["grant_type"]} ${form["refresh_token"]}`);
+  assert.deepEqual(grants, ["refresh_token refresh-0", "refresh_token refresh-1"]);
+  const refusal = (error: string): string => JSON.stringify({ error, error_description: `AADSTS1: ${oauth.clientSecret} refresh-0.` });
+  const cases: readonly (readonly [status: number, body: string, words: RegExp])[] = [
+    [400, refusal("invalid_grant"), /oauth_refresh_token has expired.*AADSTS1: \[secret \S+\] \[secret \S+\]\."\)$/],
+    [401, refusal("invalid_client"), /check email\.oauth_client_id and email\.oauth_client_secret/],
+    [200, "<html>", /HTTP 200 without a token; check email\.oauth_token_url$/],
+    [503, "null", /^can't get an access token from 127\.0\.0\.1:\d+: HTTP 503 without a token$/],
+  ];
+  const { port } = await mailServer();
+  for (const [status, body, words] of cases) {
+    endpoint.reply = [status, body];
+    assert.match((await send(mailer(port, { oauth }), { to: "ops@example.com" })).error ?? "", words);
   }
 });
 

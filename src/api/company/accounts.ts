@@ -17,6 +17,11 @@ const GROUPS_SHOWN = 10;
 /** Throws forbidden if the person may not log in. A user who has lost all groups loses their grants first. */
 export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin: ChangeOrigin, groupsClaim: string): Promise<Principal> {
   const { backend, people } = rows;
+  // This says nothing about which groups they are in, so their grants stay.
+  if (person.hasTooManyGroups) {
+    const how = "An admin should have it send only the groups that are assigned to Pawl's application";
+    throw new PawlError("forbidden", `${person.name} is in too many groups, so the provider sent none. ${how}`);
+  }
   const subject = hashOf(JSON.stringify([person.issuer, person.subject]));
   for (let left: number = limits.changeMergesMax; left > 0; left--) {
     await fresh(backend);
@@ -57,9 +62,11 @@ function freeName({ people }: PrincipalRows, { name }: CompanyPerson): string {
   throw new PawlError("forbidden", `the name ${name} already belongs to ${holder}. ${how}`);
 }
 
-function noAccess({ name, groups }: CompanyPerson, groupsClaim: string): PawlError {
+function noAccess({ name, groups, hasDomain }: CompanyPerson, groupsClaim: string): PawlError {
   if (groups === undefined) {
-    const how = "An admin should check login.groups_claim, login.scopes, and which groups the provider sends to Pawl";
+    const how = hasDomain
+      ? 'Google sends no groups. An admin can set login.groups_claim to "hd" and map your domain, or to "email" and map each address'
+      : "An admin should check login.groups_claim, login.scopes, and which groups the provider sends to Pawl";
     return new PawlError("forbidden", `${name} has no access, because the provider sent no "${groupsClaim}" claim. ${how}`);
   }
   const shown = groups.slice(0, GROUPS_SHOWN).map((group) => JSON.stringify(group.slice(0, limits.groupNameMaxChars))).join(", ");

@@ -27,6 +27,11 @@ export function groupsIn(claims: Claims, { groupsClaim }: Pick<CompanySettings, 
   return Object.entries(value).filter(([, held]) => held !== false && held !== null).map(([name]) => name);
 }
 
+/** Above 200 groups, Entra ID replaces the claim by a pointer to its own API. */
+export function hasTooManyGroups(claims: Claims, { groupsClaim }: Pick<CompanySettings, "groupsClaim">): boolean {
+  return claimAt(claims, `_claim_names.${groupsClaim}`) !== undefined || (groupsClaim === "groups" && claims["hasgroups"] === true);
+}
+
 /** The name in the characters that user names allow. It is only a label: a person is recognized by issuer and subject. */
 export function nameIn(claims: Claims, { nameClaim }: Pick<CompanySettings, "nameClaim">): string | undefined {
   const paths = nameClaim === undefined ? ["preferred_username", "email"] : [nameClaim];

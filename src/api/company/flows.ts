@@ -19,7 +19,8 @@ import { userFor } from "./accounts.ts";
 import type * as forms from "./forms.ts";
 import { PendingCookies, openPending, sealPending } from "./pending.ts";
 import type { PendingLogin } from "./pending.ts";
-import { Provider, notLoggedIn } from "./provider.ts";
+import { Provider } from "./provider.ts";
+import { NotLoggedIn } from "./refusals.ts";
 
 export type CompanyOutcome = "ok" | "refused" | "no_access" | "provider_error";
 export type CompanyParts = { readonly rows: PrincipalRows; readonly callers: Callers; readonly system: System; readonly warn: Warn };
@@ -112,7 +113,7 @@ export class Flows {
     const sealed = body.pending ?? this.cookies.find(new URLSearchParams(body.answer).get("state") ?? "", header("cookie"));
     const pending = openPending(this.parts.callers.signers, sealed ?? "", this.parts.system.wallMs());
     if (pending !== undefined && (pending.flow === "dashboard") === (body.pending === undefined)) return pending;
-    throw notLoggedIn(`this login wasn't started here, or took more than ${limits.companyPendingMs / MINUTE_MS} minutes; start again`);
+    throw new NotLoggedIn(`this login wasn't started here, or took more than ${limits.companyPendingMs / MINUTE_MS} minutes; start again`);
   }
 
   private async counted<T>(call: Begin | Finish, run: () => Promise<T>): Promise<T> {
@@ -124,11 +125,13 @@ export class Flows {
     }
   }
 
-  private note(outcome: CompanyOutcome, { message }: PawlError, { origin }: Begin | Finish): void {
+  private note(outcome: CompanyOutcome, error: PawlError, { origin }: Begin | Finish): void {
     this.counts[outcome]++;
     const nowMs = this.parts.system.monotonicMs();
     if (nowMs - (this.loggedAtMs.get(outcome) ?? -Infinity) < MINUTE_MS) return;
     this.loggedAtMs.set(outcome, nowMs);
-    this.parts.warn({ outcome, why: message, from: origin.from }, "a company login failed; more like it within a minute are only counted");
+    const providerSaid = error instanceof NotLoggedIn ? error.providerSaid : undefined;
+    const fields = { outcome, why: error.message, providerSaid, from: origin.from };
+    this.parts.warn(fields, "a company login failed; more like it within a minute are only counted");
   }
 }

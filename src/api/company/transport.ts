@@ -3,29 +3,50 @@
 import { createSecureContext } from "node:tls";
 import type { CustomFetch } from "openid-client";
 import { Agent, ProxyAgent, request } from "undici";
+import { isProtected } from "../../base/address.ts";
 import type { CompanySettings } from "../../base/companylogin.ts";
 import { limits } from "../../limits.ts";
 import { allAuthorities } from "../../worker/http/authorities.ts";
 
-/** The provider gave no usable answer. The message contains nothing that was sent or received. */
+/** The provider gave no usable answer. The message contains no code, token or secret. */
 export class ProviderAway extends Error {}
+
+/** It answered with status 429. */
+export class ProviderBusy extends ProviderAway {}
 
 export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">): (signal: AbortSignal) => CustomFetch {
   const tls = { secureContext: createSecureContext({ ca: allAuthorities(ca) }), timeout: limits.companyProviderMs };
   const dispatcher = proxy === undefined ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls: tls });
   const exchange = async (...[url, { method, headers, body }, signal]: [...Parameters<CustomFetch>, AbortSignal]): Promise<Response> => {
+    // An issuer on loopback may use http:, and could name endpoints elsewhere.
+    if (!isProtected(new URL(url))) throw new ProviderAway("it doesn't use https");
     const form = body instanceof URLSearchParams ? body.toString() : null;
     // Logins are rare, so no connection is kept open.
     const answer = await request(url, { dispatcher, method, headers, body: form, signal, reset: true });
     const content = await bounded(answer.body);
-    if (answer.statusCode >= 500 || answer.statusCode === 429) throw new ProviderAway(`it answered with status ${answer.statusCode}`);
+    if (answer.statusCode === 429) throw new ProviderBusy("it answered with status 429");
+    if (answer.statusCode >= 500) throw new ProviderAway(`it answered with status ${answer.statusCode}`);
     const pairs = Object.entries(answer.headers).map(([name, value]): [string, string] => [name, String(value)]);
-    return new Response(content.length === 0 ? null : content, { status: answer.statusCode, headers: pairs });
+    return new Response(content.length === 0 ? null : withStandardNames(content), { status: answer.statusCode, headers: pairs });
   };
   return (signal) => (url, options) => exchange(url, options, signal).catch((error: unknown) => {
-    if (error instanceof ProviderAway) throw error;
-    throw new ProviderAway(signal.aborted ? `no answer within ${limits.companyProviderMs / 1_000} s` : reasonOf(error, proxy));
+    const why = signal.aborted ? `no answer within ${limits.companyProviderMs / 1_000} s` : reasonOf(error, proxy);
+    const away = error instanceof ProviderAway ? error : new ProviderAway(why);
+    // A provider's endpoints can be on several hosts.
+    const { origin, pathname } = new URL(url);
+    throw Object.assign(away, { message: `${away.message} (at ${origin}${pathname})` });
   });
+}
+
+/** Google's device authorization response says verification_url, where RFC 8628 says verification_uri. */
+function withStandardNames(content: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> | string {
+  if (!content.includes('"verification_url"')) return content;
+  try {
+    const fields = JSON.parse(content.toString()) as Readonly<Record<string, unknown>>;
+    return JSON.stringify({ verification_uri: fields["verification_url"], ...fields });
+  } catch {
+    return content;
+  }
 }
 
 async function bounded(body: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer>> {

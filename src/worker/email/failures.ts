@@ -25,12 +25,51 @@ const WORDS: Readonly<Record<string, string>> = {
   EMESSAGE: "the server rejected the message",
 };
 
+type Login = "password" | "oauth" | undefined;
+
+/** Replies that the general advice gets wrong, mostly those of Microsoft 365 and Gmail. The first match counts. */
+const KNOWN_REPLIES: readonly (readonly [reply: RegExp, advice: string])[] = [
+  [/SmtpClientAuthentication is disabled/i, "SMTP AUTH is off in Microsoft 365: an admin must turn on Authenticated SMTP for the mailbox"],
+  [
+    /\b5\.7\.30 Basic|basic authentication is (?:disabled|not supported)/i,
+    "Microsoft 365 doesn't accept passwords for this mailbox: use the email.oauth_* settings, or a relay connector",
+  ],
+  [
+    /\b5\.7\.139\b.*(?:security defaults|did not meet the criteria)/is,
+    "a Microsoft 365 security policy blocks this login: ask an admin, or use OAuth or a relay connector",
+  ],
+  [/\b5\.7\.60\b|SendAsDenied/, "this login may not send as email.from: give it the Send As permission, or change email.from"],
+  [/\b5\.7\.64\b.*TenantAttribution/s, "no Microsoft 365 connector matches this node: add its public IP address to the relay connector"],
+  [
+    /Application-specific password required|\b5\.7\.14\b.*accounts\.google\.com|p=BadCredentials/s,
+    "Google rejected the login: it takes an app password in email.url or the email.oauth_* settings, never the account's own password",
+  ],
+  [
+    /Invalid credentials for relay|Mail relay denied/i,
+    "Google's relay doesn't know this node: allow its public IP address, and use one of your domains in email.from and in ?name=",
+  ],
+];
+
+const GREETING = "the server rejected this node's greeting: if that persists, add ?name= with a host name in your domain to email.url";
+const NO_TLS_FOR_LOGIN =
+  "the server refused STARTTLS, so the login wasn't sent: use a port with TLS, or set ?tls=never in email.url to send it unencrypted";
+const TOKEN_REJECTED = "the server rejected the access token: check email.oauth_scope, and that the client may send as email.oauth_user";
+
 /** `place`: host and port. */
-export function mailFailureText(error: unknown, place: string): string {
+export function mailFailureText(error: unknown, place: string, login?: Login): string {
   if (!(error instanceof Error)) return `${place}: the message could not be sent`;
   const { code = "", originalCode = code, command = "", response } = error as MailFailure;
   const said = response === undefined ? "" : ` (${quotedReply(response)})`;
-  return `${place}: ${causeIn(error) ?? wordsFor(code, originalCode, command, error)}${said}`;
+  return `${place}: ${knownCause(error, login) ?? causeIn(error) ?? wordsFor(code, originalCode, command, error)}${said}`;
+}
+
+function knownCause({ code, command, response = "", responseCode = 0 }: MailFailure, login: Login): string | undefined {
+  if (command === "EHLO" || command === "HELO" || /\(EHLO\)|Helo command rejected/i.test(response)) return GREETING;
+  if (command === "STARTTLS" && responseCode >= 500 && login !== undefined) return NO_TLS_FOR_LOGIN;
+  const isTokenRejected = login === "oauth" && code === "EAUTH" && responseCode >= 500 && responseCode !== 530 && responseCode !== 538;
+  // Google answers a bad token like a bad password.
+  if (isTokenRejected && !/\b5\.7\.139\b/.test(response)) return TOKEN_REJECTED;
+  return KNOWN_REPLIES.find(([reply]) => reply.test(response))?.[1] ?? (isTokenRejected ? TOKEN_REJECTED : undefined);
 }
 
 /** What a reply says regardless of the command that it answers: a server may bring these up at the sender or at a recipient. */

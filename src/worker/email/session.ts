@@ -1,0 +1,17 @@
+// Decides how a session with the mail server begins: the name in the greeting, and whether TLS is a must.
+
+import { isIP } from "node:net";
+import { domainToASCII } from "node:url";
+import { isLoopback } from "../../base/address.ts";
+import type { MailAddress } from "../../base/mailaddress.ts";
+
+/** Google's relay and many other servers refuse a greeting without a real domain, and a container's host name has none. */
+export function greetingName(hostname: string, from: MailAddress): string | undefined {
+  const names = [hostname, from.address.split("@").at(-1) ?? ""].map((name) => domainToASCII(name));
+  return names.find((name) => name.includes(".") && isIP(name) === 0 && !/^localhost\.|\.local(?:domain)?$/.test(name));
+}
+
+/** Without this, anybody on the path could strip the offer of STARTTLS and read the login. */
+export function requiresTls({ host, tls }: { readonly host: string; readonly tls: string }, hasLogin: boolean): boolean {
+  return tls === "required" || (tls === "offered" && hasLogin && !isLoopback(host));
+}
