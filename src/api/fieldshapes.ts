@@ -16,7 +16,7 @@ const closed = { additionalProperties: false } as const;
 const text = Type.String();
 const tag = Type.String({ minLength: 1, maxLength: limits.tagMaxChars });
 
-export const duration = Type.String({ maxLength: 64, description: "an ISO 8601 duration in weeks to seconds, like PT30S" });
+export const duration = Type.String({ maxLength: 64, description: "a duration like 30s, 1h30m or PT30S" });
 
 export function labelsUpTo(maxProperties: number): TUnsafe<Readonly<Record<string, string>>> {
   const value = Type.String({ maxLength: limits.labelValueMaxChars });

@@ -5,6 +5,11 @@ import { PawlError } from "./errors.ts";
 
 /** The usual durations, in whole numbers; Luxon, which reads the others, takes ten times as long. */
 const PLAIN_DURATION = /^P(?=[\dT])(?:(\d{1,6})D)?(?:T(?=\d)(?:(\d{1,9})H)?(?:(\d{1,9})M)?(?:(\d{1,9})S)?)?$/;
+export const UNITS_MS: Readonly<Record<string, number>> = {
+  ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000,
+};
+/** Longer words for the units. */
+const UNIT_WORDS = /\b(?:(s)ec(?:ond)?s?|(m)in(?:ute)?s|(m)inute|(h)(?:ou)?rs?|(d)ays?|(w)(?:ee)?ks?)\b/g;
 const SHORTEST_MONTH_DAYS = 28;
 const DAY_MS = 86_400_000;
 const SHOWN_CHARS = 64;
@@ -100,8 +105,22 @@ export function formatInstant(atMs: number): string {
   return `${told.text}${TWO_DIGITS[hour]}:${TWO_DIGITS[minute]}:${TWO_DIGITS[second]}.${ms < 10 ? "00" : ms < 100 ? "0" : ""}${ms}Z`;
 }
 
-/** Milliseconds of an ISO 8601 duration of weeks, days, hours, minutes and seconds. Months and years have no fixed length: refused. */
+/** Milliseconds of "1h30m", "2 weeks" or "PT90M". Months and years have no fixed length, so they are refused. */
 export function parseDuration(value: string, field: string): number {
+  if (/^[-+]?P/i.test(value)) return isoDuration(value.toUpperCase(), field);
+  const short = value.replace(/(?<=\d)(?=[a-z])/g, " ").replace(UNIT_WORDS, (_word, ...units) => units.find((unit) => unit !== undefined));
+  if (!/^(?:\d+(?:\.\d+)?\s?(?:ms|min|[smhdw])\s?)+$/.test(short)) {
+    const got = JSON.stringify(value.slice(0, SHOWN_CHARS));
+    throw new PawlError("invalid", `${field}: expected a duration like 10s, 1h30m, 2w or PT90M, got ${got}`, { field });
+  }
+  let totalMs = 0;
+  for (const [, amount, unit = ""] of short.matchAll(/(\d+(?:\.\d+)?)\s?(ms|min|[smhdw])/g)) {
+    totalMs += Number(amount) * (UNITS_MS[unit] ?? 0);
+  }
+  return Math.round(totalMs);
+}
+
+function isoDuration(value: string, field: string): number {
   const plain = PLAIN_DURATION.exec(value);
   if (plain !== null) {
     const [, days = 0, hours = 0, minutes = 0, seconds = 0] = plain;

@@ -1,31 +1,17 @@
 // Owns: durations as people type and read them: 500ms, 10s, 1h30m, "2 min 3 s". What is shown of a job's definition can be typed back.
 
 import { PawlError } from "../base/errors.ts";
-import { formatDuration, parseDuration } from "../base/time.ts";
+import { UNITS_MS, formatDuration, parseDuration } from "../base/time.ts";
 
 const MINUTE_MS = 60_000;
-const UNITS: Readonly<Record<string, number>> = {
-  ms: 1, s: 1000, m: MINUTE_MS, min: MINUTE_MS, h: 3_600_000, d: 86_400_000, w: 604_800_000,
-};
-/** Longer words for them. */
-const WORDS = /\b(?:(s)ec(?:ond)?s?|(m)in(?:ute)?s|(m)inute|(h)(?:ou)?rs?|(d)ays?|(w)(?:ee)?ks?)\b/g;
 /** What has no fixed length, or is no length at all, as cron has it. */
 const NOT_FIXED = [
   [/^\d*\s?months?$/i, "@monthly"], [/^\d*\s?(?:y|years?)$/i, "@yearly"], [/^(?:mon|tue|wed|thu|fri|sat|sun)/i, "0 9 * * MON"],
 ] as const;
 const SHOWN = ["d", "h", "min", "s", "ms"] as const;
 
-/** Milliseconds of "1h30m", "2 weeks" or "PT90M"; `what` names the option in the refusal. */
-export function typedDuration(text: string, what: string): number {
-  if (/^[Pp]/.test(text)) return parseDuration(text.toUpperCase(), what);
-  const short = text.replace(/(?<=\d)(?=[a-z])/g, " ").replace(WORDS, (_word, ...units) => units.find((unit) => unit !== undefined));
-  if (!/^(?:\d+(?:\.\d+)?\s?(?:ms|min|[smhdw])\s?)+$/.test(short)) {
-    throw new PawlError("invalid", `${what}: expected a duration like 10s, 1h30m, 2w or PT90M, got ${JSON.stringify(text)}`);
-  }
-  let totalMs = 0;
-  for (const [, amount, unit = ""] of short.matchAll(/(\d+(?:\.\d+)?)\s?(ms|min|[smhdw])/g)) totalMs += Number(amount) * (UNITS[unit] ?? 0);
-  return Math.round(totalMs);
-}
+/** The command line takes the same durations as the API. */
+export const typedDuration = parseDuration;
 
 /** "PT2S" of "2s", as the API takes it. */
 export function isoOfTyped(text: string, what: string): string {
@@ -58,7 +44,7 @@ export function roughDuration(ms: number): string {
 function partsOf(ms: number): string[] {
   let left = ms;
   return SHOWN.flatMap((unit) => {
-    const size = UNITS[unit] ?? 1;
+    const size = UNITS_MS[unit] ?? 1;
     const count = Math.floor(left / size);
     left -= count * size;
     return count === 0 ? [] : [`${count} ${unit}`];

@@ -36,7 +36,7 @@ export type AccessToken = {
 export type NewAccessToken = {
   name: string;
   grants?: readonly string[] | undefined;
-  /** ISO 8601 duration; a year when absent. */
+  /** Like "90d" or "P90D"; a year when absent. */
   expires?: string | undefined;
   rate?: number | undefined;
   /** For the user who asks: it may never do more than he may. */

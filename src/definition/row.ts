@@ -6,7 +6,7 @@ type Forms = {
   boolean: [boolean, boolean];
   integer: [number, number];
   number: [number, number];
-  /** ISO 8601; milliseconds inside. */
+  /** Like 5m or PT5M, and always ISO 8601 in responses; milliseconds inside. */
   duration: [string, number];
   /** Thousandths inside. */
   processors: [number, number];

@@ -54,7 +54,7 @@ test("values are refused with what is expected and what came", () => {
     'job_id: expected 1 to 128 letters, digits, . _ : or -, got "a b"',
     "priority: must be one of high, medium, low, not \"hihg\"; did you mean high?",
     'schedule: expected an object like {"cron": ...}, got "0 9 * * *"',
-    "timeout: expected a string (an ISO 8601 duration in weeks to seconds, like PT30S), got 30",
+    "timeout: expected a string (a duration like 30s, 1h30m or PT30S), got 30",
     'paused: expected true or false, got "yes"',
     'namespace: expected 1 to 63 lowercase letters, digits or inner hyphens, got "A"',
     "retry.max_attempts: expected 1 to 1000, got 0",

@@ -56,7 +56,7 @@ export const deleted = Type.Object({ status: Type.Literal("deleted"), name: text
 export const newOwnOrService = input({
   name,
   grants: Type.Optional(grants),
-  expires: Type.Optional(Type.String({ maxLength: 64, description: "Lifetime as an ISO 8601 duration, like P90D. Default: P365D" })),
+  expires: Type.Optional(Type.String({ maxLength: 64, description: "Its lifetime, like 90d or P90D. Default: 365d" })),
   rate: Type.Optional(rate),
   own: Type.Optional(Type.Boolean({ description: "Create a personal token, which never has more permissions than its user" })),
 });

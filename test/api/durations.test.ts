@@ -1,0 +1,41 @@
+// The durations that the command line teaches work in every field of the API, and mean the same as their ISO 8601 form.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { wantedOf } from "../../src/api/applying/wanted.ts";
+import { parseDuration } from "../../src/base/time.ts";
+import { wholeJob } from "../../src/cli/importing/compare.ts";
+import { everything } from "../../src/jobs/access.ts";
+
+const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };
+const admin = { name: "admin", number: 0, rights: everything, scope: "", isBrowser: false };
+
+function stored(kind: "job" | "queue", definition: object): string {
+  return wantedOf({ kind, name: "a", definition }, known, admin).text;
+}
+
+const jobs: readonly ((duration: string) => object)[] = [
+  (every) => ({ schedule: { every } }),
+  (every) => ({ schedule: { any_of: [{ every }, { cron: "0 9 * * *" }] } }),
+  (jitter) => ({ schedule: { cron: "0 9 * * *", jitter } }),
+  (span) => ({ schedule: { cron: "0 9 * * *" }, timeout: span, heartbeat_timeout: span, keep_output: span, misfire: { within: span } }),
+  (delay) => ({ schedule: { cron: "0 9 * * *" }, retry: { initial_delay: delay, max_delay: delay } }),
+  (span) => ({ alert: { on: ["overdue"], after: span, at_most_every: span } }),
+];
+
+test("a job is stored and shown the same way, however its durations are written", () => {
+  for (const fields of jobs) {
+    const job = (duration: string): object => ({ job_id: "a", job_type: "noop", ...fields(duration) });
+    for (const typed of ["90m", "1h30m", "1.5h", "1 hour 30 minutes", "pt90m"]) {
+      assert.equal(stored("job", job(typed)), stored("job", job("PT1H30M")), JSON.stringify(job(typed)));
+      assert.deepEqual(wholeJob(JSON.stringify(job(typed)), 0), wholeJob(JSON.stringify(job("PT1H30M")), 0));
+    }
+  }
+  assert.equal(stored("queue", { rate_limit: { count: 1, per: "1s" } }), stored("queue", { rate_limit: { count: 1, per: "PT1S" } }));
+});
+
+test("a duration without a unit, or with one of no fixed length, is refused with its field", () => {
+  for (const text of ["30", "1h30", "6M", "1mo", "1y", "-5m", "1,5h", "", "P1M"]) {
+    assert.throws(() => parseDuration(text, "timeout"), { code: "invalid", field: "timeout", message: /^timeout: expected/ }, text);
+  }
+});
