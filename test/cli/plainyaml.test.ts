@@ -13,7 +13,8 @@ function compare(text: string): boolean {
   const fast = plainEntries(text);
   if (fast === undefined) return false;
   const asked = { serverZone: undefined, prefix: "", nowMs: 0 };
-  const slow = readDocuments(text, "file", asked).jobs.map(({ line, job }) => ({ line, value: job }));
+  const { jobs, notes } = readDocuments(text, "file", asked);
+  const slow = { entries: jobs.map(({ line, job }) => ({ line, value: job })), notes };
   assert.equal(JSON.stringify(fast), JSON.stringify(slow), text);
   return true;
 }

@@ -61,7 +61,7 @@ export async function readFiles(path: string, flags: ReadingFlags, client: Clien
       await reader.read(file);
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
-      reader.problems.push(error.message);
+      reader.problems.push(...error.message.split(";\n"));
     }
   }
   return reader;
@@ -90,8 +90,9 @@ class EntryReader implements ReadFiles {
     const text = textUpTo(path, mayBePlain ? limits.importHeldMaxBytes : LOOK_BYTES);
     if (text !== undefined && hasOnlyComments(file, text)) return;
     const plain = mayBePlain && text !== undefined ? plainEntries(text) : undefined;
-    if (plain?.every(({ value }) => "job_type" in value || settingKinds.some((kind) => kind in value))) {
-      for (const { line, value } of plain) this.add(file, line, JSON.stringify(value));
+    if (plain?.entries.every(({ value }) => "job_type" in value || settingKinds.some((kind) => kind in value))) {
+      for (const { line, value } of plain.entries) this.add(file, line, JSON.stringify(value));
+      for (const note of plain.notes) this.notes.push(`${file}: ${note}`);
       return;
     }
     const { sourceOf } = await import("../importing/source.ts");

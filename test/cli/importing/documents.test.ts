@@ -17,7 +17,7 @@ test("jobs of Pawl in YAML, and what YAML is mistaken in", () => {
     ["job_id: a\nschedule:\n  cron: */5 * * * *\n", /^f: line 3: a string that starts with \* needs quotes in YAML: "\*\/5 \* \* \* \*"$/],
     ["a:\n\tb: 2", /^f: line 2: YAML must be indented with spaces/], ["a:\u00a0b\nc: 1", /^f: line 1: .*no-break space/],
     ["a: [1\nb: 2", /^f: line \d, column \d+: syntax error/],
-    ["n: 12345678901234567890", /^f: 12345678901234567890 has too many digits .*"12345678901234567890"$/],
+    ["n: 12345678901234567890", /^f: line 1: 12345678901234567890 has too many digits .*"12345678901234567890"$/],
   ];
   for (const [wrong, message] of cases) assert.throws(() => read(wrong, undefined, "f"), { message, code: "config" });
 });

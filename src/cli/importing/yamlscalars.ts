@@ -1,0 +1,41 @@
+// Finds unquoted YAML values that may not mean what their author wrote. Both YAML readers ask here, so they agree.
+
+export type Doubt = { readonly isRefused: boolean; readonly text: string };
+
+/** The fields of a job that hold the author's own text, where no schema would notice a changed value. */
+export const FREE_FIELDS: ReadonlySet<unknown> = new Set(["payload", "description", "owner", "labels", "inputs"]);
+
+const NUMBER = /^(?:[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?|0x[\da-f]+|0o[0-7]+)$/i;
+const COMMENT = /[ \t]*#(.*)/y;
+const NOTES_SHOWN = 10;
+
+/** For the unquoted value from `start` to `end` in a free field. Values can be passwords, so only numbers are repeated. */
+export function doubtAbout(file: string, start: number, end: number): Doubt | undefined {
+  const written = file.slice(start, end);
+  COMMENT.lastIndex = end;
+  const comment = COMMENT.exec(file)?.[1];
+  if (comment !== undefined) {
+    const isInQuotes = ['"', "'"].some((quote) => isOdd(written, quote) && isOdd(comment, quote));
+    const isTight = /^[^\s#]/.test(comment);
+    if (isInQuotes || (isTight && written === "")) {
+      return { isRefused: true, text: "the # starts a comment in YAML and cuts this value short; put the whole value in quotes" };
+    }
+    if (isTight) return { isRefused: false, text: "everything from the # on is a comment; if it belongs to the value, put that in quotes" };
+  }
+  if (!NUMBER.test(written) || /^0[XO]/.test(written) || String(Number(written)) === written) return undefined;
+  if (!Number.isFinite(Number(written))) return { isRefused: true, text: notFinite(written) };
+  return { isRefused: false, text: `${written} is read as the number ${Number(written)}; to keep it as written, put it in quotes` };
+}
+
+export function notFinite(written: string): string {
+  return `${written} isn't a finite number; if it is text, put it in quotes`;
+}
+
+function isOdd(text: string, quote: string): boolean {
+  return text.split(quote).length % 2 === 0;
+}
+
+/** A generated file can have the same doubt on every line. */
+export function firstOf(lines: readonly string[], most = NOTES_SHOWN): string[] {
+  return lines.length <= most ? [...lines] : [...lines.slice(0, most), `and ${lines.length - most} more like these`];
+}
