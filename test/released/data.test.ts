@@ -13,6 +13,7 @@ import { assertKept } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, unpack } from "./opened.ts";
 import type { Row, Rows, Seen } from "./seen.ts";
 import { recordsOn, resume } from "./seen2.ts";
+import { thirdOn } from "./seen3.ts";
 import { folderOf, recorded, versions } from "./versions.ts";
 import type { Version } from "./versions.ts";
 
@@ -24,6 +25,7 @@ const definition = [
 const sinceSecond = [
   "heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert",
 ];
+const sinceThird = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
 
 type Recorded = {
   readonly alone: Seen & { readonly tokens: Readonly<Record<string, string | null>>; readonly repeated: unknown; readonly next: unknown };
@@ -32,6 +34,8 @@ type Recorded = {
   readonly credentials?: Readonly<Record<string, Credentials>>;
   readonly records?: unknown;
   readonly resumed?: unknown;
+  /** From version 3 on. */
+  readonly third?: unknown;
 };
 
 async function nodeOn(t: TestContext, version: Version, id: string): Promise<DatedNode> {
@@ -51,7 +55,7 @@ function chosen(rows: Rows, choose: (row: Row) => Row | undefined): Rows {
 
 /** What no time changes: how jobs are defined, and what had ended. */
 function timeless({ number }: Version, { jobs, executions }: Seen): object {
-  const fields = number > 1 ? [...definition, ...sinceSecond] : definition;
+  const fields = [definition, sinceSecond, sinceThird].slice(0, number).flat();
   const defined = chosen(jobs, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
   return { jobs: defined, executions: chosen(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
 }
@@ -67,7 +71,7 @@ test("the README names the commit of each version", () => {
 });
 
 for (const version of versions) {
-  const { alone, member, credentials, records, resumed } = recorded(version, "data") as Recorded;
+  const { alone, member, credentials, records, resumed, third } = recorded(version, "data") as Recorded;
 
   test(`data of ${version.commit} open whole, and what ran goes on`, async (t) => {
     const node = await nodeOn(t, version, ids.alone);
@@ -80,6 +84,7 @@ for (const version of versions) {
       assertKept(version, "data of a node, its records", records, await recordsOn(node));
       assertKept(version, "data of a node, resumed", resumed, await resume(node, credentials));
     }
+    if (third !== undefined) assertKept(version, "data of a node, what version 3 added", third, await thirdOn(node));
 
     await node.end("SIGKILL");
     const later = await openLater(node);

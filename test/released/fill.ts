@@ -6,6 +6,7 @@ import { until } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
 import { fillAge } from "./fill2.ts";
 import type { Age, Credentials } from "./fill2.ts";
+import { fillThird } from "./fill3.ts";
 import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
@@ -110,6 +111,7 @@ export async function fillAlone<T>(node: DatedNode, version: Version, look: (nod
   await node.start(on("00:29:40"));
   await firstRun(filler);
   if (version.number > 1) credentials.early = await fillAge(filler, "early");
+  if (version.number > 2) await fillThird(filler, "early");
   await node.end("SIGKILL");
   await node.start(on("01:15:00"));
   await secondRun(filler);
@@ -117,6 +119,7 @@ export async function fillAlone<T>(node: DatedNode, version: Version, look: (nod
   await node.start(on("01:29:50"));
   await filler.see({ full: "completed 3" });
   if (version.number > 1) credentials.late = await fillAge(filler, "late");
+  if (version.number > 2) await fillThird(filler, "late");
   await thirdRun(filler);
   const seen = await look(node);
   await node.end("SIGKILL");

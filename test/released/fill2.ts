@@ -19,11 +19,11 @@ const FAILING = { payload: { fail: true }, retry: { max_attempts: 1 } };
 const BULK_STEP = 4;
 
 /** A command whose output is its result. */
-function returning(command: string, env: object = {}): object {
+export function returning(command: string, env: object = {}): object {
   return { job_type: "shell", keep_result: true, payload: { command: `{ ${command}; } > "$PAWL_RESULT"`, env } };
 }
 
-async function add(filler: Filler, age: Age, jobs: Readonly<Record<string, object>>): Promise<void> {
+export async function add(filler: Filler, age: Age, jobs: Readonly<Record<string, object>>): Promise<void> {
   for (const [name, job] of Object.entries(jobs)) {
     await filler.send("POST", "/jobs", { job_id: `${age}-${name}`, job_type: "noop", ...job });
   }

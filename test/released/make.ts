@@ -18,6 +18,7 @@ import { assertKept } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, pack, unpack } from "./opened.ts";
 import { seenOn } from "./seen.ts";
 import { recordsOn, resume } from "./seen2.ts";
+import { thirdOn } from "./seen3.ts";
 import { folderOf, versions } from "./versions.ts";
 import type { Version } from "./versions.ts";
 
@@ -47,6 +48,7 @@ async function makeData(version: Version, build: string, folder: string, target:
   const [first] = (await DatedNode.cluster(build, again, [ids.alone])) as [DatedNode];
   const opened = await openAlone(first);
   const second = version.number > 1 ? { credentials, records: await recordsOn(first), resumed: await resume(first, credentials) } : {};
+  const third = version.number > 2 ? { third: await thirdOn(first) } : {};
   await first.end("SIGKILL");
   const { next } = await openLater(first);
   await first.end("SIGKILL");
@@ -55,7 +57,7 @@ async function makeData(version: Version, build: string, folder: string, target:
   await member.end("SIGKILL");
   const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
   const ofAlone = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  write(target, "data", { alone: ofAlone, ...second, member: { told: recovered.told, ...recovered.lasting } });
+  write(target, "data", { alone: ofAlone, ...second, ...third, member: { told: recovered.told, ...recovered.lasting } });
 }
 
 /** Twice: what differs between both is no answer to rely on, and calls/normal.ts is to leave it out. */
