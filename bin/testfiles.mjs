@@ -22,7 +22,7 @@ const slow = [
 /** Only `npm run test:all` runs these. */
 const deep = [
   "released/", "bench/smoke.", "bench/peers.", "docs/typed.", "docs/examples.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
-  "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.",
+  "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.", "sim/conversions.",
   "monitoring/promtool.", "python/cases.", "python/cluster.", "python/package.",
   "docs/languages.", "python/outbox.", "process/company.",
   "dashboard/finding.", "dashboard/runs.", "dashboard/storypage.", "dashboard/night.", "dashboard/forms.",

@@ -3,7 +3,7 @@
 
 import { hashText } from "../base/checksum.ts";
 import { copyId, copySpec } from "../definition/copies.ts";
-import type { ClassSpec } from "../definition/spec.ts";
+import type { ClassSpec, JobSpec } from "../definition/spec.ts";
 import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
 import { carries, takes } from "./apply/admission.ts";
@@ -26,6 +26,9 @@ export type CopiesOrder = {
   readonly dropped: readonly (JobRef & { readonly session: number; readonly missed?: MissedRuns | undefined })[];
   /** Nodes that lack their copy of this parent. */
   readonly added: readonly (JobRef & { readonly node: string })[];
+  /** From state version 4 on: nodes that lack a copy for which there is no room, and parents that no node has anything left to do for. */
+  readonly waiting?: readonly (JobRef & { readonly node: string })[];
+  readonly ended?: readonly JobRef[];
 };
 export type MissedRuns = { readonly fromMs: number; readonly toMs: number; readonly count: number; readonly nextMs: number };
 
@@ -95,6 +98,25 @@ export function parentProblem({ everyNode, jobs }: State, text: string, specSize
 /** Of the text of a class. Quotes inside its values are escaped, so no value can look like this. */
 export function runsOnEveryNode(text: string): boolean {
   return text.includes('"everyNode":true');
+}
+
+/** Why there is no room for `count` more jobs in this class's namespace, of which one is the first copy of a job. */
+export function firstCopyProblem(state: State, text: string, count: number): Reply | undefined {
+  if (state.version < 4 || !runsOnEveryNode(text) || state.everyNode.isPassingOn) return undefined;
+  const { namespace = "default" } = JSON.parse(text) as ClassSpec;
+  const { jobs, most } = state.groups.quotas === 0 ? { jobs: 0, most: Number.POSITIVE_INFINITY } : state.groups.space(namespace);
+  const why = "each node's copy counts as a job, and there is no room for one";
+  if (jobs + count > most) return refused("capacity", `${why}: ${namespace} may have ${most} jobs; delete some, or raise its limit`);
+  return state.jobs.pool.count + count > state.jobsMax ? refused("capacity", `${why}: the cluster may have ${state.jobsMax}`) : undefined;
+}
+
+/** Whether a copy's passed due times outlast a change of its parent to `spec`: its misfire policy judges them when its node is back. */
+export function waitsThrough(state: State, copy: number, spec: JobSpec): boolean {
+  const row = state.everyNode.copies.get(copy);
+  if (state.version < 4 || row === undefined || spec.class.everyNode !== true || readyNodeOf(state, copy) !== undefined) return false;
+  const node = state.nodes.find(row.node);
+  const isSameSchedule = state.everyNode.parents.get(row.parent)?.schedule === JSON.stringify(spec.schedule);
+  return isSameSchedule && node !== undefined && selects(spec.class, node);
 }
 
 /** The node of a copy while it has a session and isn't draining. */

@@ -36,7 +36,7 @@ export const GROW_VERSION = 3;
 
 /** What this build knows. A kind that is added later goes behind the others, with the version that it came with. */
 export const ownVersions: Versions = {
-  max: 3,
+  max: 4,
   commands: new Map(since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST)))
     .set(commandKind.copies, 3)
     .set(commandKind.grow, GROW_VERSION)

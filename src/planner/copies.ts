@@ -1,12 +1,16 @@
 // What only a leader can work out for the copies of jobs that run on every node (H26): their due times, and which nodes are gone or still
 // lack a copy. It reads the state and proposes; src/jobs/apply/applycopies.ts checks everything again.
 
+import type { JobRef } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
 import { copyProblem, lacksCopy, refOfJob, selects } from "../jobs/everynode.ts";
 import type { CopiesOrder, MissedRuns } from "../jobs/everynode.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
+import type { Reply } from "../jobs/reply.ts";
 import type { State } from "../jobs/state.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
+import { valueOn } from "../jobs/tables/everynode.ts";
+import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
@@ -28,7 +32,8 @@ export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGo
       dropped.push({ ...refOfJob(state, job), session: node?.session ?? 0, missed: missedBy(state, book, job, nowMs) });
     }
   }
-  const added = lacking(state, isGone, limits.copiesPerCommandMax - dated.length - dropped.length);
+  const { added, waiting, ended } = lacking(state, isGone, limits.copiesPerCommandMax - dated.length - dropped.length);
+  if (state.version > 3 && waiting.length + ended.length > 0) return { dated, dropped, added, waiting, ended };
   return dated.length + dropped.length + added.length === 0 ? undefined : { dated, dropped, added };
 }
 
@@ -48,19 +53,31 @@ function missedBy({ jobs, skips }: State, book: ScheduleBook, job: number, nowMs
   return { fromMs, toMs: lastMs, count, nextMs: book.next(job, lastMs) };
 }
 
-/** Members that are down, of which apply can't tell whether they still belong to the cluster, and nodes for which there was no room. */
-function lacking(state: State, isGone: (node: NodeRow) => boolean, most: number): CopiesOrder["added"] {
+type Lacking = Required<Pick<CopiesOrder, "added" | "waiting" | "ended">>;
+
+/**
+ * Members that are down, of which apply can't tell whether they still belong to the cluster, and nodes for which there was no room.
+ * For the same reason, only a leader can tell that a parent is over.
+ */
+function lacking(state: State, isGone: (node: NodeRow) => boolean, most: number): Lacking {
   const nodes = state.nodes.rows.filter((node) => node.session !== 0 || (node.worker === undefined && !isGone(node)));
   const members = nodes.filter(({ worker }) => worker === undefined);
-  const added: CopiesOrder["added"][number][] = [];
-  for (const parent of state.everyNode.parents.keys()) {
-    for (const node of state.classOf(parent).spec.placement.tags.length === 0 ? members : nodes) {
-      if (added.length >= most) return added;
-      if (!lacksCopy(state, parent, node)) continue;
-      const problem = copyProblem(state, parent, node.id);
-      if (problem === undefined) added.push({ ...refOfJob(state, parent), node: node.id });
-      else if (problem.kind === "refused" && problem.code === "capacity") break;
+  const found = { added: [] as Lacking["added"][number][], waiting: [] as Lacking["waiting"][number][], ended: [] as JobRef[] };
+  for (const [parent, row] of state.everyNode.parents) {
+    const ref = refOfJob(state, parent);
+    const without = (state.classOf(parent).spec.placement.tags.length === 0 ? members : nodes).filter((node) => lacksCopy(state, parent, node));
+    const isOver = without.length === 0 && row.ended.length > 0 && state.everyNode.countOf(parent) === 0;
+    if (isOver && row.isOver === undefined) found.ended.push(ref);
+    const keepsTime = state.version > 3 && !state.jobs.has(parent, jobFlags.paused);
+    let isFull = false;
+    for (const { id: node } of without) {
+      if (found.added.length + found.waiting.length >= most) return found;
+      const problem: Reply | undefined = isFull ? undefined : copyProblem(state, parent, node);
+      isFull ||= problem?.kind === "refused" && problem.code === "capacity";
+      const isNoted = valueOn(row.waiting, node) !== undefined || (row.waiting?.length ?? 0) >= limits.copiesPerJobMax;
+      if (problem === undefined && !isFull) found.added.push({ ...ref, node });
+      else if (keepsTime && !isNoted) found.waiting.push({ ...ref, node });
     }
   }
-  return added;
+  return found;
 }

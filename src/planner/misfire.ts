@@ -68,6 +68,13 @@ export function misfireItems(
   return 1;
 }
 
+/** One record for all due times from `dueMs` to `toMs`, whatever the policy says. */
+export function missedItem(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number, toMs: number): void {
+  const { generation, revision } = state.jobs;
+  const { count, lastMs } = book.missed(job, dueMs, toMs);
+  writer.range(job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
+}
+
 /** The item for the due times of a job that an earlier cluster may have run (H15); the misfire policy has no say in them. */
 export function unsureItem(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number): void {
   const { generation, revision } = state.jobs;

@@ -1,6 +1,7 @@
 // Owns: what becomes of due times of a job that wait while the job is changed: each that would still have run is an execution from then
 // on, queued with the definition that was in force; the others have their records (H1f).
 
+import { runsOfParent } from "../jobs/apply/admission.ts";
 import type { PlanWriter } from "../jobs/items.ts";
 import { ownMax } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
@@ -37,7 +38,7 @@ export class Owing {
   settle(dueMs: number): void {
     const { state, book, job } = this;
     const { spec } = state.classOf(job);
-    const isFull = (state.jobs.liveCount[job] as number) + this.made >= ownMax(spec);
+    const isFull = (state.jobs.liveCount[job] as number) + runsOfParent(state, job, spec) + this.made >= ownMax(spec);
     const runsAnyway = state.version === 1 || spec.overlap === "allow" || (spec.overlap === "skip" && !isFull);
     if (runsAnyway) return this.fire(dueMs, book.next(job, dueMs));
     if (spec.overlap === "skip") return this.pass(dueMs, dueMs, 1, book.next(job, dueMs));

@@ -80,11 +80,5 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: Simulate
 
 async function changeIn(cluster: SimulatedCluster, isOver: boolean, change: Change, origin: ChangeOrigin): Promise<ChangeReply> {
   if (isOver) throw new PawlError("conflict", "the simulation is over: it is now read-only");
-  return cluster.change({ ...withDetails(change), by: actorOf(origin, NAME) }, keyOf(origin));
-}
-
-/** A no-op without payload is done by its node without a look at it: then nobody could say how long it takes, or that it fails. */
-function withDetails(change: Change): Change {
-  if (change.kind !== "create" || change.spec.class.jobType !== "noop") return change;
-  return { ...change, spec: { ...change.spec, class: { ...change.spec.class, hasPayload: true } } };
+  return cluster.change({ ...change, by: actorOf(origin, NAME) }, keyOf(origin));
 }

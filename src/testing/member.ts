@@ -53,6 +53,7 @@ export class SimulatedMember {
       start: (batch) => this.system.soon(() => this.runner.start(batch)),
       stop: (batch) => this.system.soon(() => this.runner.stop(batch)),
       recordOf: (ordinal) => io.recordOf(ordinal),
+      wantsDetails: true,
     });
   }
 

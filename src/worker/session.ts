@@ -68,6 +68,8 @@ export interface SessionIo {
   ended?(token: number): void;
   /** A record of the history, where this node has it. */
   recordOf?(ordinal: number): HistoryRow | undefined;
+  /** Even a no-op without a payload starts with its definition. A simulation needs that to make it take time, or fail. */
+  readonly wantsDetails?: true;
 }
 
 export type WorkerIdentity = {
@@ -296,7 +298,7 @@ export class WorkerSession {
       // A slot that was started twice in this entry is here twice.
       if (holds(this.running, sequence, token) || holds(this.finished, sequence, token)) continue;
       const isStartable = alive && live.state[slot] === liveState.running;
-      const isNeeded = isStartable && (needsDetails(this.state.classOfLive(slot)) || live.hasCheckpoint(slot));
+      const isNeeded = isStartable && (needsDetails(this.state.classOfLive(slot)) || live.hasCheckpoint(slot) || this.io.wantsDetails);
       const isNamed = isStartable && this.state.version > 2 && this.state.jobs.has(live.job[slot] as number, jobFlags.oneShot);
       const definition = isNeeded || isNamed ? pinned(this.state, slot) : undefined;
       if (isStartable && (definition !== undefined || !isNeeded)) {

@@ -6,6 +6,7 @@ import type { Command } from "../../src/jobs/command.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
+import { maxStateVersion } from "../../src/jobs/versions.ts";
 import { withCopies } from "../../src/jobs/views/copies.ts";
 import { showEnded, showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
@@ -27,7 +28,7 @@ export class Play {
   readonly gone = new Set<string>();
   private connections = 0;
 
-  constructor(members: readonly string[] = ["a", "b"], machine = new Machine(), version = 3) {
+  constructor(members: readonly string[] = ["a", "b"], machine = new Machine(), version = maxStateVersion) {
     this.machine = machine;
     this.leader = new Leader(machine);
     this.leader.servedSinceMs = 0;

@@ -68,6 +68,7 @@ import { Turns } from "./turns.ts";
 import type { World } from "./world.ts";
 import { OneRun } from "./onerun.ts";
 import type { EveryNode } from "./everynode.ts";
+import type { Conversions } from "./conversions.ts";
 
 type DiskView = { position(): LogPosition; readonly firstIndex: number; term(index: number): number | undefined };
 type Shown = { readonly index: number; readonly seen: Seen };
@@ -103,6 +104,7 @@ export class Judge {
   /** Where the seed has drawn a graph. */
   chains: ChainJudge | undefined;
   everyNode: EveryNode | undefined;
+  conversions: Conversions | undefined;
   private readonly tokens: Tokens;
   private readonly world: World;
   private readonly executions: Executions;
@@ -263,6 +265,7 @@ export class Judge {
       else this.executions.event(event);
       this.manyJobs.event(event);
       this.everyNode?.event(event, recordOf(event));
+      this.conversions?.event(event, (sequence) => this.isTrigger(sequence));
       this.causes.event(event);
       this.revisions.event(event);
       this.followers.event(event, recordOf(event));
@@ -278,6 +281,7 @@ export class Judge {
     this.manyJobs.entry();
     this.oneRun.entry(events, reference.records);
     this.everyNode?.entry();
+    this.conversions?.entry();
     this.limitsHold();
   }
 

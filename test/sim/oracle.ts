@@ -81,6 +81,9 @@ export class Oracle {
   /** The shorter waits since then: they are breaks for jobs with a short `within`. */
   private gaps: { readonly waitedMs: number; readonly endMs: number }[] = [];
 
+  /** Before and after the newest entry. */
+  private away: readonly [readonly string[], readonly string[]] = [[], []];
+
   constructor(state: State, causes: Causes) {
     this.state = state;
     this.causes = causes;
@@ -94,6 +97,13 @@ export class Oracle {
     else if (waitedMs > limits.servedGapMs) [this.servedSinceMs, this.gaps] = [clockMs, []];
     else if (waitedMs > limits.servedGapMinMs) this.gaps.push({ waitedMs, endMs: clockMs });
     this.nowMs = clockMs;
+    const away = this.state.nodes.rows.filter(({ session, halt }) => session === 0 || halt !== undefined).map(({ id }) => id);
+    this.away = [this.away[1], away];
+  }
+
+  /** A copy whose node was down or drained during this entry: a change leaves it due, or records all of that as missed (H26j). */
+  private isAway(key: string): boolean {
+    return this.away.flat().includes(this.of(key).id.split("@")[1] ?? "");
   }
 
   private servedSinceFor({ misfire }: Account): number {
@@ -169,7 +179,9 @@ export class Oracle {
     const spec = specOf(definition as Definition);
     const schedule = spec.schedule as ScheduleSpec;
     const { jobId: ownId, uid } = definition as Definition;
-    const isUntimed = !isTimed(spec.schedule) || afterEndOf(spec.schedule) !== undefined || isParentView({ jobId: ownId, spec });
+    // Jobs that are converted hand their runs from row to row, and have accounts of their own (conversions.ts).
+    const hasNoOwnRuns = isParentView({ jobId: ownId, spec }) || spec.namespace === "converted";
+    const isUntimed = !isTimed(spec.schedule) || afterEndOf(spec.schedule) !== undefined || hasNoOwnRuns;
     // Operations on many jobs write no definitions.
     const paused = isHere ? jobs.has(job, jobFlags.paused) : spec.paused;
     return { id: ownId, uid, schedule, misfire: spec.class.misfire, paused, isUntimed };
@@ -182,7 +194,7 @@ export class Oracle {
   }
 
   private changed(key: string, event: StoredEvent): void {
-    this.settled(key, event.atMs);
+    if (event.type !== "job.updated" || !this.isAway(key)) this.settled(key, event.atMs);
     this.lost(key, event.atMs);
     const account = this.of(key);
     // A one-shot that has fired may leave with this change, and its number may be another job's at the end of the entry.
@@ -240,7 +252,8 @@ export class Oracle {
   private isOld(key: string, { scheduledAtMs, rangeToMs, rangeCount }: HistoryRow): void {
     const { id, misfire } = this.of(key);
     const ageMs = this.nowMs - (this.state.version === 1 || misfire.policy === "skip" ? rangeToMs : scheduledAtMs);
-    demand(ageMs > misfire.withinMs, "H9", `job ${id} missed a due time of ${ageMs} ms ago, within its ${misfire.withinMs} ms`);
+    const mayMiss = ageMs > misfire.withinMs || this.isAway(key);
+    demand(mayMiss, "H9", `job ${id} missed a due time of ${ageMs} ms ago, within its ${misfire.withinMs} ms`);
     this.missed += rangeCount;
   }
 

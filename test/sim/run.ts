@@ -28,6 +28,7 @@ import type { Exit } from "./sockets.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { World } from "./world.ts";
 import { EveryNode } from "./everynode.ts";
+import { Conversions } from "./conversions.ts";
 
 export type RunResult = {
   readonly seed: number;
@@ -63,6 +64,8 @@ export type RunOptions = {
   readonly calling?: number;
   /** Whether jobs run on every node; by default in half of the seeds that have drawn workers. */
   readonly everyNode?: boolean;
+  /** Jobs that are converted to run on every node and back (conversions.ts). */
+  readonly conversions?: boolean;
   readonly trace?: (line: string) => void;
 };
 
@@ -139,6 +142,7 @@ export class Simulation implements Field {
     if (options.everyNode ?? (attachedIn(options) > 0 && options.seed % 2 === 0)) {
       this.judge.everyNode = new EveryNode(this.judge.reference.state);
     }
+    if (options.conversions) this.judge.conversions = new Conversions(this.judge.reference.state);
     this.callers.acknowledged = (jobId, node) => {
       this.readers.acknowledged(jobId);
       for (const watch of this.answerWatches) watch(node);
@@ -365,7 +369,7 @@ export class Simulation implements Field {
     world.at(300, () => this.tellOffers());
     this.remotes.begin();
     this.judge.oneRun.begin(this.seed, world, this.nodes, () => !this.storming);
-    this.judge.everyNode?.begin(world, this.nodes, () => !this.storming);
+    for (const workload of [this.judge.everyNode, this.judge.conversions]) workload?.begin(world, this.nodes, () => !this.storming);
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
   }
 

@@ -195,3 +195,9 @@ test("the example for Vitest in the manual passes, with stand-ins for the two fu
   for (const run of tests) await run();
   assert.deepEqual([tests.length, count], [1, 1]);
 });
+
+test("a no-op without a payload completes on every node, and after an update", async () => {
+  const sim = await simulate({ ...day, jobs: [at("0 * * * *", { job_type: "noop", every_node: true })] });
+  assert.doesNotMatch(String(sim), /failed|skipped/);
+  assert.match(String(sim), /job@/);
+});

@@ -36,12 +36,19 @@ export function sharedObstacle(state: State, shared: ShardClass, nowMs: number, 
 
 /** Whether a due time finds its job full: as many executions as it may have have not ended. */
 export function isFull(state: State, job: number, spec: ClassSpec): boolean {
-  return (state.jobs.liveCount[job] as number) >= ownMax(spec);
+  return (state.jobs.liveCount[job] as number) + runsOfParent(state, job, spec) >= ownMax(spec);
+}
+
+/** For a copy: the unfinished runs that its job had before it was set to run on every node. */
+export function runsOfParent({ version, everyNode, jobs }: State, job: number, spec: ClassSpec): number {
+  const parent = spec.everyNode === true && version > 3 ? everyNode.copies.get(job)?.parent : undefined;
+  return parent === undefined ? 0 : (jobs.liveCount[parent] as number);
 }
 
 /** Whether as many attempts of its job run as may beside this execution. */
 export function runsMost(state: State, slot: number, { isStrict, spec }: ShardClass): boolean {
   const job = state.live.job[slot] as number;
+  if (spec.everyNode && runsOfParent(state, job, spec) >= ownMax(spec)) return true;
   if (isStrict) return (state.jobs.running[job] as number) >= ownMax(spec);
   return spec.overlap === "skip" && (state.jobs.liveCount[job] as number) > 1 && state.version > 1 && isBeside(state, job, slot);
 }

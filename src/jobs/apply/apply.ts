@@ -9,7 +9,9 @@ import { commandKind, commandsOf, readHeader, takeKey } from "../command.ts";
 import type { KeyUse } from "../command.ts";
 import { applyCalendar, applyRefresh } from "./applycalendars.ts";
 import { applyCreateMany } from "./applybulk.ts";
-import { applyCancel, applyCancelExecution, applyCreate, applyPause, applyResume, applyTrigger, applyUpdate } from "./applychanges.ts";
+import {
+  applyCancel, applyCancelExecution, applyCreate, applyPause, applyResume, applyTrigger, applyUpdate, copier,
+} from "./applychanges.ts";
 import { applyAttach, applyBootstrap, applyNodeLost, applyNodeUp } from "./applynodes.ts";
 import { applyPlan, applyResults } from "./applyitems.ts";
 import { applyGrow, applyPut } from "./applysettings.ts";
@@ -81,6 +83,7 @@ export function applyEntry(state: State, index: number, data: Uint8Array): Repli
   state.links.budget = limits.dependantsPerEntryMax;
   const replies: (Reply | undefined)[] = [];
   for (const { kind, body, length } of commandsOf(data)) replies.push(applyCommand(state, index, kind, body, length));
+  if (state.everyNode.redriven.length > 0) copier.noteRedriven(state);
   endParents(state);
   state.live.bySession.forget();
   scheduleAlerts(state);

@@ -17,7 +17,7 @@ import { limitRuns } from "../tables/runcounts.ts";
 import { tie, tieProblem } from "./linking.ts";
 import type { RefusedJob, Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { parentProblem, runsOnEveryNode } from "../everynode.ts";
+import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../everynode.ts";
 
 export function applyCreateMany(state: State, body: ByteReader, index: number): Reply {
   const maker = new Maker(state, new Bulk(body.bytes()), { uid: index, createdAtMs: state.clockMs });
@@ -87,7 +87,8 @@ class Maker {
       calendarProblem(state, bulk.scheduleText(i), bulk.isPaused(i) || dueMs !== 0) ??
       (when && tieProblem(state, bulk.jobId(i), when, this.find, this.ahead)) ??
       (this.parents && parentProblem(state, bulk.classes[bulk.class(i)] as string, bulk.body(i).length, 0, this.parents.length)) ??
-      tableIsFull(state);
+      tableIsFull(state) ??
+      (this.parents && firstCopyProblem(state, bulk.classes[bulk.class(i)] as string, 2));
     if (problem) return problem;
     const job = jobs.pool.take();
     if (jobId !== "") forgetEnded(state, jobId);

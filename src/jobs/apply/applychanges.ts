@@ -9,6 +9,7 @@ import type { About } from "../about.ts";
 import { takeDefinition, takeRef } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
 import { splitText, untimedIn } from "../../definition/stored.ts";
+import { decodeDefinition, specOf } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore } from "../past.ts";
 import type { Turn } from "../past.ts";
@@ -38,7 +39,8 @@ import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
 import { holdInterval } from "./afterend.ts";
-import { parentProblem } from "../everynode.ts";
+import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../everynode.ts";
+import { conversionProblem, lastDueOfCopies, runsOfCopies } from "./conversion.ts";
 import { Copier, triggerCopies } from "./everynode.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
@@ -79,17 +81,20 @@ function definitionIn(body: ByteReader): { readonly fields: DefinitionFields; re
 }
 
 /** A job that has ended is deleted too: from then on its id may be used again (H2e). */
-function cancelEnded(state: State, jobId: string, index: number): Reply {
+function cancelEnded(state: State, jobId: string, index: number, cancelRunning = false): Reply {
   const ended = findEnded(state, jobId);
   if (!ended || ended.status === "cancelled") return refused("not_found", "no such job");
   changeEnded(state, jobId, ended, { ...ended, status: "cancelled" });
   dropDeadLetter(state, jobId);
+  const isParent = state.version > 3 && !jobId.includes("@") && specOf(decodeDefinition(ended.definition)).class.everyNode === true;
+  if (isParent) copier.dropFinished(state, jobId, cancelRunning);
   return { kind: "done", status: "cancelled", jobId, sequence: undefined, index };
 }
 
 function roomForNew(state: State, fields: DefinitionFields): Reply | undefined {
   const { classText, specJson } = fields;
-  return quotaProblem(state, classText) ?? roomForTexts(state, fields) ?? parentProblem(state, classText, specJson.length, 0);
+  const problem = quotaProblem(state, classText) ?? roomForTexts(state, fields) ?? parentProblem(state, classText, specJson.length, 0);
+  return problem ?? firstCopyProblem(state, classText, 2);
 }
 
 function roomForTexts({ classes, schedules }: State, { classText, scheduleText }: DefinitionFields): Reply | undefined {
@@ -117,11 +122,13 @@ const tooEarly: Reply = refused(
 );
 
 /** The row that a change names, if it still is what the change was computed from and owes no record for a passed due time (A3). */
-export function current(state: State, ref: JobRef): Reply | undefined {
+export function current(state: State, ref: JobRef, specJson?: Uint8Array): Reply | undefined {
   if (ref.job === 0) return refused("not_found", "no such job");
   const { jobs } = state;
   if (!jobs.is(ref.job, ref.generation, ref.revision) || jobs.has(ref.job, jobFlags.deleted)) return stale;
-  if (copier.awaitsCopies(state, ref.job)) return stale;
+  if (copier.awaitsCopies(state, ref.job, specJson)) return stale;
+  // The parent's check has let this copy stay due.
+  if (specJson !== undefined && state.everyNode.isPassingOn && state.version > 3) return undefined;
   const due = jobs.dueAtMs[ref.job] as number;
   return due !== 0 && due <= state.clockMs && !awaitsRefresh(state, ref.job, due) ? stale : undefined;
 }
@@ -133,15 +140,16 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   const { fields, runsMax } = definitionIn(body);
   const when = untimedIn(fields.scheduleText);
   const problem =
-    current(state, ref) ?? notAnInstant(nextDueMs) ?? roomForTexts(state, fields) ?? otherKind(state, ref.job, when) ??
-    parentProblem(state, fields.classText, fields.specJson.length, ref.job) ??
-    (reschedule ? tooFewRuns(state, ref.job, runsMax) : undefined) ??
+    current(state, ref, fields.specJson) ?? notAnInstant(nextDueMs) ?? roomForTexts(state, fields) ?? otherKind(state, ref.job, when) ??
+    parentProblem(state, fields.classText, fields.specJson.length, ref.job) ?? conversionProblem(state, ref.job, fields.classText) ??
+    (reschedule ? tooFewRuns(state, ref.job, runsMax, fields.classText) : undefined) ??
     calendarProblem(state, fields.scheduleText, !reschedule || nextDueMs !== 0);
   if (problem) return problem;
   const { jobs } = state;
   const { job } = ref;
   if (when?.kind === "alert") state.alerts.define(job, when, state.clockMs);
-  if (reschedule && nextDueMs !== 0 && nextDueMs <= (jobs.lastAtMs[job] as number)) return fields.oneShot ? tooEarly : stale;
+  const lastMs = Math.max(jobs.lastAtMs[job] as number, runsOnEveryNode(fields.classText) ? 0 : lastDueOfCopies(state, job));
+  if (reschedule && nextDueMs !== 0 && nextDueMs <= lastMs) return fields.oneShot ? tooEarly : stale;
   const { jobId } = revise(state, job, fields.specJson, reschedule ? "reschedule" : undefined);
   const schedule = acquireSchedule(state, fields);
   if (jobs.schedule[job] !== 0) state.schedules.release(jobs.schedule[job] as number);
@@ -178,8 +186,8 @@ function recallMessages(state: State, job: number): void {
   if (alert?.resendAtMs !== undefined) alerts.set(job, { ...alert, resendAtMs: state.clockMs });
 }
 
-function tooFewRuns(state: State, job: number, runsMax: number | undefined): Reply | undefined {
-  const { made = 0 } = runCountOf(state, job) ?? {};
+function tooFewRuns(state: State, job: number, runsMax: number | undefined, classText: string): Reply | undefined {
+  const made = Math.max(runCountOf(state, job)?.made ?? 0, runsOnEveryNode(classText) ? 0 : runsOfCopies(state, job));
   if (runsMax === undefined || runsMax > made) return undefined;
   const way = `set it to ${made + 1} or more, or delete the job`;
   return refusedField("schedule.max_executions", `the job has already had ${made} scheduled ${made === 1 ? "run" : "runs"}; ${way}`);
@@ -240,7 +248,7 @@ export function applyCancel(state: State, body: ByteReader, index: number): Repl
   const ref = takeRef(body);
   const bits = body.u8();
   const asked = body.string();
-  return ref.job === 0 ? cancelEnded(state, asked, index) : cancel(state, ref, bits, asked, index);
+  return ref.job === 0 ? cancelEnded(state, asked, index, (bits & 1) !== 0) : cancel(state, ref, bits, asked, index);
 }
 
 /** `bits`: 1 for its running executions too, 2 for those that run after it. */

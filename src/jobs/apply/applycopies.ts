@@ -12,6 +12,7 @@ import { settingNames } from "../tables/settings.ts";
 import { setAnew } from "../unsure.ts";
 import { holdInterval } from "./afterend.ts";
 import { copier, current, notAnInstant } from "./applychanges.ts";
+import { noteWaiting } from "./everynode.ts";
 import { ending, leaveIfDone, recordUnrun } from "./executions.ts";
 
 /** A node has a new session, or may run other jobs than before. `isBack`: until now it could start nothing. */
@@ -68,7 +69,7 @@ function makeDue(state: State, copy: number, dueMs: number): void {
 
 /** Each part counts only if its rows still are what the leader saw (H1). */
 export function applyCopies(state: State, body: ByteReader): void {
-  const { dated, dropped, added } = JSON.parse(body.string()) as CopiesOrder;
+  const { dated, dropped, added, waiting = [], ended = [] } = JSON.parse(body.string()) as CopiesOrder;
   const { everyNode, jobs, nodes } = state;
   const isAsSeen = ({ job, generation, revision }: JobRef): boolean => jobs.is(job, generation, revision);
   for (const each of dated) {
@@ -85,6 +86,12 @@ export function applyCopies(state: State, body: ByteReader): void {
     const node = nodes.find(each.node);
     const isParent = isAsSeen(each) && everyNode.isParent(each.job);
     if (isParent && node !== undefined && lacksCopy(state, each.job, node)) copier.addCopy(state, each.job, node.id);
+  }
+  for (const each of waiting) if (isAsSeen(each) && everyNode.isParent(each.job)) noteWaiting(state, each.job, each.node);
+  for (const { job } of ended.filter((each) => isAsSeen(each) && everyNode.isParent(each.job))) {
+    if (everyNode.countOf(job) > 0 || nodes.rows.some((node) => node.session !== 0 && lacksCopy(state, job, node))) continue;
+    everyNode.changeParent(job, { isOver: true });
+    leaveIfDone(state, job);
   }
 }
 

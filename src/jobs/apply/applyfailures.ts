@@ -22,7 +22,9 @@ import { spansByHand } from "./following.ts";
 import { takeNow, wasPutBack } from "./messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
-import { specOf } from "../definition.ts";
+import { splitCopyId } from "../../definition/copies.ts";
+import { decodeDefinition, specOf } from "../definition.ts";
+import type { Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 
 /** The dead letter that somebody decides about, or why there is none. */
@@ -60,7 +62,7 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
   // Version 2 kept the dead letter of a schedule that had run out when it forgot the job.
   if (found === 0 && ended === undefined) return refused("not_found", "no such job");
-  const problem = ended && reviveProblem(state, ended);
+  const problem = everyNodeProblem(state, jobId, ended) ?? (ended && reviveProblem(state, ended));
   if (problem !== undefined) return problem;
   const job = ended === undefined ? found : revive(state, ended);
   settle(state, job, jobId);
@@ -74,6 +76,21 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
   addAbout(state, slot, { atMs: state.clockMs, ...again, ...(after && { after }), ...(spans && { spans }), ...(news && { news }) });
   state.redriven++;
   return { kind: "done", status: "redriven", jobId, sequence, index };
+}
+
+/** Version 3 left dead letters to parents, and to the copies of jobs that were deleted or no longer run on every node. */
+function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
+  if (state.version < 4) return undefined;
+  const aside = "set the dead letter aside instead";
+  const isParent = state.everyNode.isParent(findJob(state, jobId));
+  if (isParent) return refused("conflict", `${jobId} now runs on every node; trigger it, or ${aside}`);
+  const parentId = splitCopyId(jobId)?.parentId;
+  if (parentId === undefined || ended === undefined) return undefined;
+  const [live, finished] = [findJob(state, parentId), findEnded(state, parentId)];
+  const kept = finished === undefined || finished.status === "cancelled" ? undefined : decodeDefinition(finished.definition);
+  const parent = live === 0 ? kept : definitionOf(state, live);
+  const isOwn = parent !== undefined && specOf(parent).class.everyNode === true && parent.uid <= decodeDefinition(ended.definition).uid;
+  return isOwn ? undefined : refused("conflict", `${parentId} was deleted, or no longer runs on every node; ${aside}`);
 }
 
 export function applyAside(state: State, body: ByteReader, index: number): Reply {

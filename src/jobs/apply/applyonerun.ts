@@ -33,7 +33,8 @@ export function applyTriggerWith(state: State, body: ByteReader, index: number):
 export function applySkip(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
   const order = JSON.parse(body.string()) as SkipOrder;
-  const problem = current(state, ref) ?? changeSkips(state, ref.job, order);
+  const specJson = state.everyNode.isParent(ref.job) ? definitionOf(state, ref.job).specJson : undefined;
+  const problem = current(state, ref, specJson) ?? changeSkips(state, ref.job, order);
   return problem ?? { kind: "done", status: "changed", jobId: definitionOf(state, ref.job).jobId, sequence: undefined, index };
 }
 

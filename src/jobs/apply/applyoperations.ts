@@ -220,6 +220,7 @@ class Step {
     let at = Number(operation.at);
     // Older leaders began backfills of job 0, which stands for none.
     if (job === 0 || !isThere(state, job, generation)) this.reason = "its job was deleted";
+    else if (state.version > 3 && state.everyNode.isParent(job)) this.reason = "its job now runs on every node";
     const stored = state.cold.get(coldKeys.backfill(operation.number));
     if (this.reason === undefined && stored !== undefined && !state.jobs.has(job, jobFlags.paused)) {
       const times = new DataView(stored.buffer, stored.byteOffset, stored.byteLength);

@@ -39,12 +39,14 @@ export class CopyTimes {
 
 /** Gives all copies the parent's skip at `atMs`, or takes it from them. The caller has made sure that passed due times have records. */
 export function passSkipOn(state: State, parent: number, atMs: number, skip: SkipRow | undefined): void {
-  const { everyNode, skips, clockMs } = state;
+  const { everyNode, jobs, skips, clockMs } = state;
   const times = new CopyTimes(state, parent);
   for (const copy of everyNode.copiesOf(parent)) {
     const ownMs = times.on(copy, atMs);
     if (!isAhead(ownMs, clockMs)) continue;
-    const others = skips.of(copy).filter((each) => each.atMs !== ownMs && isAhead(each.atMs, clockMs));
+    // The copy of an absent node may still be due, and then needs the skips that have passed.
+    const passedMs = state.version < 4 ? clockMs : Math.min(clockMs, ((jobs.dueAtMs[copy] as number) || Number.POSITIVE_INFINITY) - 1);
+    const others = skips.of(copy).filter((each) => each.atMs !== ownMs && isAhead(each.atMs, passedMs));
     skips.set(copy, skip === undefined ? others : [...others, { ...skip, atMs: ownMs }]);
   }
 }

@@ -4,21 +4,27 @@
 
 import { ByteReader } from "../../base/bytes.ts";
 import { assert } from "../../base/errors.ts";
-import { splitText } from "../../definition/stored.ts";
+import { copyId, splitCopyId } from "../../definition/copies.ts";
+import { specFrom, splitText } from "../../definition/stored.ts";
 import { encodeCommand, takeKey } from "../command.ts";
 import type { Command, JobRef } from "../command.ts";
-import { specOf } from "../definition.ts";
-import { copyFields, copyProblem, lacksCopy, refOfJob, selects, statusIfDropped } from "../everynode.ts";
+import { decodeDefinition, specOf } from "../definition.ts";
+import type { Ended } from "../definition.ts";
+import { copyFields, copyProblem, lacksCopy, refOfJob, selects, statusIfDropped, waitsThrough } from "../everynode.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
+import { dropDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import type { CopyRow } from "../tables/everynode.ts";
+import { changeEnded, findEnded } from "../tables/endedrows.ts";
+import { statusOfAll, valueOn, withValueOn } from "../tables/everynode.ts";
+import type { CopyRow, ParentRow } from "../tables/everynode.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { limitRuns, runCountOf } from "../tables/runcounts.ts";
+import { carryRuns, limitRuns, runCountOf, runsToCarry } from "../tables/runcounts.ts";
 import { NEXT_RUN } from "../tables/skips.ts";
-import { inheritSkips, passSkipOn } from "./copyskips.ts";
-import { leaveIfDone } from "./executions.ts";
+import { takeOverFromCopies } from "./conversion.ts";
+import { CopyTimes, inheritSkips, passSkipOn } from "./copyskips.ts";
+import { ending, leaveIfDone, recordUnrun } from "./executions.ts";
 
 /** A command's kind and length. */
 const HEAD_BYTES = 5;
@@ -40,24 +46,37 @@ export class Copier {
     this.own = own;
   }
 
-  /** Whether a change has to wait: a copy may have passed a due time that has no record yet (H1f). */
-  awaitsCopies(state: State, job: number): boolean {
+  /** Whether a change has to wait: a copy may have passed a due time that has no record yet (H1f). `specJson`: see waitsThrough(). */
+  awaitsCopies(state: State, job: number, specJson?: Uint8Array): boolean {
     const { everyNode } = state;
     if (everyNode.isEmpty || everyNode.isPassingOn) return false;
     if (!everyNode.isParent(job)) return (everyNode.copies.get(job)?.undatedSinceMs ?? 0) !== 0;
-    return everyNode.copiesOf(job).some((copy) => this.own.current(state, refOfJob(state, copy)) !== undefined);
+    const spec = specJson && specFrom(specJson);
+    const mayStayDue = (copy: number): boolean => spec !== undefined && waitsThrough(state, copy, spec);
+    return everyNode.copiesOf(job).some((copy) => this.own.current(state, refOfJob(state, copy)) !== undefined && !mayStayDue(copy));
   }
 
   /** A job was created or updated. It may be a parent now, or have been one. */
   spread(state: State, job: number): void {
     const { everyNode } = state;
     if (everyNode.isPassingOn) return;
-    if (state.classOf(job).spec.everyNode !== true) return this.dropCopies(state, job, false);
+    if (state.classOf(job).spec.everyNode !== true) {
+      if (everyNode.isParent(job)) takeOverFromCopies(state, job);
+      return this.dropCopies(state, job, false);
+    }
     const { schedule } = specOf(definitionOf(state, job));
     const before = everyNode.parents.get(job);
     const text = JSON.stringify(schedule);
     const isRescheduled = before?.schedule !== text;
-    everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended: isRescheduled ? [] : before.ended });
+    const counts = before === undefined ? { earlierRuns: runsToCarry(state, job) } : before;
+    const { runCounts, earlierRuns }: Partial<ParentRow> = state.jobs.has(job, jobFlags.counted) ? counts : {};
+    const { ended, waiting }: Pick<ParentRow, "ended" | "waiting"> = isRescheduled ? { ended: [] } : before;
+    everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns });
+    if (state.version > 3 && state.jobs.has(job, jobFlags.dead)) {
+      // Nothing would ever clear it, because a parent has no runs.
+      dropDeadLetter(state, definitionOf(state, job).jobId);
+      state.jobs.mark(job, jobFlags.dead, false);
+    }
     neverDue(state, job);
     for (const copy of everyNode.copiesOf(job)) this.updateCopy(state, copy, isRescheduled);
     for (const node of state.nodes.rows) if (node.session !== 0 && lacksCopy(state, job, node)) this.addCopy(state, job, node.id);
@@ -65,18 +84,28 @@ export class Copier {
     if (skipOfNext !== undefined) passSkipOn(state, job, NEXT_RUN, skipOfNext);
   }
 
-  /** Does nothing if there is no room: the leader asks again when there is. */
+  /** If there is no room, the leader asks again when there is. Until then, the node counts as absent. */
   addCopy(state: State, parent: number, node: string, backAtMs = 0): void {
-    if (copyProblem(state, parent, node) !== undefined) return;
+    const { everyNode, clockMs } = state;
+    const row = everyNode.parents.get(parent) as ParentRow;
     const fields = copyFields(state, parent, node);
     const { jobId } = fields;
+    const runCount = valueOn(row.runCounts, node) ?? row.earlierRuns ?? 0;
+    const { runsMax = Number.POSITIVE_INFINITY } = splitText(fields.scheduleText);
+    if (runCount >= runsMax) return everyNode.changeParent(parent, { ended: [...row.ended, [node, "completed"]] });
+    if (copyProblem(state, parent, node) !== undefined) return noteWaiting(state, parent, node);
     // An earlier copy that has ended still holds the id.
     passOn(state, this.own.applyCancel, { kind: "cancel", key: undefined, ref: nobody, jobId, cancelRunning: false });
     const reply = passOn(state, this.own.applyCreate, { kind: "create", key: undefined, nextDueMs: 0, ...fields });
     if (reply.kind !== "done") return;
-    const undatedSinceMs = fields.paused ? 0 : undatedFromNow(state, parent);
     const copy = this.own.findJob(state, jobId);
-    state.everyNode.putCopy(copy, { parent, node, undatedSinceMs, backAtMs });
+    const waitedSinceMs = valueOn(row.waiting, node);
+    const undatedSinceMs = fields.paused || row.isAtBoot ? 0 : Math.max(waitedSinceMs ?? clockMs, lastDueOn(state, parent, copy));
+    everyNode.putCopy(copy, { parent, node, undatedSinceMs, backAtMs: waitedSinceMs === undefined ? backAtMs : clockMs });
+    if (waitedSinceMs !== undefined || row.isOver) {
+      everyNode.changeParent(parent, { waiting: withValueOn(row.waiting, node, undefined), isOver: undefined });
+    }
+    carryRuns(state, copy, runCount);
     inheritSkips(state, parent, copy);
   }
 
@@ -94,12 +123,14 @@ export class Copier {
     const ref = refOfJob(state, copy);
     const reply = passOn(state, this.own.applyUpdate, { kind: "update", key: undefined, ref, nextDueMs: 0, reschedule, ...fields });
     // There is no room for its new policies. It must not go on with the old ones.
-    if (reply.kind !== "done") this.dropCopy(state, copy, false, status);
+    if (reply.kind === "done") return;
+    if (state.version > 3) missDue(state, copy);
+    if (everyNode.copies.has(copy)) this.dropCopy(state, copy, false, status);
   }
 
   /** The caller has made sure that no passed due time of it lacks its record. `status`: as in EveryNodeTable.removeCopy(). */
   dropCopy(state: State, copy: number, cancelRunning: boolean, status?: string): void {
-    state.everyNode.removeCopy(copy, status);
+    state.everyNode.removeCopy(copy, status, runsToCarry(state, copy));
     const reply = this.own.cancel(state, refOfJob(state, copy), Number(cancelRunning), "", state.appliedIndex);
     assert(reply.kind === "done", `copy ${copy} can be deleted`);
   }
@@ -110,7 +141,35 @@ export class Copier {
     if (everyNode.isEmpty) return;
     if (everyNode.copies.has(job)) return everyNode.removeCopy(job);
     for (const copy of everyNode.copiesOf(job)) this.dropCopy(state, copy, cancelRunning);
+    if (everyNode.isParent(job)) this.dropFinished(state, definitionOf(state, job).jobId, cancelRunning);
     everyNode.removeParent(job);
+  }
+
+  /** Finished copies have left the table, but a redrive would bring them back, and may have already. */
+  dropFinished(state: State, parentId: string, cancelRunning: boolean): void {
+    for (const node of state.version < 4 ? [] : state.nodes.rows) {
+      const jobId = copyId(parentId, node.id);
+      const redriven = this.own.findJob(state, jobId);
+      const ref = redriven === 0 ? nobody : refOfJob(state, redriven);
+      passOn(state, this.own.applyCancel, { kind: "cancel", key: undefined, ref, jobId, cancelRunning });
+    }
+  }
+
+  /** At the end of an entry: a parent's status follows that of its redriven copies. */
+  noteRedriven(state: State): void {
+    const { everyNode, nodes } = state;
+    for (const { parentId, node } of everyNode.redriven.splice(0).flatMap((jobId) => splitCopyId(jobId) ?? [])) {
+      const copyOn = (name: string): Ended | undefined => findEnded(state, copyId(parentId, name));
+      const parent = this.own.findJob(state, parentId);
+      const ended = everyNode.parents.get(parent)?.ended.map(([name, was]) => [name, (name === node && copyOn(name)?.status) || was] as const);
+      if (ended !== undefined) everyNode.changeParent(parent, { ended });
+      const before = parent === 0 ? findEnded(state, parentId) : undefined;
+      if (before === undefined || before.status === "cancelled") continue;
+      const { uid } = decodeDefinition(before.definition);
+      const own = nodes.rows.flatMap(({ id }) => copyOn(id) ?? []).filter((copy) => decodeDefinition(copy.definition).uid >= uid);
+      const isRedriving = nodes.rows.some(({ id }) => this.own.findJob(state, copyId(parentId, id)) !== 0);
+      if (!isRedriving) changeEnded(state, parentId, before, { ...before, status: statusOfAll(own.map(({ status }) => status)) });
+    }
   }
 
   pauseCopies(state: State, parent: number): void {
@@ -124,6 +183,8 @@ export class Copier {
   resumeCopies(state: State, parent: number): void {
     const { everyNode } = state;
     neverDue(state, parent);
+    // Nothing was due during the pause.
+    if (everyNode.parents.get(parent)?.waiting !== undefined) everyNode.changeParent(parent, { waiting: undefined });
     for (const copy of everyNode.copiesOf(parent)) {
       if (!state.jobs.has(copy, jobFlags.paused)) continue;
       const { specJson } = copyFields(state, parent, (everyNode.copies.get(copy) as CopyRow).node, false);
@@ -140,6 +201,27 @@ function passOn(state: State, apply: Applier, command: Command): Reply {
   const reply = apply(state, body, state.appliedIndex);
   state.everyNode.isPassingOn = false;
   return reply;
+}
+
+export function noteWaiting({ version, everyNode, jobs, clockMs }: State, parent: number, node: string): void {
+  const { waiting } = everyNode.parents.get(parent) as ParentRow;
+  if (version < 4 || jobs.has(parent, jobFlags.paused) || valueOn(waiting, node) !== undefined) return;
+  everyNode.changeParent(parent, { waiting: withValueOn(waiting, node, clockMs) });
+}
+
+/** The last run that the job had as a plain job, at the time when this copy would have been due for it. */
+function lastDueOn(state: State, parent: number, copy: number): number {
+  const lastMs = state.version < 4 ? 0 : (state.jobs.lastAtMs[parent] as number);
+  return lastMs === 0 ? 0 : new CopyTimes(state, parent).on(copy, lastMs);
+}
+
+function missDue(state: State, copy: number): void {
+  const { jobs } = state;
+  const dueMs = jobs.dueAtMs[copy] as number;
+  if (dueMs === 0 || dueMs > state.clockMs) return;
+  jobs.lastAtMs[copy] = dueMs;
+  jobs.dueAtMs[copy] = 0;
+  recordUnrun(state, copy, ending.missed, dueMs, dueMs, 1, "capacity");
 }
 
 function neverDue(state: State, parent: number): void {

@@ -43,7 +43,7 @@ export function isOver(state: State, job: number): boolean {
   const { jobs, links } = state;
   if (jobs.dueAtMs[job] !== 0 || jobs.has(job, jobFlags.paused) || isStopped(state, job)) return false;
   if (awaitsEnd(state, job)) return false;
-  if (state.everyNode.keeps(job)) return false;
+  if (state.everyNode.keeps(job, state.version)) return false;
   return !jobs.has(job, jobFlags.follows) || links.isOver(job);
 }
 

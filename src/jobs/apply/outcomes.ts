@@ -61,6 +61,8 @@ export function noteUnrun(state: State, job: number, leaving: Definition | undef
 
 function letterOf(state: State, job: number, jobId: string, wasDead: boolean): void {
   const { jobs, record } = state;
+  // A run from before the job ran on every node. A parent has no later run that would clear its dead letter.
+  if (state.version > 3 && state.everyNode.isParent(job)) return;
   const before = wasDead ? findDeadLetter(state, jobId) : undefined;
   const { sequence, ordinal, ending, note: error, jobType, attempts, scheduledAtMs, endAtMs: endedAtMs } = record;
   const series = { failures: (before?.failures ?? 0) + 1, sinceMs: before?.sinceMs ?? endedAtMs };

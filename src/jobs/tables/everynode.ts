@@ -2,6 +2,7 @@
 // The maps fill in another order after a restart, so apply walks only the sorted lists that this table returns.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import { limits } from "../../limits.ts";
 import { coldKeys } from "./cold.ts";
 import type { ColdRows } from "./cold.ts";
 
@@ -11,7 +12,27 @@ export type ParentRow = {
   readonly isAtBoot: boolean;
   /** Nodes whose copies have reached the end of this schedule, and the status of each. They get no new copy. */
   readonly ended: readonly (readonly [node: string, status: string])[];
+  /** The rest exists from state version 4 on. Nodes for whose copy there is no room, and since when. */
+  readonly waiting?: ByNode | undefined;
+  /** With `max_executions`: how many runs each node had when its copy ended or was dropped. */
+  readonly runCounts?: ByNode | undefined;
+  /** With `max_executions`: how many runs the job had before it ran on every node. They count for each node. */
+  readonly earlierRuns?: number | undefined;
+  /** A leader has found that no node, up or down, still lacks its copy. */
+  readonly isOver?: true | undefined;
 };
+type ByNode = readonly (readonly [node: string, value: number])[];
+
+export function valueOn(list: ByNode | undefined, node: string): number | undefined {
+  return list?.find(([each]) => each === node)?.[1];
+}
+
+/** Undefined removes the node's value. Workers can come under ever new names, so only the newest are kept. */
+export function withValueOn(list: ByNode | undefined, node: string, value: number | undefined): ByNode | undefined {
+  const others = (list ?? []).filter(([each]) => each !== node);
+  const all = value === undefined ? others : [...others, [node, value] as const].slice(-limits.copiesPerJobMax);
+  return all.length === 0 ? undefined : all;
+}
 
 export type CopyRow = {
   readonly parent: number;
@@ -31,6 +52,8 @@ export class EveryNodeTable {
   isPassingOn = false;
   /** Not state: parents of which a copy has ended in this entry. */
   readonly ending = new Set<number>();
+  /** Not state: finished copies that were redriven, and have ended again in this entry. */
+  readonly redriven: string[] = [];
   private readonly byParent = new Map<number, Map<string, number>>();
   private readonly cold: ColdRows;
 
@@ -75,28 +98,28 @@ export class EveryNodeTable {
   }
 
   /** Whether a job without a due time must stay in the table all the same. */
-  keeps(job: number): boolean {
+  keeps(job: number, version: number): boolean {
     if (this.isEmpty) return false;
     const parent = this.parents.get(job);
-    if (parent !== undefined) return parent.ended.length === 0 || this.countOf(job) > 0;
+    if (parent !== undefined) return this.countOf(job) > 0 || (version < 4 ? parent.ended.length === 0 : parent.isOver !== true);
     const copy = this.copies.get(job);
     return copy !== undefined && (copy.undatedSinceMs !== 0 || this.parents.get(copy.parent)?.isAtBoot === true);
   }
 
   /** The status with which a parent ends: "completed" only if every copy did. Undefined for other jobs. */
   statusOf(job: number): string | undefined {
-    if (!this.isParent(job)) return undefined;
-    const statuses = new Set(this.parents.get(job)?.ended.map(([, status]) => status));
-    statuses.delete("completed");
-    if (statuses.size === 1 && statuses.has("skipped")) return "skipped";
-    return ["failed", "unknown", "missed"].find((status) => statuses.has(status)) ?? (statuses.size === 0 ? "completed" : "failed");
+    return this.isParent(job) ? statusOfAll(this.parents.get(job)?.ended.map(([, status]) => status) ?? []) : undefined;
   }
 
-  putParent(job: number, { schedule, isAtBoot, ended }: ParentRow): void {
-    const row = { schedule, isAtBoot, ended };
-    this.parents.set(job, row);
-    this.cold.put(coldKeys.parent(job), utf8Bytes(JSON.stringify(row)));
+  putParent(job: number, { schedule, isAtBoot, ended, waiting, runCounts, earlierRuns, isOver }: ParentRow): void {
+    const value = utf8Bytes(JSON.stringify({ schedule, isAtBoot, ended, waiting, runCounts, earlierRuns, isOver }));
+    this.restoreParent(job, value);
+    this.cold.put(coldKeys.parent(job), value);
     this.changes++;
+  }
+
+  changeParent(job: number, change: Partial<ParentRow>): void {
+    this.putParent(job, { ...(this.parents.get(job) as ParentRow), ...change });
   }
 
   removeParent(job: number): void {
@@ -114,8 +137,8 @@ export class EveryNodeTable {
     this.putCopy(job, { ...(this.copies.get(job) as CopyRow), ...change });
   }
 
-  /** `status`: of a copy that has reached the end of its schedule. */
-  removeCopy(job: number, status?: string): void {
+  /** `status`: of a copy that has reached the end of its schedule. `runCount`: for the node's next copy. */
+  removeCopy(job: number, status?: string, runCount?: number): void {
     const { parent, node } = this.copies.get(job) as CopyRow;
     const siblings = this.byParent.get(parent) as Map<string, number>;
     this.copies.delete(job);
@@ -126,11 +149,12 @@ export class EveryNodeTable {
     this.changes++;
     const row = this.parents.get(parent) as ParentRow;
     if (status !== undefined) this.putParent(parent, { ...row, ended: [...row.ended, [node, status]] });
+    if (runCount !== undefined) this.changeParent(parent, { runCounts: withValueOn(row.runCounts, node, runCount) });
   }
 
   /** A job leaves the job table with this status. */
-  left(job: number, status: string): void {
-    if (this.copies.has(job)) this.removeCopy(job, status);
+  left(job: number, status: string, runCount: number | undefined): void {
+    if (this.copies.has(job)) this.removeCopy(job, status, runCount);
     else this.removeParent(job);
   }
 
@@ -139,6 +163,9 @@ export class EveryNodeTable {
     for (const [job, { undatedSinceMs, backAtMs }] of this.copies) {
       if (Math.max(undatedSinceMs, backAtMs) <= toMs) continue;
       this.changeCopy(job, { undatedSinceMs: Math.min(undatedSinceMs, toMs), backAtMs: Math.min(backAtMs, toMs) });
+    }
+    for (const [job, { waiting }] of this.parents) {
+      if (waiting !== undefined) this.changeParent(job, { waiting: waiting.map(([node, sinceMs]) => [node, Math.min(sinceMs, toMs)]) });
     }
   }
 
@@ -154,4 +181,12 @@ export class EveryNodeTable {
     this.copies.set(job, row);
     this.byParent.set(row.parent, (this.byParent.get(row.parent) ?? new Map<string, number>()).set(row.node, job));
   }
+}
+
+/** "completed" only if all are. */
+export function statusOfAll(ofCopies: readonly string[]): string {
+  const statuses = new Set(ofCopies);
+  statuses.delete("completed");
+  if (statuses.size === 1 && statuses.has("skipped")) return "skipped";
+  return ["failed", "unknown", "missed"].find((status) => statuses.has(status)) ?? (statuses.size === 0 ? "completed" : "failed");
 }

@@ -22,6 +22,17 @@ export function runCountOf({ jobs, cold }: Rows, job: number): RunCount | undefi
   return { made: input.u32(), most: input.u32() };
 }
 
+/** What passes to the row that takes over from this one. Before state version 4, nothing did. */
+export function runsToCarry(rows: Rows & { readonly version: number }, job: number): number | undefined {
+  return rows.version < 4 ? undefined : runCountOf(rows, job)?.made;
+}
+
+/** A row takes over from another that had `made` runs. */
+export function carryRuns(rows: Rows, job: number, made: number): void {
+  const count = runCountOf(rows, job);
+  if (count !== undefined && made > count.made) store(rows, job, { made, most: count.most });
+}
+
 /** Whether its schedule may make no further execution. */
 export function isUsedUp(rows: Rows, job: number): boolean {
   const count = runCountOf(rows, job);

@@ -1,0 +1,64 @@
+// What a job keeps when `every_node` is set or unset, and when that has to wait (H26). Its last due time, run count and runs in progress
+// belong to rows, and the rows that run it change. All of this applies from state version 4 on.
+
+import { copyId } from "../../definition/copies.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
+import { ownMax } from "../../definition/spec.ts";
+import { firstCopyProblem, runsOnEveryNode } from "../everynode.ts";
+import { refused } from "../reply.ts";
+import type { Reply } from "../reply.ts";
+import type { State } from "../state.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { findEnded } from "../tables/endedrows.ts";
+import { carryRuns, runCountOf } from "../tables/runcounts.ts";
+import { CopyTimes } from "./copyskips.ts";
+
+/** `text`: the class that the job is to have. */
+export function conversionProblem(state: State, job: number, text: string): Reply | undefined {
+  const isParent = state.everyNode.isParent(job);
+  if (state.version < 4 || state.everyNode.isPassingOn || isParent === runsOnEveryNode(text)) return undefined;
+  const problem = backfillProblem(state, isParent ? state.everyNode.copiesOf(job) : [job]);
+  return problem ?? (isParent ? runningProblem(state, job, JSON.parse(text) as ClassSpec) : firstCopyProblem(state, text, 1));
+}
+
+function backfillProblem({ operations, jobs }: State, rows: readonly number[]): Reply | undefined {
+  const running = [...operations.rows.values()].flatMap(({ backfill, endedAtMs, number }) => {
+    const isOfJob = backfill !== undefined && rows.includes(backfill.job) && jobs.generation[backfill.job] === backfill.generation;
+    return isOfJob && endedAtMs === 0 ? [number] : [];
+  });
+  if (running.length === 0) return undefined;
+  return refused("conflict", `every_node can't change while operation ${Math.min(...running)} backfills the job; wait, or cancel it`);
+}
+
+/** A deleted copy's attempt runs on, and the job's overlap policy wouldn't see it. */
+function runningProblem(state: State, parent: number, spec: ClassSpec): Reply | undefined {
+  const running = state.everyNode.copiesOf(parent).reduce((sum, copy) => sum + (state.jobs.running[copy] as number), 0);
+  if (running < ownMax(spec)) return undefined;
+  return refused("conflict", "every_node can't be unset while its copies run; pause the job, and try again when they have finished");
+}
+
+/** The latest due time that any node has had, as the parent's own time: jitter moves each copy's. 0 if there is none. */
+export function lastDueOfCopies(state: State, parent: number): number {
+  const row = state.version < 4 ? undefined : state.everyNode.parents.get(parent);
+  if (row === undefined) return 0;
+  const times = new CopyTimes(state, parent);
+  const { jobId } = definitionOf(state, parent);
+  const live = state.everyNode.copiesOf(parent).filter((copy) => state.jobs.lastAtMs[copy] !== 0);
+  const ofEnded = row.ended.map(([node]) => findEnded(state, copyId(jobId, node))?.lastScheduledAtMs ?? 0);
+  return Math.max(0, ...ofEnded, ...live.map((copy) => (state.jobs.lastAtMs[copy] as number) - times.shiftOf(copy)));
+}
+
+/** The most runs that any node has had. */
+export function runsOfCopies(state: State, parent: number): number {
+  const row = state.version < 4 ? undefined : state.everyNode.parents.get(parent);
+  if (row === undefined) return 0;
+  const ofLive = state.everyNode.copiesOf(parent).map((copy) => runCountOf(state, copy)?.made ?? 0);
+  return Math.max(row.earlierRuns ?? 0, ...ofLive, ...(row.runCounts ?? []).map(([, count]) => count));
+}
+
+/** A parent becomes a plain job. Called before its copies are dropped. */
+export function takeOverFromCopies(state: State, parent: number): void {
+  const { jobs, clockMs } = state;
+  jobs.lastAtMs[parent] = Math.max(jobs.lastAtMs[parent] as number, Math.min(clockMs, lastDueOfCopies(state, parent)));
+  carryRuns(state, parent, runsOfCopies(state, parent));
+}

@@ -1,0 +1,189 @@
+// Jobs that run on every node keep the promises of plain jobs through quotas, deletion, absence and conversion (H26).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { JobPatch, WhenSpec } from "../../src/definition/spec.ts";
+import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findEnded } from "../../src/jobs/tables/endedrows.ts";
+import { settingNames } from "../../src/jobs/tables/settings.ts";
+import { limits } from "../../src/limits.ts";
+import { everywhere, Play } from "./copyplay.ts";
+import { at, HOUR, hourly, NOON, plainClass, SECOND, spec } from "./machine.ts";
+
+const NODES = ["a", "b", "c"];
+const once = { retry: { ...plainClass.retry, maxAttempts: 1 } };
+const upTo = (runsMax: number): WhenSpec => ({ kind: "any", of: [hourly], runsMax }) as WhenSpec;
+const update = (play: Play, patch: JobPatch): string => play.ask({ kind: "update", jobId: "j", patch });
+const convert = (play: Play, everyNode: boolean): string => update(play, { class: { everyNode } });
+const statusOf = ({ machine }: Play): string | undefined => findEnded(machine.state, "j")?.status;
+const runsOf = (play: Play, jobId: string): number => play.records(jobId).filter((each) => each.endsWith("completed")).length;
+
+function hours(play: Play, count: number): void {
+  for (let left = count; left > 0; left--) play.pass(HOUR);
+}
+
+function withRoomFor(jobs: number): Play {
+  const play = new Play(NODES);
+  play.set(settingNames.namespace("default"), { jobs });
+  return play;
+}
+
+/** Lets the next runs start, and leaves them running. */
+function startNext({ leader }: Play): void {
+  leader.pass(HOUR);
+  leader.pass(limits.rereadMs);
+  leader.settle();
+}
+
+test("H26h: with room for one copy, the nodes take turns, and the parent waits for the last", () => {
+  for (const when of [at(NOON + HOUR), upTo(1)]) {
+    const play = withRoomFor(2);
+    play.add("j", everywhere(when));
+    hours(play, 2);
+    assert.deepEqual([NODES.map((node) => runsOf(play, `j@${node}`)), play.sum("j"), statusOf(play)], [[1, 1, 1], "3 of 3", "completed"]);
+  }
+});
+
+test("H26h: the parent also waits for a member that is down and has no copy", () => {
+  const play = withRoomFor(2);
+  play.lose("c");
+  play.add("j", everywhere(at(NOON + HOUR)));
+  hours(play, 2);
+  assert.deepEqual([play.sum("j"), statusOf(play)], ["2 of 3, c is down", undefined]);
+  play.machine.up("c", { incarnation: 2 });
+  play.pass(SECOND);
+  assert.deepEqual([play.sum("j"), statusOf(play)], ["3 of 3", "completed"]);
+});
+
+test("H26h: what a node missed for lack of room has a record", () => {
+  const play = withRoomFor(3);
+  play.add("j", everywhere(hourly));
+  hours(play, 3);
+  play.set(settingNames.namespace("default"), undefined);
+  play.pass(SECOND);
+  assert.deepEqual(play.records("j@c"), ["13 missed 2", "15 completed"]);
+});
+
+test("a job that couldn't get any copy is refused, and one that was to be converted runs on", () => {
+  const play = withRoomFor(1);
+  assert.match(play.add("j", everywhere(hourly)), /no room for one: default may have 1 jobs/);
+  play.add("j", spec(hourly));
+  assert.match(convert(play, true), /no room for one/);
+  hours(play, 1);
+  assert.deepEqual(play.records("j"), ["13 completed"]);
+});
+
+test("H26i: finished copies and their dead letters go with their parent", () => {
+  const remove = (play: Play): string => play.ask({ kind: "cancel", jobId: "j", running: "leave" });
+  const unset = (play: Play): string => update(play, { class: { everyNode: false }, schedule: hourly });
+  for (const [isParentOver, end] of [[true, remove], [false, remove], [false, unset]] as const) {
+    const play = new Play(NODES);
+    play.add("j", everywhere(upTo(1), once));
+    if (!isParentOver) play.lose("c");
+    play.pass(HOUR, "a");
+    assert.equal(play.machine.state.deadLetters, 1);
+    assert.match(end(play), /^(cancelled|updated)$/);
+    assert.equal(play.machine.state.deadLetters, 0);
+    assert.match(play.ask({ kind: "redrive", jobId: "j@a" }), /did not fail/);
+  }
+});
+
+test("H26i: a copy that version 3 left behind its deleted parent can't be redriven", () => {
+  const play = new Play(NODES, undefined, 3);
+  play.add("j", everywhere(at(NOON + HOUR), once));
+  play.pass(HOUR, "a");
+  play.ask({ kind: "cancel", jobId: "j", running: "leave" });
+  play.machine.entry([{ kind: "raiseVersion", to: 4 }]);
+  assert.match(play.ask({ kind: "redrive", jobId: "j@a" }), /j was deleted/);
+});
+
+test("a parent is completed once its failed copy is redriven successfully", () => {
+  for (const isParentOver of [true, false]) {
+    const play = new Play(NODES);
+    play.add("j", everywhere(at(NOON + HOUR), once));
+    if (!isParentOver) play.lose("c");
+    play.pass(HOUR, "a");
+    assert.equal(play.ask({ kind: "redrive", jobId: "j@a" }), "redriven");
+    play.pass(SECOND);
+    if (!isParentOver) play.machine.up("c", { incarnation: 2 });
+    play.pass(SECOND);
+    assert.deepEqual([play.sum("j"), statusOf(play)], ["3 of 3", "completed"]);
+  }
+});
+
+test("H26j: changes during a node's absence give it no more runs than its misfire policy does", () => {
+  const changes: Record<string, (play: Play) => unknown> = {
+    update: (play) => update(play, { description: String(play.machine.clockMs) }),
+    "update with the same schedule": (play) => update(play, { schedule: hourly }),
+    pause: (play) => [play.ask({ kind: "pause", jobId: "j" }), play.ask({ kind: "resume", jobId: "j" })],
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    for (const policy of ["skip", "fire_once"] as const) {
+      const play = new Play(NODES);
+      play.add("j", everywhere(hourly, { misfire: { policy, withinMs: HOUR / 2, max: 1 } }));
+      play.lose("c");
+      for (let times = 0; times < 3; times++) {
+        play.pass(HOUR);
+        change(play);
+      }
+      play.pass(0.75 * HOUR);
+      play.machine.up("c", { incarnation: 2 });
+      play.pass(SECOND);
+      assert.equal(runsOf(play, "j@c"), policy === "fire_once" && name !== "pause" ? 1 : 0, `${name}, ${policy}`);
+    }
+  }
+});
+
+test("H26k: a one-off job that has run on a node doesn't run again as a plain job", () => {
+  const play = new Play(NODES);
+  play.add("j", everywhere(at(NOON + HOUR)));
+  startNext(play);
+  assert.match(convert(play, false), /must be later than the job's last scheduled time/);
+});
+
+test("H26k: a run in progress blocks the next one across a conversion", () => {
+  const play = new Play(NODES);
+  play.add("j", spec(hourly, { overlap: "skip", timeoutMs: 5 * HOUR }));
+  startNext(play);
+  assert.equal(convert(play, true), "updated");
+  startNext(play);
+  assert.deepEqual(NODES.map((node) => play.records(`j@${node}`)), NODES.map(() => ["14 skipped 1"]));
+  play.pass(SECOND);
+  startNext(play);
+  assert.match(convert(play, false), /can't be unset while its copies run/);
+});
+
+test("H26k: runs stay counted through conversions, new schedules and dropped copies", () => {
+  const pinned = (node: string): JobPatch => ({ class: { placement: { tags: [`node:${node}`], mode: "all" } } });
+  const cases: Record<string, [isEveryNode: boolean, change: (play: Play) => unknown]> = {
+    set: [false, (play) => convert(play, true)],
+    unset: [true, (play) => convert(play, false)],
+    "there and back": [true, (play) => [convert(play, false), convert(play, true)]],
+    "another tag and back": [true, (play) => [update(play, pinned("b")), update(play, pinned("a"))]],
+  };
+  for (const [name, [isEveryNode, change]] of Object.entries(cases)) {
+    const play = new Play(["a"]);
+    play.add("j", (isEveryNode ? everywhere : spec)(upTo(3)));
+    hours(play, 2);
+    change(play);
+    hours(play, 4);
+    assert.deepEqual([play.machine.history.filter(({ how }) => how === "completed").length, statusOf(play)], [3, "completed"], name);
+  }
+});
+
+test("a job isn't converted during a backfill, and loses a dead letter that nothing could clear", () => {
+  const play = new Play(NODES);
+  play.add("j", spec(hourly, once));
+  for (const node of ["b", "c"]) play.lose(node);
+  play.pass(HOUR, "a");
+  const { state } = play.machine;
+  const job = play.machine.job("j");
+  const backfill = { jobId: "j", job, generation: state.jobs.generation[job], most: 1, count: 1 };
+  const text = JSON.stringify({ action: "backfill", at: "0", by: { number: 0, principal: "admin" }, backfill });
+  play.machine.entry([{ kind: "begin", key: undefined, text, times: new Uint8Array(8) }]);
+  const [number = 0] = state.operations.rows.keys();
+  assert.match(convert(play, true), /while operation \d+ backfills the job/);
+  play.machine.entry([{ kind: "finish", key: undefined, number, reason: "cancelled" }]);
+  assert.notEqual(findDeadLetter(state, "j"), undefined);
+  assert.deepEqual([convert(play, true), findDeadLetter(state, "j")], ["updated", undefined]);
+});

@@ -1,0 +1,18 @@
+// Jobs that run on every node amid conversions, deletions, quotas, drains and drawn faults (I25 in conversions.ts).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Simulation } from "./run.ts";
+
+const SEEDS = Number(process.env["PAWL_SEEDS"] ?? 4);
+
+test("H26: each node's runs add up through conversion, deletion, quotas and absence", async (t) => {
+  const sums = new Map<string, number>();
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const simulation = new Simulation({ seed, nodes: 3, attached: 0, conversions: true, stormMs: 40_000 });
+    await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
+    for (const [name, count] of Object.entries(simulation.judge.conversions?.counts ?? {})) sums.set(name, (sums.get(name) ?? 0) + count);
+  }
+  t.diagnostic(JSON.stringify([...sums]));
+  for (const [name, count] of sums) assert.ok(count > 0, `no ${name}, which proves nothing`);
+});
