@@ -4,12 +4,24 @@ import type { ErrorCode, Outcome } from "../base/errors.ts";
 import type { ItemKind } from "../jobs/managed.ts";
 import type { ClientCall } from "./caller.ts";
 
-export type ApplyCommit = { id: string; committed_at: string };
+export type ApplyCommit = {
+  id: string;
+  committed_at: string;
+  /** The files had uncommitted changes. This and `repository` need the feature "commit_details". */
+  dirty?: boolean;
+  /** Any text that tells this repository from others. */
+  repository?: string;
+};
+
+/** What a cluster can do once all its members are upgraded. */
+export const applyFeatures = ["atomic_replace", "commit_details"] as const;
 
 export type AppliedName = {
   name: string;
   /** Rises with every change that an apply makes under this name; 0 before the first. */
   version: number;
+  features?: (typeof applyFeatures)[number][];
+  /** `by` is empty unless you may read the audit log. */
   last_apply: { id: number; at: string; by: string; commit: ApplyCommit | null } | null;
   /** A job that is as it was applied has the digest of that definition. If yours has the same, it needs no plan. */
   items: { kind: ItemKind; name: string; digest?: string }[];
@@ -52,13 +64,23 @@ export type PlannedItem = {
   followers?: number;
   /** The job is to run on every node. Such a change has `followers` too, because they have to go first. */
   every_node?: boolean;
+  /** Of a replacement: what the new job never gets from the old one, and what it gets only if it is replaced in one step. */
+  loses?: string[];
+  keeps?: string[];
+  /** What the step frees, and what it needs. Summed over a plan, these tell whether it fits. */
+  frees?: RoomUse;
+  needs?: RoomUse & { readonly room: Room };
 };
+
+export type RoomUse = { namespace: string; jobs: number; every_node_jobs: number; alerts: number; dependencies: number };
+/** The namespace's count and limit, and how many more of each the cluster takes. */
+export type Room = { namespace_jobs: number; namespace_jobs_max: number | null } & Omit<RoomUse, "namespace">;
 
 /** `at` is a place in the request. Items that need nothing aren't listed. */
 export type PlanResult = { at: number; plan?: PlannedItem; error?: ItemError };
 
-/** A replacement is two steps: one with `replace`, which deletes the job, and one without. */
-export type ApplyStepItem = ApplyItem & { readonly fingerprint: string };
+/** A replacement is one step with `replace` and `atomic`, or two: one with `replace`, which deletes the job, and one without. */
+export type ApplyStepItem = ApplyItem & { readonly fingerprint: string; readonly atomic?: boolean | undefined };
 
 export type ApplyCalls = {
   get(name: string, cursor?: string): Promise<AppliedName>;

@@ -34,6 +34,7 @@ export const auditWords: Readonly<Record<string, string>> = {
   "cluster.key": "changed the cluster's key",
   "cluster.admin_file": "replaced the admin token on",
   "job.create": "created",
+  "job.replace": "replaced",
   "job.update": "updated",
   "job.cancel": "deleted",
   "job.pause": "paused",

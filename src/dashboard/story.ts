@@ -32,7 +32,7 @@ export function fieldsWords({ changes, more = 0 }: Differences): string {
 
 export function authorWords({ by, apply }: Revision): string {
   if (apply === undefined) return by ?? "someone";
-  const commit = apply.commit === null ? "" : `commit ${apply.commit.slice(0, 7)}`;
+  const commit = apply.commit === null ? "" : `commit ${apply.commit.replace(/(?<=^.{7})\w+/, "")}`;
   const about = [commit, by === null ? "" : `run by ${by}`].filter((part) => part !== "").join(", ");
   return `pawl apply --name ${apply.name}${about === "" ? "" : ` (${about})`}`;
 }

@@ -55,6 +55,7 @@ export const commandKind = {
   copies: 86,
   triggerWith: 92,
   skip: 93,
+  replace: 94,
 } as const;
 
 export type * from "./commandtypes.ts";
@@ -101,7 +102,9 @@ function encodeBody(out: ByteWriter, command: Command): void {
     case "nodeLost":
       return encodeNodes(out, command);
     case "create":
+    case "replace":
       putKey(out, command.key);
+      if (command.kind === "replace") putRef(out, command.ref);
       out.string(command.jobId);
       out.f64(command.nextDueMs);
       return putDefinition(out, command);

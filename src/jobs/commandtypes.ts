@@ -48,6 +48,14 @@ export type Command =
   | ({ readonly kind: "attach" } & AttachFields)
   | { readonly kind: "nodeLost"; readonly session: number }
   | ({ readonly kind: "create"; readonly key: KeyUse | undefined; readonly jobId: string; readonly nextDueMs: number } & DefinitionFields)
+  /** Deletes the job with this id, if there is one, and creates the new one. Either both happen or neither. */
+  | ({
+      readonly kind: "replace";
+      readonly key: KeyUse | undefined;
+      readonly ref: JobRef;
+      readonly jobId: string;
+      readonly nextDueMs: number;
+    } & DefinitionFields)
   /** New jobs in one batch (bulk.ts), their first due times filled in. */
   | { readonly kind: "createMany"; readonly key: KeyUse | undefined; readonly batch: Uint8Array }
   | ({

@@ -2,6 +2,7 @@
 // Everything applied under one name is a *set*. The rows are in tables/managedrows.ts, the rules in apply/applymanaged.ts.
 
 import { digest } from "../base/checksum.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 
 export const itemKinds = ["job", "queue", "calendar", "namespace"] as const;
 export type ItemKind = (typeof itemKinds)[number];
@@ -20,7 +21,13 @@ export function sourceDigest(json: string): string {
 /** A job's row in the table as a step left it. While the row still looks like this, nobody has changed the job, and no read is needed. */
 export type JobMark = readonly [job: number, generation: number, revision: number, flags: number];
 
-export type SourceCommit = { readonly id: string; readonly atMs: number };
+export type SourceCommit = {
+  readonly id: string;
+  readonly atMs: number;
+  /** From state version 4 on: the files had uncommitted changes, and a digest of the repository's origin. */
+  readonly isDirty?: true | undefined;
+  readonly repository?: string | undefined;
+};
 
 export type SetRow = {
   /** Log index at which its newest apply began. Only steps that name it are taken. */
@@ -39,7 +46,8 @@ export type SetRow = {
 
 /** The commit that a set's newest apply came from. */
 export function ownCommit({ commit, isCommitInherited }: SetRow): string | undefined {
-  return isCommitInherited === true ? undefined : commit?.id;
+  if (isCommitInherited === true || commit === undefined) return undefined;
+  return commit.isDirty ? `${commit.id}-dirty` : commit.id;
 }
 
 export type ItemRow = {
@@ -67,8 +75,11 @@ export type ApplyStep = ManagedItem & {
   readonly namespace: string;
   /** It may take over an item that nobody manages. */
   readonly adopts: boolean;
-  /** What becomes of the item's row. "keep" is for all but the last step of one item, "reserve" for the first half of a replacement. */
-  readonly row: "write" | "reserve" | "keep" | "drop";
+  /**
+   * What becomes of the item's row. "keep" is for all but the last step of one item, "reserve" for the first half of a replacement, and
+   * "renew" for a replacement in one step.
+   */
+  readonly row: "write" | "renew" | "reserve" | "keep" | "drop";
   readonly text: string;
   /** The sourceDigest() of the definition. */
   readonly source: string;
@@ -94,22 +105,43 @@ export type JobStanding = {
   /** How many jobs run after it, and whether it counts as one of those for its own upstream jobs. */
   readonly followers: number;
   readonly isFollower: boolean;
+  /** What people have arranged for it, and what it has done. Only answers have this. */
+  readonly arranged?: JobArrangements | undefined;
 };
+
+export type JobArrangements = {
+  readonly skipCount: number;
+  readonly isMuted: boolean;
+  /** How many runs count toward `max_executions`. */
+  readonly runCount: number;
+  readonly hasDeadLetter: boolean;
+  readonly pausedCopyCount: number;
+  /** The rows that it takes: its own and its copies'. */
+  readonly rowCount: number;
+};
+
+/** How many more of each the cluster takes. */
+export type ClusterRoom = { readonly jobs: number; readonly everyNodeJobs: number; readonly alerts: number; readonly dependencies: number };
+/** For a class of jobs: its namespace's count and limit, and how many nodes would get a copy. */
+export type ClassRoom = { readonly jobs: number; readonly jobsMax: number | null; readonly copies: number };
 
 /** "same": it is managed by the set and is exactly what was asked about. "hidden": the reader may not see its definition. */
 export type ItemLook = ItemStanding | "same" | "hidden";
 
 export type ManagedQuestion =
   | { readonly kind: "managed_set"; readonly set: string; readonly limit: number; readonly cursor?: string | undefined }
+  | { readonly kind: "managed_room"; readonly set: string; readonly classes: readonly ClassSpec[] }
   | { readonly kind: "managed_items"; readonly set: string; readonly items: readonly (ManagedItem & { readonly text: string })[] };
 
 export type ManagedAnswer =
   | {
       readonly kind: "managed_set";
       readonly row: SetRow | undefined;
+      readonly stateVersion: number;
       /** `source`: of a job that is as it was applied. */
       readonly items: readonly (ManagedItem & { readonly source: string | undefined })[];
       readonly cursor: string | undefined;
     }
+  | { readonly kind: "managed_room"; readonly cluster: ClusterRoom; readonly classes: readonly ClassRoom[] }
   /** For the first items of the question, at least one. */
   | { readonly kind: "managed_items"; readonly looks: readonly ItemLook[] };

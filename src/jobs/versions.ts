@@ -43,7 +43,8 @@ export const ownVersions: Versions = {
     .set(commandKind.manageBegin, 3).set(commandKind.manageStep, 3)
     .set(commandKind.triggerWith, 3)
     .set(commandKind.skip, 3)
-    .set(commandKind.archive, 3),
+    .set(commandKind.archive, 3)
+    .set(commandKind.replace, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield])),
 };
 
@@ -115,6 +116,9 @@ export function newContainerField(jobType = "container", payload: unknown = null
 export function neededBy(change: Change | { readonly kind: "membership" | "transfer" }): Need | undefined {
   const needs: Need[] = [];
   if (change.kind === "create") needs.push(...needsOf(change.spec));
+  if (change.kind === "replace" || (change.kind === "manage_step" && change.change?.kind === "replace")) {
+    needs.push({ version: 4, field: "replacing a job in one step" });
+  }
   if (change.kind === "update") needs.push(...needsOf(change.patch));
   if (change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") {
     needs.push({ version: 2, field: "job_id", value: change.kind });

@@ -43,13 +43,15 @@ export type ChangeOrigin = {
 export type Change = (Asked | ManageAsked) & { readonly by?: Actor | undefined };
 
 /** What a step of `pawl apply` can do to its item. */
-export type StepChange = Extract<Asked, { kind: "create" | "update" | "cancel" | "pause" | "resume" | "set" | "calendar" }>;
+export type StepChange = Extract<Asked, { kind: "create" | "replace" | "update" | "cancel" | "pause" | "resume" | "set" | "calendar" }>;
 type ManageAsked =
   | { readonly kind: "manage_begin"; readonly begin: ApplyBegin }
   | { readonly kind: "manage_step"; readonly step: ApplyStep; readonly change: StepChange | undefined };
 
 type Asked =
   | { readonly kind: "create"; readonly jobId: string; readonly spec: JobSpec }
+  /** As "create", but a job with this id is deleted in the same step, and the new one keeps what people arranged for it. */
+  | { readonly kind: "replace"; readonly jobId: string; readonly spec: JobSpec }
   /** New jobs in the form of bulk.ts. Its bytes are changed on the way: they are the core's from then on. */
   | { readonly kind: "create_many"; readonly batch: Uint8Array }
   | { readonly kind: "update"; readonly jobId: string; readonly patch: JobPatch; readonly from?: JobVersion | undefined }

@@ -137,6 +137,8 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
         kind: "cancel", key, ref, jobId: change.jobId, cancelRunning: change.running === "cancel",
         cancelDependants: change.dependants === "cancel",
       };
+    case "replace":
+      return { ...createCommand(state, change.jobId, change.spec, key, nowMs), kind: "replace", ref };
     case "mute":
       return { kind: "mute", key, ref, untilMs: change.untilMs };
     case "trigger":
@@ -171,7 +173,9 @@ function respecified(state: State, ref: JobRef, paused: boolean): Uint8Array {
   return spec ? specBytes({ ...spec, paused }) : new Uint8Array(0);
 }
 
-function createCommand(state: State, jobId: string, spec: JobSpec, key: KeyUse | undefined, nowMs: number): Command {
+type CreateCommand = Extract<Command, { kind: "create" }>;
+
+function createCommand(state: State, jobId: string, spec: JobSpec, key: KeyUse | undefined, nowMs: number): CreateCommand {
   const nextDueMs = spec.paused ? 0 : firstDue(withDays(state, spec.schedule), nowMs, hashText(jobId));
   return { kind: "create", key, jobId, nextDueMs, ...fieldsOf(spec) };
 }

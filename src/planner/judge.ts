@@ -89,6 +89,9 @@ class Judgement {
       case "create":
         this.mayMake(change.spec.namespace, change.spec.class, change.spec.schedule);
         return { book: "work", action: "job.create", target: change.jobId, namespace: change.spec.namespace };
+      case "replace":
+        this.ofJob({ kind: "cancel", jobId: change.jobId, running: "leave" });
+        return { ...this.of({ ...change, kind: "create" }), action: "job.replace" };
       case "create_many":
         return this.ofMany(new Bulk(change.batch));
       case "cancel_execution":

@@ -43,7 +43,9 @@ export function judgeManaging(state: State, change: Managing, rights: Rights, { 
   }
   const { kind, id, namespace, row } = change.step;
   need(permissions[kind], namespace);
-  if (change.change?.kind === "create") return { ...of(change.change), change: originOf(state, set) };
+  if (change.change?.kind === "create" || change.change?.kind === "replace") {
+    return { ...of(change.change), change: originOf(state, set) };
+  }
   if (change.change !== undefined) return of(change.change);
   const action = row === "drop" ? "apply.release" : "apply.record";
   return { book: "work", action, target: `${kind} ${id}`, ...(namespace !== EVERYWHERE && { namespace }) };

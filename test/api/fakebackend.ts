@@ -151,7 +151,7 @@ export class FakeBackend implements Backend {
       this.jobs.set(jobId, { ...this.view(jobId, patched(job.spec, change.patch)), uid, revision: revision + 1 });
     }
     const words = { update: "updated", cancel: "cancelled", pause: "paused", resume: "resumed", mute: "muted", skip: "changed" } as const;
-    return { status: words[change.kind], jobId, index };
+    return { status: change.kind === "replace" ? "submitted" : words[change.kind], jobId, index };
   }
 
   readonly operations: OperationView[] = [];
@@ -265,7 +265,8 @@ export class FakeBackend implements Backend {
     if (query.kind === "operations") {
       return { kind: "operations", operations: this.operations.filter(({ number }) => number === (query.number ?? number)) };
     }
-    if (query.kind === "managed_set") return { kind: query.kind, row: undefined, items: [], cursor: undefined };
+    if (query.kind === "managed_set") return { kind: query.kind, row: undefined, stateVersion: 4, items: [], cursor: undefined };
+    if (query.kind === "managed_room") throw new Error("all items are the same here, so no plan needs room");
     if (query.kind === "managed_items") return { kind: query.kind, looks: query.items.map(() => "same") };
     if (query.kind === "due_times") return { kind: "due_times", found: this.dueTimes };
     if (query.kind === "calendars") {

@@ -107,7 +107,7 @@ async function chains(project: Project): Promise<void> {
   project.has(after("c3", "c2"), after("c2", "c0"), yearly("c1"), yearly("c0"));
   assert.match(await project.apply(1, "--yes"), /job c3: it can't be replaced: a job that this apply doesn't delete runs after it/);
   await client.jobs.cancel("stranger");
-  assert.match(await project.apply(0, "--yes"), /-\/\+ job c3 \(replaced: it runs after.*\n-\/\+ job c2 \(replaced: depends_on can't/);
+  assert.match(await project.apply(0, "--yes"), /-\/\+ job c3 \(replaced: it runs after.*\n.*\n-\/\+ job c2 \(replaced: depends_on can't/);
   assert.deepEqual((await client.jobs.get("c2")).depends_on, [{ job_id: "c0", on: "success" }]);
   assert.equal((await client.jobs.get("c3")).status, "paused");
   await project.apply(0, "--check");

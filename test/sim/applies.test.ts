@@ -1,5 +1,6 @@
 // Applies that race under one name in a simulated cluster with faults. Each change reaches a random node late, and none gives up.
 // I22: an apply begins only on the version that it names, only the newest apply changes a job, and a job and its row exist together.
+//      So a replacement that is refused, or lost with its leader, leaves the old job.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -33,8 +34,11 @@ function nextChange({ world }: Simulation, state: State, apply: number): Change 
   const created: StepChange = { kind: "create", jobId, spec: wanted };
   const updated: StepChange = { kind: "update", jobId, patch: { description } };
   const changed: StepChange = world.chance(0.2) ? { kind: "cancel", jobId, running: "leave" } : updated;
-  const change = from === "" ? created : changed;
-  const row = change.kind === "cancel" ? "drop" : "write";
+  // Half of the replacements can't succeed, because their job would run after one that doesn't exist.
+  const impossible = { ...wanted, schedule: { kind: "after", upstreams: [{ jobId: "nobody", on: "success" }] } } as const;
+  const replaced: StepChange = { kind: "replace", jobId, spec: world.chance(0.5) ? wanted : impossible };
+  const change = from === "" ? created : world.chance(0.4) ? replaced : changed;
+  const row = change.kind === "cancel" ? "drop" : change.kind === "replace" ? "renew" : "write";
   const step = { set: SET, apply, kind: "job", id: jobId, from, namespace: "default", adopts: false, row } as const;
   return { kind: "manage_step", change, step: { ...step, source: "", text: specText(wanted) } };
 }
@@ -89,6 +93,6 @@ test("I22: of applies that race, only the newest changes anything", async () => 
     for (let count = 0; count < APPLIERS; count++) applier(simulation, outcomes);
     await simulation.run().catch((error: Error) => assert.fail(`seed ${seed}: ${error.message}`));
   }
-  const wanted = ["manage_begin done", "manage_begin superseded", "manage_step done", "manage_step superseded"];
+  const wanted = ["manage_begin done", "manage_begin superseded", "manage_step done", "manage_step superseded", "manage_step unprocessable"];
   assert.deepEqual(wanted.filter((what) => !outcomes.has(what)), []);
 });

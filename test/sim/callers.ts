@@ -370,7 +370,7 @@ export class Callers {
   private record({ change: whole, key, beganMs, reply }: Attempted, endedMs: number, refused: boolean): void {
     for (const change of each(whole, reply)) {
       if (!("jobId" in change) || change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") continue;
-      if (change.kind === "backfill" || change.kind === "skip") continue;
+      if (change.kind === "backfill" || change.kind === "skip" || change.kind === "replace") continue;
       const isDefinition = change.kind === "create" || change.kind === "update";
       const from = change.kind === "update" ? change.from?.revision : undefined;
       const text = isDefinition ? { tag: key, from, paused: change.kind === "create" && change.spec.paused } : {};

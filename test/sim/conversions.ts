@@ -74,8 +74,8 @@ export class Conversions {
 
   private tidying(): Change[] {
     const drained = this.state.nodes.rows.filter(({ halt }) => halt !== undefined);
-    // A job may be pinned to a member that was removed.
-    const left = [...this.accounts.keys()].filter((jobId) => jobId.includes("counted") && findJob(this.state, jobId) !== 0);
+    // A job or a redriven copy may wait for a member that was removed.
+    const left = [...this.accounts].filter(([, { state }]) => state !== "deleted").map(([jobId]) => jobId);
     return [
       ...drained.map(({ id }): Change => ({ kind: "set", name: settingNames.nodeHalt(id), value: undefined, what: "drain" })),
       ...left.map((jobId): Change => ({ kind: "cancel", jobId, running: "leave" })),
@@ -164,7 +164,7 @@ export class Conversions {
       if (session !== 0 && halt === undefined) this.awaySinceMs.delete(id);
       else if (!this.awaySinceMs.has(id)) this.awaySinceMs.set(id, clockMs);
     }
-    for (const [jobId, account] of [...this.accounts].slice(-8)) {
+    for (const [jobId, account] of this.accounts) {
       if (account.state === "deleted" || findJob(this.state, jobId) !== 0) continue;
       const isDeleted = findEnded(this.state, jobId)?.status === "cancelled";
       if (!isDeleted && account.state === "live" && account.isOneOff) this.ended(jobId, account);

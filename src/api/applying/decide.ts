@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
-import type { ApplyItem, FieldChange, PlannedItem } from "../../client/apply.ts";
+import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem } from "../../client/apply.ts";
 import { isTimed, keyIn } from "../../definition/spec.ts";
 import type { JobPatch, JobSpec, WhenSpec } from "../../definition/spec.ts";
 import { allFields, policyFields, propertyFields } from "../../definition/table.ts";
@@ -16,12 +16,13 @@ import type { StepChange } from "../../jobs/views.ts";
 import { checkNotWidened } from "../access/newjobs.ts";
 import { checkFuture } from "../times.ts";
 import { fieldChanges } from "./fieldchanges.ts";
+import { checkStorable, freedBy, lossesOf } from "./replacement.ts";
 import { jobFields, settingFields, specIn } from "./wanted.ts";
 import type { WantedItem } from "./wanted.ts";
 
 export type ItemCase = {
   readonly set: string;
-  readonly item: ApplyItem;
+  readonly item: ApplyItem & Pick<ApplyStepItem, "atomic">;
   /** Undefined if the item is to be removed. */
   readonly wanted: WantedItem | undefined;
   readonly standing: ItemStanding;
@@ -72,9 +73,10 @@ function removal({ item, standing }: ItemCase, namespace: string): ItemDecision 
   return { ...gone, plan, changes: fingerprint === "" ? [] : [changeTo(item, undefined)] };
 }
 
-function tiesOf({ schedule }: JobSpec, { followers, isFollower }: JobStanding): Partial<PlannedItem> {
+function tiesOf(present: JobSpec, job: JobStanding): Partial<PlannedItem> {
+  const [{ schedule }, { followers, isFollower }] = [present, job];
   const after = schedule.kind === "after" && { after: schedule.upstreams.map(({ jobId }) => jobId), is_follower: isFollower };
-  return { ...after, ...(followers > 0 && { followers }) };
+  return { ...after, ...(followers > 0 && { followers }), ...freedBy(present, job) };
 }
 
 /** Deletes any item, or sets one that is no job. Runs of a deleted job end by themselves. */
@@ -116,14 +118,18 @@ function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision
   const reason = job.hasEnded && !hasRun ? "it has finished, and its schedule changed" : whyReplaced(present, spec, changes, job);
   const isReplaced = reason !== undefined || item.replace === true;
   if ((isRetimed || isReplaced) && isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
+  // A parent's count is each node's own, and a node that has had enough runs just ends.
+  const isCounted = isReplaced || (isRetimed && spec.class.everyNode !== true);
+  checkStorable(spec, wanted.text, isCounted ? (job.arranged?.runCount ?? 0) : 0);
+  const paused = wanted.paused ?? (applied?.paused === true ? false : job.isPaused);
   if (isReplaced) {
     const note = [reason, pastNote(spec, nowMs)].filter((part) => part !== undefined).join("; ");
-    const plan = { action: "replace", changes, ...driftIn(changes), ...(note !== "" && { note }), ...tiesOf(present, job) } as const;
-    const deletion = given.standing.fingerprint === "" ? [] : [changeTo(item, undefined)];
-    return { plan, namespace: spec.namespace, changes: deletion, row: "reserve" };
+    const facts = { ...driftIn(changes), ...(note !== "" && { note }), ...tiesOf(present, job), ...lossesOf(present, spec, job) };
+    const replaced = { plan: { action: "replace", changes, ...facts }, namespace: spec.namespace } as const;
+    if (item.atomic) return { ...replaced, changes: [{ kind: "replace", jobId: item.name, spec: { ...spec, paused } }], row: "renew" };
+    return { ...replaced, changes: given.standing.fingerprint === "" ? [] : [changeTo(item, undefined)], row: "reserve" };
   }
   const update = changes.length === 0 ? [] : [{ kind: "update", jobId: item.name, patch: patchOf(present, spec, isRetimed) } as const];
-  const paused = wanted.paused ?? (applied?.paused === true ? false : job.isPaused);
   if (paused !== job.isPaused) {
     changes.push({ field: "paused", from: job.isPaused, to: paused, ...(applied?.paused === paused && { drift: true }) });
   }
@@ -153,6 +159,7 @@ function ofEnded(isRecorded: boolean, wanted: WantedItem, changes: FieldChange[]
 
 function creation({ item, standing: { row }, nowMs }: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision {
   if (isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
+  checkStorable(spec, wanted.text, 0);
   const paused = wanted.paused ?? row?.wasPaused === true;
   const note = paused ? undefined : pastNote(spec, nowMs);
   const isDeleted = row !== undefined && row.uid !== 0;

@@ -3,10 +3,11 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
+import { applyFeatures } from "../../client/apply.ts";
 import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../client/apply.ts";
 import { runsPrograms } from "../../jobs/access.ts";
-import { sourceDigest } from "../../jobs/managed.ts";
-import type { ItemLook, ItemStanding, SetRow } from "../../jobs/managed.ts";
+import { EVERYWHERE, sourceDigest } from "../../jobs/managed.ts";
+import type { ClassRoom, ItemLook, ItemStanding, SetRow } from "../../jobs/managed.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { secretNamesIn } from "../../jobs/views/abouts.ts";
 import { limits } from "../../limits.ts";
@@ -22,6 +23,7 @@ import { noQuery } from "../schemas.ts";
 import { checkSecrets } from "../secrets.ts";
 import { decide } from "./decide.ts";
 import type { ItemDecision } from "./decide.ts";
+import { roomUse, rowsNeeded } from "./replacement.ts";
 import { appliedAnswer, appliedQuery, beginAnswer, beginBody, planAnswer, planBody, stepsAnswer, stepsBody } from "./shapes.ts";
 import { checkName, wantedOf } from "./wanted.ts";
 import type { WantedItem } from "./wanted.ts";
@@ -34,12 +36,14 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       method: "GET", path, permission: "jobs:read", reach: "list", change: false,
       summary: "Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0",
       query: appliedQuery, answers: { 200: appliedAnswer },
-      handle: async ({ param, query, origin }) => {
+      handle: async ({ param, query, origin, caller }) => {
         const name = param("apply_name");
         const asked = { kind: "managed_set", set: name, limit: limits.applyPageMax, cursor: query.cursor } as const;
-        const { answer: { row, items, cursor = null }, headers } = await read(backend, origin, asked, query.consistency);
+        const { answer: { row, stateVersion, items, cursor = null }, headers } = await read(backend, origin, asked, query.consistency);
         const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
-        return { body: { name, version: row?.version ?? 0, last_apply: lastApply(row), items: listed, cursor }, headers };
+        const features = stateVersion < 4 ? [] : [...applyFeatures];
+        const body = { name, version: row?.version ?? 0, features, last_apply: lastApply(row, caller), items: listed, cursor };
+        return { body, headers };
       },
     }),
     route({
@@ -47,8 +51,8 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       summary: "Compares items with the cluster, and lists those that differ or can't be applied. Changes nothing",
       body: planBody, query: noQuery, answers: { 200: planAnswer },
       handle: async ({ param, body: { items, adopt = false }, caller }) => {
-        const examined = await examine({ backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() }, items);
-        return { body: { results: examined.map((each) => resultOf(each, caller)) } };
+        const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
+        return { body: { results: await resultsOf(asking, await examine(asking, items)) } };
       },
     }),
     route({
@@ -56,7 +60,8 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       summary: "Begins an apply and stops the one before it. Refused as superseded if the name has changed since `planned_on`",
       body: beginBody, query: noQuery, answers: { 200: beginAnswer },
       handle: async ({ param, body: { planned_on: plannedOn, commit: given }, origin }) => {
-        const commit = given && { id: given.id, atMs: parseInstant(given.committed_at, "commit.committed_at") };
+        const details = { ...(given?.dirty === true && { isDirty: true as const }), repository: given?.repository };
+        const commit = given && { id: given.id, atMs: parseInstant(given.committed_at, "commit.committed_at"), ...details };
         const { index } = await backend.change({ kind: "manage_begin", begin: { set: param("apply_name"), plannedOn, commit } }, origin);
         return { body: { apply_id: index } };
       },
@@ -80,10 +85,15 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
   ];
 }
 
-function lastApply(row: SetRow | undefined): AppliedName["last_apply"] {
+/** As in a job's revisions, names are for those who may read the audit log. */
+function lastApply(row: SetRow | undefined, { rights, name }: Requester): AppliedName["last_apply"] {
   if (row === undefined) return null;
-  const commit = row.commit === undefined ? null : { id: row.commit.id, committed_at: formatInstant(row.commit.atMs) };
-  return { id: row.apply, at: formatInstant(row.atMs), by: row.by, commit };
+  const { id, atMs = 0, isDirty, repository } = row.commit ?? {};
+  const details = { ...(isDirty && { dirty: true }), ...(repository !== undefined && { repository }) };
+  const commit = id === undefined ? null : { id, committed_at: formatInstant(atMs), ...details };
+  const spaces = row.counts.length === 0 ? [EVERYWHERE] : row.counts.map(([namespace]) => namespace);
+  const seesName = row.by === name || spaces.every((namespace) => rights.may("audit:read", namespace));
+  return { id: row.apply, at: formatInstant(row.atMs), by: seesName ? row.by : "", commit };
 }
 
 type Asking = {
@@ -162,6 +172,28 @@ function secretCheck(
   return known.get(key);
 }
 
+/** With the room that each new job needs. Only those who may create it learn how full its namespace is. */
+async function resultsOf({ backend, caller, set }: Asking, examined: readonly Examined<ApplyItem>[]): Promise<PlanResult[]> {
+  const results = examined.map((each) => resultOf(each, caller));
+  const growing = examined.flatMap((each, at) => {
+    const [plan, spec] = [results[at]?.plan, "error" in each ? undefined : each.wanted?.spec];
+    if (plan === undefined || spec === undefined || plan.denied !== undefined) return [];
+    const isConverted = plan.action === "update" && plan.every_node === true && plan.changes?.some(({ field }) => field === "every_node");
+    return plan.action === "create" || plan.action === "replace" || isConverted === true ? [{ plan, spec }] : [];
+  });
+  if (growing.length === 0) return results;
+  const classes = [...new Set(growing.map(({ spec }) => spec.class))];
+  const { answer } = await read(backend, caller, { kind: "managed_room", set, classes }, "stale");
+  const { everyNodeJobs, ...cluster } = answer.cluster;
+  const rooms = new Map(classes.map((each, at) => [each, answer.classes[at] as ClassRoom]));
+  for (const { plan, spec } of growing) {
+    const { jobs, jobsMax, copies } = rooms.get(spec.class) as ClassRoom;
+    const room = { namespace_jobs: jobs, namespace_jobs_max: jobsMax, ...cluster, every_node_jobs: everyNodeJobs };
+    plan.needs = { ...roomUse(spec, rowsNeeded(spec, copies) - Number(plan.action === "update")), room };
+  }
+  return results;
+}
+
 function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult {
   if ("error" in examined) return { at: examined.at, error: shown(examined.error) };
   const { at, wanted, standing: { fingerprint }, decision } = examined;
@@ -179,6 +211,7 @@ function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult 
 function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, changes } }: Decided<ApplyItem>, caller: Requester): void {
   need(caller, kind === "job" ? "jobs:write" : kind === "namespace" ? "access:admin" : "settings:write", namespace);
   if (wanted?.spec === undefined) return;
+  if (plan.frees !== undefined) need(caller, "jobs:write", plan.frees.namespace);
   if (plan.action === "create" || plan.action === "replace") return checkMayMake(caller, wanted.spec);
   const isNewCommand = changes.some((change) => change.kind === "update" && ("payload" in change.patch || change.patch.class?.jobType));
   if (isNewCommand && runsPrograms(wanted.spec.class.jobType)) need(caller, "shell:write", namespace);
@@ -187,7 +220,7 @@ function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, cha
 async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: number, origin: ChangeOrigin): Promise<void> {
   const { item, wanted, standing, decision: { plan, namespace, changes, row } } = decided;
   // The first half of a replacement was done before.
-  if (plan.action === "none" || (item.replace === true && plan.action === "create")) return;
+  if (plan.action === "none" || (item.replace === true && item.atomic !== true && plan.action === "create")) return;
   if (item.fingerprint !== standing.fingerprint || (item.replace === true) !== (plan.action === "replace")) {
     throw new PawlError("conflict", `${item.kind} ${item.name} changed after the plan; plan again`);
   }

@@ -1,7 +1,7 @@
 // The requests and answers of the apply routes as JSON Schema. Their types for callers are in client/apply.ts.
 
 import Type from "typebox";
-import { planActions } from "../../client/apply.ts";
+import { applyFeatures, planActions } from "../../client/apply.ts";
 import { itemKinds } from "../../jobs/managed.ts";
 import { limits } from "../../limits.ts";
 import { consistency } from "../schemas.ts";
@@ -12,7 +12,12 @@ const count = Type.Integer({ minimum: 0 });
 const kind = Type.Enum([...itemKinds]);
 const adopt = Type.Optional(Type.Boolean({ description: "Take over items that exist and that no apply manages" }));
 const commit = Type.Object(
-  { id: Type.String({ pattern: "^[0-9a-f]{7,64}$" }), committed_at: Type.String({ maxLength: 64, description: "an RFC 3339 timestamp" }) },
+  {
+    id: Type.String({ pattern: "^[0-9a-f]{7,64}$" }),
+    committed_at: Type.String({ maxLength: 64, description: "an RFC 3339 timestamp" }),
+    dirty: Type.Optional(Type.Boolean({ description: "The files had uncommitted changes" })),
+    repository: Type.Optional(Type.String({ maxLength: 64, description: "Any text that tells this repository from others" })),
+  },
   { ...closed, description: "The commit that the definitions come from" },
 );
 const item = {
@@ -29,7 +34,8 @@ export const beginBody = Type.Object(
   { planned_on: Type.Integer({ minimum: 0, description: "The name's version before the plan began" }), commit: Type.Optional(commit) },
   closed,
 );
-const step = Type.Object({ ...item, fingerprint: Type.String({ maxLength: 64, description: "From the item's plan" }) }, closed);
+const atomic = Type.Optional(Type.Boolean({ description: "With replace: delete the job and create the new one in this step" }));
+const step = Type.Object({ ...item, fingerprint: Type.String({ maxLength: 64, description: "From the item's plan" }), atomic }, closed);
 export const stepsBody = Type.Object({ apply_id: Type.Integer({ minimum: 1 }), items: Type.Array(step, some), adopt }, closed);
 
 const DIGEST = "For a job unchanged since it was applied: the first 24 hex digits of the SHA-256 of that definition as compact JSON";
@@ -37,6 +43,7 @@ const last = Type.Object({ id: count, at: text, by: text, commit: Type.Union([co
 export const appliedAnswer = Type.Object({
   name: text,
   version: count,
+  features: Type.Optional(Type.Array(Type.Enum([...applyFeatures]))),
   last_apply: Type.Union([last, Type.Null()]),
   items: Type.Array(Type.Object({ kind, name: text, digest: Type.Optional(Type.String({ description: DIGEST })) })),
   cursor: Type.Union([text, Type.Null()]),
@@ -45,6 +52,8 @@ export const appliedAnswer = Type.Object({
 const error = Type.Object({ code: text, message: text, outcome: Type.Optional(Type.Enum(["rejected", "unknown"])) });
 const anything = Type.Optional(Type.Unknown());
 const yes = Type.Optional(Type.Boolean());
+const amounts = { jobs: Type.Integer(), every_node_jobs: Type.Integer(), alerts: Type.Integer(), dependencies: Type.Integer() };
+const room = Type.Object({ namespace_jobs: count, namespace_jobs_max: Type.Union([count, Type.Null()]), ...amounts });
 const planned = Type.Object({
   action: Type.Enum([...planActions]),
   fingerprint: text,
@@ -57,6 +66,10 @@ const planned = Type.Object({
   is_follower: yes,
   followers: Type.Optional(count),
   every_node: yes,
+  loses: Type.Optional(Type.Array(text, { description: "What a replacement loses" })),
+  keeps: Type.Optional(Type.Array(text, { description: "What only an atomic replacement keeps" })),
+  frees: Type.Optional(Type.Object({ namespace: text, ...amounts })),
+  needs: Type.Optional(Type.Object({ namespace: text, ...amounts, room })),
 });
 export const planAnswer = Type.Object({
   results: Type.Array(Type.Object({ at: count, plan: Type.Optional(planned), error: Type.Optional(error) })),

@@ -3,9 +3,10 @@
 
 import { spawnSync } from "node:child_process";
 import { statSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { formatInstant } from "../../base/time.ts";
 import type { ApplyCommit } from "../../client/index.ts";
+import { sourceDigest } from "../../jobs/managed.ts";
 import { limits } from "../../limits.ts";
 import type { Io } from "../output.ts";
 
@@ -26,6 +27,22 @@ export function gitIn(path: string, env: Io["env"]): RunGit {
 export function commitOf(git: RunGit): ApplyCommit | undefined {
   const [, seconds, id] = /^(\d{1,11}) ([0-9a-f]{40,64})\n$/.exec(git("rev-list", "-1", "--timestamp", "HEAD", "--") ?? "") ?? [];
   return id === undefined ? undefined : { id, committed_at: formatInstant(1_000 * Number(seconds)) };
+}
+
+/** `path`: what is applied. The address of the origin may hold a password, so only a digest of its host and path leaves the machine. */
+export function detailsOf(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
+  const dirty = (git("status", "--porcelain", "--", resolve(path)) ?? "") !== "";
+  const origin = git("config", "--get", "remote.origin.url")?.trim().toLowerCase();
+  const place = origin?.replace(/^[a-z+]+:\/\//, "").replace(/^[^/]*@/, "").replace(/:(?:\d+\/)?/, "/").replace(/(?:\.git)?\/*$/, "");
+  return { ...(dirty && { dirty }), ...(place !== undefined && { repository: sourceDigest(place) }) };
+}
+
+/** Whether the last apply came from another repository. A clone that has its commit is related, whatever its origin. */
+export function isUnrelated(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): boolean {
+  if (own === undefined || applied === undefined || applied === null) return false;
+  if (git("cat-file", "-e", `${applied.id}^{commit}`) !== undefined) return false;
+  if (own.repository !== undefined && applied.repository !== undefined) return own.repository !== applied.repository;
+  return git("rev-parse", "--is-shallow-repository")?.trim() === "false";
 }
 
 /** Ancestry decides where the clone knows it. A shallow or outdated clone doesn't, so then the commit times do. */

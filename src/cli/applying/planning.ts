@@ -8,16 +8,17 @@ import { recordIn, textIn } from "../importing/fields.ts";
 import { refusalText } from "../messages.ts";
 import { keyOf, upstreamsOf } from "./entries.ts";
 import type { FileEntry } from "./entries.ts";
+import { atomicReplacements, roomProblems } from "./replacing.ts";
 import { inRequests, requestItem, wavesOf } from "./requests.ts";
-import type { NamedItem } from "./requests.ts";
+import type { NamedItem, PlanEntry } from "./requests.ts";
 
-export type PlanEntry = NamedItem & { readonly plan: PlannedItem };
-
-export type WholePlan = Pick<AppliedName, "name" | "version" | "last_apply"> & {
+export type WholePlan = Pick<AppliedName, "name" | "version" | "features" | "last_apply"> & {
   /** What the files have and the cluster lacks, in the order of the files. */
   readonly wanted: readonly PlanEntry[];
   /** What has left the files. */
   readonly left: readonly PlanEntry[];
+  /** The jobs that are replaced in one step. Other replaced jobs are missing for a moment. */
+  readonly atomic: ReadonlySet<PlanEntry>;
   readonly managedCount: number;
   readonly unchangedCount: number;
   readonly problems: readonly string[];
@@ -46,10 +47,20 @@ export async function makePlan(client: Client, order: PlanOrder): Promise<WholeP
   const [wanted, left] = [planned(inFiles), planned(gone)];
   const refusals = [...inFiles, ...gone].flatMap((item) => planner.refusals.get(item) ?? []);
   const deleted = [...wanted.filter(({ plan }) => plan.action === "replace"), ...(order.prunes ? left : [])];
-  const problems = refusals.length > 0 ? refusals : [...tieProblems(wanted, deleted), ...(await missing(client, order, wanted, left))];
+  const limits = new Map(wanted.flatMap(({ kind, name: id, entry }) => (kind === "namespace" ? [[id, jobsMaxIn(entry)] as const] : [])));
+  const ofWhole = async (): Promise<string[]> => [
+    ...tieProblems(wanted, deleted), ...(await missing(client, order, wanted, left)),
+    ...roomProblems(wanted, deleted, limits).map(([item, why]) => problemOf(item, why)),
+  ];
+  const problems = refusals.length > 0 ? refusals : await ofWhole();
   const unchangedCount = entries.size - wanted.filter(({ plan }) => isChange(plan)).length;
-  const { version, last_apply } = first;
-  return { name, version, last_apply, wanted, left, managedCount, unchangedCount, problems };
+  const { version, features = [], last_apply } = first;
+  const atomic = features.includes("atomic_replace") ? atomicReplacements(wanted, deleted, limits) : new Set<PlanEntry>();
+  return { name, version, features, last_apply, wanted, left, atomic, managedCount, unchangedCount, problems };
+}
+
+function jobsMaxIn(entry: FileEntry | undefined): number {
+  return Number((entry?.definition as { readonly jobs_max?: number } | undefined)?.jobs_max);
 }
 
 /** Whether the cluster and the files differ. */

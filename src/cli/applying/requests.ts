@@ -1,7 +1,7 @@
 // Splits the items of an apply into requests that a server takes, and orders jobs so that each finds its upstream jobs.
 
 import { atOnce } from "../../base/atonce.ts";
-import type { ApplyItem } from "../../client/index.ts";
+import type { ApplyItem, PlannedItem } from "../../client/index.ts";
 import { upstreamsFirst } from "../../client/upstreamsfirst.ts";
 import { limits } from "../../limits.ts";
 import type { FileEntry } from "./entries.ts";
@@ -9,8 +9,10 @@ import type { FileEntry } from "./entries.ts";
 /** `entry` is undefined for what is no longer in the files. */
 export type NamedItem = Pick<ApplyItem, "kind" | "name"> & { readonly entry: FileEntry | undefined };
 
+export type PlanEntry = NamedItem & { readonly plan: PlannedItem };
+
 /** An item has this many keys besides those of its definition, and so has the request itself. */
-const OWN_KEYS = 5;
+const OWN_KEYS = 6;
 
 export function requestItem({ kind, name, entry }: NamedItem, replace: boolean): ApplyItem {
   return { kind, name, definition: entry?.definition, replace: replace || undefined };

@@ -13,13 +13,13 @@ import { refusalText } from "../messages.ts";
 import { plain } from "../output.ts";
 import { progress } from "../progress.ts";
 import { carryOut } from "./carryout.ts";
-import { commitOf, gitIn, orderOf } from "./commit.ts";
+import { commitOf, detailsOf, gitIn, isUnrelated, orderOf } from "./commit.ts";
 import type { CommitOrder, RunGit } from "./commit.ts";
 import { readFiles } from "./entries.ts";
 import { makePlan, problemOf } from "./planning.ts";
 import type { PlanOrder, WholePlan } from "./planning.ts";
 import type { ReadingFlags } from "../readingflags.ts";
-import { changeCount, commitText, countsOf, lastApplyText, planAsJson, showPlan } from "./showplan.ts";
+import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJson, showPlan } from "./showplan.ts";
 
 export type ApplyFlags = GlobalOptions & ReadingFlags & {
   readonly name?: string;
@@ -32,6 +32,7 @@ export type ApplyFlags = GlobalOptions & ReadingFlags & {
 };
 
 const NOTHING = "nothing was changed";
+const PARTLY = "part of the plan may be applied";
 const AGAIN = "apply again to finish";
 /** A step that fails like this was planned on something that has changed since. */
 const outdated: readonly string[] = ["superseded", "conflict", "not_found"];
@@ -50,7 +51,7 @@ export async function runApply(typed: string | undefined, given: ApplyFlags, con
   for (const note of notes) context.io.stderr.write(`note: ${plain(note)}\n`);
   if (problems.length > 0) throw refusal("config", problems, NOTHING, flags, context);
   const order = { name, entries, adopts: flags.adopt === true, prunes: flags.prune !== undefined };
-  await new Applying(client, order, gitIn(path, context.io.env), flags, context).run();
+  await new Applying(client, order, path, flags, context).run();
 }
 
 function nameOf(path: string, { name }: ApplyFlags): string {
@@ -79,17 +80,35 @@ class Applying {
   /** The last apply that this command knows to be no newer than itself: the one that it found at first, then its own. */
   private knownApply: number | undefined;
   private hasBegun = false;
+  private readonly missing = new Set<string>();
 
-  constructor(client: Client, order: PlanOrder, git: RunGit, flags: ApplyFlags, context: Context) {
+  constructor(client: Client, order: PlanOrder, path: string, flags: ApplyFlags, context: Context) {
     this.client = client;
     this.order = order;
-    this.git = git;
-    this.commit = commitOf(git);
+    this.git = gitIn(path, context.io.env);
+    const commit = commitOf(this.git);
+    this.commit = commit && { ...commit, ...detailsOf(this.git, path) };
     this.flags = flags;
     this.context = context;
   }
 
   async run(): Promise<void> {
+    try {
+      await this.untilDone();
+    } catch (error) {
+      this.nameMissing();
+      if (!(error instanceof PawlError) || !this.hasBegun || error.message.includes(PARTLY)) throw error;
+      throw new PawlError(error.code, `${error.message}; ${this.soFar}`, { outcome: error.outcome, cause: error });
+    }
+  }
+
+  private nameMissing(): void {
+    if (this.missing.size === 0) return;
+    const names = [...this.missing].map((name) => `  ${plain(name)}\n`).join("");
+    this.context.io.stderr.write(`these jobs may be deleted and not yet created again, so they don't run until you ${AGAIN}:\n${names}`);
+  }
+
+  private async untilDone(): Promise<void> {
     const { io } = this.context;
     for (let plans = 1; ; plans++) {
       const why = await this.once();
@@ -101,7 +120,7 @@ class Applying {
   }
 
   private get soFar(): string {
-    return this.hasBegun ? `part of the plan may be applied; ${AGAIN}` : NOTHING;
+    return this.hasBegun ? `${PARTLY}; ${AGAIN}` : NOTHING;
   }
 
   /** Returns why it has to plan again, if it does. */
@@ -110,6 +129,7 @@ class Applying {
     const plan = await makePlan(this.client, order).catch(ifTooOld);
     this.knownApply ??= plan.last_apply?.id ?? 0;
     if (plan.problems.length > 0) throw refusal("unprocessable", plan.problems, this.soFar, flags, context);
+    if (!flags.check && !flags.dryRun) this.checkRepository(plan);
     if (!flags.json) showPlan(plan, order.prunes, context.out);
     const counts = countsOf(plan, order.prunes);
     const changes = changeCount(counts);
@@ -135,10 +155,26 @@ class Applying {
   }
 
   /** Even without changes, the cluster has to learn of a newer commit, or it would take an older one later. */
-  private hasToRecord({ wanted }: WholePlan, age: CommitOrder): boolean {
+  private hasToRecord({ wanted, last_apply: last }: WholePlan, age: CommitOrder): boolean {
     if ((age === "older" && !this.flags.rollback) || wanted.some(({ plan }) => plan.denied !== undefined)) return false;
-    const isNewCommit = this.flags.yes === true && this.commit !== undefined && age !== "same";
+    const isCleanAgain = last?.commit?.dirty === true && this.commit?.dirty !== true;
+    const isNewCommit = this.flags.yes === true && this.commit !== undefined && (age !== "same" || isCleanAgain);
     return isNewCommit || wanted.some(({ plan }) => plan.action === "record");
+  }
+
+  /** The default name is the folder's, and many repositories have a folder called jobs. */
+  private checkRepository({ name, left, last_apply: last }: WholePlan): void {
+    if (this.flags.name !== undefined || left.length === 0 || !isUnrelated(this.commit, last?.commit, this.git)) return;
+    const other = `${name} was last applied from a commit that this repository doesn't have, and manages items that these files lack`;
+    const way = `Give each repository its own --name. If this is the same one, add --name ${name}`;
+    throw new PawlError("conflict", `${other}; ${this.soFar}. ${way}`);
+  }
+
+  /** A cluster that isn't fully upgraded can't store the details, and files with uncommitted changes aren't that commit. */
+  private commitFor({ features }: WholePlan): ApplyCommit | undefined {
+    const { commit } = this;
+    if (commit === undefined || features?.includes("commit_details") === true) return commit;
+    return commit.dirty === true ? undefined : { id: commit.id, committed_at: commit.committed_at };
   }
 
   private checkOrder(plan: WholePlan, age: CommitOrder): void {
@@ -179,17 +215,19 @@ class Applying {
   private async carryOut(plan: WholePlan, isMeant: boolean): Promise<string | undefined> {
     const { client, order, context } = this;
     try {
-      this.knownApply = await client.apply.begin(order.name, { planned_on: plan.version, commit: isMeant ? this.commit : undefined });
+      const commit = isMeant ? this.commitFor(plan) : undefined;
+      this.knownApply = await client.apply.begin(order.name, { planned_on: plan.version, commit });
     } catch (error) {
       if (error instanceof PawlError && error.code === "superseded") return `another apply changed ${order.name} after this plan`;
       throw error;
     }
     this.hasBegun = true;
+    // Said in advance, because nothing can be said after a kill.
+    const atRisk = deletedFirst(plan).map((name) => plain(name)).join(", ");
+    if (atRisk !== "") context.io.stderr.write(`note: deleting and then creating ${atRisk}; if this is interrupted, ${AGAIN}\n`);
+    context.outliveOutput?.();
     const shown = progress(context.io, "apply", (steps, perSecond) => `${steps} steps, ${Math.round(perSecond)} per second`);
-    const failed = await carryOut(client, order, plan, this.knownApply, shown.at).finally(shown.end).catch((error: unknown) => {
-      if (!(error instanceof PawlError)) throw error;
-      throw new PawlError(error.code, `${error.message}; ${this.soFar}`, { outcome: error.outcome, cause: error });
-    });
+    const failed = await carryOut(client, order, plan, this.knownApply, { advanced: shown.at, missing: this.missing }).finally(shown.end);
     const final = failed.filter(({ error }) => !outdated.includes(error.code) && error.outcome !== "unknown");
     const [first] = final.length > 0 ? final : failed;
     if (first === undefined) return undefined;

@@ -7,7 +7,8 @@ import { plain } from "../output.ts";
 import type { Output, Style } from "../output.ts";
 import { keyOf } from "./entries.ts";
 import { isChange } from "./planning.ts";
-import type { PlanEntry, WholePlan } from "./planning.ts";
+import type { WholePlan } from "./planning.ts";
+import type { PlanEntry } from "./requests.ts";
 
 const LINES_PER_WRITE = 2_000;
 const COMMIT_CHARS = 10;
@@ -17,12 +18,12 @@ const looks: Readonly<Record<PlannedItem["action"], readonly [sign: string, styl
   record: [" ", "gray"], none: [" ", "gray"],
 };
 
-export function commitText({ id }: ApplyCommit): string {
-  return `commit ${plain(id.slice(0, COMMIT_CHARS))}`;
+export function commitText({ id, dirty }: ApplyCommit): string {
+  return `commit ${plain(id.slice(0, COMMIT_CHARS))}${dirty === true ? " with uncommitted changes" : ""}`;
 }
 
 export function lastApplyText({ last_apply: last }: WholePlan, { time }: Output): string {
-  return last === null ? "never applied" : `last applied by ${plain(last.by)} at ${time(last.at)}`;
+  return last === null ? "never applied" : `last applied ${last.by === "" ? "" : `by ${plain(last.by)} `}at ${time(last.at)}`;
 }
 
 export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
@@ -31,12 +32,24 @@ export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
   for (const item of [...plan.wanted, ...plan.left]) {
     if (item.plan.action === "record") continue;
     addBlock(lines, item, prunes, out);
+    const loses = lossesOf(item, plan);
+    if (loses !== undefined) lines.push(`    loses: ${plain(loses.join("; "))}`);
     if (lines.length < LINES_PER_WRITE) continue;
     out.line(lines.join("\n"));
     lines = [];
   }
   if (lines.at(-1) !== "") lines.push("");
   out.line([...lines, summaryText(plan, prunes)].join("\n"));
+}
+
+function lossesOf(item: PlanEntry, { atomic }: WholePlan): string[] | undefined {
+  const { loses, keeps = [] } = item.plan;
+  return loses === undefined || atomic.has(item) ? loses : [...keeps, ...loses];
+}
+
+/** The replaced jobs that are deleted first, and created again in a later step. */
+export function deletedFirst({ wanted, atomic }: WholePlan): string[] {
+  return wanted.filter((item) => item.plan.action === "replace" && !atomic.has(item)).map(({ name }) => name);
 }
 
 function addBlock(lines: string[], item: PlanEntry, prunes: boolean, { paint }: Output): void {
@@ -102,9 +115,11 @@ function summaryText(plan: WholePlan, prunes: boolean): string {
 }
 
 export function planAsJson(plan: WholePlan, prunes: boolean): object {
-  const shown = ({ kind, name, entry, plan: { action, changes, drift, adopted, note } }: PlanEntry): object => {
+  const shown = (item: PlanEntry): object => {
+    const { kind, name, entry, plan: { action, changes, drift, adopted, note } } = item;
+    const replacement = action === "replace" && { atomic: plan.atomic.has(item), loses: lossesOf(item, plan) };
     const definition = action === "create" ? entry?.definition : undefined;
-    return { kind, name, action, file: entry?.file, line: entry?.line, definition, changes, drift, adopted, note };
+    return { kind, name, action, file: entry?.file, line: entry?.line, definition, changes, drift, adopted, note, ...replacement };
   };
   const items = [...plan.wanted.filter(({ plan: each }) => isChange(each) || each.note !== undefined), ...(prunes ? plan.left : [])];
   const left = prunes ? [] : plan.left.map(({ kind, name }) => ({ kind, name }));

@@ -50,7 +50,7 @@ function changeLines({ changes, more }: RevisionChanges): string[] {
 
 function authorOf({ by, apply }: JobRevision): string {
   if (apply === undefined) return plain(by ?? "-");
-  const commit = apply.commit === null ? "" : `, commit ${apply.commit.slice(0, COMMIT_CHARS)}`;
+  const commit = apply.commit === null ? "" : `, commit ${apply.commit.replace(/^\w+/, (id) => id.slice(0, COMMIT_CHARS))}`;
   return plain(`${by === null ? "" : `${by} with `}apply ${apply.name}${commit}`);
 }
 

@@ -8,12 +8,18 @@ import { everything } from "../../jobs/access.ts";
 import type { Rights } from "../../jobs/access.ts";
 import { standingOf } from "../../jobs/apply/applymanaged.ts";
 import { EVERYWHERE } from "../../jobs/managed.ts";
-import type { ItemKind, ItemLook, ItemStanding, ManagedAnswer, ManagedQuestion } from "../../jobs/managed.ts";
+import type { ClassRoom, ItemKind, ItemLook, ItemStanding, ManagedAnswer, ManagedQuestion } from "../../jobs/managed.ts";
 import type { State } from "../../jobs/state.ts";
 import { findSet, listPrefix, sourceIn } from "../../jobs/tables/managedrows.ts";
 import { limits } from "../../limits.ts";
 import type { Read } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
+import { findJob } from "../../jobs/apply/applychanges.ts";
+import { runsMade } from "../../jobs/apply/applyreplace.ts";
+import { selects } from "../../jobs/everynode.ts";
+import { jobFlags } from "../../jobs/tables/jobtable.ts";
+import { isAhead } from "../../jobs/tables/skips.ts";
 
 const ROWS_PER_STEP = 32;
 
@@ -28,6 +34,7 @@ export async function managedAnswer(state: State, cold: ColdPages, read: Read, q
     throw new PawlError("forbidden", `the name ${set} manages objects that you can't access; choose another name`);
   }
   if (query.kind === "managed_items") return { kind: query.kind, looks: await looksOf(state, read, query, rights) };
+  if (query.kind === "managed_room") return roomFor(state, query.classes);
   const prefix = listPrefix(set);
   const rows = await cold.page({ gt: prefix + (query.cursor ?? ""), lt: `${prefix}~`, limit: query.limit });
   const mayCompare = row?.counts.every(([namespace]) => namespace === EVERYWHERE || rights.may("jobs:payload", namespace)) === true;
@@ -41,7 +48,38 @@ export async function managedAnswer(state: State, cold: ColdPages, read: Read, q
     return items.length === rows.length;
   });
   const isLast = items.length === rows.length && rows.length < query.limit;
-  return { kind: query.kind, row, items, cursor: isLast ? undefined : rows[items.length - 1]?.[0].slice(prefix.length) };
+  const cursor = isLast ? undefined : rows[items.length - 1]?.[0].slice(prefix.length);
+  return { kind: query.kind, row, stateVersion: state.version, items, cursor };
+}
+
+function roomFor({ jobs, jobsMax, everyNode, alerts, links, groups, nodes }: State, classes: readonly ClassSpec[]): ManagedAnswer {
+  const cluster = {
+    jobs: jobsMax - jobs.pool.count, everyNodeJobs: limits.everyNodeJobsMax - everyNode.parents.size,
+    alerts: limits.alertsMax - alerts.rows.size, dependencies: limits.dependenciesMax - links.count,
+  };
+  const spaces = new Map(groups.spacesInUse().map((space) => [space.name, space]));
+  const ofClass = (spec: ClassSpec): ClassRoom => {
+    const space = spaces.get(spec.namespace ?? "default");
+    const copies = spec.everyNode === true ? nodes.rows.filter((node) => node.session !== 0 && selects(spec, node)).length : 0;
+    return { jobs: space?.jobs ?? 0, jobsMax: space?.jobsMax ?? null, copies };
+  };
+  return { kind: "managed_room", cluster, classes: classes.map(ofClass) };
+}
+
+function withArrangements(state: State, jobId: string, standing: ItemStanding): ItemStanding {
+  const job = standing.job === undefined ? 0 : findJob(state, jobId);
+  if (standing.job === undefined || job === 0) return standing;
+  const { jobs, skips, alerts, everyNode, clockMs } = state;
+  const copies = everyNode.copiesOf(job);
+  const arranged = {
+    skipCount: skips.of(job).filter(({ atMs }) => isAhead(atMs, clockMs)).length,
+    isMuted: (alerts.rows.get(job)?.mutedUntilMs ?? 0) > clockMs,
+    runCount: runsMade(state, job),
+    hasDeadLetter: [job, ...copies].some((each) => jobs.has(each, jobFlags.dead)),
+    pausedCopyCount: standing.job.isPaused ? 0 : copies.filter((copy) => jobs.has(copy, jobFlags.paused)).length,
+    rowCount: 1 + copies.length,
+  };
+  return { ...standing, job: { ...standing.job, arranged } };
 }
 
 async function looksOf(
@@ -58,7 +96,7 @@ async function looksOf(
     if (!seesAll && !maySee(rights, item.kind, standing)) looks.push("hidden");
     else if (isManaged && row?.set === set && text === item.text && row.text === text && job?.isPaused !== true) looks.push("same");
     else {
-      looks.push(standing);
+      looks.push(withArrangements(state, item.id, standing));
       chars += (text?.length ?? 0) + (row?.text.length ?? 0);
     }
     return chars > limits.applyAnswerMaxChars;

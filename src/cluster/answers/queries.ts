@@ -126,6 +126,7 @@ export class Queries {
         return { kind: "alerts", alerts: this.followUps.alerts() };
       case "managed_set":
       case "managed_items":
+      case "managed_room":
         return managedAnswer(this.state, this.cold, read, query);
       case "namespaces":
         return { kind: "namespaces", namespaces: this.state.groups.spacesInUse() };

@@ -14,7 +14,7 @@ import type { System, Timer } from "../../system.ts";
 
 /** What makes a cluster larger than it was: to be said of every change. To pause and to cancel are ways out. */
 const grows: Readonly<Record<Change["kind"], boolean>> = {
-  manage_begin: false, manage_step: false,
+  manage_begin: false, manage_step: false, replace: true,
   create: true, create_many: true, update: true, trigger: true, redrive: true, put_aside: false, mute: false, skip: false, save: false,
   principal: false, record: false, secret: false, calendar: false, operate: false, end_operation: false, backfill: true, grow: false,
   cancel: false, pause: false, resume: false, cancel_execution: false, confirm_clock: false, lower_clock: false, set: false,

@@ -39,6 +39,14 @@ export function isFull(state: State, job: number, spec: ClassSpec): boolean {
   return (state.jobs.liveCount[job] as number) + runsOfParent(state, job, spec) >= ownMax(spec);
 }
 
+export function runningOf(state: State, job: number): number {
+  let running = 0;
+  for (let slot = state.jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) {
+    if (state.occupies(slot)) running++;
+  }
+  return running;
+}
+
 /** For a copy: the unfinished runs that its job had before it was set to run on every node. */
 export function runsOfParent({ version, everyNode, jobs }: State, job: number, spec: ClassSpec): number {
   const parent = spec.everyNode === true && version > 3 ? everyNode.copies.get(job)?.parent : undefined;

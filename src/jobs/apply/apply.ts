@@ -36,6 +36,7 @@ import { checkUnderstood } from "../versions.ts";
 import { applySkip, applyTriggerWith } from "./applyonerun.ts";
 import { applyCopies } from "./applycopies.ts";
 import { endParents } from "./everynode.ts";
+import { applyReplace } from "./applyreplace.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */
 export type Replies = readonly (Reply | undefined)[];
@@ -45,6 +46,7 @@ type Keyed = (state: State, body: ByteReader, index: number) => Reply;
 const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.create, applyCreate],
   [commandKind.createMany, applyCreateMany],
+  [commandKind.replace, applyReplace],
   [commandKind.update, applyUpdate],
   [commandKind.cancel, applyCancel],
   [commandKind.pause, applyPause],

@@ -21,6 +21,7 @@ import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf, addDefinition } from "../tables/definitionrows.ts";
 import { changeEnded, findEnded, forgetEnded, makeRoom } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
+import { runningOf } from "./admission.ts";
 import { countDropped } from "./alerting.ts";
 import { calendarProblem } from "./applycalendars.ts";
 import { addAbout } from "./chains.ts";
@@ -61,6 +62,15 @@ export function applyCreate(state: State, body: ByteReader, index: number): Repl
     isTaken(state, find(jobId), jobId) ?? notAnInstant(nextDueMs) ?? roomForNew(state, fields) ?? tieProblem(state, jobId, when, find) ??
     calendarProblem(state, fields.scheduleText, fields.paused || nextDueMs !== 0) ?? tableIsFull(state);
   if (problem) return problem;
+  addJob(state, { jobId, nextDueMs, fields, runsMax }, index);
+  return { kind: "done", status: "submitted", jobId, sequence: undefined, index };
+}
+
+export type JobToAdd = ReturnType<typeof definitionIn> & { readonly jobId: string; readonly nextDueMs: number };
+
+/** The caller has checked that it fits. `prepare` sees the new row before any copies are made of it. */
+export function addJob(state: State, added: JobToAdd, index: number, prepare?: (job: number) => void): void {
+  const { jobId, nextDueMs, fields, runsMax } = added;
   makeRoom(state, 1);
   const job = state.jobs.pool.take();
   forgetEnded(state, jobId);
@@ -69,19 +79,19 @@ export function applyCreate(state: State, body: ByteReader, index: number): Repl
   fillRow(state, job, { idHash: hashText(jobId), dueMs: nextDueMs, oneShot, paused, ...shared });
   limitRuns(state, job, runsMax);
   addDefinition(state, job, 1, { uid: index, createdAtMs: state.clockMs, jobId, specJson: fields.specJson });
+  prepare?.(job);
   copier.spread(state, job);
-  tie(state, job, when, find);
-  return { kind: "done", status: "submitted", jobId, sequence: undefined, index };
+  tie(state, job, untimedIn(fields.scheduleText), (id) => findJob(state, id));
 }
 
-function definitionIn(body: ByteReader): { readonly fields: DefinitionFields; readonly runsMax: number | undefined } {
+export function definitionIn(body: ByteReader): { readonly fields: DefinitionFields; readonly runsMax: number | undefined } {
   const fields = takeDefinition(body);
   const { shared, runsMax } = splitText(fields.scheduleText);
   return { fields: runsMax === undefined ? fields : { ...fields, scheduleText: shared }, runsMax };
 }
 
 /** A job that has ended is deleted too: from then on its id may be used again (H2e). */
-function cancelEnded(state: State, jobId: string, index: number, cancelRunning = false): Reply {
+export function cancelEnded(state: State, jobId: string, index: number, cancelRunning = false): Reply {
   const ended = findEnded(state, jobId);
   if (!ended || ended.status === "cancelled") return refused("not_found", "no such job");
   changeEnded(state, jobId, ended, { ...ended, status: "cancelled" });
@@ -97,7 +107,7 @@ function roomForNew(state: State, fields: DefinitionFields): Reply | undefined {
   return problem ?? firstCopyProblem(state, classText, 2);
 }
 
-function roomForTexts({ classes, schedules }: State, { classText, scheduleText }: DefinitionFields): Reply | undefined {
+export function roomForTexts({ classes, schedules }: State, { classText, scheduleText }: DefinitionFields): Reply | undefined {
   return roomFor(classes.fits(classText), !isShared(scheduleText) || schedules.fits(scheduleText));
 }
 
@@ -186,7 +196,7 @@ function recallMessages(state: State, job: number): void {
   if (alert?.resendAtMs !== undefined) alerts.set(job, { ...alert, resendAtMs: state.clockMs });
 }
 
-function tooFewRuns(state: State, job: number, runsMax: number | undefined, classText: string): Reply | undefined {
+export function tooFewRuns(state: State, job: number, runsMax: number | undefined, classText: string): Reply | undefined {
   const made = Math.max(runCountOf(state, job)?.made ?? 0, runsOnEveryNode(classText) ? 0 : runsOfCopies(state, job));
   if (runsMax === undefined || runsMax > made) return undefined;
   const way = `set it to ${made + 1} or more, or delete the job`;
@@ -208,11 +218,9 @@ function otherKind(state: State, job: number, when: ReturnType<typeof untimedIn>
 
 /** What runs of the job counts for its new queue and key from now on. */
 function reclass(state: State, job: number, to: number): void {
-  const { jobs, live, classes } = state;
+  const { jobs, classes } = state;
   const from = jobs.class[job] as number;
-  let running = 0;
-  for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) if (state.occupies(slot)) running++;
-  if (from !== to) moveRunning(jobs, job, running, classes.value(from), classes.value(to));
+  if (from !== to) moveRunning(jobs, job, runningOf(state, job), classes.value(from), classes.value(to));
   classes.release(from);
   jobs.class[job] = to;
 }
@@ -280,7 +288,7 @@ function cancelNamed(state: State, { job, generation, jobId }: Named, cancelRunn
   else cancelEnded(state, jobId, 0);
 }
 
-function hasDependants(state: State, job: number): Reply {
+export function hasDependants(state: State, job: number): Reply {
   const followers = state.links.followersOf(job);
   const named = followers.first(limits.dependantsNamedMax).map((each) => definitionOf(state, each).jobId);
   const others = followers.length > named.length ? ` and ${followers.length - named.length} others` : "";

@@ -139,10 +139,10 @@ function writeRow(state: State, step: ApplyStep, { row, job, text: present }: It
   if (step.row === "keep") return;
   if (step.row === "drop") return row === undefined ? undefined : dropItem(state, step, set);
   // A job that the step has just created has this entry's index as its uid.
-  const uid = step.row === "reserve" ? 0 : (job?.uid ?? index);
+  const uid = step.row === "reserve" ? 0 : step.row === "renew" ? index : (job?.uid ?? index);
   const wasPaused = step.row === "reserve" && job?.isPaused === true ? true : undefined;
   const ended = step.row === "write" && row?.ended === present ? present : undefined;
-  const mark = step.kind === "job" && step.row === "write" ? markOf(state, findJob(state, step.id), text) : undefined;
+  const mark = step.kind === "job" && step.row !== "reserve" ? markOf(state, findJob(state, step.id), text) : undefined;
   const own = step.kind === "job" && { uid, mark, wasPaused, ended };
   putItem(state, step, { set, namespace, text, ...own }, step.source, row === undefined);
 }

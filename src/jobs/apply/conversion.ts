@@ -11,6 +11,7 @@ import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { carryRuns, runCountOf } from "../tables/runcounts.ts";
+import { runningOf } from "./admission.ts";
 import { CopyTimes } from "./copyskips.ts";
 
 /** `text`: the class that the job is to have. */
@@ -32,7 +33,7 @@ function backfillProblem({ operations, jobs }: State, rows: readonly number[]): 
 
 /** A deleted copy's attempt runs on, and the job's overlap policy wouldn't see it. */
 function runningProblem(state: State, parent: number, spec: ClassSpec): Reply | undefined {
-  const running = state.everyNode.copiesOf(parent).reduce((sum, copy) => sum + (state.jobs.running[copy] as number), 0);
+  const running = state.everyNode.copiesOf(parent).reduce((sum, copy) => sum + runningOf(state, copy), 0);
   if (running < ownMax(spec)) return undefined;
   return refused("conflict", "every_node can't be unset while its copies run; pause the job, and try again when they have finished");
 }

@@ -1,0 +1,69 @@
+// What a plan says about a job that is created, replaced or removed: what can be known to be refused, what is lost, and the room it takes.
+
+import { utf8Bytes } from "../../base/bytes.ts";
+import { PawlError } from "../../base/errors.ts";
+import type { PlannedItem, RoomUse } from "../../client/apply.ts";
+import { isTimed } from "../../definition/spec.ts";
+import type { JobSpec } from "../../definition/spec.ts";
+import type { JobStanding } from "../../jobs/managed.ts";
+import { limits } from "../../limits.ts";
+
+/** `text`: the stored form of `spec`. `runCount`: of the job that it changes or replaces. */
+export function checkStorable(spec: JobSpec, text: string, runCount: number): void {
+  const bytes = spec.class.everyNode === true ? utf8Bytes(text).length : 0;
+  if (bytes > limits.everyNodeJobMaxBytes) {
+    const most = `a job that runs on every node can have up to ${limits.everyNodeJobMaxBytes} bytes, because each node gets a copy`;
+    throw new PawlError("unprocessable", `${most}; this one has ${bytes}`, { field: "every_node" });
+  }
+  if (runCount < (runsMaxOf(spec) ?? Number.POSITIVE_INFINITY)) return;
+  const field = "schedule.max_executions";
+  const had = `the job has already had ${counted(runCount, "run")}`;
+  throw new PawlError("unprocessable", `${field}: ${had}; raise it, or remove the job`, { field });
+}
+
+function runsMaxOf({ schedule }: JobSpec): number | undefined {
+  return schedule.kind === "any" ? schedule.runsMax : undefined;
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** Runs can start after the plan, so what happens to them is always said. */
+export function lossesOf(present: JobSpec, wanted: JobSpec, { arranged }: JobStanding): Pick<PlannedItem, "loses" | "keeps"> {
+  if (arranged === undefined) return {};
+  const { skipCount, isMuted, runCount, hasDeadLetter, pausedCopyCount } = arranged;
+  const kept: readonly (readonly [what: string | false, canKeep: boolean])[] = [
+    [skipCount > 0 && counted(skipCount, "planned skip"), isTimed(wanted.schedule)],
+    [isMuted && "its mute", wanted.schedule.kind === "alert"],
+    [runCount > 0 && runsMaxOf(wanted) !== undefined && `its count of ${counted(runCount, "run")}`, true],
+  ];
+  const named = (wants: boolean): string[] => kept.flatMap(([what, canKeep]) => (what !== false && canKeep === wants ? what : []));
+  const loses = [
+    ...named(false),
+    hasDeadLetter && "its dead letter",
+    pausedCopyCount > 0 && `the pause on ${counted(pausedCopyCount, "node")}`,
+    present.schedule.kind === "alert" ? "unsent events" : "any waiting run",
+    wanted.class.overlap !== "allow" && "overlap protection from a run in progress",
+  ].filter((each) => each !== false);
+  return { loses, ...(named(true).length > 0 && { keeps: named(true) }) };
+}
+
+/** `jobs`: the rows that it takes, with its copies. */
+export function roomUse({ namespace, class: shared, schedule }: JobSpec, jobs: number): RoomUse {
+  return {
+    namespace, jobs, every_node_jobs: Number(shared.everyNode === true), alerts: Number(schedule.kind === "alert"),
+    dependencies: schedule.kind === "after" ? schedule.upstreams.length : 0,
+  };
+}
+
+/** One that has finished takes no room. */
+export function freedBy(present: JobSpec, { arranged }: JobStanding): Pick<PlannedItem, "frees"> {
+  return arranged === undefined ? {} : { frees: roomUse(present, arranged.rowCount) };
+}
+
+/** Copies of a job that ends can take turns in the room of one. */
+export function rowsNeeded(spec: JobSpec, copies: number): number {
+  const ends = spec.schedule.kind === "at" || runsMaxOf(spec) !== undefined;
+  return 1 + (spec.class.everyNode === true ? Math.max(1, ends ? 1 : copies) : 0);
+}
