@@ -103,11 +103,7 @@ function encodeBody(out: ByteWriter, command: Command): void {
       return encodeNodes(out, command);
     case "create":
     case "replace":
-      putKey(out, command.key);
-      if (command.kind === "replace") putRef(out, command.ref);
-      out.string(command.jobId);
-      out.f64(command.nextDueMs);
-      return putDefinition(out, command);
+      return encodeCreation(out, command);
     case "createMany":
       putKey(out, command.key);
       return out.bytes(command.batch);
@@ -160,6 +156,14 @@ function encodeBody(out: ByteWriter, command: Command): void {
     default:
       return isManage(command) ? encodeManage(out, command) : encodeSmall(out, command);
   }
+}
+
+function encodeCreation(out: ByteWriter, command: Extract<Command, { kind: "create" | "replace" }>): void {
+  putKey(out, command.key);
+  if (command.kind === "replace") putRef(out, command.ref);
+  out.string(command.jobId);
+  out.f64(command.nextDueMs);
+  putDefinition(out, command);
 }
 
 function encodeNodes(out: ByteWriter, command: Extract<Command, { kind: "nodeUp" | "attach" | "nodeLost" }>): void {

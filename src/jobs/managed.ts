@@ -46,8 +46,8 @@ export type SetRow = {
 
 /** The commit that a set's newest apply came from. */
 export function ownCommit({ commit, isCommitInherited }: SetRow): string | undefined {
-  if (isCommitInherited === true || commit === undefined) return undefined;
-  return commit.isDirty ? `${commit.id}-dirty` : commit.id;
+  const id = isCommitInherited === true ? undefined : commit?.id;
+  return id !== undefined && commit?.isDirty ? `${id}-dirty` : id;
 }
 
 export type ItemRow = {

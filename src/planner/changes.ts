@@ -94,7 +94,8 @@ export function planChange(
   const ref = job === 0 ? absent : refOf(state, job);
   const command = jobCommand(state, change, ref, key, nowMs);
   const updated = state.everyNode.isParent(job) ? specAfter(state, ref, command) : undefined;
-  return { settle: job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated), command };
+  const settle = job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
+  return { settle, command };
 }
 
 /** For the commands that an absent node's due times can outlast. */

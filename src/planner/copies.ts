@@ -65,7 +65,8 @@ function lacking(state: State, isGone: (node: NodeRow) => boolean, most: number)
   const found = { added: [] as Lacking["added"][number][], waiting: [] as Lacking["waiting"][number][], ended: [] as JobRef[] };
   for (const [parent, row] of state.everyNode.parents) {
     const ref = refOfJob(state, parent);
-    const without = (state.classOf(parent).spec.placement.tags.length === 0 ? members : nodes).filter((node) => lacksCopy(state, parent, node));
+    const candidates = state.classOf(parent).spec.placement.tags.length === 0 ? members : nodes;
+    const without = candidates.filter((node) => lacksCopy(state, parent, node));
     const isOver = without.length === 0 && row.ended.length > 0 && state.everyNode.countOf(parent) === 0;
     if (isOver && row.isOver === undefined) found.ended.push(ref);
     const keepsTime = state.version > 3 && !state.jobs.has(parent, jobFlags.paused);

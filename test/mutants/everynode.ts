@@ -5,6 +5,8 @@ import type { Edit, Mutant } from "./mutant.ts";
 
 const plays = "test/jobs/everynode.test.ts";
 const combined = "test/jobs/copycombos.test.ts";
+const promises = "test/jobs/copypromises.test.ts";
+const converted = "test/sim/conversions.test.ts";
 const simulated = "test/sim/everynode.test.ts";
 const passing = (find: string, put: string): Edit => ({ file: "src/jobs/apply/everynode.ts", find, put });
 const ofNodes = (find: string, put: string): Edit => ({ file: "src/jobs/apply/applycopies.ts", find, put });
@@ -50,4 +52,21 @@ export const everyNode: readonly Mutant[] = [
     file: "src/planner/copies.ts", find: "Math.min(nowMs, skipMs - 1)", put: "nowMs",
   }),
   mutant("H27e", "a resumed copy is due while it runs", combined, ofNodes("  holdInterval(state, copy);\n", "")),
+  mutant("H26h", "a parent ends while nodes wait for room", promises, {
+    file: "src/jobs/tables/everynode.ts", find: "version < 4 ? parent.ended", put: "version < 9 ? parent.ended",
+  }),
+  mutant("H26h", "what a node missed for lack of room has no record", promises, passing("waitedSinceMs ?? clockMs", "clockMs")),
+  mutant("H26i", "finished copies outlive their parent", promises,
+    passing("state.version < 4 ? [] : state.nodes.rows", "state.nodes.rows.slice(9)")),
+  mutant("H26j", "a change queues runs for an absent node", promises, {
+    file: "src/planner/changes.ts", find: "if (isAway)", put: "if (false)",
+  }),
+  mutant("H26k", "a copy starts counting its runs anew", converted, passing("carryRuns(state, copy, runCount);", "")),
+  mutant("H26k", "a copy starts beside the job's earlier run", promises, {
+    file: "src/jobs/apply/admission.ts", find: "spec.everyNode === true && version > 3", put: "version > 9",
+  }),
+  mutant("H25g", "a replacement that can't succeed deletes the old job", "test/sim/applies.test.ts", {
+    file: "src/jobs/apply/applyreplace.ts", find: "if (problem) return problem;",
+    put: "if (problem) return (cancel(state, ref, 0, jobId, index), problem);",
+  }),
 ];

@@ -100,8 +100,8 @@ export const jobs: readonly Mutant[] = [
     put: "return due < 0 ? stale : undefined;",
   }, {
     file: "src/planner/changes.ts",
-    find: "  const settle = job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs);",
-    put: "  const settle = job >= 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs);",
+    find: "  const settle = job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);",
+    put: "  const settle = job >= 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);",
   }),
   mutant("H2a", "numbers are reused last in, first out, as this process remembers it", SEEDS, {
     file: "src/jobs/tables/numberpool.ts",

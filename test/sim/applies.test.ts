@@ -93,6 +93,8 @@ test("I22: of applies that race, only the newest changes anything", async () => 
     for (let count = 0; count < APPLIERS; count++) applier(simulation, outcomes);
     await simulation.run().catch((error: Error) => assert.fail(`seed ${seed}: ${error.message}`));
   }
-  const wanted = ["manage_begin done", "manage_begin superseded", "manage_step done", "manage_step superseded", "manage_step unprocessable"];
+  const wanted = [
+    "manage_begin done", "manage_begin superseded", "manage_step done", "manage_step superseded", "manage_step unprocessable",
+  ];
   assert.deepEqual(wanted.filter((what) => !outcomes.has(what)), []);
 });

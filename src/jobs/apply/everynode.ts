@@ -161,7 +161,8 @@ export class Copier {
     for (const { parentId, node } of everyNode.redriven.splice(0).flatMap((jobId) => splitCopyId(jobId) ?? [])) {
       const copyOn = (name: string): Ended | undefined => findEnded(state, copyId(parentId, name));
       const parent = this.own.findJob(state, parentId);
-      const ended = everyNode.parents.get(parent)?.ended.map(([name, was]) => [name, (name === node && copyOn(name)?.status) || was] as const);
+      const statusNow = copyOn(node)?.status;
+      const ended = everyNode.parents.get(parent)?.ended.map(([name, was]) => [name, name === node ? (statusNow ?? was) : was] as const);
       if (ended !== undefined) everyNode.changeParent(parent, { ended });
       const before = parent === 0 ? findEnded(state, parentId) : undefined;
       if (before === undefined || before.status === "cancelled") continue;
