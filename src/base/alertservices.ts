@@ -30,7 +30,7 @@ export const serviceBodies = {
   /** Nobody is mentioned, whatever the text says. */
   discord: () => ({ content: "{{text}}", allowed_mentions: { parse: [] } }),
 
-  /** `key`: of an integration with the Events API v2. A message that is sent twice is one incident. */
+  /** `key`: of an integration with the Events API v2. The sender sets the action and dedup key (worker/http/incidents.ts). */
   pagerduty: (key: unknown) => ({
     routing_key: key,
     event_action: "trigger",

@@ -9,6 +9,7 @@ import { PawlError } from "../base/errors.ts";
 export type AlertForm = { readonly job_type: "http" | "email" | "shell"; readonly payload: Readonly<Record<string, unknown>> };
 
 const PAGERDUTY = "https://events.pagerduty.com/v2/enqueue";
+const PAGERDUTY_EU = "https://events.eu.pagerduty.com/v2/enqueue";
 
 /** By the name of the service; each takes its URL, key, address or command. */
 export const alertForms = {
@@ -19,13 +20,10 @@ export const alertForms = {
   discord: (url: string): AlertForm => post(withDiscordVersion(url), "discord", serviceBodies.discord()),
 
   /** `key`: of an integration with the Events API v2. */
-  pagerduty: (key: string, url: string = PAGERDUTY): AlertForm => {
-    if (!/^[A-Za-z0-9]{32}$/.test(key)) {
-      const text = "pagerduty: expected an Events API v2 integration key of 32 letters and digits";
-      throw new PawlError("invalid", text, { field: "pagerduty" });
-    }
-    return post(url, "pagerduty", serviceBodies.pagerduty(key));
-  },
+  pagerduty: (key: string, url: string = PAGERDUTY): AlertForm => page(key, url, "pagerduty"),
+
+  /** For an account in PagerDuty's EU service region. */
+  "pagerduty-eu": (key: string): AlertForm => page(key, PAGERDUTY_EU, "pagerduty-eu"),
 
   /** Gets {"text", "details", "events", "more"}. */
   webhook: (url: string): AlertForm => ({ job_type: "http", payload: { url: checkedUrl(url, "webhook") } }),
@@ -36,6 +34,27 @@ export const alertForms = {
   /** Reads $PAWL_TEXT, $PAWL_DETAILS, $PAWL_TITLE and $PAWL_EVENTS. */
   command: (command: string): AlertForm => ({ job_type: "shell", payload: { command } }),
 } as const;
+
+function page(key: string, url: string, field: string): AlertForm {
+  if (/^[A-Za-z0-9]{32}$/.test(key)) return post(url, field, serviceBodies.pagerduty(key));
+  throw new PawlError("invalid", `${field}: expected an Events API v2 integration key of 32 letters and digits`, { field });
+}
+
+/** What whoever adds this alert should know. None of it stops the alert from being added. */
+export function alertWarnings(kind: keyof typeof alertForms, target: string, on: readonly string[]): string[] {
+  const url = URL.parse(target);
+  const warnings: string[] = [];
+  if (/(?:^|\.)(?:webhook\.office|outlook\.office(?:365)?)\.com$/.test(url?.hostname ?? "")) {
+    warnings.push("this is the URL of an Office 365 connector, which Microsoft has retired; create a Teams workflow and use its URL");
+  }
+  if (Object.hasOwn(serviceBodies, kind) && url?.protocol === "http:" && !/^(?:localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname)) {
+    warnings.push("with http://, the webhook's secret URL and your messages travel unencrypted; use https://");
+  }
+  if (kind.startsWith("pagerduty") && on.includes("failed") && !on.includes("recovered")) {
+    warnings.push("unless the alert also reports recovered jobs, a job's incident stays open until somebody resolves it in PagerDuty");
+  }
+  return warnings;
+}
 
 function post(url: string, field: string, body: object): AlertForm {
   return { job_type: "http", payload: { url: checkedUrl(url, field), body } };

@@ -11,6 +11,7 @@ export const kinds: Readonly<Record<AlertKind, { readonly label: string; readonl
   teams: { label: "Teams", asks: "Webhook URL", hint: "https://…" },
   discord: { label: "Discord", asks: "Webhook URL", hint: "https://discord.com/api/webhooks/…" },
   pagerduty: { label: "PagerDuty", asks: "Integration key", hint: "32 letters and digits" },
+  "pagerduty-eu": { label: "PagerDuty EU", asks: "Integration key", hint: "32 letters and digits" },
   webhook: { label: "Webhook", asks: "URL", hint: "https://…" },
   command: { label: "Command", asks: "Command", hint: "bin/notify" },
 };

@@ -77,7 +77,7 @@ export function byTrouble(jobs: readonly FailingJob[]): readonly FailingJob[] {
 export function whatHappened({ recent = [], error, retries, letter }: Pick<FailingJob, "recent" | "error" | "retries" | "letter">): string {
   const row = letter?.failures ?? badRow(recent).length;
   const isUnknown = recent.find(isBad)?.status === "unknown";
-  const why = error ?? (isUnknown ? "its node was lost during the run, so the outcome is unknown" : "no reason given");
+  const why = error ?? (isUnknown ? "the outcome is unknown" : "no reason given");
   if (row > 1) return `${row} times in a row${letter === undefined && row >= RUNS ? " or more" : ""}: ${why}`;
   return retries > 0 ? `${retries + 1} attempts: ${why}` : why;
 }

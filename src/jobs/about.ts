@@ -34,8 +34,14 @@ export type SavedProgress = { readonly text: string; readonly serial?: number | 
 /** Somebody looked at a failure, and nothing more is to be done. */
 export type Aside = { readonly atMs: number; readonly by: string; readonly reason: string };
 
-/** What an alert tells: the first events in full, and how many there were besides. */
-export type News = { readonly events: readonly StoredNewsEvent[]; readonly more: number; readonly undelivered?: Undelivered };
+/** What an alert tells: some events in full, and how many there were besides. */
+export type News = {
+  readonly events: readonly StoredNewsEvent[];
+  readonly more: number;
+  /** From state version 4 on: how many of `more` were followed by a listed event on their subject, and how many others were recoveries. */
+  readonly counted?: { readonly repeats: number; readonly recoveries: number } | undefined;
+  readonly undelivered?: Undelivered | undefined;
+};
 
 /** How many of a message's events an earlier message failed to deliver, and that message's last error. */
 export type Undelivered = { readonly count: number; readonly error: string };
@@ -55,6 +61,8 @@ export type StoredNewsEvent = {
   readonly executionId?: string | undefined;
   readonly scheduledAtMs?: number | undefined;
   readonly attempts?: number | undefined;
+  /** Of a `failed` event, from state version 4 on. The text can't tell, because a job chooses its own errors. */
+  readonly isUnknown?: boolean | undefined;
   /** The error, or what is wrong; "" for nothing. */
   readonly text: string;
 };

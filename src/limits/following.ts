@@ -45,6 +45,9 @@ export const followingLimits = {
   /** Discord takes 2,000 characters, PagerDuty 1,024 for a title. */
   alertTextMaxChars: 1_800,
   alertTitleMaxChars: 200,
+  /** Of a response that refuses a message: how much is searched for the reason, and how much of that is quoted. */
+  alertReasonReadBytes: 8_192,
+  alertReasonMaxChars: 200,
   /** Places in one payload that are filled with what an alert tells. */
   alertPlacesMax: 32,
 

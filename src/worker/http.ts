@@ -1,28 +1,31 @@
 // Owns: sending the request of an "http" job and reading its answer. What the request is stands in request.ts, which addresses it
 // may reach in guard.ts; the exchange, connections, what an answer means and the words for failures are in http/.
 // (H1) No redirect is followed, nothing is decompressed, nothing is cached.
-// (H2) Of an at_most_once attempt at most one request is ever written: it has a connection of its own, which dials once. Any other is sent
+// (H2) Of an at_most_once attempt no request is ever written twice: it has a connection of its own, which dials once. Any other is sent
 //      once more, on a new connection, when the kept one that it left on ends at once, without a byte of an answer: it was closed.
 // (H3) Of a response limits.responseMaxBytes are kept; the rest is read and thrown away, since many targets stop working when nobody
 //      reads. The status decides; an answer that breaks off before its end is a failure.
 // (H4) The time allowed is the attempt's: its signal ends dialling, waiting and reading.
 
-import type { Executor, RunOutcome } from "./executor.ts";
+import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import type { GuardOptions } from "./guard.ts";
 import type { KeptConnection } from "./http/connections.ts";
 import type { Sending } from "./http/exchange.ts";
 import type { System } from "../system.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { failedWith } from "./executor.ts";
+import { checkpointText } from "./checkpoints.ts";
+import { failedWith, succeeded } from "./executor.ts";
 import { Guard } from "./guard.ts";
 import { Circuits } from "./http/circuits.ts";
 import { KeptConnections, singleConnection, unneeded } from "./http/connections.ts";
 import { Exchange } from "./http/exchange.ts";
 import { signatureHeaders } from "./http/signing.ts";
-import { toldPayload } from "./http/telling.ts";
+import { toldPayloads } from "./http/telling.ts";
 import { parseRequest } from "./request.ts";
 import { missingSecret } from "./secrets/references.ts";
+
+type Send = (payload: unknown, context: RunContext) => Promise<RunOutcome> | RunOutcome;
 
 export function httpExecutor(options: GuardOptions): Executor {
   const { system } = options;
@@ -54,19 +57,22 @@ export function httpExecutor(options: GuardOptions): Executor {
       exchange.send(lent.client);
     });
   });
+  const send: Send = (payload, context) => {
+    const request = parseRequest(payload, context.secretOf ?? missingSecret);
+    const signatures = signatureHeaders(request, context, system.wallMs());
+    const { origin } = request.url;
+    const restMs = context.mayGiveBack === true ? circuits.restMs(origin) : 0;
+    if (restMs > 0) return givenBack(request.url, restMs, system);
+    if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
+    const sending = { request, origin, signatures, context, circuits, system };
+    return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);
+  };
   return {
     type: "http",
     validate: (payload) => void parseRequest(payload),
     run(context) {
-      const { payload, news, executionId, secretOf = missingSecret } = context;
-      const request = parseRequest(news === undefined ? payload : toldPayload(payload, news, executionId), secretOf);
-      const signatures = signatureHeaders(request, context, system.wallMs());
-      const { origin } = request.url;
-      const restMs = context.mayGiveBack === true ? circuits.restMs(origin) : 0;
-      if (restMs > 0) return givenBack(request.url, restMs, system);
-      if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
-      const sending = { request, origin, signatures, context, circuits, system };
-      return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);
+      const { payload, news, executionId } = context;
+      return news === undefined ? send(payload, context) : sendInTurn(toldPayloads(payload, news, executionId), context, send);
     },
     restingCount: () => circuits.openCount,
     close() {
@@ -74,6 +80,20 @@ export function httpExecutor(options: GuardOptions): Executor {
       guard.close();
     },
   };
+}
+
+/** A retry continues at the request that failed, so a rate limit can't starve the last ones, and no resolved incident opens again. */
+async function sendInTurn(payloads: readonly unknown[], context: RunContext, send: Send): Promise<RunOutcome> {
+  // A receiver can save a checkpoint too, so only an exact match counts.
+  const checkpointAt = (sent: number): string => checkpointText({ message: context.executionId, sent });
+  const first = Math.max(0, payloads.findIndex((_, at) => checkpointAt(at) === context.checkpoint));
+  let outcome = succeeded;
+  for (let at = first; at < payloads.length && outcome.ok; at++) {
+    // An attempt that has sent something can't be given back.
+    outcome = await send(payloads[at], at === first ? context : { ...context, mayGiveBack: false });
+    if (!outcome.ok && at > first) context.save?.(checkpointAt(at));
+  }
+  return outcome;
 }
 
 /** Thousands may wait for the same target: the first that comes back tries it, and the others know by then. */

@@ -5,16 +5,18 @@
 
 import { formatInstant } from "../base/time.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../jobs/about.ts";
+import { unlistedCount } from "../jobs/tables/alertevents.ts";
 import { limits } from "../limits.ts";
 import { isOfRun } from "./briefing.ts";
 import type { Briefing } from "./briefing.ts";
 
 /** Whether there is something to do about it. */
-export function severityOf({ events, more }: News): "error" | "warning" | "info" {
-  const bad = events.filter(({ event }) => event !== "recovered" && event !== "test");
-  if (bad.length === 0) return "info";
+export function severityOf(news: News): "error" | "warning" | "info" {
   // Events that were only counted may be failures.
-  return more === 0 && bad.every(({ event }) => event === "warned") ? "warning" : "error";
+  if (unlistedCount(news) > 0) return "error";
+  const bad = news.events.filter(({ event }) => event !== "recovered" && event !== "test");
+  if (bad.length === 0) return "info";
+  return bad.every(({ event }) => event === "warned") ? "warning" : "error";
 }
 
 const CONTROLS = /[\p{Cc}\p{Zl}\p{Zp}\s]+/gu;
@@ -77,13 +79,25 @@ function headOf(news: StoredNewsEvent): string {
   const { event, jobId, text } = news;
   if (event === "test") return "Test alert";
   if (jobId === undefined) return event === "recovered" ? `Resolved: ${plain(text)}` : plain(text) || "The cluster needs attention";
-  return `${jobId} ${isOfRestore(news) ? "has an unknown outcome" : VERBS[event]}`;
+  const isUnknown = hasUnknownOutcome(news);
+  if (isUnknown === undefined) return `${jobId} failed, or a restore left its outcome unknown`;
+  return `${jobId} ${isUnknown ? "has an unknown outcome" : VERBS[event]}`;
 }
 
-/** A restore ends runs as unknown with this reason, and an unknown outcome is reported as `failed`. */
-function isOfRestore({ event, text }: StoredNewsEvent): boolean {
-  return event === "failed" && text === "restore";
+/**
+ * An unknown outcome is reported as `failed`. Before state version 4, an event has only its text, and "restore" can be a job's own error,
+ * unless there was no run. Undefined if it could be either.
+ */
+function hasUnknownOutcome({ event, isUnknown, text, executionId }: StoredNewsEvent): boolean | undefined {
+  if (isUnknown !== undefined || event !== "failed" || text !== "restore") return isUnknown === true;
+  return executionId === undefined ? true : undefined;
 }
+
+/** The reasons that Pawl stores as a single word. */
+const UNKNOWN_BECAUSE: ReadonlyMap<string, string> = new Map([
+  ["restore", "a backup was restored, and the job may have run before that"],
+  ["forced", "the cluster was recovered by force, and the job may have run before that"],
+]);
 
 const VERBS = {
   failed: "failed", recovered: "recovered", missed: "missed a run", overdue: "is overdue", cluster: "",
@@ -92,7 +106,7 @@ const VERBS = {
 
 export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => string = formatInstant): string {
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
-  const error = isOfRestore(event) ? "a backup was restored, and the job may have run before that" : plain(text);
+  const error = (hasUnknownOutcome(event) === true ? UNKNOWN_BECAUSE.get(text) : undefined) ?? plain(text);
   if (event.event === "test") return `Test alert: ${error}`;
   const isOfDue = event.event === "missed" || event.event === "overdue";
   const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
@@ -101,7 +115,7 @@ export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => strin
   return `${headOf(event)}${at}${tries}${owner}${jobId === undefined || error === "" ? "" : `: ${error}`}`;
 }
 
-function plain(text: string): string {
+export function plain(text: string): string {
   return text.replace(/\p{Cs}/gu, "\uFFFD").replace(/\p{Bidi_Control}/gu, "").replace(CONTROLS, " ").trim();
 }
 

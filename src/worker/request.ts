@@ -4,8 +4,10 @@
 // Grammar: RFC 9110, sections 5.5, 5.6.2 and 7.6.1.
 
 import type { RunContext } from "./executor.ts";
+import { isDiscordUrl } from "../base/alertservices.ts";
 import { digest } from "../base/checksum.ts";
 import { formatInstant } from "../base/time.ts";
+import { version } from "../base/version.ts";
 import { limits } from "../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "./payload.ts";
 import { revealed, signersIn, uncheckedSecret } from "./secrets/references.ts";
@@ -38,8 +40,11 @@ export function parseRequest(payload: unknown, secretOf: SecretOf = uncheckedSec
   const headers = parseHeaders(fields["headers"] ?? {}, secretOf);
   const type = contentTypeOf(body);
   if (type !== undefined) headers["content-type"] ??= type;
+  const url = parseUrl(fields["url"]);
+  // Discord may block requests whose User-Agent doesn't have this form.
+  if (isDiscordUrl(url.href)) headers["user-agent"] ??= `DiscordBot (pawl, ${version})`;
   return {
-    url: parseUrl(fields["url"]),
+    url,
     method: parseMethod(fields["method"] ?? (body === undefined ? "GET" : "POST")),
     headers,
     body: body === undefined || typeof body === "string" ? body : JSON.stringify(body),

@@ -53,7 +53,7 @@ test("errors that differ in numbers alone are looked for by what they share", ()
 test("each kind of alert has words, and becomes the job that the command makes", () => {
   const targets: Readonly<Record<AlertKind, string>> = {
     email: "ops@example.com", slack: "https://hooks.slack.com/x", teams: "https://a.example/x", discord: "https://discord.com/x",
-    pagerduty: "a".repeat(32), webhook: "https://a.example/hook", command: "bin/tell",
+    pagerduty: "a".repeat(32), "pagerduty-eu": "a".repeat(32), webhook: "https://a.example/hook", command: "bin/tell",
   };
   const told = Object.entries(targets).map(([kind, target]) => {
     const made = definitionOf({ ...FIRST, kind: kind as AlertKind, target }) as { job_type: string; payload: unknown };
@@ -61,7 +61,7 @@ test("each kind of alert has words, and becomes the job that the command makes",
   });
   assert.deepEqual(told, [
     ["Email", "ops@example.com"], ["Slack", "Slack"], ["Teams", "a.example"], ["Discord", "Discord"], ["PagerDuty", "PagerDuty"],
-    ["Webhook", "a.example"], ["Command", "bin/tell"],
+    ["PagerDuty EU", "PagerDuty"], ["Webhook", "a.example"], ["Command", "bin/tell"],
   ]);
   const late = { ...FIRST, target: "a@b.example", on: ["overdue"], after: "1h 30m", pattern: "etl-*", id: "late" };
   assert.deepEqual(definitionOf(late), {

@@ -6,6 +6,7 @@ import type { Mutant } from "./mutant.ts";
 const following = "test/jobs/following.test.ts";
 const outcomes = "test/jobs/outcomes.test.ts";
 const messages = "test/jobs/messages.test.ts";
+const listing = "test/jobs/alertevents.test.ts";
 const outage = "test/cluster/outage.test.ts";
 const notices = "test/planner/overdue.test.ts";
 
@@ -119,6 +120,16 @@ export const followers: readonly Mutant[] = [
     file: "src/jobs/apply/alerting.ts",
     find: "return countDropped(state, job, events.length + more);",
     put: "return;",
+  }),
+  mutant("H18e", "a job that keeps failing crowds out its own recovery", listing, {
+    file: "src/jobs/tables/alerts.ts",
+    find: "if (version >= 4) return this.set(",
+    put: "if (version >= 5) return this.set(",
+  }),
+  mutant("H18e", "version 3 marks unknown outcomes, which older members don't", listing, {
+    file: "src/jobs/apply/outcomes.ts",
+    find: 'event === "failed" && state.version >= 4',
+    put: 'event === "failed"',
   }),
   mutant("H18e", "a restarted replica stores an alert in another order", messages, {
     file: "src/jobs/tables/alerts.ts",

@@ -55,10 +55,10 @@ const pagerduty = Type.Object({
   routing_key: Type.String({ minLength: 32, maxLength: 32 }),
   event_action: Type.Enum(["trigger", "acknowledge", "resolve"]),
   dedup_key: text(255),
-  payload: Type.Object({
+  payload: Type.Optional(Type.Object({
     summary: text(1_024), source: text(1_024), severity: Type.Enum(["critical", "error", "warning", "info"]),
     custom_details: Type.Object({ text: Type.String() }, strict),
-  }, strict),
+  }, strict)),
 }, strict);
 
 const webhook = Type.Object({
@@ -119,8 +119,8 @@ test("a service gets the text as it is, and no mention out of it", () => {
   const sent = JSON.stringify(taken);
   assert.ok(sent.includes("<!channel> @everyone") && !sent.includes("{{title}}"));
   for (const each of taken) if (Value.Check(slack, each)) assert.doesNotMatch(each.text, /[<>&]/);
-  const incidents = taken.filter((each) => Value.Check(pagerduty, each)).map(({ dedup_key: key, payload }) => [key, payload.severity]);
-  assert.deepEqual(incidents, [["space-1z", "info"], ["space-1z", "error"]]);
+  const incidents = taken.filter((each) => Value.Check(pagerduty, each)).map(({ dedup_key: key, payload }) => [key, payload?.severity]);
+  assert.deepEqual(incidents, [["pawl/space/failed/load", undefined], ["space-1z", "error"]]);
 });
 
 test("what is none of their URLs or keys is refused by name", () => {

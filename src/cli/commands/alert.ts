@@ -2,8 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { alertForms } from "../../client/alertforms.ts";
-import type { AlertForm } from "../../client/alertforms.ts";
+import { alertForms, alertWarnings } from "../../client/alertforms.ts";
 import type { Alert, AlertEvent, Changed, Client, Execution, NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -17,6 +16,7 @@ import { showDeleted, showDone } from "./showing.ts";
 
 type FormName = keyof typeof alertForms;
 type AddOptions = GlobalOptions & { readonly [Name in FormName]?: string } & {
+  readonly pagerdutyEu?: string;
   readonly on?: string;
   readonly after?: string;
   readonly match?: string;
@@ -38,6 +38,7 @@ const ways: readonly (readonly [FormName, string, string])[] = [
   ["teams", "<url>", "post to a Microsoft Teams workflow"],
   ["discord", "<url>", "post to a Discord webhook"],
   ["pagerduty", "<key>", "send to PagerDuty, using an Events API v2 integration key"],
+  ["pagerduty-eu", "<key>", "the same, for an account in PagerDuty's EU service region"],
   ["webhook", "<url>", "post JSON to any other URL"],
   ["command", "<command>", "run a command, which can read $PAWL_TEXT and $PAWL_EVENTS"],
 ];
@@ -105,13 +106,15 @@ function joined(value: string, before?: string): string {
 }
 
 async function submit(name: string | undefined, options: AddOptions, context: Context): Promise<void> {
-  const [way, form] = formOf(options);
+  const [way, target] = wayOf(options);
+  const form = alertForms[way](target);
   const { in: home, namespace = home } = options;
   if (home !== undefined && namespace !== home) throw new PawlError("invalid", "give only one of --in and --namespace");
   if (home !== undefined) checkNamespace(home, "--in");
   const job = { ...form, ...(home !== undefined && { namespace: home }), alert: alertOf({ ...options, namespace }) };
   const done = await submitted(context.connect(options), name, way, job);
   showDone(done, options, context);
+  for (const warning of alertWarnings(way, target, job.alert.on)) context.io.stderr.write(`warning: ${warning}\n`);
   if (!options.json) context.io.stderr.write(`\`pawl alert test ${plain(done.job_id)}\` sends a test message\n`);
 }
 
@@ -129,12 +132,13 @@ async function submitted(
   }
 }
 
-function formOf(options: AddOptions): readonly [FormName, AlertForm] {
+function wayOf({ pagerdutyEu, ...others }: AddOptions): readonly [FormName, target: string] {
+  const options = { ...others, "pagerduty-eu": pagerdutyEu };
   const [given, other] = ways.flatMap(([name]) => (options[name] === undefined ? [] : [name]));
   const all = ways.map(([name]) => `--${name}`).join(", ");
   if (given === undefined) throw new PawlError("invalid", `choose how to be notified, with one of ${all}`);
   if (other !== undefined) throw new PawlError("invalid", `--${given} and --${other} can't be combined; add one alert for each`);
-  return [given, alertForms[given](options[given] ?? "")];
+  return [given, options[given] ?? ""];
 }
 
 function alertOf({ on = "failed", after, match, namespace, label, every }: AddOptions): Alert {
@@ -175,10 +179,29 @@ async function tryOut(id: string, options: GlobalOptions & { readonly wait: stri
   const isDone = run.status === "completed";
   if (!isDone) context.exit(live.has(run.status) ? exitCodes.unknown : exitCodes.refused);
   if (options.json) return context.out.json(run);
-  if (isDone) return context.out.line(`${plain(id)} works: ${verdicts.get(run.job_type) ?? "the message was delivered"}`);
+  if (isDone) return context.out.line(`${plain(id)} ${await verdictOn(run, client, context)}`);
   const why = plain(run.error ?? run.reason ?? run.waiting_for?.text ?? "it is still in progress");
   if (!live.has(run.status)) return context.out.line(`${plain(id)} doesn't work: ${why}`);
   context.out.line(`not delivered after ${options.wait}: ${why}; check on it with \`pawl execution get ${executionId}\``);
+}
+
+/** A test goes out even when real events wouldn't, and an inbox takes mail without sending it. */
+async function verdictOn(run: Execution, client: Client, { out }: Context): Promise<string> {
+  const [alerts, mails] = await Promise.all([orNone(client.alerts.list()), run.job_type === "email" ? orNone(client.inbox.list()) : []]);
+  const { paused = false, muted_until: until = null } = alerts.find(({ job_id: id }) => id === run.job_id) ?? {};
+  const isCaught = mails.some(({ execution_id: id }) => id === run.execution_id);
+  const result = isCaught ? "the message was caught in the inbox, and no email was sent" : verdicts.get(run.job_type);
+  const silent = paused ? "paused" : until !== null && `muted until ${out.time(until, plain(until))}`;
+  const state = silent === false ? "works" : `is ${silent} and drops real events, but the test worked`;
+  return `${state}: ${result ?? "the message was delivered"}`;
+}
+
+/** Most clusters have no inbox, and not everybody may read it. */
+function orNone<T>(list: Promise<readonly T[]>): Promise<readonly T[]> {
+  return list.catch((error: unknown) => {
+    if (error instanceof PawlError) return [];
+    throw error;
+  });
 }
 
 /** As it is in the end, or after so long. Why an attempt failed is told at once. */

@@ -1,6 +1,7 @@
 // Owns: the form in which an alert is made: whom to tell, of what, and the command that does the same.
 
 import { useState } from "preact/hooks";
+import { alertWarnings } from "../../client/alertforms.ts";
 import { kinds } from "../alertkinds.ts";
 import type { AlertKind } from "../alertkinds.ts";
 import { change, textOf } from "../api.ts";
@@ -68,6 +69,7 @@ export function NewAlert({ taken, after }: NewAlertProps) {
             <Text label="Overdue after" hint="30m" value={typed.after} set={(late) => put({ after: late })} />
           </div>
         ) : null}
+        <Warnings typed={typed} />
         <ErrorText error={error} />
         <div class="acts save">
           <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
@@ -78,6 +80,11 @@ export function NewAlert({ taken, after }: NewAlertProps) {
       </form>
     </Section>
   );
+}
+
+function Warnings({ typed: { kind, target, on } }: { readonly typed: Typed }) {
+  const warnings = alertWarnings(kind, target.trim(), on);
+  return warnings.length === 0 ? null : <p class="note soft">{warnings.map((warning) => `Warning: ${warning}.`).join(" ")}</p>;
 }
 
 function Events({ on, put }: { readonly on: Typed["on"]; readonly put: (changes: Partial<Typed>) => void }) {

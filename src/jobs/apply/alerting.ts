@@ -26,7 +26,7 @@ export function applyNotice(state: State, body: ByteReader): void {
 /** Gives events to an alert that asks for them. One that is muted or paused drops them. */
 export function tellAlert(state: State, job: number, events: readonly StoredNewsEvent[], more = 0): void {
   if (!isHeard(state, job)) return countDropped(state, job, events.length + more);
-  for (const event of events) state.alerts.add(job, event, state.clockMs);
+  for (const event of events) state.alerts.add(job, event, state);
   const now = state.alerts.rows.get(job) as AlertRow;
   if (more > 0) state.alerts.set(job, { ...now, more: now.more + more });
 }

@@ -51,11 +51,12 @@ export function noteUnsent(state: State, job: number, news: News | undefined, ho
 }
 
 /** The older the events, the longer the next message waits, so that one that always fails backs off. */
-function putBack({ alerts, jobs, clockMs }: State, job: number, news: News, error: string): void {
+function putBack(state: State, job: number, news: News, error: string): void {
+  const { alerts, jobs, clockMs } = state;
   if (jobs.has(job, jobFlags.paused)) return alerts.drop(job, countOf(news));
   const { toldAtMs, spec } = alerts.rows.get(job) as AlertRow;
   const waitMs = Math.min(clockMs - (news.events[0]?.atMs ?? clockMs), limits.alertResendMaxMs);
-  alerts.putBack(job, news, error, clockMs, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));
+  alerts.putBack(job, news, error, state, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));
 }
 
 /** Whether the events of this failed execution went back to its alert (M1). A sequence of 0 stands for a due time lost in a restore. */

@@ -21,6 +21,7 @@ import { tellAlert } from "./alerting.ts";
 import { noteMessage } from "./messages.ts";
 
 const COMPLETED = endings.indexOf("completed");
+const UNKNOWN = endings.indexOf("unknown");
 const MISSED = endings.indexOf("missed");
 /** As `origin` in executions.ts. */
 const SCHEDULED = 0;
@@ -83,8 +84,9 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const text = event === "recovered" ? "" : note;
   const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence), attempts };
   const { owner } = subject.spec;
+  const ending = event === "failed" && state.version >= 4 ? { isUnknown: record.ending === UNKNOWN } : {};
   for (const [alert, { spec }] of alerts.rows) {
     if (!spec.on.includes(event) || !matches(spec.match, subject)) continue;
-    tellAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, scheduledAtMs, text, ...(owner && { owner }) }]);
+    tellAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text, ...(owner && { owner }) }]);
   }
 }

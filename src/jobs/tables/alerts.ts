@@ -8,6 +8,7 @@ import { limits } from "../../limits.ts";
 import { countOf } from "../about.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../about.ts";
 import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../../definition/spec.ts";
+import { merged, withEvent } from "./alertevents.ts";
 import type { ColdRows } from "./cold.ts";
 import { coldKeys } from "./cold.ts";
 import { splitCopyId } from "../../definition/copies.ts";
@@ -29,12 +30,16 @@ export type AlertRow = {
   readonly late?: LateMessage | undefined;
   /** Events dropped so far because the alert was muted or paused. */
   readonly dropped?: number | undefined;
+  /** From state version 4 on. */
+  readonly counted?: News["counted"];
 };
+
+type Now = { readonly clockMs: number; readonly version: number };
 
 /** When it got through, how long its oldest event had waited by then, and the last error before that. */
 export type LateMessage = { readonly atMs: number; readonly waitedMs: number; readonly error?: string | undefined };
 
-const nothingWaits = { events: [], more: 0, sinceMs: 0, undelivered: undefined, resendAtMs: undefined } as const;
+const nothingWaits = { events: [], more: 0, counted: undefined, sinceMs: 0, undelivered: undefined, resendAtMs: undefined } as const;
 
 /** Whose events are matched. */
 export type Subject = { readonly jobId: string; readonly spec: Pick<JobSpec, "namespace" | "labels"> };
@@ -79,9 +84,10 @@ export class Alerts {
   }
 
   /** One more event to tell (N1). */
-  add(job: number, event: StoredNewsEvent, nowMs: number): void {
+  add(job: number, event: StoredNewsEvent, { clockMs: nowMs, version }: Now): void {
     const alert = this.rows.get(job) as AlertRow;
     const sinceMs = alert.sinceMs === 0 ? nowMs : alert.sinceMs;
+    if (version >= 4) return this.set(job, { ...alert, sinceMs, ...withEvent(alert, event) });
     const isWhole = alert.events.length < limits.alertEventsMax;
     this.set(job, isWhole ? { ...alert, sinceMs, events: [...alert.events, event] } : { ...alert, sinceMs, more: alert.more + 1 });
   }
@@ -91,17 +97,18 @@ export class Alerts {
     const alert = this.rows.get(job);
     if (alert === undefined || alert.events.length === 0) return undefined;
     this.set(job, { ...alert, ...nothingWaits, toldAtMs: nowMs });
-    const { events, more, undelivered } = alert;
-    return { events, more, ...(undelivered && { undelivered }) };
+    const { events, more, counted, undelivered } = alert;
+    return { events, more, ...(counted && { counted }), ...(undelivered && { undelivered }) };
   }
 
   /** The events of a message that wasn't delivered wait again, oldest first (N1). */
-  putBack(job: number, news: News, error: string, nowMs: number, resendAtMs: number): void {
+  putBack(job: number, news: News, error: string, { clockMs: nowMs, version }: Now, resendAtMs: number): void {
     const alert = this.rows.get(job) as AlertRow;
     const events = [...news.events, ...alert.events].sort((a, b) => a.atMs - b.atMs).slice(0, limits.alertEventsMax);
     const more = countOf(news) + countOf(alert) - events.length;
     const undelivered = { count: countOf(news) + (alert.undelivered?.count ?? 0), error };
-    this.set(job, { ...alert, events, more, sinceMs: alert.sinceMs || nowMs, undelivered, resendAtMs });
+    const listing = version >= 4 ? merged(news, alert) : { events, more };
+    this.set(job, { ...alert, ...listing, sinceMs: alert.sinceMs || nowMs, undelivered, resendAtMs });
   }
 
   /** Counts events that nobody will be told. */
@@ -146,8 +153,8 @@ export class Alerts {
 }
 
 /** Optional fields go last and in a fixed order: their order in memory depends on when the row was loaded, and replicas compare bytes. */
-function encodeAlert({ undelivered, resendAtMs, late, dropped, ...always }: AlertRow): Uint8Array {
-  return utf8Bytes(JSON.stringify({ ...always, undelivered, resendAtMs, late, dropped }));
+function encodeAlert({ undelivered, resendAtMs, late, dropped, counted, ...always }: AlertRow): Uint8Array {
+  return utf8Bytes(JSON.stringify({ ...always, undelivered, resendAtMs, late, dropped, counted }));
 }
 
 /** Whether all that is named fits. */

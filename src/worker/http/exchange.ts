@@ -13,6 +13,7 @@ import { BodyText, BodyValue, answerOutcome, askedWaitMs } from "./answer.ts";
 import type { AnswerHeaders } from "./answer.ts";
 import type { Circuits } from "./circuits.ts";
 import { failureText } from "./failures.ts";
+import { BodyReason } from "./reasons.ts";
 
 export type Sending = {
   readonly request: HttpRequest;
@@ -32,6 +33,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
   private outcome = succeeded;
   private text: BodyText | undefined;
   private value: BodyValue | undefined;
+  private reason: BodyReason | undefined;
 
   /** The attempt's signal must not have aborted yet. From here on it ends the exchange, even before `send()`. */
   constructor(sending: Sending, ended: Ended) {
@@ -60,16 +62,20 @@ export class Exchange implements Dispatcher.DispatchHandler {
     circuits.answered(origin);
     this.outcome = answerOutcome(request, status, headers, askedWaitMs(headers, system.wallMs()), context.codes);
     this.text = new BodyText(headers, context.output);
+    if (context.news !== undefined) this.reason = new BodyReason();
     if (this.outcome.ok && context.keepsResult === true) this.value = new BodyValue(headers);
   }
 
   onResponseData(_controller: unknown, chunk: Uint8Array): void {
     this.text?.write(chunk);
     this.value?.write(chunk);
+    this.reason?.write(chunk);
   }
 
   onResponseEnd(): void {
-    this.end(keepingWarning(this.outcome, this.value?.outcome(this.sending.context) ?? this.outcome), true);
+    const { request, context } = this.sending;
+    const outcome = keepingWarning(this.outcome, this.value?.outcome(context) ?? this.outcome);
+    this.end(this.reason?.explain(outcome, request, context) ?? outcome, true);
   }
 
   onResponseError(_controller: unknown, error: Error): void {

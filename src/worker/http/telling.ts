@@ -11,8 +11,27 @@ import { isJson } from "../request.ts";
 import { cutTo, messageForm } from "../news.ts";
 import { Template, wordsOf } from "../templates.ts";
 import type { TemplateValues } from "../templates.ts";
+import { incidentEvents } from "./incidents.ts";
 
 const styles: Readonly<Record<Service, TextStyle>> = { slack: slackStyle, teams: plainStyle, discord: discordStyle, pagerduty: plainStyle };
+
+/** The service for which Pawl wrote this body; undefined for a user's own. */
+export function serviceOf(body: unknown): Service | undefined {
+  const key = (body as { readonly routing_key?: unknown } | null | undefined)?.routing_key;
+  return (Object.keys(styles) as Service[]).find((name) => isDeepStrictEqual(body, serviceBodies[name](key)));
+}
+
+/** The requests of one message, in order. There is one, except for PagerDuty, which takes one for each incident. */
+export function toldPayloads(payload: unknown, news: Briefing, executionId: string): readonly unknown[] {
+  const fields = payload as { readonly body?: unknown };
+  if (serviceOf(fields.body) !== "pagerduty") return [toldPayload(payload, news, executionId)];
+  return incidentEvents(news, executionId).map((event) => {
+    const told = toldPayload(payload, event.action === "trigger" ? event.news : news, executionId);
+    const { body: { payload: details, ...head } } = told as { readonly body: ReturnType<typeof serviceBodies.pagerduty> };
+    const body = { ...head, event_action: event.action, dedup_key: event.key, ...(event.action === "trigger" && { payload: details }) };
+    return { ...(told as object), body };
+  });
+}
 
 /** The payload of the job with its places filled; without a body of its own it sends all that there is to tell. */
 export function toldPayload(payload: unknown, news: Briefing, executionId: string): unknown {
@@ -23,10 +42,17 @@ export function toldPayload(payload: unknown, news: Briefing, executionId: strin
   const whole = { text: words.text, details: words.details, ...messageForm(news) };
   return {
     ...others,
-    url: template.fill(typeof url === "string" ? withDiscordVersion(url) : url, encodeURIComponent),
+    url: template.fill(typeof url === "string" ? urlFor(url, body, others["expected_status"]) : url, encodeURIComponent),
     ...(headers !== undefined && { headers: template.fill(headers, headerWord) }),
     body: hasOwn ? filledBody(body, isForm(headers), template) : whole,
   };
+}
+
+/** Unless it is asked to wait, Discord answers 204 even for a message that it then doesn't save. With it, the status is 200. */
+function urlFor(url: string, body: unknown, expected: unknown): string {
+  if (!isDiscordUrl(url)) return url;
+  const waits = serviceOf(body) === "discord" && expected === undefined && !/[?&]wait=|#/.test(url);
+  return withDiscordVersion(url) + (waits ? `${url.includes("?") ? "&" : "?"}wait=true` : "");
 }
 
 /**
@@ -34,8 +60,7 @@ export function toldPayload(payload: unknown, news: Briefing, executionId: strin
  * code block, where escapes would show, so only its links are broken up.
  */
 function wordsFor(url: string, body: unknown, news: Briefing, words: TemplateValues): TemplateValues {
-  const key = (body as { readonly routing_key?: unknown } | null | undefined)?.routing_key;
-  const service = (Object.keys(styles) as Service[]).find((name) => isDeepStrictEqual(body, serviceBodies[name](key)));
+  const service = serviceOf(body);
   if (service !== undefined) return { ...words, text: detailedText(news, styles[service]) };
   if (!isDiscordUrl(url)) return words;
   const text = cutTo(words.text.replaceAll("](", "] ("), limits.alertTextMaxChars);

@@ -1,0 +1,45 @@
+// Turns an alert's message into PagerDuty events, so that a job's failures share one incident and its recovery resolves it.
+// Each kind of event has its own key: an open warning must not swallow a failure, and only failures and cluster problems ever recover.
+
+import { digest } from "../../base/checksum.ts";
+import { subjectOf, unlistedCount } from "../../jobs/tables/alertevents.ts";
+import type { StoredNewsEvent } from "../../jobs/about.ts";
+import type { Briefing } from "../briefing.ts";
+
+export type IncidentEvent =
+  | { readonly action: "trigger"; readonly key: string; readonly news: Briefing }
+  | { readonly action: "resolve"; readonly key: string };
+
+const KEY_MAX_CHARS = 255;
+
+/** In the order of sending, which is the same for every attempt. `executionId` is the message's. */
+export function incidentEvents(news: Briefing, executionId: string): readonly IncidentEvent[] {
+  const whole = { action: "trigger", key: executionId, news } as const;
+  if (news.events.some(({ event }) => event === "test")) return [whole];
+  // Where problems were only counted, one incident stands for the whole storm.
+  const isStorm = unlistedCount(news) > 0;
+  const triggers: IncidentEvent[] = isStorm ? [whole] : [];
+  const resolves: IncidentEvent[] = [];
+  for (const [subject, events] of Map.groupBy(news.events, subjectOf)) {
+    const key = keyOf(subject, executionId);
+    const problems = events.filter(isProblem);
+    if (problems.length > 0 && !isStorm) triggers.push({ action: "trigger", key, news: only(problems, news) });
+    if (events.at(-1)?.event === "recovered") resolves.push({ action: "resolve", key });
+  }
+  return [...triggers, ...resolves];
+}
+
+function isProblem({ event }: StoredNewsEvent): boolean {
+  return event !== "recovered";
+}
+
+/** Execution ids start with the cluster's id space, which keeps the staging cluster from resolving production's incidents. */
+function keyOf(subject: string, executionId: string): string {
+  const prefix = `pawl/${executionId.split("-", 1).join()}/`;
+  return prefix + (Buffer.byteLength(prefix + subject) > KEY_MAX_CHARS ? digest(subject) : subject);
+}
+
+function only(events: readonly StoredNewsEvent[], news: Briefing): Briefing {
+  const runs = news.runs?.filter((run) => events.some(({ executionId }) => executionId === run.executionId));
+  return { ...news, events, runs, more: 0, counted: undefined, undelivered: undefined };
+}

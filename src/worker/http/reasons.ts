@@ -1,0 +1,61 @@
+// Finds out why the receiver of an alert refused its message: chat and paging services say that in the response's body.
+// More people can read an error than a payload or output, so a reason never repeats the request's secrets or a run's output.
+
+import { limits } from "../../limits.ts";
+import { failedWith } from "../executor.ts";
+import type { RunContext, RunOutcome } from "../executor.ts";
+import { cutTo, plain } from "../news.ts";
+import type { HttpRequest } from "../request.ts";
+import { serviceOf } from "./telling.ts";
+
+/** The Teams connectors refuse with status 200. */
+const TEAMS_REFUSAL = /Microsoft Teams endpoint returned HTTP error|^Webhook message delivery failed/;
+/** Shorter parts of a URL or header are words like "hooks" or "Bearer". */
+const SECRET_MIN_CHARS = 8;
+
+export class BodyReason {
+  private readonly chunks: Uint8Array[] = [];
+  private bytes = 0;
+
+  write(chunk: Uint8Array): void {
+    if (this.bytes < limits.alertReasonReadBytes) this.chunks.push(chunk.slice(0, limits.alertReasonReadBytes - this.bytes));
+    this.bytes += chunk.length;
+  }
+
+  /** `outcome` is what the status says. */
+  explain(outcome: RunOutcome, request: HttpRequest, { payload, news }: RunContext): RunOutcome {
+    const { body } = payload as { readonly body?: { readonly routing_key?: unknown } | null };
+    const service = serviceOf(body);
+    const text = Buffer.concat(this.chunks).toString().trim();
+    const fields = jsonIn(text);
+    const isRefused = (service === "teams" && TEAMS_REFUSAL.test(text)) || (service === "slack" && fields?.["ok"] === false);
+    if (outcome.ok && !isRefused) return outcome;
+    // Any other receiver may answer with the request that it got.
+    const mayShowOutput = service === undefined && news?.runs?.some(({ output = "" }) => output !== "") === true;
+    const reason = mayShowOutput || text.startsWith("<") ? "" : (fields && reasonIn(fields)) || text;
+    const quoted = JSON.stringify(cutTo(plain(withoutSecrets(reason, request, body?.routing_key)), limits.alertReasonMaxChars));
+    if (outcome.ok) return failedWith(`the receiver refused the message: ${quoted}`);
+    return reason === "" ? outcome : { ...outcome, error: `${outcome.error} (${quoted})` };
+  }
+}
+
+function jsonIn(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    return { ...(JSON.parse(text) as object) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Discord has `message`, PagerDuty adds `errors`, Slack's API has `error`, and a Teams workflow nests both under `error`. */
+function reasonIn({ error, message, errors }: Readonly<Record<string, unknown>>): string {
+  const nested = { ...(typeof error === "object" ? error : {}) } as Readonly<Record<string, unknown>>;
+  return [error, nested["code"], nested["message"], message, errors].flat().filter((part) => typeof part === "string").join(": ");
+}
+
+function withoutSecrets(text: string, { url, headers }: HttpRequest, key: unknown): string {
+  const { "content-type": _type, "user-agent": _agent, ...own } = headers;
+  const values = [url.pathname, url.search, ...url.searchParams.values(), ...Object.values(own), typeof key === "string" ? key : ""];
+  const secrets = values.flatMap((value) => value.split(/[\s/?&=]+/)).filter((part) => part.length >= SECRET_MIN_CHARS);
+  return secrets.sort((a, b) => b.length - a.length).reduce((rest, secret) => rest.replaceAll(secret, "***"), text);
+}
