@@ -31,6 +31,7 @@ import type { JobsQuery, NewJobBody } from "./schemas.ts";
 import { givenInputs } from "./inputs.ts";
 import { skipRoutes } from "./skips.ts";
 import { refuseCopy } from "./everynode.ts";
+import { scheduleInWords } from "../schedule/words.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
   return [...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system)];
@@ -150,7 +151,8 @@ async function submit(backend: Backend, system: System, { body, origin, caller }
   }
   const { body: done, headers } = await changed(backend, { kind: "create", jobId, spec }, origin);
   const schedule = await calendared(backend, spec.schedule);
-  return { status: 201, headers: { ...headers, ...nextRun(jobId, { ...spec, schedule }, system.wallMs()) }, body: done };
+  const reading = body.schedule?.when !== undefined && isTimed(spec.schedule) && { "pawl-schedule": scheduleInWords(spec.schedule) };
+  return { status: 201, headers: { ...headers, ...reading, ...nextRun(jobId, { ...spec, schedule }, system.wallMs()) }, body: done };
 }
 
 /**

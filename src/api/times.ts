@@ -25,7 +25,7 @@ export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: numb
   checkAfterEnd(body);
   const idHash = jobId === undefined ? undefined : hashText(jobId);
   if (body.at !== undefined) return onceOf(body, body.at);
-  const of = body.any_of === undefined ? [countedFromEnd(ruleOf(body, idHash), body)] : severalOf(body, body.any_of, idHash);
+  const of = body.any_of === undefined ? [countedFromEnd(ruleOf(anchored(body, body), idHash), body)] : severalOf(body, body.any_of, idHash);
   const spec = withBounds(of, body);
   const schedule = compileSchedule(spec);
   if (spec.kind === "any") checkWindow(spec, schedule.nextAfter((spec.startMs ?? 0) - 1));
@@ -62,13 +62,21 @@ function severalOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: numbe
     try {
       const kinds = Number(rule.cron !== undefined) + Number(rule.every !== undefined);
       if (kinds !== 1) throw refused("schedule", "needs either cron or every");
-      return ruleOf(rule, idHash);
+      return ruleOf(anchored(rule, body), idHash);
     } catch (error) {
       if (!(error instanceof PawlError) || error.field === undefined) throw error;
       const place = (text: string): string => text.replace(/^schedule\b/, `schedule.any_of.${at}`);
       throw new PawlError(error.code, place(error.message), { field: place(error.field), cause: error });
     }
   });
+}
+
+/** An interval without an anchor is first due at its start. */
+function anchored(rule: RuleBody, { start_at: start, after_end: isAfterEnd }: ScheduleBody): RuleBody {
+  if (start === undefined || rule.every === undefined || rule.anchor !== undefined || isAfterEnd === true) return rule;
+  const startMs = instantInZone(start, "schedule.start_at", rule.timezone);
+  const isOnTime = rule.timezone === undefined && startMs % parseDuration(rule.every, "schedule.every") === 0;
+  return isOnTime ? rule : { ...rule, anchor: formatInstant(startMs) };
 }
 
 function ruleOf({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: number | undefined): RuleSpec {

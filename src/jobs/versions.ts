@@ -119,6 +119,9 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "replace" || (change.kind === "manage_step" && change.change?.kind === "replace")) {
     needs.push({ version: 4, field: "replacing a job in one step" });
   }
+  if (change.kind === "manage_begin" && (change.begin.commit?.isDirty ?? change.begin.commit?.repository) !== undefined) {
+    needs.push({ version: 4, field: "commit" });
+  }
   if (change.kind === "update") needs.push(...needsOf(change.patch));
   if (change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") {
     needs.push({ version: 2, field: "job_id", value: change.kind });

@@ -60,7 +60,7 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
     const isInterval = Object.keys(stated).join() === "everyMs";
     const [cron, zone] = [crons[at]?.[1], stated.zone ?? (isInterval && isOneZone ? context.timezone : shared)];
     if (cron !== undefined) return [{ cron, ...(zone !== undefined && { timezone: zone }) }];
-    return isRule(stated) ? rulesOf(stated, zone) : [];
+    return isRule(stated) ? rulesOf(stated, zone, parts.find(({ start }) => start)?.start) : [];
   });
   const [first] = rules;
   if (first === undefined) throw unreadable('say when it runs, like "weekdays at 9:30", "every 15 minutes" or "in 2 hours"');

@@ -2,8 +2,8 @@
 // Without git, or outside a repository, there is no commit, and applies count in the order in which they begin.
 
 import { spawnSync } from "node:child_process";
-import { statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { realpathSync, statSync } from "node:fs";
+import { dirname } from "node:path";
 import { formatInstant } from "../../base/time.ts";
 import type { ApplyCommit } from "../../client/index.ts";
 import { sourceDigest } from "../../jobs/managed.ts";
@@ -31,7 +31,7 @@ export function commitOf(git: RunGit): ApplyCommit | undefined {
 
 /** `path`: what is applied. The address of the origin may hold a password, so only a digest of its host and path leaves the machine. */
 export function detailsOf(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
-  const dirty = (git("status", "--porcelain", "--", resolve(path)) ?? "") !== "";
+  const dirty = (git("status", "--porcelain", "--", realpathSync(path)) ?? "") !== "";
   const origin = git("config", "--get", "remote.origin.url")?.trim().toLowerCase();
   const place = origin?.replace(/^[a-z+]+:\/\//, "").replace(/^[^/]*@/, "").replace(/:(?:\d+\/)?/, "/").replace(/(?:\.git)?\/*$/, "");
   return { ...(dirty && { dirty }), ...(place !== undefined && { repository: sourceDigest(place) }) };

@@ -42,8 +42,10 @@ export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
   out.line([...lines, summaryText(plan, prunes)].join("\n"));
 }
 
-function lossesOf(item: PlanEntry, { atomic }: WholePlan): string[] | undefined {
-  const { loses, keeps = [] } = item.plan;
+function lossesOf(item: PlanEntry, { atomic, features }: WholePlan): string[] | undefined {
+  const { action, loses, keeps = [] } = item.plan;
+  // A server of an earlier release doesn't say.
+  if (action === "replace" && features?.length === 0 && loses === undefined) return ["any skips, mute, run count and waiting run"];
   return loses === undefined || atomic.has(item) ? loses : [...keeps, ...loses];
 }
 

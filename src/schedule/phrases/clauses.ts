@@ -6,11 +6,13 @@ import { WEEKDAYS } from "../expression.ts";
 import { zoneNamed } from "../zone.ts";
 import {
   DATE, dayStartMs, DURATION, durationMs, END, INTERVAL, itemsOf, listOf, MONTH, MONTH_NAMES, NTH, NTH_NAMES, NUMBER, numberIn, numbersIn,
-  OF_MONTH, ORDINAL, rangesOf, scales, secondOfDay, TIME, TO, UNIT_MS, unreadable, WEEKDAY,
+  OF_MONTH, ORDINAL, rangesOf, scales, secondOfDay, secondsOfDay, TIME, TO, UNIT_MS, unreadable, WEEKDAY,
 } from "./vocabulary.ts";
 
 /** A local date and time, as if its zone were UTC. */
 export type StatedMoment = { readonly localMs: number; readonly hasTime: boolean; readonly zone: string | undefined };
+/** `isOnlyBound`: written as Pawl shows the start of a window, which says nothing about when an interval is due. */
+export type StatedStart = StatedMoment & { readonly isOnlyBound: boolean };
 
 export type Stated = {
   /** Seconds since midnight, like both ends of `window`. */
@@ -28,6 +30,8 @@ export type Stated = {
   /** Whether a day must match both of those fields, or one is enough. */
   join?: "both" | "either";
   months?: readonly number[];
+  /** Dates that belong to one month each, like "1 March and 15 September". */
+  daysOfYear?: readonly (readonly [date: number, month: number])[];
   period?: "day" | "week" | "month" | "year";
   /** Some word shows that it runs more than once: "every", "Mondays", "of the month". */
   repeats?: true;
@@ -39,21 +43,25 @@ export type Stated = {
   once?: true;
   anchor?: StatedMoment;
   firstDay?: StatedMoment;
-  start?: StatedMoment;
+  start?: StatedStart;
   end?: StatedMoment;
   jitterMs?: number;
   runsMax?: number;
   calendar?: { readonly name: string; readonly on_holiday: "skip" | "next" | "previous" };
 };
 
-type Clause = readonly [pattern: string, read: (...groups: string[]) => Stated];
+/** Times of day are read last, because "every night" can come after them. */
+type ClauseFields = Stated & { timeTexts?: readonly string[]; windowTexts?: readonly string[]; isNight?: true };
+type Clause = readonly [pattern: string, read: (...groups: string[]) => ClauseFields];
 
 const ON = "(?:on )?(?:the )?";
 const ZONE = "(?:[a-z]+(?:/[\\w+-]+)+|utc|(?:est|mst|hst) \\(utc-\\d+ all year\\))";
 /** Any other word is a zone only where Pawl shows one: at the end of a part. */
 const MOMENT = `(?:(${WEEKDAY}) )?(${DATE})(?:(?: at |[ T])(${TIME})(?: (${ZONE}|(?!on$)[\\w+-]+(?=(?: on)?$)))?)?`;
 const NTH_WEEKDAYS = `(${listOf(NTH)}) (${listOf(WEEKDAY)})${OF_MONTH}`;
-const FROM_END = `(?:last day|(${ORDINAL}) day before the last)`;
+const FROM_END = `(?:last day|(${ORDINAL}(?= day before)|(?:${ORDINAL}|second|third)(?: to |[ -]|-to-)last)(?: day before the last| day))`;
+/** Towns that give zones their names, and that mean something else in a schedule. */
+const HOLIDAYS = /^(?:christmas|easter)$/i;
 const PERIODS = { daily: "day", nightly: "day", weekly: "week", monthly: "month", yearly: "year", annually: "year" } as const;
 
 function moment(weekday?: string, date = "", time?: string, zone?: string): StatedMoment {
@@ -62,7 +70,7 @@ function moment(weekday?: string, date = "", time?: string, zone?: string): Stat
 }
 
 function knownZone(text: string): string {
-  const zone = zoneNamed(text.replace(/ \(.*\)$/, ""));
+  const zone = HOLIDAYS.test(text) ? undefined : zoneNamed(text.replace(/ \(.*\)$/, ""));
   if (zone === undefined) throw unreadable(`${JSON.stringify(text)} isn't a time zone: use a name like Europe/Berlin or UTC`);
   return zone;
 }
@@ -78,7 +86,10 @@ function units(unit: string, values: (scale: (typeof scales)["second"]) => numbe
 }
 
 function fromEnd(before: string | undefined): string {
-  return before === undefined ? "L" : `L-${numberIn(before, scales.date)}`;
+  if (before === undefined) return "L";
+  const count = NTH_NAMES.findIndex((name) => before.toLowerCase().startsWith(name)) + 1 || numberIn(before, scales.date);
+  const days = count - Number(/last$/i.test(before));
+  return days === 0 ? "L" : `L-${days}`;
 }
 
 function nthWeekdays(nths: string, days: string): Stated {
@@ -93,16 +104,25 @@ function namedWeekdays(every: string | undefined, list: string): Stated {
 }
 
 function dayOfYear(date: string, month: string): Stated {
-  return { dates: [String(numberIn(date, scales.date))], months: [numberIn(month, scales.month)] };
+  return { daysOfYear: [[numberIn(date, scales.date), numberIn(month, scales.month)]] };
+}
+
+/** "From June to August" is a range, but "from June" is a start. */
+function checkRange(word: string | undefined, list: string): void {
+  if (word?.trim().toLowerCase() !== "from" || itemsOf(list).every((item) => new RegExp(TO, "i").test(item))) return;
+  throw unreadable(`"from ${list}" can mean different things. Give the first day, like "starting 2027-06-01", or a range with "to"`);
 }
 
 const bounds: readonly Clause[] = [
   [`counted from ${MOMENT}`, (...parts) => ({ anchor: moment(...parts) })],
   [`beginning (?:with |on )?${MOMENT}`, (...parts) => ({ firstDay: moment(...parts) })],
-  [`(?:from|starting(?: on| from)?) ${MOMENT}(?: on$)?`, (...parts) => ({ start: moment(...parts) })],
+  [`(?:from|starting(?: on| from)?) ${MOMENT}( on$)?`, (weekday, date, time, zone, on) => {
+    return { start: { ...moment(weekday, date, time, zone), isOnlyBound: on !== undefined } };
+  }],
   [`(?:until|ending(?: on)?) ${MOMENT}`, (...parts) => ({ end: moment(...parts) })],
   [`always the same time later, (${DURATION}) at most`, (most) => ({ jitterMs: durationMs(most) })],
-  ["(\\d{1,10}) times(?! (?:an?|per) )", (count) => ({ runsMax: Number(count) })],
+  // Anything else after it may make it a rate: "3 times daily".
+  [`(\\d{1,10}) times(?=$|,? (?:until|ending|starting|beginning|from ${DATE}|(?:in )?${ZONE}))`, (count) => ({ runsMax: Number(count) })],
   ["once (?:an?|per) (day|week|month|year)", (unit) => ({ period: unit.toLowerCase() as "day" })],
   ["once (?:an?|per) (hour|minute)", (unit) => ({ everyMs: durationMs(unit) })],
   ["once", () => ({ once: true })],
@@ -116,7 +136,7 @@ const oneOff: readonly Clause[] = [
   ["now", () => ({ delayMs: 0 })],
   ["(today|tomorrow)", (day) => ({ day: day.toLowerCase() as "today" })],
   [`(?:on |at )?(?:(${WEEKDAY}) )?(${DATE})(?:T(${TIME}))?`, (weekday, date, time) => {
-    return { day: dayStartMs(date, weekday), ...(time !== undefined && { times: [secondOfDay(time)] }) };
+    return { day: dayStartMs(date, weekday), ...(time !== undefined && { timeTexts: [time] }) };
   }],
 ];
 
@@ -141,11 +161,17 @@ const days: readonly Clause[] = [
   [`and(?= every (?:${WEEKDAY}|${listOf(NTH)} ${WEEKDAY}))`, () => ({ join: "either" })],
   ["(?:(?:every|each) weekday|(?:on )?weekdays)", () => ({ weekdays: ["1", "2", "3", "4", "5"], repeats: true })],
   ["(?:(?:every|each) weekend|(?:on |at )?weekends)", () => ({ weekdays: ["6", "0"], repeats: true })],
-  [`(?:on |from )?(every |each )?(${rangesOf(WEEKDAY)})`, namedWeekdays],
-  [`(?:in|from) (${rangesOf(MONTH)})`, (list) => ({ months: numbersIn(list, scales.month) })],
+  [`(on |from )?(every |each )?(${rangesOf(WEEKDAY)})`, (word, every, list = "") => {
+    checkRange(word, list);
+    return namedWeekdays(every, list);
+  }],
+  [`(in|from) (${rangesOf(MONTH)})`, (word, list = "") => {
+    checkRange(word, list);
+    return { months: numbersIn(list, scales.month) };
+  }],
+  ["(?:(?:every|each) night|nightly)", () => ({ period: "day", isNight: true })],
   [`(${Object.keys(PERIODS).join("|")})`, (word) => ({ period: PERIODS[word.toLowerCase() as "daily"] })],
   ["(?:every|each) (month|year)", (unit) => ({ period: unit.toLowerCase() as "month" })],
-  ["(?:every|each) night", () => ({ period: "day" })],
 ];
 
 const times: readonly Clause[] = [
@@ -164,10 +190,10 @@ const times: readonly Clause[] = [
   }],
   ["on the hour", () => ({ minutes: [0] })],
   [`(?:from (${TIME})${TO}|between (${TIME}) and )(${TIME})`, (from, between, to) => {
-    return { window: [secondOfDay(from ?? between), secondOfDay(to)] };
+    return { windowTexts: [from ?? between, to] };
   }],
-  [`at (${listOf(TIME)})`, (list) => ({ times: itemsOf(list).map(secondOfDay) })],
-  [`(?=\\d+(?::| ?[ap])|[a-z])(${listOf(TIME)})`, (list) => ({ times: itemsOf(list).map(secondOfDay) })],
+  [`at (${listOf(TIME)})`, (list) => ({ timeTexts: itemsOf(list) })],
+  [`(?=\\d+(?::| ?[ap])|[a-z])(${listOf(TIME)})`, (list) => ({ timeTexts: itemsOf(list) })],
 ];
 
 const zones: readonly Clause[] = [[`(?:in )?(${ZONE})`, (zone) => ({ zone: knownZone(zone) })]];
@@ -177,28 +203,41 @@ const grammar = [...bounds, ...oneOff, ...days, ...times, ...zones].map(([patter
 });
 
 /** Fields that several clauses can add to, and those that they can repeat. */
-const ADDED: ReadonlySet<string> = new Set(["dates", "weekdays", "months"]);
+const ADDED: ReadonlySet<string> = new Set(["dates", "weekdays", "months", "daysOfYear"]);
 const REPEATED: ReadonlySet<string> = new Set(["repeats", "join"]);
 
 /** Reads one schedule: a text with single spaces and without semicolons. */
 export function statedIn(text: string): Stated {
   const stated: Record<string, unknown> = {};
+  let lastAdded: string | undefined;
   for (let at = 0; at < text.length; ) {
     const { length, read } = clauseAt(text, at);
+    const before = text.slice(0, at).trimEnd();
     for (const [name, value] of Object.entries(read)) {
-      if (name in stated && !ADDED.has(name) && !REPEATED.has(name)) {
+      // "Mondays in May and Fridays in June" isn't both days in both months, and "2nd last weekday" isn't two dates.
+      const isListed = ADDED.has(name) && lastAdded === name && (name !== "dates" || /(?:,|&|\band)$/i.test(before));
+      if (name in stated && !isListed && !REPEATED.has(name)) {
         const clause = JSON.stringify(text.slice(at, at + length));
         throw unreadable(`${clause} conflicts with what comes before it. To combine schedules, separate them with a semicolon`);
       }
       stated[name] = ADDED.has(name) ? [...((stated[name] as unknown[] | undefined) ?? []), ...(value as unknown[])] : value;
+      if (ADDED.has(name)) lastAdded = name;
     }
-    if (read.zone !== undefined && text.slice(0, at).trimEnd().endsWith(",")) stated["isShownForm"] = true;
+    if (read.zone !== undefined && before.endsWith(",")) stated["isShownForm"] = true;
     at += length;
   }
-  return stated;
+  const { timeTexts, windowTexts, isNight, ...others } = stated as ClauseFields;
+  if (others.daysOfYear !== undefined && /(?:each|every) month|monthly/i.test(text)) {
+    throw unreadable("it names both a day of the year and every month. To combine schedules, separate them with a semicolon");
+  }
+  return {
+    ...others,
+    ...(timeTexts && { times: secondsOfDay(timeTexts, false, isNight) }),
+    ...(windowTexts && { window: secondsOfDay(windowTexts, true, isNight) as [number, number] }),
+  };
 }
 
-function clauseAt(text: string, at: number): { readonly length: number; readonly read: Stated } {
+function clauseAt(text: string, at: number): { readonly length: number; readonly read: ClauseFields } {
   for (const { pattern, read } of grammar) {
     pattern.lastIndex = at;
     const found = pattern.exec(text);
@@ -208,13 +247,14 @@ function clauseAt(text: string, at: number): { readonly length: number; readonly
   const filler = /^(?:[ ,]+|and )/i.exec(rest)?.[0];
   if (filler !== undefined) return { length: filler.length, read: {} };
   // People who write EST mostly mean New York, which has DST.
-  const zone = /\b(?:est|mst|hst)\b/i.test(rest) ? undefined : zoneNamed(rest.replace(/^in /i, "").replace(/ time$/i, ""));
+  const isNoZone = /\b(?:est|mst|hst)\b/i.test(rest) || HOLIDAYS.test(rest) || /\band $/i.test(text.slice(0, at));
+  const zone = isNoZone ? undefined : zoneNamed(rest.replace(/^in /i, "").replace(/ time$/i, ""));
   if (zone !== undefined) return { length: rest.length, read: { zone } };
   throw unreadable(whatIsWrong(rest));
 }
 
 const EXAMPLES = 'Try something like "weekdays at 9:30", "every 15 minutes" or "in 2 hours"';
-const LEADING = new Set("every each on the at in of from between until".split(" "));
+const LEADING = new Set("every each on the at in of from between until to and starting beginning ending".split(" "));
 const KNOWN = [
   ...LEADING, ...WEEKDAYS, ...MONTH_NAMES, ...NTH_NAMES, ...Object.keys(PERIODS),
   ..."weekdays weekends hourly today tomorrow noon midnight seconds minutes hours days weeks month year last other".split(" "),
@@ -225,7 +265,7 @@ const UNCLEAR: readonly (readonly [RegExp, string])[] = [
   [/^(?:twice|times)$/, 'Name the times, like "daily at 9:00 and 21:00"'],
   [/^(?:morning|afternoon|evening)s?$/, 'Write "daily" and the time, like "daily at 7:30"'],
   [/^tonight$/, 'Write "today" or "tomorrow", and the time'],
-  [/^(?:business|working|workdays?|holidays?)$/, 'Write "weekdays" or "the last weekday of the month", and use a calendar for holidays'],
+  [/^(?:business|working|workdays?|holidays?|christmas|easter)$/, 'Write "weekdays" or "the last weekday of the month", and use a calendar for holidays'],
   [/^(?:[ecmp][sd]t|hst|bst|ist|cest)$/, "Name the place, like America/New_York"],
   [/^\d+\/\d+(?:\/\d+)?$/, "Write a date like 2027-03-04"],
   [/^(?:months|years|quarter(?:ly)?)$/, 'Name the months, like "monthly on the 1st at 9:00 in January, April, July and October"'],
@@ -233,13 +273,18 @@ const UNCLEAR: readonly (readonly [RegExp, string])[] = [
 
 /** Names the first word that isn't part of the grammar, or else the words that don't fit together. */
 function whatIsWrong(rest: string): string {
+  if (new RegExp(`^every (?:other|second|2nd) ${WEEKDAY}`, "i").test(rest)) {
+    const weeks = '"every 2 weeks on Monday at 9:00, beginning with 2027-01-04"';
+    return `can't read ${JSON.stringify(rest.slice(0, 40))}. Write ${weeks}, or "the second Monday of the month"`;
+  }
   const words = rest.toLowerCase().split(/[ ,]+/).slice(0, 4);
   for (const word of words) {
     const shown = JSON.stringify(word.slice(0, 40));
     const advice = UNCLEAR.find(([pattern]) => pattern.test(word))?.[1];
     if (advice !== undefined) return `${shown} can mean different things. ${advice}`;
     if (word === "except") return `unknown word ${shown}. Name the days on which it runs, like "Monday to Saturday"`;
-    if (/^[\d:]*$/.test(word) || KNOWN.includes(word) || KNOWN.includes(`${word}s`)) continue;
+    if (/^[\d:-]*(?:st|nd|rd|th|[ap]m)?$/.test(word) || new RegExp(`^(?:${WEEKDAY}|${MONTH})$`).test(word)) continue;
+    if (KNOWN.includes(word) || KNOWN.includes(`${word}s`)) continue;
     const meant = nearest(word, KNOWN);
     return `unknown word ${shown}. ${meant === undefined ? EXAMPLES : `Did you mean "${meant}"?`}`;
   }

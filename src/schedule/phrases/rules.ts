@@ -3,7 +3,7 @@
 import { formatDuration, formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import { instantOfLocal } from "../zone.ts";
-import type { Stated, StatedMoment } from "./clauses.ts";
+import type { Stated, StatedMoment, StatedStart } from "./clauses.ts";
 import { unreadable } from "./vocabulary.ts";
 
 /** One schedule, in the API's words. */
@@ -19,8 +19,40 @@ export function instantOf({ localMs, zone }: StatedMoment, otherwise: string | u
   return formatInstant(instantOfLocal(localMs, zone ?? otherwise ?? "UTC"));
 }
 
-/** `zone`: the phrase's own, or else the one that came with it. */
-export function rulesOf(stated: Stated, zone: string | undefined): PhraseRule[] {
+/** `zone`: the phrase's own, or else the one that came with it. `start`: of the whole phrase. */
+export function rulesOf(stated: Stated, zone: string | undefined, start: StatedStart | undefined): PhraseRule[] {
+  const first = start?.isOnlyBound === false ? start : undefined;
+  return byMonth(stated).flatMap((each) => rulesOfDays(each, zone, first));
+}
+
+/** One expression has all of its dates in all of its months, so months with different dates need one each. */
+function byMonth({ daysOfYear, ...stated }: Stated): Stated[] {
+  if (daysOfYear === undefined) return [stated];
+  const months = [...new Set(daysOfYear.map(([, month]) => month))];
+  if (stated.months !== undefined || (months.length > 1 && stated.dates !== undefined)) {
+    throw unreadable('it\'s unclear which dates belong to which months. Give each its month, like "1 March and 15 September"');
+  }
+  const datesIn = (month: number): string[] => daysOfYear.filter(([, own]) => own === month).map(([date]) => String(date)).sort();
+  const groups = Map.groupBy(months, (month) => datesIn(month).join());
+  return [...groups].map(([dates, own]) => ({ ...stated, months: own, dates: [...(stated.dates ?? []), ...dates.split(",")] }));
+}
+
+/** An interval's first run is the moment from which it starts. Undefined if that is so anyway. */
+function startedRule(stated: Stated, zone: string | undefined, start: StatedMoment, isBare: boolean): PhraseRule | undefined {
+  const { everyMs = 1, times, weekdays } = stated;
+  const isDays = everyMs % DAY_MS === 0;
+  const anchor = instantOf(start, zone);
+  if (!isBare) {
+    // "Every 2 weeks at 9:00, starting 2027-01-04".
+    const isSeveral = isDays && everyMs !== DAY_MS && !(everyMs === WEEK_MS && weekdays !== undefined);
+    return isSeveral && (times !== undefined || start.hasTime) ? everyDaysRule({ ...stated, firstDay: start }, zone) : undefined;
+  }
+  if (isDays && (start.zone ?? zone) !== undefined) return everyDaysRule({ ...stated, firstDay: start }, zone);
+  const isOnTime = zone !== undefined && fitsTheClock(everyMs) ? start.localMs % everyMs === 0 : Date.parse(anchor) % everyMs === 0;
+  return isOnTime ? undefined : { every: formatDuration(everyMs), anchor };
+}
+
+function rulesOfDays(stated: Stated, zone: string | undefined, start: StatedMoment | undefined): PhraseRule[] {
   const { everyMs, anchor, firstDay } = stated;
   const { times, window, seconds, minutes, hours, dates, weekdays, months, period, repeats } = stated;
   const detail = times ?? window ?? seconds ?? minutes ?? hours ?? dates ?? weekdays ?? months ?? period ?? firstDay ?? repeats;
@@ -30,6 +62,8 @@ export function rulesOf(stated: Stated, zone: string | undefined): PhraseRule[] 
     if (everyMs === undefined || !isBare) throw unreadable('"counted from" only goes with a plain interval, like "every 90 minutes"');
     return [{ every: formatDuration(everyMs), anchor: instantOf(anchor, zone) }];
   }
+  const started = start && everyMs !== undefined && firstDay === undefined ? startedRule(stated, zone, start, isBare) : undefined;
+  if (started !== undefined) return [started];
   const isDays = everyMs !== undefined && everyMs % DAY_MS === 0;
   if (everyMs !== undefined && isBare && (zone === undefined || !(isDays || fitsTheClock(everyMs)))) {
     // The anchor is named so that a change doesn't keep the job's old one.

@@ -16,6 +16,8 @@ export const NTH_NAMES = ["first", "second", "third", "fourth", "fifth"];
 const NUMBER_NAMES = "one two three four five six seven eight nine ten eleven twelve".split(" ");
 export const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 
+const HOUR_S = 3600;
+const NOON_S = 12 * HOUR_S;
 const AND = "(?: ?, ?(?:and )?| and | ?& ?)";
 export const TO = "(?: to | through | thru | ?[-–] ?)";
 export const END = "(?![\\w:/])";
@@ -91,6 +93,35 @@ export function secondOfDay(text: string): number {
   return (half === undefined ? hour : (hour % 12) + (half === "p" ? 12 : 0)) * 3600 + minute * 60 + second;
 }
 
+/** 1:00 to 12:59 without am, pm or a leading zero. By itself it is on the 24-hour clock, but its neighbours can put that in doubt. */
+function isLoose(text: string): boolean {
+  return /^(?:[1-9]|1[0-2])(?:[:.]\d\d)+$/.test(text);
+}
+
+function inDoubt(text: string): Error {
+  return unreadable(`${JSON.stringify(text)} could be morning or evening here: write ${text}am or ${text}pm`);
+}
+
+/** The times of a list, or both ends of a range. `isNight`: the phrase says that it runs at night. */
+export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight = false): number[] {
+  const seconds = texts.map(secondOfDay);
+  const hasHalf = (text: string): boolean => /[ap]\.?m|noon|midday/i.test(text);
+  return texts.map((text, at) => {
+    const own = seconds[at] as number;
+    if (!isLoose(text)) return own;
+    if (isNight && own >= 8 * HOUR_S) return (own + NOON_S) % (2 * NOON_S);
+    if (isNight && own >= 6 * HOUR_S) throw inDoubt(text);
+    // "1:00 to 5:00 pm" shares its pm, but "9:00 to 5:00 pm" can't.
+    const next = seconds[texts.findIndex((other, place) => place > at && hasHalf(other))];
+    if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S <= next % NOON_S) throw inDoubt(text);
+    const before = texts[at - 1];
+    const last = before !== undefined && (hasHalf(before) || (isRange && isLoose(before))) ? (seconds[at - 1] as number) : 0;
+    // After "10pm", "2:00" is the next morning. After "9am" or "6pm", an earlier time may lack its pm.
+    if (own < last && own + NOON_S > last && !(isNight && isRange)) throw inDoubt(text);
+    return own;
+  });
+}
+
 /** The start of a day, as if its zone were UTC. `weekday` is what was written in front of the date, if anything. */
 export function dayStartMs(date: string, weekday?: string): number {
   const localMs = parseLocalTime(`${date}T00:00`);
@@ -106,6 +137,8 @@ export function capitalized(word: string): string {
 
 /** Of a text that `INTERVAL` matched. */
 export function durationMs(text: string): number {
+  const short = /\d+M(?![a-zA-Z])/.exec(text)?.[0];
+  if (short !== undefined) throw unreadable(`"${short}" could be minutes or months: write "minutes", or name the months`);
   const amounts = text.toLowerCase().replaceAll(" and ", " ").matchAll(/(?:([\d.]+) ?|(half an|[a-z]+) )?([smhdw])[a-z]*/g);
   let totalMs = 0;
   for (const [, digits, word = "a", unit = "s"] of amounts) {

@@ -1332,9 +1332,18 @@ class JobsBackfillResponse(_JobsBackfillResponseRequired, _JobsBackfillResponseO
     pass
 
 
-class ApplyGetResponseLastApplyCommit(TypedDict):
+class _ApplyGetResponseLastApplyCommitRequired(TypedDict):
     id: str
     committed_at: str
+
+
+class _ApplyGetResponseLastApplyCommitOptional(TypedDict, total=False):
+    dirty: bool
+    repository: str
+
+
+class ApplyGetResponseLastApplyCommit(_ApplyGetResponseLastApplyCommitRequired, _ApplyGetResponseLastApplyCommitOptional):
+    pass
 
 
 class ApplyGetResponseLastApply(TypedDict):
@@ -1357,12 +1366,20 @@ class ApplyGetResponseItemsItem(_ApplyGetResponseItemsItemRequired, _ApplyGetRes
     pass
 
 
-class ApplyGetResponse(TypedDict):
+class _ApplyGetResponseRequired(TypedDict):
     name: str
     version: int
     last_apply: Optional[ApplyGetResponseLastApply]
     items: list[ApplyGetResponseItemsItem]
     cursor: Optional[str]
+
+
+class _ApplyGetResponseOptional(TypedDict, total=False):
+    features: list[Literal["atomic_replace", "commit_details"]]
+
+
+class ApplyGetResponse(_ApplyGetResponseRequired, _ApplyGetResponseOptional):
+    pass
 
 
 class _ApplyPlanItemsItemRequired(TypedDict):
@@ -1395,6 +1412,32 @@ class ApplyPlanResponseResultsItemPlanChangesItem(_ApplyPlanResponseResultsItemP
     pass
 
 
+class ApplyPlanResponseResultsItemPlanFrees(TypedDict):
+    namespace: str
+    jobs: int
+    every_node_jobs: int
+    alerts: int
+    dependencies: int
+
+
+class ApplyPlanResponseResultsItemPlanNeedsRoom(TypedDict):
+    namespace_jobs: int
+    namespace_jobs_max: Optional[int]
+    jobs: int
+    every_node_jobs: int
+    alerts: int
+    dependencies: int
+
+
+class ApplyPlanResponseResultsItemPlanNeeds(TypedDict):
+    namespace: str
+    jobs: int
+    every_node_jobs: int
+    alerts: int
+    dependencies: int
+    room: ApplyPlanResponseResultsItemPlanNeedsRoom
+
+
 class _ApplyPlanResponseResultsItemPlanRequired(TypedDict):
     action: Literal["create", "update", "replace", "remove", "adopt", "record", "none"]
     fingerprint: str
@@ -1410,6 +1453,10 @@ class _ApplyPlanResponseResultsItemPlanOptional(TypedDict, total=False):
     is_follower: bool
     followers: int
     every_node: bool
+    loses: list[str]
+    keeps: list[str]
+    frees: ApplyPlanResponseResultsItemPlanFrees
+    needs: ApplyPlanResponseResultsItemPlanNeeds
 
 
 class ApplyPlanResponseResultsItemPlan(_ApplyPlanResponseResultsItemPlanRequired, _ApplyPlanResponseResultsItemPlanOptional):
@@ -1459,6 +1506,7 @@ class _ApplyStepsItemsItemRequired(TypedDict):
 class _ApplyStepsItemsItemOptional(TypedDict, total=False):
     definition: Any
     replace: bool
+    atomic: bool
 
 
 class ApplyStepsItemsItem(_ApplyStepsItemsItemRequired, _ApplyStepsItemsItemOptional):
