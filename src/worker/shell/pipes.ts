@@ -30,18 +30,20 @@ export class Pipes {
   private readonly results: string;
   private readonly free: string[] = [];
   private made = 0;
-  private areRefused = false;
+  private areRefused: boolean;
 
   /** `folder` belongs to this node alone; what an earlier process left in it goes. With `account` commands run as another user. */
-  constructor(folder: string, account?: Account) {
+  constructor(folder: string, account?: Account, platform: NodeJS.Platform = process.platform) {
     this.folder = folder;
+    // On macOS, kqueue doesn't report that a named pipe's last writer has closed it, so every command would wait out the grace period.
+    this.areRefused = platform === "darwin";
     fs.rmSync(folder, { recursive: true, force: true });
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     this.results = account === undefined ? folder : folderFor(account);
     if (account !== undefined) fs.writeFileSync(path.join(folder, RESULTS), this.results);
   }
 
-  /** Undefined where the data folder's file system has no pipes: Node's sockets must do then. */
+  /** Undefined on macOS, and where the data folder's file system has no pipes: Node's sockets must do then. */
   output(): OutputPipe | undefined {
     if (this.free.length === 0 && !this.areRefused) this.makeMore();
     const name = this.free.pop();
