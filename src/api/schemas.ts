@@ -246,7 +246,7 @@ const page = {
   limit: optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })),
   cursor: optional(Type.String({ minLength: 1, maxLength: limits.cursorMaxChars })),
 };
-const SEARCH = "part of the id, description, owner, a label, the URL or the command (case-insensitive, no control characters)";
+const SEARCH = "words in the id, description, owner, a label, the URL or the command (any order, case or accents; no control characters)";
 const searchText = { minLength: 1, maxLength: limits.searchMaxChars, pattern: "^[^\\x00-\\x1f]*$" };
 const search = optional(Type.String({ ...searchText, description: SEARCH }));
 export const jobsQuery = input({

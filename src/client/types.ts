@@ -356,7 +356,7 @@ export type JobFilter = {
   /** A label that they have: "team=a", or "team" for any value. */
   label?: string;
   owner?: string;
-  /** Any part of the id, description, owner, a label, the URL or the command, ignoring case. */
+  /** Words in the id, description, owner, a label, the URL or the command, in any order, ignoring case and accents. */
   search?: string;
   /** An instant: from it on; or "from/to". */
   start_time?: string;

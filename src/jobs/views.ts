@@ -212,6 +212,8 @@ export type JobFilter = {
   readonly owner?: string | undefined;
   /** A text that they contain (views/searchtext.ts), and the namespaces in which payloads count; the core sets those by the rights. */
   readonly search?: string | undefined;
+  /** The search is words in any order, not one literal text. The core sets it by the state version. */
+  readonly byWords?: boolean | undefined;
   readonly payloadsIn?: "all" | readonly string[] | undefined;
   /** Jobs whose next (or, ended, last) scheduled time lies in [startFromMs, startToMs). */
   readonly startFromMs?: number | undefined;

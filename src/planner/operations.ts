@@ -10,6 +10,7 @@ import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { OperationFields, Selection } from "../jobs/tables/operations.ts";
 import type { Change } from "../jobs/views.ts";
+import { WORDS_VERSION } from "../jobs/views/searchtext.ts";
 import { firstDue } from "./schedulebook.ts";
 
 type Asked = Extract<Change, { kind: "operate" | "backfill" | "end_operation" }>;
@@ -23,7 +24,8 @@ export function operationCommand(state: State, change: Asked, key: KeyUse | unde
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
   const { action, select, rate, isDry, running, dependants } = change;
   const at = action === "redrive" ? "" : "1";
-  return begin({ action, select, rate, isDry, running, dependants, by, end, at }, [], key);
+  const byWords = select.search !== undefined && state.version >= WORDS_VERSION ? true : undefined;
+  return begin({ action, select, byWords, rate, isDry, running, dependants, by, end, at }, [], key);
 }
 
 function backfillCommand(

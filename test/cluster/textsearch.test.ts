@@ -43,7 +43,7 @@ const kinds: readonly (readonly [fields: Partial<JobSpec>, open: readonly string
 const plainKind = [{}, [], []] as const;
 const TEXTS = [
   "r", "re", "rep", "repo", "REPORT", "ü", "team=d", "data", "nightly", "example.com", "dump rep", '"a\\b', "job-5", "b-25", "9",
-  "new", "no",
+  "new", "no", "report night", "rep night", "repo pg_", "reps data", "uberblick", "job rep",
 ];
 
 /** The other selectors that lists and operations share. Most jobs are due in an hour, the others in a day. */
@@ -92,6 +92,10 @@ class Jobs {
     (this.model.get(jobId) as Modelled).last = last;
   }
 
+  upgrade(): void {
+    this.machine.entry([{ kind: "raiseVersion", to: 4 }]);
+  }
+
   change(change: Plannable): string {
     const { state, clockMs } = this.machine;
     const reply = this.machine.one(planChange(state, new ScheduleBook(state), change, undefined, clockMs).command);
@@ -114,24 +118,28 @@ class Jobs {
   scanned(filter: JobFilter, reader: number): string[] {
     const { search = "", status, prefix = "" } = filter;
     const rights = rightsOf(reader);
+    const plain = (text: string): string => text.toLowerCase().replaceAll("ü", "u");
+    const hasWords = (text: string): boolean => plain(search).split(" ").every((word) => plain(text).includes(word));
+    const matches = this.machine.state.version >= 4 ? hasWords : (text: string): boolean => text.includes(search.toLowerCase());
     const fitting = [...this.model].filter(([jobId, job]) => {
       const { namespace, kind, isPaused, isEnded } = job;
       const [, open, hidden] = kinds[kind] ?? plainKind;
       const texts = [jobId, ...open, ...(rights.may("jobs:payload", namespace) ? hidden : [])];
       const hasStatus = status === undefined || (!isEnded && isPaused === (status === "paused"));
       const isSeen = rights.may("jobs:read", namespace) && jobId.startsWith(prefix);
-      return isSeen && hasStatus && fitsSelectors(job, filter) && texts.some((text) => text.includes(search.toLowerCase()));
+      return isSeen && hasStatus && fitsSelectors(job, filter) && texts.some(matches);
     });
     return fitting.map(([jobId]) => jobId).sort();
   }
 
   /** Every step is made by a new leader. */
-  operate(action: "pause" | "resume", filter: JobFilter, reader: number, isDry = false): OperationRow {
+  operate(action: "pause" | "resume", filter: JobFilter, reader: number, isDry = false, onceBegun?: () => void): OperationRow {
     const { search, owner, lastStatus, startFromMs: fromMs, startToMs: toMs } = filter;
     const select = { search, owner, lastStatus, due: fromMs === undefined ? undefined : { fromMs, toMs } };
     const { machine, machine: { state } } = this;
     const by = { number: reader, principal: `caller-${reader}` } as Plannable["by"];
     const number = Number(this.change({ kind: "operate", action, select, rate: 1_000, isDry, by }));
+    onceBegun?.();
     const row = (): OperationRow => state.operations.rows.get(number) as OperationRow;
     for (let steps = 0; steps < 100 && row().endedAtMs === 0; steps++) {
       const runner = new OperationRunner({ state, cold: coldOf(machine) }, new ScheduleBook(state), this.system, assert.ifError);
@@ -182,6 +190,7 @@ test("lists and operations find what a naive scan finds, whoever searched for wh
     for (let at = 0; at < JOBS; at += gap) jobs.run(`job-${at}`, (at / gap) % 2 === 0 ? "failed" : "completed");
     for (const [at, each] of steps.entries()) {
       const { search, status, prefix, selector, reader } = each;
+      if (at === gap % 4) jobs.upgrade();
       // What is kept of a first page ends in the midst of a part.
       await jobs.queries.answer({ kind: "jobs", filter: { search: search.slice(0, 2), prefix }, limit: 2, cursor: undefined, reader });
       take(jobs, each, at);
@@ -249,6 +258,43 @@ test("a search builds on earlier ones, until a definition is written", async () 
   jobs.change({ kind: "update", jobId: "job-599", patch: { description: "unheard of reports" } });
   assert.ok((await readsOf("unheard of", 1)) < JOBS / 16, "only the part that changed");
   assert.deepEqual(await jobs.listed({ search: "reports" }), ["job-599"]);
+});
+
+test("a search ignores case, accents and the order of words, among live and ended jobs", async () => {
+  const cases: readonly (readonly [description: string, finds: readonly string[], misses: readonly string[]])[] = [
+    ["İzmir", ["izmir", "IZMIR", "İZMİR"], ["\u0301", " "]],
+    ["Diyarbakır", ["DİYARBAKIR", "diyarbakir"], []],
+    ["Cafe\u0301 menu", ["caf\u00e9", "cafe menu"], []],
+    ["R\u00e9sum\u00e9", ["re\u0301sume\u0301", "resume"], []],
+    ["Straße", ["STRASSE", "STRAẞE"], []],
+    ["Οδός", ["ΟΔΟΣ"], []],
+    ["a=b", ["a=b"], ["a≠b"]],
+    ["Weekly\u00a0sales report", ["report weekly", " sal  week ", '"sales report" weekly'], ['"report sales"', "report x", "job sales"]],
+  ];
+  const jobs = new Jobs(() => kinds.length);
+  jobs.upgrade();
+  for (const [at, [description]] of cases.entries()) {
+    for (const jobId of [`job-${at}`, `job-30${at}`]) jobs.change({ kind: "update", jobId, patch: { description } });
+    jobs.change({ kind: "cancel", jobId: `job-30${at}`, running: "leave" });
+  }
+  for (const [at, [, finds, misses]] of cases.entries()) {
+    const both = [`job-${at}`, `job-30${at}`].sort();
+    for (const search of [...finds, ...misses, ...finds]) {
+      const found = await jobs.listed({ search });
+      if (search === " ") assert.deepEqual(found, ["job-2", "job-302", "job-307", "job-7"], "only those with a space");
+      else assert.deepEqual(found, finds.includes(search) ? both : [], search);
+    }
+  }
+});
+
+test("an upgrade doesn't widen an operation that has begun", async () => {
+  const jobs = new Jobs((at) => (at === 300 ? 0 : kinds.length));
+  const filter = { search: "report nightly" };
+  assert.deepEqual(await jobs.listed(filter), []);
+  assert.equal("byWords" in jobs.operate("pause", filter, ADMIN), false, "version 3 stores nothing new");
+  assert.equal(jobs.operate("pause", filter, ADMIN, false, () => jobs.upgrade()).done, 0);
+  assert.deepEqual(await jobs.listed(filter), ["job-300"]);
+  assert.equal(jobs.operate("pause", filter, ADMIN).done, 1);
 });
 
 test("an operation with a search is refused by name while a member could ignore the search", () => {

@@ -8,7 +8,7 @@ const model = "test/cluster/textsearch.test.ts";
 export const searching: readonly Mutant[] = [
   mutant("H22e", "an operation ignores its search", model, {
     file: "src/cluster/upkeep/operations.ts",
-    find: " ...searchBy(search, rights),",
+    find: " ...searchBy(search, rights, operation.byWords),",
     put: "",
   }),
   mutant("H22e", "an operation with a search begins while an older member could lead", model, {
@@ -18,8 +18,8 @@ export const searching: readonly Mutant[] = [
   }),
   mutant("H22e", "a search finds URLs in namespaces whose payloads the caller may not see", model, {
     file: "src/jobs/views/searchtext.ts",
-    find: "payloadsIn.includes(namespace)",
-    put: "payloadsIn.length > 0",
+    find: "!payloadsIn.includes(texts.namespace)",
+    put: "payloadsIn.length === 0",
   }),
   mutant("H22e", "callers with different rights share what a search found", model, {
     file: "src/cluster/answers/foundnames.ts",
@@ -28,7 +28,7 @@ export const searching: readonly Mutant[] = [
   }),
   mutant("H22e", "a search builds on one for another text", model, {
     file: "src/cluster/answers/foundnames.ts",
-    find: " && text.includes(each.text)",
+    find: " && isWithin(text, each.text)",
     put: "",
   }),
   mutant("H22e", "a search trusts what it learned before a job changed", model, {

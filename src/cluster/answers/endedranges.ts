@@ -2,6 +2,8 @@
 // A range remembers the last ids that were archived in it, so what was learned stays useful while jobs keep ending.
 // Invariant: `candidates` never omits a job that matches. It may name jobs that don't match, or that are gone.
 
+import { isWithin } from "../../jobs/views/searchtext.ts";
+import type { Search } from "../../jobs/views/searchtext.ts";
 import { limits } from "../../limits.ts";
 import { mayContain } from "./textfilter.ts";
 import type { TextFilters } from "./namedparts.ts";
@@ -17,13 +19,13 @@ const RANGES_ALWAYS_KEPT = 64;
 
 /** `scope` names the payloads that the caller may see. */
 export type EndedQuery = {
-  readonly folded: string;
+  readonly search: Search;
   readonly hashes: readonly number[];
   readonly withPayloads: boolean;
   readonly scope: string;
 };
 /** `writes` is the range's count from before the rows were read. */
-type Finding = { readonly folded: string; readonly scope: string; readonly ids: readonly string[]; readonly writes: number };
+type Finding = { readonly search: Search; readonly scope: string; readonly ids: readonly string[]; readonly writes: number };
 
 /** The ids above `after`, up to and including `upTo`. */
 export class EndedRange {
@@ -48,9 +50,9 @@ export class EndedRange {
   }
 
   /** The only ids that can match, in order; undefined if the whole range must be read. */
-  candidates({ folded, hashes, withPayloads, scope }: EndedQuery): readonly string[] | undefined {
+  candidates({ search, hashes, withPayloads, scope }: EndedQuery): readonly string[] | undefined {
     // A job that contains "report" also contains "rep".
-    const finding = this.findings.find((each) => each.scope === scope && folded.includes(each.folded) && this.isRecent(each.writes));
+    const finding = this.findings.find((each) => each.scope === scope && isWithin(search, each.search) && this.isRecent(each.writes));
     if (finding !== undefined) return this.withArrivals(finding.ids, finding.writes);
     if (this.learned === undefined || !this.isKnown) return undefined;
     const { filters: { open, payload }, writes } = this.learned;
@@ -62,9 +64,9 @@ export class EndedRange {
   }
 
   /** `ids` are all the matches that the range had after so many writes. */
-  found({ folded, scope }: EndedQuery, ids: readonly string[], writes: number): void {
-    const others = this.findings.filter((each) => each.folded !== folded || each.scope !== scope);
-    if (ids.length <= FOUND_IDS_MAX) this.findings = [{ folded, scope, ids, writes }, ...others].slice(0, FINDINGS_KEPT);
+  found({ search, scope }: EndedQuery, ids: readonly string[], writes: number): void {
+    const others = this.findings.filter((each) => each.scope !== scope || !isWithin(search, each.search) || !isWithin(each.search, search));
+    if (ids.length <= FOUND_IDS_MAX) this.findings = [{ search, scope, ids, writes }, ...others].slice(0, FINDINGS_KEPT);
   }
 
   /** Gives up its ids up to `upTo`, as a range that knows what this one knows. */

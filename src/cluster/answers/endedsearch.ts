@@ -6,14 +6,14 @@ import type { Ended } from "../../jobs/definition.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import type { JobFilter } from "../../jobs/views.ts";
-import { containsText, foldCase, storedTexts } from "../../jobs/views/searchtext.ts";
+import { containsText, searchOf, storedTexts } from "../../jobs/views/searchtext.ts";
 import { limits } from "../../limits.ts";
 import { EndedRanges, LAST_ID } from "./endedranges.ts";
 import type { EndedQuery, EndedRange } from "./endedranges.ts";
 import type { Read } from "./slices.ts";
 import { isLastPage } from "./stores.ts";
 import type { ColdPages } from "./stores.ts";
-import { TextFilterWriter, textHashes } from "./textfilter.ts";
+import { searchHashes, TextFilterWriter } from "./textfilter.ts";
 
 const RANGE_ROWS = 256;
 const STEP_RANGES = 64;
@@ -39,14 +39,14 @@ export class EndedSearch {
   private isFull = false;
 
   constructor(state: State, cold: ColdPages, filter: JobFilter, take: Taker) {
-    const { search = "", payloadsIn = [] } = filter;
-    const folded = foldCase(search);
+    const { payloadsIn = [] } = filter;
+    const search = searchOf(filter);
     const withPayloads = payloadsIn === "all" || payloadsIn.length > 0;
     this.state = state;
     this.cold = cold;
     this.filter = filter;
     this.take = take;
-    this.query = { folded, hashes: textHashes(folded), withPayloads, scope: JSON.stringify(payloadsIn) };
+    this.query = { search, hashes: searchHashes(search), withPayloads, scope: JSON.stringify(payloadsIn) };
     this.ranges = rangesOf(state);
     this.ranges.forgetIfSparse(state.endedJobs);
   }
@@ -128,7 +128,7 @@ export class EndedSearch {
     const texts = storedTexts(decodeDefinition(ended.definition));
     writers?.open.add(texts.open);
     writers?.payload.add(texts.payload);
-    const isMatch = containsText(texts, this.query.folded, this.filter);
+    const isMatch = containsText(texts, this.query.search, this.filter);
     if (isMatch) this.isFull = this.take(ended);
     return isMatch;
   }

@@ -9,7 +9,8 @@ import { Kept } from "../../base/kept.ts";
 import { PART_ROWS, partOf } from "../../jobs/tables/tableparts.ts";
 import type { TableParts } from "../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../jobs/views.ts";
-import { foldCase } from "../../jobs/views/searchtext.ts";
+import { isWithin, searchOf } from "../../jobs/views/searchtext.ts";
+import type { Search as Text } from "../../jobs/views/searchtext.ts";
 import { limits } from "../../limits.ts";
 
 /** Of one part: the jobs that are named so among its rows before `upTo`. */
@@ -17,7 +18,7 @@ export type Seen = { readonly jobs: readonly number[]; readonly upTo: number };
 type Noted = { readonly part: number; readonly jobs: number[]; upTo: number; readonly writes: number };
 
 /** `scope` is everything that a search asks for besides its text. */
-type Search = { readonly number: number; readonly scope: string; readonly text: string; readonly empty: Uint32Array };
+type Search = { readonly number: number; readonly scope: string; readonly text: Text; readonly empty: Uint32Array };
 
 export class FoundNames {
   private readonly parts: TableParts;
@@ -30,15 +31,16 @@ export class FoundNames {
     this.parts = parts;
   }
 
-  by({ prefix = "", label, owner, search, payloadsIn, namespaces, jobType, queue }: JobFilter): FoundJobs {
+  by({ prefix = "", label, owner, search, byWords, payloadsIn, namespaces, jobType, queue }: JobFilter): FoundJobs {
     const { searches } = this;
-    const text = foldCase(search ?? "");
+    const text = searchOf({ search, byWords });
     const ofText = search === undefined ? [] : [payloadsIn, namespaces, jobType, queue];
     const scope = JSON.stringify([prefix, label?.key, label?.value, owner, ...ofText]);
     // (F3)
-    const within = searches.filter((each) => each.scope === scope && text.includes(each.text));
-    const [longest, next] = within.sort((a, b) => b.text.length - a.text.length);
-    const isKept = longest?.text === text;
+    const within = searches.filter((each) => each.scope === scope && isWithin(text, each.text));
+    const rankOf = (each: Search): number => (isWithin(each.text, text) ? Number.MAX_SAFE_INTEGER : each.text.terms.join().length);
+    const [longest, next] = within.sort((a, b) => rankOf(b) - rankOf(a));
+    const isKept = longest !== undefined && isWithin(longest.text, text);
     const own = isKept ? longest : { number: this.made++, scope, text, empty: longest?.empty.slice() ?? this.nothingKnown() };
     if (isKept) searches.splice(searches.indexOf(own), 1);
     if (searches.push(own) > limits.searchesKeptMax) searches.shift();

@@ -16,7 +16,7 @@ import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { endings } from "../../jobs/history.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
 import { turnsByMany } from "../../jobs/views/manychanges.ts";
-import { containsText, foldCase, matchesSearch, storedTexts } from "../../jobs/views/searchtext.ts";
+import { containsText, matchesSearch, searchOf, storedTexts } from "../../jobs/views/searchtext.ts";
 import { showEnded, showJob } from "../../jobs/views/show.ts";
 import { awaitedRunOf, upstreamsOf } from "../../jobs/views/upstreams.ts";
 import { blockersOf, jobWaitsFor } from "../../jobs/views/waiting.ts";
@@ -224,7 +224,7 @@ function isSelective(filter: JobFilter, listed: boolean): boolean {
 /** Told by its definition alone: to show a job takes a record of the history too. */
 function mayFit({ definition }: Ended, filter: JobFilter): boolean {
   const { search } = filter;
-  if (search !== undefined && !containsText(storedTexts(decodeDefinition(definition)), foldCase(search), filter)) return false;
+  if (search !== undefined && !containsText(storedTexts(decodeDefinition(definition)), searchOf(filter), filter)) return false;
   return !asksForTraits(filter) || mayHaveTraits(decodeDefinition(definition));
 }
 

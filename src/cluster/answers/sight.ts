@@ -14,7 +14,7 @@ import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import type { Answer, OperationView, Page, Query } from "../../jobs/views.ts";
 import type { GraphView } from "../../jobs/views/chainviews.ts";
-import { searchBy } from "../../jobs/views/searchtext.ts";
+import { searchBy, WORDS_VERSION } from "../../jobs/views/searchtext.ts";
 
 const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   job: "jobs:read", jobs: "jobs:read", graph: "jobs:read", alerts: "jobs:read", operations: "jobs:read", due_times: "jobs:read",
@@ -80,7 +80,8 @@ export function within<Asked extends Query>(state: State, asked: Asked): Asked {
 function withSearchRights<Asked extends Query>(state: State, query: Asked): Asked {
   if (query.kind !== "jobs" || query.filter.search === undefined) return query;
   const { reader = 0, filter } = query;
-  return { ...query, filter: { ...filter, ...searchBy(filter.search, reader === 0 ? everything : rightsOf(state, reader)) } };
+  const rights = reader === 0 ? everything : rightsOf(state, reader);
+  return { ...query, filter: { ...filter, ...searchBy(filter.search, rights, state.version >= WORDS_VERSION) } };
 }
 
 /** What somebody else searched for may be a URL or a command, and the operation's count says that jobs have it. */

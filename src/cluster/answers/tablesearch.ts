@@ -13,14 +13,14 @@ import type { TableParts } from "../../jobs/tables/tableparts.ts";
 import { JobScan } from "../../jobs/views/jobscan.ts";
 import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../jobs/views.ts";
-import { containsText, foldCase, storedTexts } from "../../jobs/views/searchtext.ts";
-import type { SearchedTexts } from "../../jobs/views/searchtext.ts";
+import { containsText, searchOf, storedTexts } from "../../jobs/views/searchtext.ts";
+import type { Search, SearchedTexts } from "../../jobs/views/searchtext.ts";
 import { limits } from "../../limits.ts";
 import { FoundNames } from "./foundnames.ts";
 import type { FoundJobs, Seen } from "./foundnames.ts";
 import { hashesOf, mayHaveTraits, NamedParts, TextParts } from "./namedparts.ts";
 import type { Learning, NameHashes } from "./namedparts.ts";
-import { textHashes } from "./textfilter.ts";
+import { searchHashes } from "./textfilter.ts";
 
 /** Rows of the table, and parts of it, that one step passes over. */
 const STEP_ROWS = 32_768;
@@ -30,7 +30,7 @@ const FEW_ROWS = 4;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
 /** `lasting` finds the rows that fit by the columns that only change with a definition. */
-type WantedText = { readonly folded: string; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
+type WantedText = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
 type Wanted = {
   readonly prefix: string;
   readonly filter: JobFilter;
@@ -49,11 +49,12 @@ function memoryOf(parts: TableParts): Memory {
   return memory;
 }
 
-function wantedText(state: State, { search, payloadsIn = [], namespaces, jobType, queue }: JobFilter): WantedText | undefined {
-  if (search === undefined) return undefined;
-  const folded = foldCase(search);
+function wantedText(state: State, filter: JobFilter): WantedText | undefined {
+  if (filter.search === undefined) return undefined;
+  const { payloadsIn = [], namespaces, jobType, queue } = filter;
+  const search = searchOf(filter);
   const lasting = new JobScan(state, { namespaces, jobType, queue });
-  return { folded, hashes: textHashes(folded), withPayloads: payloadsIn === "all" || payloadsIn.length > 0, lasting };
+  return { search, hashes: searchHashes(search), withPayloads: payloadsIn === "all" || payloadsIn.length > 0, lasting };
 }
 
 export class TableSearch {
@@ -227,7 +228,7 @@ function partEnd(job: number, end: number): number {
 }
 
 function isNamedSo(definition: Definition, texts: SearchedTexts | undefined, { prefix, filter, text }: Wanted): boolean {
-  if (text !== undefined && !containsText(texts ?? storedTexts(definition), text.folded, filter)) return false;
+  if (text !== undefined && !containsText(texts ?? storedTexts(definition), text.search, filter)) return false;
   if (!definition.jobId.startsWith(prefix)) return false;
   return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(specOf(definition), filter));
 }

@@ -1,6 +1,8 @@
 // A Bloom filter of all sequences of one, two and three characters in the texts of one part of the job table.
 // It never rules out a text that was added. It starts at its largest size and is folded in half while it stays sparse.
 
+import { requiredTexts } from "../../jobs/views/searchtext.ts";
+import type { Search } from "../../jobs/views/searchtext.ts";
 import { limits } from "../../limits.ts";
 
 /** A longer text would hold the loop for too long, so its part matches every search. */
@@ -30,6 +32,10 @@ export function textHashes(text: string): number[] {
     for (const hash of four.subarray(0, at < 2 ? at + 1 : four.length)) hashes.add(hash);
   }
   return [...hashes];
+}
+
+export function searchHashes(search: Search): number[] {
+  return requiredTexts(search).flatMap(textHashes);
 }
 
 export function mayContain(filter: Uint32Array, hashes: readonly number[]): boolean {

@@ -326,7 +326,8 @@ class Finder {
     this.walk = new DefinitionWalk(state);
     this.moreLabels = moreLabels;
     this.filter = {
-      status: status as JobFilter["status"], queue, jobType, prefix, label, namespaces: wanted, ...searchBy(search, rights),
+      status: status as JobFilter["status"], queue, jobType, prefix, label, namespaces: wanted,
+      ...searchBy(search, rights, operation.byWords),
       lastStatus: lastStatus as JobFilter["lastStatus"], owner, startFromMs: due?.fromMs, startToMs: due?.toMs,
     };
   }
@@ -360,7 +361,7 @@ class Finder {
     const { state, filter, operation, rights } = this;
     if (new JobScan(state, filter).next(parent, parent + 1) !== parent || !this.fits(parent) || !this.mayChange(parent)) return false;
     const definition = definitionOf(state, parent);
-    return isSelected(operation.select, definition.jobId, specOf(definition), rights);
+    return isSelected(operation, definition.jobId, specOf(definition), rights);
   }
 
   private hasLabels(definition: Definition): boolean {
@@ -392,7 +393,7 @@ class Finder {
     const status = ended === undefined ? jobStatus(state, job) : ended.status;
     const statuses: readonly string[] = [status, endings[ending] as string];
     const isSeen = filter.namespaces?.includes(spec.namespace) ?? true;
-    if (!isSeen || !isSelected(operation.select, jobId, spec, this.rights) || definition.uid > operation.index) return undefined;
+    if (!isSeen || !isSelected(operation, jobId, spec, this.rights) || definition.uid > operation.index) return undefined;
     if (filter.lastStatus !== undefined && filter.lastStatus !== endings[ending]) return undefined;
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
     return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence };

@@ -45,6 +45,8 @@ export type BackfillOf = {
 export type OperationFields = {
   readonly action: OperationAction | "backfill";
   readonly select: Selection;
+  /** It began at state version 4 or later, so its search is by words. An upgrade never widens an operation that has begun. */
+  readonly byWords?: true | undefined;
   /** Jobs a second; undefined for as fast as it goes beside everything else. */
   readonly rate?: number | undefined;
   /** Nothing is changed: what would be is counted. */

@@ -8,7 +8,7 @@ import type { Turn } from "../past.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
-import type { OperationRow, Selection } from "../tables/operations.ts";
+import type { OperationRow } from "../tables/operations.ts";
 import { matchesSearch, searchBy } from "./searchtext.ts";
 
 type Named = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
@@ -35,13 +35,13 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
   // (M1)
   if (select.lastStatus !== undefined || select.due !== undefined) return false;
   if (status !== undefined && status !== (action === "pause" ? "scheduled" : "paused")) return false;
-  return isSelected(select, jobId, spec, rights);
+  return isSelected(operation, jobId, spec, rights);
 }
 
 /** By all that does not change by itself. `rights` are those of whoever selects. */
-export function isSelected(select: Selection, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
+export function isSelected({ select, byWords }: OperationRow, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
   const { namespace, labels = {}, prefix = "", search, queue, jobType } = select;
-  if (!matchesSearch(jobId, spec, searchBy(search, rights))) return false;
+  if (!matchesSearch(jobId, spec, searchBy(search, rights, byWords))) return false;
   if (select.owner !== undefined && select.owner !== spec.owner) return false;
   const { class: shared } = spec;
   if (!jobId.startsWith(prefix) || (namespace ?? spec.namespace) !== spec.namespace) return false;

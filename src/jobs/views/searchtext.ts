@@ -7,17 +7,56 @@ import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { JobFilter } from "../views.ts";
 
-/** In lower case, one field per line. A search has no line break, so it never matches across two fields. */
-export type SearchedTexts = { readonly open: string; readonly payload: string; readonly namespace: string };
+/** Before this state version, a search is one literal text. Lists follow it too, so that they show what an operation would change. */
+export const WORDS_VERSION = 4;
+
+/** One field per line, after `foldText`, and as written. A search has no line break, so it never matches across two fields. */
+export type SearchedTexts = {
+  readonly open: string;
+  readonly payload: string;
+  readonly writtenOpen: string;
+  readonly writtenPayload: string;
+  readonly namespace: string;
+};
+/** A job matches if one line of its texts contains all the terms. There is at least one, and none is empty unless the search is. */
+export type Search = { readonly terms: readonly string[]; readonly byWords: boolean };
 type Searched = Partial<Pick<JobSpec, "description" | "owner" | "labels" | "payload" | "namespace">>;
 
 const PAYLOAD_KEYS = ["url", "image", "entrypoint", "argv", "command"] as const;
 const HAS_MORE_THAN_ID = new RegExp(`"(?:description|owner|labels|${PAYLOAD_KEYS.join("|")})":`);
 
+const NOT_ASCII = /[\u0080-\uffff]/;
+/** Without U+0338, which is the stroke of "≠". */
+const ACCENTS = /[\u0300-\u0337\u0339-\u036f]/g;
+const TERM = /(?<!\S)"([^"]+)"(?!\S)|\S+/g;
+
 /** A sigma becomes one of two small letters, depending on what follows it. */
-export function foldCase(text: string): string {
+function foldCase(text: string): string {
   const lower = text.toLowerCase();
   return lower.includes("ς") ? lower.replaceAll("ς", "σ") : lower;
+}
+
+/** Drops case and accents: "İzmir" is "izmir", "Straße" is "strasse", and both ways to encode "é" are "e". */
+function foldText(text: string): string {
+  if (!NOT_ASCII.test(text)) return text.toLowerCase();
+  return foldCase(text.normalize("NFD").replace(ACCENTS, "")).replaceAll("ı", "i").replaceAll("ß", "ss");
+}
+
+export function searchOf({ search = "", byWords = false }: JobFilter): Search {
+  if (!byWords) return { terms: [foldCase(search)], byWords };
+  const terms = Array.from(foldText(search).matchAll(TERM), ([word, quoted]) => quoted ?? word);
+  // A search for a space or a lone accent must not select every job.
+  return { terms: terms.length === 0 ? [search] : [...new Set(terms)], byWords };
+}
+
+/** Whether every job that `narrow` finds is also found by `broad`. */
+export function isWithin(narrow: Search, broad: Search): boolean {
+  return narrow.byWords === broad.byWords && broad.terms.every((term) => narrow.terms.some((own) => own.includes(term)));
+}
+
+/** Texts that the `open` or the `payload` of every match contains. Of a literal search, only ASCII is sure to survive `foldText`. */
+export function requiredTexts({ terms, byWords }: Search): readonly string[] {
+  return byWords ? terms : terms.flatMap((term) => term.split(NOT_ASCII));
 }
 
 export function searchedTexts(jobId: string, { description, owner, labels, payload, namespace = "default" }: Searched): SearchedTexts {
@@ -25,7 +64,8 @@ export function searchedTexts(jobId: string, { description, owner, labels, paylo
   if (description) open += `\n${description}`;
   if (owner) open += `\n${owner}`;
   if (labels !== undefined) for (const [key, value] of Object.entries(labels)) open += `\n${key}=${value}`;
-  return { open: foldCase(open), payload: foldCase(payloadText(payload)), namespace };
+  const writtenPayload = payloadText(payload);
+  return { open: foldText(open), payload: foldText(writtenPayload), writtenOpen: open, writtenPayload, namespace };
 }
 
 /** Faster than by `specOf`, because it needs no schedule or policies, and parses nothing if the job only has an id. */
@@ -46,17 +86,26 @@ function payloadText(payload: unknown): string {
 }
 
 /** The part of a filter that searches on behalf of a caller. Without rights, the caller is unknown and sees no payload. */
-export function searchBy(search: string | undefined, rights: Rights | undefined): Pick<JobFilter, "search" | "payloadsIn"> {
+export function searchBy(
+  search: string | undefined, rights: Rights | undefined, byWords = false,
+): Pick<JobFilter, "search" | "byWords" | "payloadsIn"> {
   if (search === undefined) return {};
   const spaces = rights === undefined ? [] : rights.where("jobs:payload");
-  return { search, payloadsIn: spaces === undefined ? "all" : [...spaces].sort() };
+  return { search, byWords, payloadsIn: spaces === undefined ? "all" : [...spaces].sort() };
 }
 
-/** `folded` is the filter's search after `foldCase`. */
-export function containsText({ open, payload, namespace }: SearchedTexts, folded: string, { payloadsIn = [] }: JobFilter): boolean {
-  return open.includes(folded) || (payload.includes(folded) && (payloadsIn === "all" || payloadsIn.includes(namespace)));
+/** `search` is `searchOf` the filter. */
+export function containsText(texts: SearchedTexts, { terms, byWords }: Search, { payloadsIn = [] }: JobFilter): boolean {
+  if (hasTerms(byWords ? texts.open : foldCase(texts.writtenOpen), terms)) return true;
+  if (payloadsIn !== "all" && !payloadsIn.includes(texts.namespace)) return false;
+  return hasTerms(byWords ? texts.payload : foldCase(texts.writtenPayload), terms);
+}
+
+function hasTerms(lines: string, terms: readonly string[]): boolean {
+  for (const term of terms) if (!lines.includes(term)) return false;
+  return terms.length === 1 || lines.split("\n").some((line) => terms.every((term) => line.includes(term)));
 }
 
 export function matchesSearch(jobId: string, spec: JobSpec, filter: JobFilter): boolean {
-  return filter.search === undefined || containsText(searchedTexts(jobId, spec), foldCase(filter.search), filter);
+  return filter.search === undefined || containsText(searchedTexts(jobId, spec), searchOf(filter), filter);
 }
