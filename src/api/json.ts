@@ -9,6 +9,7 @@ import { utf8Text } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { mistakeIn } from "./jsonmistake.ts";
+import { refuseRepeatedKeys } from "./jsonrepeats.ts";
 
 const QUOTE = 0x22;
 const COLON = 0x3a;
@@ -23,7 +24,7 @@ const forbiddenNames: ReadonlySet<string> = new Set(["__proto__", "constructor",
 export function parseBody(body: Uint8Array, isSecret = false): unknown {
   if (body.length === 0) return undefined;
   try {
-    return parseText(decode(body), "the body");
+    return parseSound(decode(body), "the body");
   } catch (error) {
     // What is wrong would be shown with what stands there.
     if (isSecret && error instanceof PawlError) throw new PawlError("invalid", "the body is not valid JSON", { field: "body" });
@@ -31,8 +32,14 @@ export function parseBody(body: Uint8Array, isSecret = false): unknown {
   }
 }
 
-/** As parseBody; `what` is what the text is called when it is refused. */
+/** As parseBody, for a text from a file or a flag, where a repeated key is a mistake. `what` is its name when it is refused. */
 export function parseText(text: string, what: string): unknown {
+  const value = parseSound(text, what);
+  refuseRepeatedKeys(text, value);
+  return value;
+}
+
+function parseSound(text: string, what: string): unknown {
   if (text.length > SHORT_CHARS) checkShape(text, what);
   const value = parse(text, what);
   // One walk without a path; where it fails, a second one finds out why.

@@ -22,6 +22,7 @@ import type { AlertBody, DependsOnBody, NewJobBody, ScheduleBody } from "./schem
 import { checkInputs } from "./inputs.ts";
 import { bootSpecOf, everyNodeOf } from "./everynode.ts";
 import { withoutPhrase } from "./phrases.ts";
+import { InputError } from "./problem.ts";
 
 /** What checking a definition needs to know of this cluster. */
 export type Known = {
@@ -38,6 +39,37 @@ const classNames: ReadonlySet<string> = new Set([...policyFields.map(({ name }) 
  * run still runs.
  */
 export function jobSpecOf(body: NewJobBody, known: Known, nowMs: number, jobId = body.job_id ?? ""): JobSpec {
+  try {
+    return checkedSpec(body, known, nowMs, jobId);
+  } catch (error) {
+    throw withOtherProblems(error, [
+      () => whenOf(body, jobId, nowMs),
+      () => requireType(body.job_type, known),
+      () => known.jobTypes().includes(body.job_type) && known.validatePayload(body.job_type, body.payload ?? null, body.alert != null),
+      () => checkEncoding(body.output_encoding),
+      () => checkCodes(body, body.job_type),
+      ...[...policyFields, ...propertyFields].map((field) => () => parseFields([field], body, {})),
+    ]);
+  }
+}
+
+/** Runs the checks that don't depend on each other, so that one try shows every wrong field. */
+function withOtherProblems(first: unknown, checks: readonly (() => unknown)[]): unknown {
+  if (!(first instanceof PawlError) || (first.code !== "invalid" && first.code !== "unprocessable")) return first;
+  const errors = [{ field: first.field ?? "", detail: first.message }];
+  for (const check of checks) {
+    try {
+      check();
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      const { field = "", message: detail } = error;
+      if (errors.every((each) => each.field !== field)) errors.push({ field, detail });
+    }
+  }
+  return errors.length === 1 ? first : new InputError(first.code, errors);
+}
+
+function checkedSpec(body: NewJobBody, known: Known, nowMs: number, jobId: string): JobSpec {
   const schedule = whenOf(body, jobId, nowMs);
   if (schedule === undefined) throw refused("schedule_time", "a job needs schedule_time, schedule, depends_on or alert");
   checkMisfire(body.misfire, schedule);

@@ -42,7 +42,10 @@ export function addStart(program: Command, context: Context): void {
     .option("--check", "check the settings and exit without changing anything");
   for (const key of allKeys) {
     const value = key.kind === "boolean" ? "[true|false]" : "<value>";
-    command.option(`${flagOf(key.path)} ${value}`, `${key.describe} (${variableOf(key.path)})`);
+    const isList = key.kind === "list" || key.kind === "members" || key.kind === "plugins";
+    // A list's flag may repeat: keeping only the last would drop, say, a network that jobs must not reach.
+    const joined = (text: string, before: string | undefined): string => (isList && before && text ? `${before},${text}` : text);
+    command.option(`${flagOf(key.path)} ${value}`, `${key.describe} (${variableOf(key.path)})`, joined);
   }
   command.option("--data-dir <value>", `same as ${flagOf("node.data_dir")}`);
   command.option("--join [true|false]", `same as ${flagOf("cluster.join")}: join a running cluster with a new data directory`);

@@ -1,6 +1,6 @@
 // Owns: the calls about nodes: members that run jobs, and workers that are no members; and their shapes.
 
-import { parseShortDuration } from "../base/shortduration.ts";
+import { parseDuration } from "../base/time.ts";
 import type { ClientCall } from "./caller.ts";
 import type { TakeAnswer, TakeRequest } from "./take.ts";
 import type { Halt, ReadOptions, Resources } from "./types.ts";
@@ -74,7 +74,7 @@ export function nodeCalls({ json, queryOf }: Parts): NodeCalls {
     take: async (name, body, { signal } = {}) =>
       json({
         method: "POST", path: `${API}/workers/${encodeURIComponent(name)}/take`, body, signal,
-        waitMs: parseShortDuration(body.wait ?? "0s", "wait"),
+        waitMs: parseDuration(body.wait ?? "0s", "wait"),
       }),
     demand: async ({ tags, types, ahead } = {}) =>
       json({ method: "GET", path: `${API}/workers/demand${queryOf({ tags: listed(tags), types: listed(types), ahead })}` }),

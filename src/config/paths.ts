@@ -9,3 +9,11 @@ export function pathFrom(folder: string, path: string): string {
   const own = resolve(folder, path);
   return /^~(?:\/|$)/.test(path) && !existsSync(own) ? join(homedir(), path.slice(1)) : own;
 }
+
+/** Why a path probably isn't the one that was meant, since only a shell would have changed it. One that exists is taken as it is. */
+export function pathMistake(folder: string, path: string): string | undefined {
+  if (existsSync(pathFrom(folder, path))) return undefined;
+  if (/\$[{A-Za-z_]/.test(path)) return "environment variables aren't expanded here";
+  if (/^["']/.test(path)) return "the quotes would be part of the path";
+  return /^\s|\s$|\p{Cc}/u.test(path) ? "it has a control character, or white space at one end" : undefined;
+}

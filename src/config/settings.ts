@@ -3,7 +3,9 @@
 // (S1) A flag wins over a variable, a variable over the file; an empty variable counts as absent.
 // (S2) What is returned has the kind and passed the test of its key.
 
+import { dirname } from "node:path";
 import { PawlError } from "../base/errors.ts";
+import { pathMistake } from "./paths.ts";
 import { flagOf, refuse, shown, variableOf, written } from "./place.ts";
 import type { Place } from "./place.ts";
 import { allKeys, keysOfTable, memberFields, pluginFields } from "./keys.ts";
@@ -35,6 +37,9 @@ export function settingOf<T extends string | number | boolean | readonly string[
     const isList = key.kind === "list" && !Array.isArray(value);
     if (isList || !scalar || !key.accepts(element)) refuseValue(found.place, key, element);
   }
+  const folder = found.place.kind === "file" ? dirname(found.place.file) : ".";
+  const mistake = key.expected === "a path" ? pathMistake(folder, value as string) : undefined;
+  if (mistake !== undefined) refuse(found.place, key, `${shown(value)}: ${mistake}`);
   return { value: value as T, place: found.place };
 }
 

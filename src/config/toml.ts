@@ -24,8 +24,18 @@ export function readToml(file: string): TomlFile {
     if (!(error instanceof TomlError)) throw error;
     const said = error.message.split("\n", 1)[0]?.replace(/^Invalid TOML document: /, "") ?? "syntax error";
     const what = `invalid TOML at column ${error.column}: ${said}`;
-    throw new PawlError("config", `${file}:${error.line}: ${what}; fix this line (strings need double quotes)`, { cause: error });
+    const advice = adviceFor(text.split("\n")[error.line - 1] ?? "", said);
+    throw new PawlError("config", `${file}:${error.line}: ${what}; ${advice}`, { cause: error });
   }
+}
+
+function adviceFor(line: string, said: string): string {
+  if (/[\u00a0\u2007\u202f\u200b]/.test(line)) return "this line has a no-break or invisible space, as copied from web pages; retype it";
+  if (/=\s*\[?\s*[\u2018-\u201e]/.test(line)) return 'replace the curly quotes with straight ones: "..."';
+  if (/escape/.test(said)) return "put a value with backslashes in single quotes";
+  if (/redefine/.test(said)) return "it is already set above; remove one of them";
+  if (/^\s*[\w.-]+:(?:\s|$)/.test(line)) return 'this looks like YAML; settings are TOML, like name = "value"';
+  return "fix this line (strings need double quotes)";
 }
 
 function readText(file: string): string {

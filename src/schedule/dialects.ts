@@ -18,6 +18,9 @@ export function refuseDialect(expression: string, fields: readonly string[], ref
   if (rate !== undefined) throw refused(`${isNoCron}; write "@every ${rate}", which counts from 1970 instead of from when you add the job`);
   if (once !== undefined) throw refused(`${isNoCron}; use schedule_time ${once}Z${LOCAL}`);
   if (wrapped !== undefined) throw refused(asAmazonHasIt(wrapped));
+  if (/^OnCalendar=|^(?:[a-z.,-]+ )?(?:[\d*]+-)?[\d*,./]+[-~][\d*,./]+ [\d*,./]+:[\d*]/i.test(expression)) {
+    throw refused(`${isNoCron}, but a systemd OnCalendar value; import its .timer file, or write 5 fields like 0 9 * * MON-FRI`);
+  }
   const marks = fields.flatMap((field, at) => (field.includes("?") ? [at] : []));
   if (fields.length === 6 && (marks.includes(2) || marks.includes(4))) throw refused(asAmazonHasIt(fields));
   const days = fields.length === 5 ? [2, 4] : [3, 5];

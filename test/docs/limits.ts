@@ -45,6 +45,8 @@ export const bounds: readonly Bound[] = [
   bound("jobs that run after one job", "dependantsMax", "capacity"),
   bound("alerts", "alertsMax", "capacity"),
   bound("concurrent bulk operations", "operationsMax", "overloaded"),
+  bound("a file to import or apply, other than a JSON list of jobs", "importDocumentMaxBytes", "config"),
+  bound("a YAML file to apply that has no anchors or tags, without import flags", "importHeldMaxBytes", "config"),
   bound("runs per backfill", "backfillTimesMax", "unprocessable"),
   bound("calendars", "calendarsMax", "capacity"),
   bound("items per `pawl apply` name", "applyItemsMax", "capacity"),

@@ -2,7 +2,7 @@
 
 import { hash } from "node:crypto";
 import { PawlError, assert } from "../../base/errors.ts";
-import { parseShortDuration } from "../../base/shortduration.ts";
+import { parseDuration } from "../../base/time.ts";
 import { parseToken, tokenText } from "../../base/token.ts";
 import { isNodeTag } from "../../definition/copies.ts";
 import type { UpstreamRun } from "../../jobs/about.ts";
@@ -75,7 +75,7 @@ function refuseAny(body: TakeBody, field: "types" | "tags", isWrong: (name: stri
 
 /** The least is also the default. */
 function durationWithin(text: string | undefined, field: string, leastMs: number, mostMs: number): number {
-  const valueMs = text === undefined ? leastMs : parseShortDuration(text, field);
+  const valueMs = text === undefined ? leastMs : parseDuration(text, field);
   if (valueMs >= leastMs && valueMs <= mostMs) return valueMs;
   throw new PawlError("invalid", `${field}: expected ${leastMs / 1_000}s to ${mostMs / 1_000}s`, { field });
 }
@@ -94,7 +94,7 @@ function resultFrom(sent: SentResult, at: number): CallResult {
     ...(warning && { warning: cut(warning.replaceAll(/\p{Cc}+/gu, " ")) }),
     ...(error && { error: cut(error) }),
     ...(sent.retry === false && { isFinal: true }),
-    ...(retryAfter !== undefined && { retryAfterMs: parseShortDuration(retryAfter, `results.${at}.retry_after`) }),
+    ...(retryAfter !== undefined && { retryAfterMs: parseDuration(retryAfter, `results.${at}.retry_after`) }),
     ...(durationMs !== undefined && { durationMs: Math.round(durationMs) }),
   };
 }

@@ -39,6 +39,7 @@ export type ReadFiles = {
 /** A longer file is not just comments. */
 const LOOK_BYTES = 64 * 1024;
 const SKIPPED_SHOWN = 10;
+const TOO_LONG = `the entry is longer than ${limits.bodyMaxBytes} bytes`;
 const settingKinds = ["queue", "calendar", "namespace"] as const;
 
 export function keyOf({ kind, name }: Pick<ApplyItem, "kind" | "name">): string {
@@ -114,12 +115,15 @@ class EntryReader implements ReadFiles {
     let number = 0;
     const take = (line: string): void => {
       number++;
-      if (line.trim() !== "") this.add(file, lineOf(number), line, false);
+      if (line.length > limits.bodyMaxBytes) this.problems.push(`${file}:${lineOf(number)}: ${TOO_LONG}`);
+      else if (line.trim() !== "") this.add(file, lineOf(number), line, false);
     };
     for await (const piece of text) {
       const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) take(line);
+      // Enough to refuse the line, without holding all of it.
+      rest = rest.slice(0, limits.bodyMaxBytes + 1);
     }
     take(rest);
   }

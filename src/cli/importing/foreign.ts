@@ -26,15 +26,31 @@ export function isEventBridge(value: Fields): boolean {
   return "ScheduleExpression" in value || /^arn:[\w-]+:(?:events|scheduler):/.test(textIn(value, "Arn") ?? "");
 }
 
+const WORKFLOW =
+  "it is a GitHub Actions workflow, which needs GitHub's runners; " +
+  "to run its commands here, add a job with `pawl job add --cron SCHEDULE --tz UTC -- COMMAND`";
+
+const tools: readonly (readonly [string, (value: Fields) => boolean])[] = [
+  ["a CloudFormation template", (value) => "AWSTemplateFormatVersion" in value || isRecord(value["Resources"])],
+  ["a Serverless Framework file", (value) => "provider" in value && "functions" in value],
+  ["a GitLab CI or Azure Pipelines file", (value) => Array.isArray(value["stages"]) || ("pool" in value && "steps" in value)],
+  ["a CircleCI file", (value) => "workflows" in value && "version" in value],
+  ["an Ansible playbook", (value) => "hosts" in value && ("tasks" in value || "roles" in value)],
+  ["a list of Vercel cron jobs", (value) => Array.isArray(value["crons"])],
+  ["an App Engine cron.yaml", (value) => Array.isArray(value["cron"])],
+];
+
 /** What a value is that says when but not what, or runs where Pawl does not. */
 export function foreignValue(value: Fields): string | undefined {
   if ("job_type" in value) return undefined;
   if (isEventBridge(value)) return "it is an Amazon EventBridge schedule";
   if ("httpTarget" in value || "pubsubTarget" in value) return `it is a Google Cloud Scheduler job; ${INSTEAD}`;
   if (typeof value["apiVersion"] === "string") return `it is a Kubernetes ${String(value["kind"])}; only CronJobs can be imported`;
-  if (isRecord(value["jobs"]) && ("on" in value || "name" in value)) return "it is a GitHub Actions workflow, which needs GitHub's runners";
+  if (isRecord(value["jobs"]) && ("on" in value || "name" in value)) return WORKFLOW;
   if (isRecord(value["services"])) return "this Docker Compose file has no ofelia jobs in its service labels";
-  return undefined;
+  if ("job_id" in value) return undefined;
+  const tool = tools.find(([, matches]) => matches(value))?.[0];
+  return tool && `it is ${tool}, which can't be imported; ${INSTEAD}`;
 }
 
 /** Patterns of texts, with what they are. */
@@ -42,10 +58,14 @@ const texts: readonly (readonly [RegExp, string])[] = [
   [/^\s*```/, "Markdown (remove the lines with ```)"],
   [/^\s*(?:\/\/|\/\*)/, "JSON with comments (remove them)"],
   [/(?!\s)\p{Cc}\[/u, "text with terminal color codes (save it without them)"],
+  [/<plist[\s>]/, "a launchd property list"],
   [/^\s*<\?xml|^\s*<[A-Za-z]/, "XML, such as a Windows Task Scheduler export"],
   [/^\[(?:Timer|Unit|Service)\]/m, "a systemd unit"],
   [/^START_HOURS_RANGE|^\d+\s+\d+\s+[\w.-]+\s+\S+.*$/m, "an anacrontab, whose lines have no time of day"],
   [/^(?:from|import) \S+/m, "a Python program"],
+  [/^\s*(?:pipeline|node)\s*\{/m, "a Jenkinsfile"],
+  [/^(?:job|resource) "[^"]+".*\{/m, "a Nomad or Terraform file"],
+  [/^\[\[?[\w.-]+\]\]?\s*$|^job_(?:id|type)\s*=/m, "a TOML or INI file"],
 ];
 
 /** A table: several columns, as many in the second line, and no line of another form. */

@@ -1,5 +1,6 @@
 // Translates the pod of a Kubernetes CronJob into a container job's payload, resources and placement.
 
+import { limits } from "../../limits.ts";
 import { isRecord, listIn, present, recordIn, textIn } from "./fields.ts";
 import type { Fields } from "./fields.ts";
 import { isSet, noteOthers, refuseEntry, tagOf, unlessEmpty } from "./translation.ts";
@@ -35,7 +36,9 @@ export function podOf(pod: Fields, note: AddNote): Fields {
   note("it runs in Docker or Podman on a node, without the services, service account and Linux capabilities of a pod");
   const policy = textIn(container, "imagePullPolicy") ?? (/:latest$|^(?:.*\/)?[^/:]+$/.test(image) ? "Always" : "IfNotPresent");
   if (policy === "Always") note("Kubernetes pulls the image for every run, but Pawl pulls it only if the node doesn't have it");
+  if (policy === "Never") note("Kubernetes never pulls the image, but Pawl pulls it if the node doesn't have it");
   noteOthers(pod, POD_FIELDS, note);
+  noteIgnored(pod, note);
   noteOthers(container, CONTAINER_FIELDS, note);
   const env = variablesOf(container, note);
   const words = (name: string): string[] | undefined => unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env)));
@@ -53,6 +56,17 @@ export function podOf(pod: Fields, note: AddNote): Fields {
     resources: resourcesOf(recordIn(container, "resources"), note),
     placement: tags.length === 0 ? undefined : { tags },
   };
+}
+
+/** Every export has these fields, so only a value that somebody chose gets a note. */
+function noteIgnored(pod: Fields, note: AddNote): void {
+  const grace = textIn(pod, "terminationGracePeriodSeconds") ?? "30";
+  const own = `a stopped run is killed after ${limits.killGraceMs / 1000} seconds`;
+  if (grace !== "30") note(`not imported: terminationGracePeriodSeconds: ${grace}; ${own}`);
+  for (const [name, usual] of [["dnsPolicy", "ClusterFirst"], ["schedulerName", "default-scheduler"]] as const) {
+    const value = textIn(pod, name) ?? usual;
+    if (value !== usual) note(`not imported: ${name}: ${value}`);
+  }
 }
 
 function variablesOf(container: Fields, note: AddNote): Variables {
@@ -89,6 +103,7 @@ function mountOf(mount: Fields, pod: Fields, note: AddNote): Fields {
   }
   const source = [path, textIn(mount, "subPath")].filter(Boolean).join("/");
   note(`it mounts ${source}, which container.mounts must allow on the node`);
+  noteOthers(mount, ["name", "mountPath", "subPath", "readOnly"], note, "volumeMounts.");
   return present({ source, target: textIn(mount, "mountPath"), read_only: isYamlTrue(mount["readOnly"]) ? true : undefined });
 }
 

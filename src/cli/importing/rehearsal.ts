@@ -7,6 +7,7 @@ import type { Client, Job, NewJob, RefusedLine } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
+import { typeable } from "../words.ts";
 import { CalendarsThere } from "./calendarsthere.ts";
 import { differences, wholeJob } from "./compare.ts";
 import { lookAtEach } from "./existing.ts";
@@ -138,9 +139,9 @@ function compared(job: NewJob, client: Client | undefined, existing: Job | undef
 
 function workOf({ job_type: type, payload }: NewJob): string {
   const fields = typeof payload === "object" && payload !== null ? payload : {};
-  if ("image" in fields) return [type, fields.image, ...listIn(fields, "entrypoint"), ...listIn(fields, "command")].join(" ");
+  if ("image" in fields) return typeable([type, fields.image, ...listIn(fields, "entrypoint"), ...listIn(fields, "command")].map(String));
   if ("command" in fields) return String(fields.command);
-  if ("argv" in fields && Array.isArray(fields.argv)) return runAsText(fields.argv) ?? fields.argv.join(" ");
+  if ("argv" in fields && Array.isArray(fields.argv)) return runAsText(fields.argv) ?? typeable(fields.argv.map(String));
   return "url" in fields ? `${type} ${"method" in fields ? String(fields.method) : "GET"} ${String(fields.url)}` : type;
 }
 

@@ -133,6 +133,8 @@ function formOf(start: string, file: string): Form {
   const text = start.trimStart();
   if (isUnitText(text)) return "units";
   if (startsLikeOtherFormat(text)) return "document";
+  // A TOML table, not a JSON list.
+  if (/^\[\[?[a-z][\w.-]*\]\]?[ \t\r]*\n\s*[\w#]/i.test(text.replace(/^(?:#.*\s*)+/, ""))) return "unknown";
   if (/^[{[]/.test(text)) {
     if (isForeign(text)) return "document";
     return isOnePerLine(text) ? "lines" : "values";

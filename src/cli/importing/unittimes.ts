@@ -46,6 +46,7 @@ export function timeSpanMs(text: string): number {
 }
 
 export function calendarEventOf(text: string, defaultZone: string): OnCalendarEvent {
+  if (/^\s*["']/.test(text)) throw unreadable("remove the quotes, which systemd doesn't accept here either");
   const written = text.trim().split(/\s+/);
   const ownZone = written.length > 1 && /^[A-Za-z][\w/+-]*$/.test(written.at(-1) ?? "") ? written.pop() : undefined;
   const epochSeconds = /^@(\d{1,10})$/.exec(written.join(" "))?.[1];

@@ -1,0 +1,58 @@
+// Files and settings are taken as their author meant them, or refused with a reason that helps.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { parseText } from "../../../src/api/json.ts";
+import { wholeJob } from "../../../src/cli/importing/compare.ts";
+import { refuseForeign } from "../../../src/cli/importing/foreign.ts";
+import { calendarEventOf } from "../../../src/cli/importing/unittimes.ts";
+import { folder, load, put } from "../../config/helpers.ts";
+import { read } from "./translated.ts";
+
+test("a key that a JSON object sets twice is refused", () => {
+  for (const text of ['{"a":1,"a":2}', '{"p":[{"a" :1,"\\u0061":{}}]}', '{"a":{"b":"}"},"a":{"b":1}}']) {
+    assert.throws(() => parseText(text, "the job"), { message: /the key "a" is set twice/ }, text);
+  }
+  assert.deepEqual(parseText('{"a":{"a":"\\"a\\": : {"},"b":[{"a":1},{"a":2}]}', ""), { a: { a: '"a": : {' }, b: [{ a: 1 }, { a: 2 }] });
+});
+
+test("all wrong fields of a job are named in one try", () => {
+  const job = { job_type: "noop", schedule: { every: "often" }, timeout: "long", retry: { initial_delay: "5" } };
+  assert.throws(() => wholeJob(JSON.stringify(job), 0), { message: /^schedule\.every: .*; retry\.initial_delay: .*; timeout: / });
+});
+
+test("another tool's file or expression is named for what it is", () => {
+  const files = { CloudFormation: "Resources: {a: 1}", Ansible: "- {hosts: all, tasks: []}", Vercel: '{"crons": []}' };
+  for (const [tool, text] of Object.entries(files)) assert.match(read(text).refused[0]?.reason ?? "", new RegExp(tool));
+  const texts = { Jenkinsfile: "pipeline {\n}", TOML: '[[jobs]]\njob_id = "a"', launchd: '<?xml?>\n<plist version="1.0">' };
+  for (const [tool, text] of Object.entries(texts)) assert.throws(() => refuseForeign(text, "f"), new RegExp(tool));
+  for (const cron of ["*-*-* 09:00:00", "Mon..Fri *-*-* 09:00", "OnCalendar=daily"]) {
+    assert.throws(() => wholeJob(JSON.stringify({ job_type: "noop", schedule: { cron } }), 0), /systemd OnCalendar/, cron);
+  }
+  assert.throws(() => calendarEventOf('"daily"', "UTC"), /remove the quotes/);
+});
+
+test("a CronJobList is read, and a pod's own grace period gets a note", () => {
+  const notesOf = (seconds: number): string => {
+    const pod = { containers: [{ image: "a:1" }], terminationGracePeriodSeconds: seconds, dnsPolicy: "ClusterFirst" };
+    const item = { metadata: { name: "a" }, spec: { schedule: "0 9 * * *", jobTemplate: { spec: { template: { spec: pod } } } } };
+    const { jobs, notes } = read(JSON.stringify({ kind: "CronJobList", apiVersion: "batch/v1", items: [item] }));
+    assert.deepEqual(jobs.map(({ job }) => job.job_id), ["a"]);
+    return notes.join("\n");
+  };
+  assert.match(notesOf(600), /terminationGracePeriodSeconds: 600; a stopped run is killed after 5 seconds/);
+  assert.doesNotMatch(notesOf(30), /not imported/);
+});
+
+test("a mistake in the settings gets advice that fits it", (t) => {
+  const file = join(folder(t), "c.toml");
+  const cases: readonly (readonly [string, RegExp])[] = [
+    ['data_dir\u00a0= "d"', /no-break/], ["data_dir = \u201cd\u201d", /curly quotes/], ['data_dir = "a\\d"', /single quotes/],
+    ['id = "b"', /already set/], ["data_dir: d", /looks like YAML/], ['data_dir = "$HOME/pawl"', /aren't expanded/],
+    ["data_dir = '\"/srv\"'", /quotes would be part/], ['data_dir = "a\\temp"', /control character/],
+  ];
+  for (const [line, message] of cases) {
+    assert.throws(() => load(put(file, `[cluster]\nname = "c"\n[node]\nid = "a"\n${line}\n`)), { code: "config", message }, line);
+  }
+});
