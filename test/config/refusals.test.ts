@@ -40,7 +40,7 @@ const cases: readonly Case[] = [
     "c.toml:7: invalid TOML at column 15: illegal character in numeric literal; fix this line (strings need double quotes)"],
   ["a key twice", `${good}name = "other"\n`, 
     "c.toml:6: invalid TOML at column 1: trying to redefine an already defined table or value; "
-    + "fix this line (strings need double quotes)"],
+    + "it is already set above; remove one of them"],
   ["unknown table", `${good}\n[nodes]\nid = "a"\n`, `c.toml:7: "nodes": unknown; the valid tables are ${tables}`],
   ["key at the top", `id = "a"\n${good}`, `c.toml:1: "id": unknown; the valid tables are ${tables}`],
   ["unknown key", good.replace("data_dir", "datadir"), 'c.toml:3: [node] "datadir": unknown key; the valid keys are id, data_dir'],
