@@ -41,7 +41,7 @@ export const badJobs: readonly (readonly [unknown, number, ErrorCode, string | u
   [withSchedule({ cron: "* * * * *", dst: { gap: "maybe" } }), 400, "invalid", "schedule.dst.gap"],
   [withSchedule({ cron: "* * * * *", anchor: "2026-01-01T00:00:00Z" }), 400, "invalid", "schedule.anchor"],
   [withSchedule({ every: "PT5S", timezone: "UTC" }), 400, "invalid", "schedule.timezone"],
-  [withSchedule({ every: "5s" }), 400, "invalid", "schedule.every"],
+  [withSchedule({ every: "5" }), 400, "invalid", "schedule.every"],
   [withSchedule({ every: "P1M" }), 400, "invalid", "schedule.every"],
   [withSchedule({ every: "PT0S" }), 400, "invalid", "schedule.every"],
   [withSchedule({ at: "never" }), 400, "invalid", "schedule.at"],
