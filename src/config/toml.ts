@@ -32,6 +32,7 @@ export function readToml(file: string): TomlFile {
 function adviceFor(line: string, said: string): string {
   if (/[\u00a0\u2007\u202f\u200b]/.test(line)) return "this line has a no-break or invisible space, as copied from web pages; retype it";
   if (/=\s*\[?\s*[\u2018-\u201e]/.test(line)) return 'replace the curly quotes with straight ones: "..."';
+  if (line.startsWith("```")) return "this is Markdown; remove the lines with ```";
   if (/escape/.test(said)) return "put a value with backslashes in single quotes";
   if (/redefine/.test(said)) return "it is already set above; remove one of them";
   if (/^\s*[\w.-]+:(?:\s|$)/.test(line)) return 'this looks like YAML; settings are TOML, like name = "value"';

@@ -154,7 +154,7 @@ test("how many slots are wanted of workers is told as it was asked", async () =>
   const { wanted, run_time_ms: runMs, tags, types, ahead, within } = told;
   assert.deepEqual([wanted, runMs, tags, types, ahead, within], [7, 90_000, ["eu", "gpu"], null, "PT10M", "PT1M"]);
   assert.deepEqual((await ask(api, "GET", `${url}?types=resize`)).json().types, ["resize"]);
-  for (const wrong of ["ahead=PT2H", "ahead=5m", "tag=gpu"]) {
+  for (const wrong of ["ahead=PT2H", "ahead=5", "tag=gpu"]) {
     const { statusCode } = await ask(api, "GET", `${url}?${wrong}`);
     assert.ok([400, 422].includes(statusCode), `${wrong}: ${statusCode}`);
   }

@@ -49,7 +49,8 @@ test("a mistake in the settings gets advice that fits it", (t) => {
   const file = join(folder(t), "c.toml");
   const cases: readonly (readonly [string, RegExp])[] = [
     ['data_dir\u00a0= "d"', /no-break/], ["data_dir = \u201cd\u201d", /curly quotes/], ['data_dir = "a\\d"', /single quotes/],
-    ['id = "b"', /already set/], ["data_dir: d", /looks like YAML/], ['data_dir = "$HOME/pawl"', /aren't expanded/],
+    ['id = "b"', /already set/], ["```", /Markdown/],
+    ["data_dir: d", /looks like YAML/], ['data_dir = "$HOME/pawl"', /aren't expanded/],
     ["data_dir = '\"/srv\"'", /quotes would be part/], ['data_dir = "a\\temp"', /control character/],
   ];
   for (const [line, message] of cases) {
