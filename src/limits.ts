@@ -98,6 +98,8 @@ export const limits = {
   classesMax: 65_536,
   /** With concurrency keys, of which each is one more: some 700 bytes. */
   classesWithKeysMax: 262_144,
+  /** New concurrency keys leave this many of them to other jobs. */
+  classesWithoutKeysReserve: 8_192,
   /** Of queues, nodes and the cluster. */
   settingsMax: 2_048,
   /** Of which the metrics tell. */

@@ -230,8 +230,10 @@ export const removeQuery = input({
 });
 
 const executionStatusWords = ["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const;
-const executionStatus = Type.Enum([...executionStatusWords, "warned"], { description: "warned: completed with a warning" });
-const jobStatus = Type.Enum(["scheduled", "waiting", "paused", ...executionStatusWords]);
+const executionStatus = Type.Enum([...executionStatusWords, "warned", "retrying", "cancelling"], {
+  description: "warned: completed with a warning. retrying is part of queued, and cancelling of running",
+});
+const jobStatus = Type.Enum(["scheduled", "waiting", "paused", ...executionStatusWords, "retrying", "cancelling"]);
 const lastStatus = Type.Enum(["completed", "failed", "cancelled", "unknown", "missed", "skipped"], {
   description: "How an unfinished job's last run ended. For finished jobs, use status",
 });

@@ -18,7 +18,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 /** What each code says, in the order of `pawl --help`. */
 export const exitCodeMeanings: readonly (readonly [ExitCode, string])[] = [
   [exitCodes.ok, "done"],
-  [exitCodes.refused, "refused or failed; nothing was changed"],
+  [exitCodes.refused, "refused or failed; nothing was changed, unless the message says so"],
   [exitCodes.usage, "invalid usage or configuration; nothing was changed"],
   [exitCodes.unknown, "the outcome of a change is unknown; it's safe to retry with the same key"],
   [exitCodes.notFound, "job, run or node not found"],

@@ -91,7 +91,7 @@ export class StaleAnswers implements StaleReads {
     if (error.code !== "no_quorum" || !error.message.startsWith("no majority confirmed")) return error;
     const flag = this.mode === "with_flag" ? ", and --stale shows what one node knows" : "";
     // A command adds what it has done so far to the end of the message.
-    const added = error.message.replace(/^no majority confirmed[^;]*(?:; try again)?/, "");
+    const added = error.message.replace(/^no majority confirmed[^;]*(?:; (?:try|ask) again)?/, "");
     return new PawlError(error.code, `${NO_MAJORITY}${added}; ${WHO}${flag}`, { cause: error, outcome: error.outcome });
   }
 }

@@ -343,7 +343,7 @@ export type PawlEvent = {
 };
 
 export type JobFilter = {
-  status?: JobStatus;
+  status?: JobStatus | "retrying" | "cancelling";
   /** How the newest run of a job ended that has not ended itself; what became of one that has is its status. */
   last_status?: LastStatus;
   job_type?: string;
@@ -373,7 +373,7 @@ export type ExecutionFilter = {
   /** What runs there now. */
   node_id?: string;
   /** "warned": those that completed with a warning. */
-  status?: ExecutionStatus | "warned";
+  status?: ExecutionStatus | "warned" | "retrying" | "cancelling";
   job_type?: string;
   from?: string;
   to?: string;

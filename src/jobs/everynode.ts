@@ -78,7 +78,8 @@ export function copyProblem(state: State, parent: number, node: string): Reply |
   const hasId = (job: number): boolean => jobs.pool.has(job) && definitionOf(state, job).jobId === fields.jobId;
   if (jobs.ids.find(hashText(fields.jobId), hasId) !== 0) return refused("exists", `an earlier ${fields.jobId} is being redriven`);
   const { shared } = splitText(fields.scheduleText);
-  return roomFor(classes.fits(fields.classText), shared === "" || schedules.fits(shared)) ?? calendarProblem(state, shared, true);
+  const problem = roomFor(state, classes.fits(fields.classText), shared === "" || schedules.fits(shared));
+  return problem ?? calendarProblem(state, shared, true);
 }
 
 /** Why a definition can't run on every node. `job`: the one that is changed, 0 for a new one. */

@@ -299,6 +299,7 @@ export class State {
   raiseVersion(to: number): void {
     this.version = Math.max(this.version, to);
     this.classes.most = rulesOf(this.version).classesMax;
+    if (this.version > 3) this.classes.reserved = (text) => (text.includes('"concurrencyKey":') ? limits.classesWithoutKeysReserve : 0);
     this.nodes.rules.tellTypes = this.version > 1;
     this.nodes.rules.nameTags = this.version > 2;
   }

@@ -249,3 +249,11 @@ test("the route takes times as people write them, and refuses others with the wa
   assert.match(String((await asked("?at=09:00&timezone=Berlin"))["detail"]), /^timezone: .*Europe\/Berlin/);
   assert.equal((await ask(api, "GET", "/api/v1/jobs/b/why")).statusCode, 404);
 });
+
+test("a one-off job whose only run was cancelled wasn't deleted", () => {
+  const schedule = { kind: "at", atMs: run.scheduledAtMs } as const;
+  const ended = { spec: { ...spec, schedule }, status: "cancelled", endedAtMs: at("08:00:04") } as const;
+  const execution = { ...run, status: "cancelled" } as const;
+  assert.equal(causeNow(factsOf({ ...ended, execution }, NOW_MS)).code, "cancelled");
+  assert.equal(causeNow(factsOf({ ...ended, execution, turns: [{ atMs: at("08:00:04"), did: "delete" }] }, NOW_MS)).code, "deleted");
+});

@@ -59,6 +59,7 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "daily at 9:00 from Monday": /Give the first day/,
   "daily at 9:00 from June": /Give the first day/,
   "every 8 hours 3 times daily": /"times" can mean different things/,
+  "yearly on 31 April and 1 May at 9:00": /April has no day 31/,
   "every 6M": /minutes or months/,
   "in 6M": /minutes or months/,
   "daily at 9:00 and Christmas": /use a calendar for holidays/,

@@ -39,6 +39,8 @@ export class Causes {
 
   /** A job was made; `isWhole`: all that will be done to it is written down. */
   made(key: string, id: string, uid: number, atMs: number): void {
+    // A job that was created, deleted and created again in one entry has the same uid twice. Only the last can be asked about.
+    for (const [other, told] of this.jobs) if (told.uid === uid && told.id === id) this.jobs.delete(other);
     const expected = [{ atMs: atMs - 1, code: "not_made" } as const];
     this.jobs.set(key, { id, uid, expected, rows: [], isWhole: this.state.version > 1 });
   }

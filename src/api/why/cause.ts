@@ -92,6 +92,9 @@ function endOf(facts: Facts, atMs: number): Cause | undefined {
   if (atMs < overMs) return undefined;
   const next = `\`pawl job history ${jobId}\` shows its runs; to run it again, create it again`;
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
+  // A one-off job has the status of its run, and a deletion leaves a turn.
+  const isRunCancelled = deleted === undefined && past !== undefined && schedule.kind === "at" && job.execution?.status === "cancelled";
+  if (isRunCancelled) return ofRun(facts, job.execution, job.execution.scheduledAtMs);
   if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
   if (job.execution?.reason === "upstream") return ofRun(facts, job.execution, job.execution.scheduledAtMs);
   const over = isTimed(schedule) ? ofEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;

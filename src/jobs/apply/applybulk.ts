@@ -152,7 +152,7 @@ class Maker {
 
   private roomForTexts(i: number): Reply | undefined {
     const schedule = this.whenOf(i) === undefined ? this.bulk.schedule(i) : 0;
-    return roomFor(this.classes.fits(this.bulk.class(i)), schedule === 0 || this.schedules.fits(schedule - 1));
+    return roomFor(this.state, this.classes.fits(this.bulk.class(i)), schedule === 0 || this.schedules.fits(schedule - 1));
   }
 
   /** In blocks where the numbers fill one, else one by one. */

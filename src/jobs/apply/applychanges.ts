@@ -107,8 +107,8 @@ function roomForNew(state: State, fields: DefinitionFields): Reply | undefined {
   return problem ?? firstCopyProblem(state, classText, 2);
 }
 
-export function roomForTexts({ classes, schedules }: State, { classText, scheduleText }: DefinitionFields): Reply | undefined {
-  return roomFor(classes.fits(classText), !isShared(scheduleText) || schedules.fits(scheduleText));
+export function roomForTexts(state: State, { classText, scheduleText }: DefinitionFields): Reply | undefined {
+  return roomFor(state, state.classes.fits(classText), !isShared(scheduleText) || state.schedules.fits(scheduleText));
 }
 
 /** 0 for a one-shot, and for what others make due. */

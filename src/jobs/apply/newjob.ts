@@ -37,7 +37,11 @@ export function isTaken(state: State, found: number, jobId: string): Reply | und
 }
 
 /** Why the texts that a definition shares with others cannot be held. */
-export function roomFor(classFits: boolean, scheduleFits: boolean): Reply | undefined {
+export function roomFor({ version }: State, classFits: boolean, scheduleFits: boolean): Reply | undefined {
+  if (!classFits && version > 3) {
+    const way = "each concurrency key counts as one, so use fewer keys, or delete jobs that have them";
+    return refused("capacity", `too many different combinations of concurrency key, type, priority, retry and other policies; ${way}`);
+  }
   if (!classFits) return refused("capacity", "too many different combinations of type, priority, retry and other policies");
   if (!scheduleFits) return refused("capacity", "too many different schedules");
   return undefined;

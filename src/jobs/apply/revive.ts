@@ -19,7 +19,7 @@ import { layRow, roomFor, tableIsFull } from "./newjob.ts";
 export function reviveProblem(state: State, { definition }: Ended): Reply | undefined {
   const full = tableIsFull(state);
   if (full) return full;
-  return roomFor(state.classes.fits(classText(specOf(decodeDefinition(definition)).class)), true);
+  return roomFor(state, state.classes.fits(classText(specOf(decodeDefinition(definition)).class)), true);
 }
 
 /** Returns its new number. Nothing makes it due. */

@@ -25,6 +25,8 @@ export class Interned<T> {
   used: (ref: number, value: T, isUsed: boolean) => void = () => undefined;
   /** How many there may be now; no more than there is room for. */
   most: number;
+  /** How much of that room a new text must leave to others. */
+  reserved: (text: string) => number = () => 0;
 
   constructor(
     prefix: string,
@@ -68,7 +70,7 @@ export class Interned<T> {
 
   /** Whether one more of this text would fit. */
   fits(text: string): boolean {
-    return this.byText.has(text) || this.pool.count < this.most;
+    return this.byText.has(text) || this.pool.count + this.reserved(text) < this.most;
   }
 
   /** The reference of a text, counted once more. */

@@ -104,7 +104,10 @@ function namedWeekdays(every: string | undefined, list: string): Stated {
 }
 
 function dayOfYear(date: string, month: string): Stated {
-  return { daysOfYear: [[numberIn(date, scales.date), numberIn(month, scales.month)]] };
+  const [day, number] = [numberIn(date, scales.date), numberIn(month, scales.month)];
+  // 2000 was a leap year.
+  if (new Date(Date.UTC(2000, number - 1, day)).getUTCDate() !== day) throw unreadable(`${month} has no day ${day}`);
+  return { daysOfYear: [[day, number]] };
 }
 
 /** "From June to August" is a range, but "from June" is a start. */
@@ -257,7 +260,7 @@ const EXAMPLES = 'Try something like "weekdays at 9:30", "every 15 minutes" or "
 const LEADING = new Set("every each on the at in of from between until to and starting beginning ending".split(" "));
 const KNOWN = [
   ...LEADING, ...WEEKDAYS, ...MONTH_NAMES, ...NTH_NAMES, ...Object.keys(PERIODS),
-  ..."weekdays weekends hourly today tomorrow noon midnight seconds minutes hours days weeks month year last other".split(" "),
+  ..."weekdays weekends hourly today tomorrow noon midnight night seconds minutes hours days weeks month year last other".split(" "),
 ];
 const UNCLEAR: readonly (readonly [RegExp, string])[] = [
   [/^(?:next|this)$/, "Give the date instead, like 2027-01-05 at 9:00"],
