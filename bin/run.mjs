@@ -16,7 +16,7 @@ const tsc = join(root, "node_modules", ".bin", "tsc");
 const runner = ["--test", "--test-concurrency=3", "--test-timeout=900000"];
 const tasks = {
   test: () => [node, [...runner, ...(rest.length ? rest : testFiles(false))]],
-  "test:all": () => [node, [...runner, ...testFiles(true)]],
+  "test:all": () => [node, [...runner, ...testFiles(true, process.env.PAWL_TEST_AFTER_QUICK === "1")]],
   "build:binary": () => [node, [join(root, "bin", "binary.mjs"), ...rest]],
   check: () => [node, [tsc, "-p", join(root, "test", "tsconfig.json"), ...rest]],
   lint: () => [node, [join(root, "bin", "lint.mjs")]],

@@ -1,7 +1,7 @@
 // Which files the test runner gets, and in which order. The runner starts a process for each file, which for most tests costs more than
 // they do. So the tests of a room share a process: one file in dist.tests/ imports them all. The runner sorts files by name, so these
 // files are numbered, fastest first.
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
@@ -36,9 +36,19 @@ const deep = [
 
 const isIn = (starts, file) => starts.some((start) => file.startsWith(start));
 
-export function testFiles(withDeep) {
+/** Whether a file of test/, or one that it imports from there, has sizes or starts Pawl: only then does `test:all` run it differently. */
+function hasDepth(file, seen = new Set()) {
+  if (file === "support/depth.ts" || file === "support/processes.ts") return true;
+  if (file.startsWith("..") || seen.has(file)) return false;
+  seen.add(file);
+  const imports = [...readFileSync(join(root, "test", file), "utf8").matchAll(/^(?:import|\}) [^"\n]*"(\.[^"]*\.ts)";$/gm)];
+  return imports.some(([, path]) => hasDepth(join(dirname(file), path), seen));
+}
+
+/** `afterQuick`: leaves out what `npm test` has just run in exactly the same way. */
+export function testFiles(withDeep, afterQuick = false) {
   const all = readdirSync(join(root, "test"), { recursive: true }).filter((file) => file.endsWith(".test.ts")).sort();
-  const chosen = all.filter((file) => withDeep || !isIn(deep, file));
+  const chosen = all.filter((file) => (isIn(deep, file) ? withDeep : !afterQuick || hasDepth(file)));
   const together = rooms.map((name) => ({ name, files: chosen.filter((file) => file.startsWith(`${name}/`) && !isIn(alone, file)) }));
   const single = chosen.filter((file) => !together.some(({ files }) => files.includes(file)));
   const ranked = (rank) =>
@@ -47,7 +57,8 @@ export function testFiles(withDeep) {
       .map((file) => ({ name: file.replace(".test.ts", "").replaceAll("/", "-"), files: [file] }));
   const folder = join(root, "dist.tests", withDeep ? "all" : "quick");
   mkdirSync(folder, { recursive: true });
-  return [...ranked(-1), ...together, ...slow.flatMap((_, rank) => ranked(rank))].map(({ name, files }, at) => {
+  const groups = [...ranked(-1), ...together, ...slow.flatMap((_, rank) => ranked(rank))];
+  return groups.filter(({ files }) => files.length > 0).map(({ name, files }, at) => {
     const entry = join(folder, `${String(at).padStart(3, "0")}-${name}.test.mjs`);
     writeFileSync(entry, files.map((file) => `import ${JSON.stringify(pathToFileURL(join(root, "test", file)).href)};\n`).join(""));
     return entry;

@@ -24,7 +24,8 @@ export function operationCommand(state: State, change: Asked, key: KeyUse | unde
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
   const { action, select, rate, isDry, running, dependants } = change;
   const at = action === "redrive" ? "" : "1";
-  const byWords = select.search !== undefined && state.version >= WORDS_VERSION ? true : undefined;
+  // Matching by words finds more, and a script written for an earlier release must not delete more than it did.
+  const byWords = select.search !== undefined && action !== "cancel" && state.version >= WORDS_VERSION ? true : undefined;
   return begin({ action, select, byWords, rate, isDry, running, dependants, by, end, at }, [], key);
 }
 

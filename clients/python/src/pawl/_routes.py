@@ -27,11 +27,12 @@ class JobsRoutes:
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
             status: Optional[Literal["scheduled", "waiting", "paused", "queued", "running", "completed", "failed", "cancelled", "missed",
-            "skipped", "unknown"]] = None, last_status: Optional[Literal["completed", "failed", "cancelled", "unknown", "missed",
-            "skipped"]] = None, job_type: Optional[str] = None, queue: Optional[str] = None, namespace: Optional[str] = None,
-            job_ids: Optional[str] = None, prefix: Optional[str] = None, label: Optional[str] = None, owner: Optional[str] = None,
-            search: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None, recent: Optional[int] = None,
-            payload: Optional[bool] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
+            "skipped", "unknown", "retrying", "cancelling"]] = None, last_status: Optional[Literal["completed", "failed", "cancelled",
+            "unknown", "missed", "skipped"]] = None, job_type: Optional[str] = None, queue: Optional[str] = None,
+            namespace: Optional[str] = None, job_ids: Optional[str] = None, prefix: Optional[str] = None, label: Optional[str] = None,
+            owner: Optional[str] = None, search: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None,
+            recent: Optional[int] = None, payload: Optional[bool] = None,
+            cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
         Lists jobs. A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page
@@ -137,9 +138,9 @@ class JobsRoutes:
         return _streams.batch(self._caller, call, jobs)
 
     def executions(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
-            status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown",
-            "warned"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None, to: Optional[Union[str,
-            datetime]] = None, cache_control: Optional[str] = None) -> Iterator[types.Execution]:
+            status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
+            "retrying", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
+            to: Optional[Union[str, datetime]] = None, cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/jobs/{job_id}/executions
 
         Lists a job's executions, newest first. A page can be shorter than its limit, or even empty. Keep going while the Link header
@@ -253,9 +254,9 @@ class ExecutionsRoutes:
         self._caller = caller
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
-            status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown",
-            "warned"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None, to: Optional[Union[str,
-            datetime]] = None, job_id: Optional[str] = None, node_id: Optional[str] = None,
+            status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
+            "retrying", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
+            to: Optional[Union[str, datetime]] = None, job_id: Optional[str] = None, node_id: Optional[str] = None,
             cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/executions
 

@@ -1779,7 +1779,7 @@ class OperationsStartSelect(TypedDict, total=False):
     owner: str
     start_time: str
     status: Literal["scheduled", "waiting", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped",
-            "unknown"]
+            "unknown", "retrying", "cancelling"]
     queue: str
     job_type: str
 
