@@ -43,6 +43,8 @@ export const workerLimits = {
   takeBehindMs: 500,
   /** An attempt that was declined or interrupted waits so long, since the same worker may get it again. */
   takeGivenBackMs: 1_000,
+  /** A run that was lost with its node this often may be what crashes it. */
+  suspectAfterLosses: 3,
   /** Longer than a lease, so that a member that stops over its full disk gets no further attempt. */
   fullDiskGivenBackMs: 30_000,
   fullDiskGivenBackMax: 3,

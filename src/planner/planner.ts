@@ -23,6 +23,7 @@ import { liveState } from "../jobs/tables/livetable.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { lane } from "../jobs/state.ts";
 import type { State } from "../jobs/state.ts";
+import { isSuspect } from "../jobs/suspects.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import type { Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
@@ -38,6 +39,7 @@ import { releasedBy } from "./released.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import { waitsIn } from "./waits.ts";
 import { SkipAwareWriter } from "./skips.ts";
+import { Suspects } from "./suspects.ts";
 import { readyNodeOf, servedOnNodeSince } from "../jobs/everynode.ts";
 
 /** The wheel as the planner sees it. */
@@ -66,6 +68,7 @@ export class Planner {
   /** (P6) On the clock of the entries; Infinity: all is judged by now. */
   private readonly lookedAfterSinceMs: (withinMs: number) => number;
   private readonly lines: Lines;
+  private readonly suspects: Suspects;
   /** 1: proposed; 2: proposed, and read again since then: it was armed anew, perhaps for another time (P1). */
   private readonly inFlight: Uint8Array;
   /** (P2) */
@@ -116,6 +119,7 @@ export class Planner {
     this.claims = new Claims(state, heads, this.pools, this.reserved);
     this.deadlines = new Deadlines(state, { due, isProposed: this.isProposed.bind(this), note: this.note.bind(this) }, electedAtMs, random);
     this.inFlight = new Uint8Array(state.memory.items);
+    this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
     for (let at = 0; at < lane.count; at++) due.rewind(at);
   }
 
@@ -133,6 +137,7 @@ export class Planner {
     const most = read >= READS_OF_FLOOD ? Math.min(budget, limits.entryItemsMin) : budget;
     this.isDraining = monotonicMs - this.drainedAtMs < limits.rereadMs;
     this.claims.begin(nowMs);
+    this.suspects.begin();
     const left = this.deadlines.plan(nowMs, monotonicMs, most);
     this.serve(nowMs, results && this.state.links.count > 0 ? left - this.startReleased(results, nowMs, left) : left);
     if (this.taken.length >= STARTS_OF_DRAIN) this.drainedAtMs = monotonicMs;
@@ -364,11 +369,11 @@ export class Planner {
   private readonly isClaimed = (node: NodeRow): boolean => this.claims.keepsNode(node, this.asking as Line, this.sinceMs);
 
   /** A session with a free slot and what those of the line need, taken in turn; 0 for none. */
-  private place(line: Line): number {
+  private place(line: Line, isBarred = this.isClaimed): number {
     const { share, priority, isReady } = line.flow;
     if (!isReady && (share.queueing[priority] as number) > 0) return 0;
     this.asking = line;
-    const session = this.pools.take(line, this.isClaimed);
+    const session = this.pools.take(line, isBarred);
     if (session === 0) return 0;
     this.claims.started(line);
     this.taken.push(session);
@@ -380,11 +385,20 @@ export class Planner {
     const { live } = this.state;
     const ready = live.state[slot] === liveState.queued || live.state[slot] === liveState.retrying;
     if (!ready || runsMost(this.state, slot, line.shared)) return this.park(line);
-    const session = this.place(line);
+    const session = isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line);
     if (session === 0) return 0;
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);
     this.note(item, live.timerAtMs[slot] as number);
     return 1;
+  }
+
+  /** One that other suspects keep from a free slot waits aside, so that it holds up nobody behind it. */
+  private placeSuspect(line: Line, slot: number): number {
+    const crowded: NodeRow[] = [];
+    const session = this.place(line, (node) => (this.suspects.fits(slot, node) ? this.isClaimed(node) : crowded.push(node) > 0));
+    if (session === 0) return crowded.length > 0 ? this.park(line) : 0;
+    this.suspects.add(slot, session);
+    return session;
   }
 
   private placeAnew(line: Line): 0 {

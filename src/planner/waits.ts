@@ -5,9 +5,10 @@ import { needOf } from "../jobs/views/demand.ts";
 import type { WorkerNeed } from "../jobs/views/demand.ts";
 import { obstacleReason, rightNodes } from "../jobs/views/waiting.ts";
 import type { QueueRow, Space } from "../jobs/tables/groups.ts";
-import { sharedObstacle } from "../jobs/apply/admission.ts";
+import { runsMost, sharedObstacle } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
+import { isSuspect } from "../jobs/suspects.ts";
 import type { QueueWaits, WaitReason, Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import { Line } from "./line.ts";
@@ -43,7 +44,7 @@ export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
   if (full !== undefined && full.count > 0) {
     reasons.self += full.count;
     countEach(state, lines, full, "self", (space, queue, one) => {
-      if (one.reason === "placement") Object.assign(reasons, { self: reasons.self - one.count, placement: reasons.placement + one.count });
+      if (one.reason !== "self") Object.assign(reasons, { self: reasons.self - one.count, [one.reason]: reasons[one.reason] + one.count });
       for (const queues of [sums.queues, queuesOf(sums, space)]) count(queues, queue, one);
     });
   }
@@ -73,7 +74,9 @@ function countEach(state: State, lines: Lines, line: Standing, reason: WaitReaso
     const slot = state.liveOfItem(item);
     const job = slot === 0 ? item : (state.live.job[slot] as number);
     const isAway = reason === "self" && state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
-    const one = { count: times, reason: isAway ? "placement" : reason, dueAtMs: state.memory.dueAtMs[item] as number };
+    const isApart = reason === "self" && slot !== 0 && isSuspect(state, slot) && !runsMost(state, slot, state.classOf(job));
+    const own = isApart ? "slot" : reason;
+    const one = { count: times, reason: isAway ? "placement" : own, dueAtMs: state.memory.dueAtMs[item] as number };
     add(state.spaceOf(job), state.classOf(job).queue, one);
   }
 }

@@ -6,6 +6,7 @@ import type { Mutant } from "./mutant.ts";
 const apiEvents = "test/api/events.test.ts";
 const apiJobs = "test/api/jobs.test.ts";
 const jobsExecutions = "test/jobs/executions.test.ts";
+const plannerSuspects = "test/planner/suspects.test.ts";
 const workerHttp = "test/worker/http.test.ts";
 const workerLeftovers = "test/worker/leftovers.test.ts";
 const workerRunner = "test/worker/runner.test.ts";
@@ -162,5 +163,25 @@ export const working: readonly Mutant[] = [
     file: "src/api/jobs.ts",
     find: "origin.key === undefined ? timeOrderedId(nowMs) : derivedId(origin)",
     put: 'origin.key === "" ? derivedId(origin) : timeOrderedId(nowMs)',
+  }),
+  mutant("H6k", "runs that crash their worker are retried together", plannerSuspects, {
+    file: "src/planner/planner.ts",
+    find: "isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line)",
+    put: "this.place(line)",
+  }),
+  mutant("H6k", "a suspect that waits holds up other retries", plannerSuspects, {
+    file: "src/planner/planner.ts",
+    find: "crowded.length > 0 ? this.park(line) : 0",
+    put: "0",
+  }),
+  mutant("H6k", "suspects whose start is only proposed aren't counted", plannerSuspects, {
+    file: "src/planner/suspects.ts",
+    find: " || this.isProposed(slot)",
+    put: "",
+  }),
+  mutant("H6k", "a new leader overlooks running suspects", plannerSuspects, {
+    file: "src/planner/suspects.ts",
+    find: "slots.map((slot) => [slot, session] as const)",
+    put: "slots.slice(0, 0).map((slot) => [slot, session] as const)",
   }),
 ];

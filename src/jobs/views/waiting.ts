@@ -9,6 +9,7 @@ import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax } from "../../definition/spec.ts";
 import type { ClassSpec, PlacementSpec, ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
+import { isSuspect } from "../suspects.ts";
 import type { ShardClass } from "../tables/classes.ts";
 import type { StoredHalt } from "../tables/groups.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -47,7 +48,10 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   const shared = state.classOf(job);
   if (runsMost(state, slot, shared)) return waitsForOwn(jobs.running[job] as number, ownMax(shared.spec));
   // Where it may run is said by the job as it is now, what it takes there by what it runs.
-  return sharedWait(state, shared, { ...state.classOfLive(slot), placement: shared.spec.placement });
+  const wait = sharedWait(state, shared, { ...state.classOfLive(slot), placement: shared.spec.placement });
+  if (wait !== undefined || !isSuspect(state, slot)) return wait;
+  const text = `waits for its turn: it was lost with its node ${live.lostNodes(slot)} times, and such runs are retried apart`;
+  return { reason: "slot", text };
 }
 
 /** What would keep a run of this job from starting, whenever it is due. */

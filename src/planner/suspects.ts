@@ -1,0 +1,62 @@
+// Counts the suspects (jobs/suspects.ts) that each session runs or is about to, so that the planner can keep them apart (H6k).
+// This is the leader's memory only. A new leader finds the running ones in the state when it first has one to place.
+
+import type { State } from "../jobs/state.ts";
+import { isSuspect, suspectsMax } from "../jobs/suspects.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
+import { rowsBySession } from "../jobs/tables/sessionrows.ts";
+
+type Group = { readonly count: number; readonly mostLosses: number };
+
+const NONE: Group = { count: 0, mostLosses: 0 };
+
+export class Suspects {
+  private readonly state: State;
+  private readonly isProposed: (slot: number) => boolean;
+  /** The session that each was last given to, by slot. Those that have stopped stay until the next count. */
+  private started: Map<number, number> | undefined;
+  /** By session, for this plan. */
+  private groups: Map<number, Group> | undefined;
+
+  constructor(state: State, isProposed: (slot: number) => boolean) {
+    this.state = state;
+    this.isProposed = isProposed;
+  }
+
+  /** A plan begins. */
+  begin(): void {
+    this.groups = undefined;
+  }
+
+  /** Whether this suspect may run beside those that the node has. */
+  fits(slot: number, node: NodeRow): boolean {
+    const { count, mostLosses } = this.joined(this.counted().get(node.session), slot);
+    return count <= suspectsMax(node.slots, mostLosses);
+  }
+
+  add(slot: number, session: number): void {
+    const groups = this.counted();
+    groups.set(session, this.joined(groups.get(session), slot));
+    this.started?.set(slot, session);
+  }
+
+  private joined(group: Group | undefined, slot: number): Group {
+    const { count, mostLosses } = group ?? NONE;
+    return { count: count + 1, mostLosses: Math.max(mostLosses, this.state.live.lostNodes(slot)) };
+  }
+
+  private counted(): Map<number, Group> {
+    if (this.groups !== undefined) return this.groups;
+    const { state } = this;
+    const groups = new Map<number, Group>();
+    this.started ??= new Map([...rowsBySession(state.live)].flatMap(([session, slots]) => slots.map((slot) => [slot, session] as const)));
+    for (const [slot, planned] of this.started) {
+      const isThere = state.live.pool.has(slot) && isSuspect(state, slot);
+      // A running attempt can move to its node's next session.
+      const session = state.occupies(slot) ? (state.live.session[slot] as number) : planned;
+      if (isThere && (state.occupies(slot) || this.isProposed(slot))) groups.set(session, this.joined(groups.get(session), slot));
+      else this.started.delete(slot);
+    }
+    return (this.groups = groups);
+  }
+}
