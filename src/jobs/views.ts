@@ -295,6 +295,8 @@ export type JobView = Remembered & {
   readonly waitingFor?: WaitingFor | undefined;
   /** Where one job was asked for, and there are some. */
   readonly blockers?: readonly Blocker[] | undefined;
+  /** Of one at-boot job: its workers that don't report their boots. */
+  readonly bootless?: readonly string[] | undefined;
   /** Where one job was asked for that runs after others. */
   readonly upstreams?: readonly UpstreamView[] | undefined;
   readonly awaitedRun?: AwaitedRunView | undefined;

@@ -118,8 +118,8 @@ function ofPause({ job, clock, nowMs }: Facts, { pause, resume }: Then, atMs: nu
   return { code: "paused", text, next: runNow(jobId), dueAtMs };
 }
 
-function ofUntimed({ jobId, spec: { schedule }, copies }: JobView): Cause {
-  if (schedule.kind === "boot") return { code: "not_due", text: "It runs the next time its machine boots.", next: runNow(jobId) };
+function ofUntimed({ jobId, spec: { schedule }, copies, bootless = [] }: JobView): Cause {
+  if (schedule.kind === "boot") return { code: "not_due", text: bootText(bootless, copies?.total ?? 1), next: runNow(jobId) };
   if (copies !== undefined) return { code: "not_due", text: "None of its copies has a next run.", next: runNow(jobId) };
   if (schedule.kind === "any" && schedule.calendar !== undefined) {
     const { name } = schedule.calendar;
@@ -130,6 +130,13 @@ function ofUntimed({ jobId, spec: { schedule }, copies }: JobView): Cause {
   const text = isAlert ? "It has no schedule: it runs when there is something to report." : "It has no schedule: it runs after other jobs.";
   const next = isAlert ? `\`pawl alert test ${jobId}\` sends a test message` : `\`pawl job graph ${jobId}\` shows them`;
   return { code: "not_due", text, next };
+}
+
+function bootText(bootless: readonly string[], nodeCount: number): string {
+  if (bootless.length === 0) return "It runs the next time its machine boots.";
+  const where = bootless.length === 1 ? bootless[0] : `${bootless[0]} and ${bootless.length - 1} more`;
+  const others = bootless.length < nodeCount ? " On its other nodes, it runs at the next boot." : "";
+  return `It won't run at boot on ${where}: HTTP workers and workers outside Linux don't report their boots.${others}`;
 }
 
 function notDue(facts: Facts, { schedule: spec, isKnown }: Then, schedule: DueTimes, moment: Moment): Cause {

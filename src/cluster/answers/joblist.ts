@@ -31,7 +31,7 @@ import type { ColdPages, HistoryReader } from "./stores.ts";
 import type { Read } from "./slices.ts";
 import { asksForTraits, hasTraits, TableSearch } from "./tablesearch.ts";
 import { skippingOf } from "../../planner/upcoming.ts";
-import { parentBlockers, withCopies } from "../../jobs/views/copies.ts";
+import { bootlessOf, parentBlockers, withCopies } from "../../jobs/views/copies.ts";
 
 /** Rows of ended jobs that one answer looks through for those that fit. */
 const LOOKED = { limit: 512, maxBytes: limits.listPageMaxBytes };
@@ -66,7 +66,8 @@ export class JobList {
     const own = job === 0 ? [] : blockersOf(this.state, job);
     const blockers = this.state.everyNode.isParent(job) ? parentBlockers(view, own) : own;
     const held = blockers.length > 0 && { blockers };
-    return { ...view, ...chain, ...held, ...(keptFromMs > 0 && { keptFromMs }), ...(byMany.length > 0 && { byMany }) };
+    const boots = view.spec.schedule.kind === "boot" && { bootless: bootlessOf(this.state, view) };
+    return { ...view, ...chain, ...held, ...boots, ...(keptFromMs > 0 && { keptFromMs }), ...(byMany.length > 0 && { byMany }) };
   }
 
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {

@@ -58,6 +58,14 @@ export function withCopies(state: State, job: number, view: JobView, history?: R
   };
 }
 
+/** The workers of an at-boot job, or of one of its copies, that report no boot id. */
+export function bootlessOf({ nodes }: State, { jobId, copies }: JobView): string[] {
+  const ids = new Set(copies?.nodes?.map(({ nodeId }) => nodeId));
+  const isOwn = ({ id }: NodeRow): boolean => ids.has(id) || jobId.endsWith(copyId("", id));
+  const silent = nodes.rows.filter(({ worker }) => worker !== undefined && worker.offer.bootId === undefined);
+  return silent.filter(isOwn).map(({ id }) => id);
+}
+
 function copyOn(state: State, parent: number, view: JobView, node: NodeRow): CopyView | undefined {
   const { everyNode } = state;
   const named = { nodeId: node.id, jobId: copyId(view.jobId, node.id) };
