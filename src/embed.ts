@@ -2,7 +2,7 @@
 // the same as that of `pawl start`; single by default, or a member of a cluster.
 
 import { resolve } from "node:path";
-import { PawlError } from "./base/errors.ts";
+import { PawlError, messageOf } from "./base/errors.ts";
 import type { Client } from "./client/index.ts";
 import { loadConfig } from "./config/config.ts";
 import type { Config } from "./config/config.ts";
@@ -35,7 +35,7 @@ export type EmbeddedNode = {
   readonly client: Client;
   /** URL of the HTTP API, "" when it does not listen. */
   readonly apiAddress: string;
-  /** Settles only when the node cannot go on, with the reason. */
+  /** Settles only when the node cannot go on, with the reason. If you never read this, the reason goes to stderr and the exit code is 1. */
   readonly failed: Promise<unknown>;
   /** Lets running work finish for a bounded time, flushes and ends. */
   stop(): Promise<void>;
@@ -49,7 +49,19 @@ export async function createNode(options: EmbedOptions): Promise<EmbeddedNode> {
   const listens = options.listen !== undefined || options.configFile !== undefined;
   const node = await startNode(config, { system: realSystem, handlers: options.handlers, listen: listens, logFd: 2 });
   await ready(node.client, node.failed);
-  return node;
+  let isWatched = false;
+  void node.failed.then((reason) => {
+    if (isWatched) return;
+    process.stderr.write(`pawl: the embedded node has stopped for good: ${messageOf(reason)}\n`);
+    process.exitCode ||= 1;
+  });
+  return {
+    ...node,
+    get failed() {
+      isWatched = true;
+      return node.failed;
+    },
+  };
 }
 
 function configOf(options: EmbedOptions, dataDir: string): Config {

@@ -30,6 +30,7 @@ import { buildExecutors, offeredTypes } from "./worker/executors.ts";
 import type { Handler, PluginRow } from "./worker/plugin.ts";
 import { OutgoingOutputs } from "./worker/remote/outgoing.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./worker/remote/port.ts";
+import { handingBack } from "./worker/remote/unfit.ts";
 import { Runner } from "./worker/runner.ts";
 import { runtimeFolder } from "./worker/shell/pipes.ts";
 
@@ -55,7 +56,9 @@ export type WorkerOptions = {
   readonly shellUser?: string | undefined;
   /** Whether it runs containers; with the socket of Docker or Podman, and the folders that jobs may mount, where that is not the usual. */
   readonly container?: boolean | { readonly socket?: string | undefined; readonly mounts?: readonly string[] | undefined } | undefined;
-  /** Networks beyond public ones that http jobs may reach. */
+  /** Whether it runs HTTP jobs; true by default. */
+  readonly http?: boolean | undefined;
+  /** Private networks that HTTP jobs may reach. It hands back jobs for other private addresses. */
   readonly httpAllowAddresses?: readonly string[] | undefined;
   /** Attempts that run here at a time; 100 by default. */
   readonly slots?: number | undefined;
@@ -71,12 +74,14 @@ export type WorkerOptions = {
   readonly lostAfterMs?: number | undefined;
   /** It leaves when it has had nothing to do for so long. */
   readonly exitWhenIdleMs?: number | undefined;
+  /** A pino logger. By default, warnings and errors go to stderr. */
   readonly logger?: Logger | undefined;
 };
 
 export type RunningWorker = {
   readonly name: string;
-  /** Settles when it has left: by stop(), since it was idle, or with the reason why it may not come in. */
+  /** Settles when it has left: by stop(), since it was idle, or with the reason why it may not come in.
+   * If it ends with an error and your program never read this or called stop(), the exit code becomes 1. */
   readonly ended: Promise<WorkerEnd>;
   /** Takes nothing new, lets what runs end within the grace, and leaves. */
   stop(): Promise<WorkerEnd>;
@@ -89,9 +94,27 @@ export type WorkerEnd = { readonly unsettled: number; readonly error?: PawlError
 
 /** Attaches this process to a cluster as a worker; resolves once it takes work. Rejects with a PawlError when it may never come in. */
 export async function createWorker(options: WorkerOptions): Promise<RunningWorker> {
-  const worker = await startWorker(options);
+  const logger = options.logger ?? pino({ level: "warn", base: null }, process.stderr);
+  const worker = await startWorker({ ...options, logger });
   await worker.attached;
-  return worker;
+  let isWatched = false;
+  void worker.ended.then(({ error }) => {
+    if (error === undefined) return;
+    logger.error({ name: worker.name }, `the worker has stopped for good: ${error.message}`);
+    if (!isWatched) process.exitCode ||= 1;
+  });
+  const watched = (end: Promise<WorkerEnd>): Promise<WorkerEnd> => {
+    isWatched = true;
+    return end;
+  };
+  return {
+    name: worker.name,
+    get ended() {
+      return watched(worker.ended);
+    },
+    stop: () => watched(worker.stop()),
+    abandon: () => worker.abandon(),
+  };
 }
 
 /** As createWorker(), without waiting for the cluster. `inbox` is that of a `pawl dev` on this machine. */
@@ -113,6 +136,10 @@ export async function startWorker(
     system: realSystem, logger, handlers: options.handlers, plugins: options.plugins ?? [], baseDir: process.cwd(),
     httpAllow: options.httpAllowAddresses ?? [], shellEnabled, shellAccount, container, dataDir: folder, inbox: options.inbox,
   });
+  if (options.http === false) executors.delete("http");
+  for (const [type, executor] of executors) {
+    if (type === "http" || (type === "container" && container !== undefined)) executors.set(type, handingBack(executor, name, realSystem));
+  }
   return new RemoteWorker(name, options, executors, logger);
 }
 

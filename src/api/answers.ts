@@ -135,7 +135,9 @@ const undeliveredBefore = Type.Object(
 const news = Type.Object(
   { events: Type.Array(newsEvent), more: count, undelivered: Type.Optional(undeliveredBefore) }, { description: "What an alert reports" },
 );
-const upstreamRun = Type.Object({ job_id: text, execution_id: orNull(text), status: text, result: Type.Optional(Type.Unknown()) });
+const upstreamRun = Type.Object({
+  job_id: text, execution_id: orNull(text), status: text, result: Type.Optional(Type.Unknown()), result_omitted: Type.Optional(text),
+});
 const countingEnd = Type.Enum([...countingEnds]);
 
 export const execution = Type.Object({

@@ -10,6 +10,7 @@ import type {
   AttemptView, CertificateEnd, ClusterView, EventPosition, EventView, ExecutionView, ExecutionViewStatus, JobView, JobViewStatus, NodeView,
   QueueView, RecentRun, WaitsByReason,
 } from "../jobs/views.ts";
+import { presentUpstreamRun } from "../worker/upstream.ts";
 import type { AwaitedRunView, GraphView, UpstreamView } from "../jobs/views/chainviews.ts";
 import { runsOf } from "../jobs/views/runrows.ts";
 import { presentFollowing } from "./following.ts";
@@ -135,9 +136,7 @@ function presentAbout({ redriveOf, upstream, forRun, news, result, aside, checkp
   return {
     ...present("inputs", inputs),
     ...present("redrive_of", redriveOf),
-    ...present("upstream", upstream?.map(({ jobId, executionId, status, result: given }) => {
-      return { job_id: jobId, execution_id: executionId ?? null, status, ...(given === undefined ? {} : { result: JSON.parse(given) }) };
-    })),
+    ...present("upstream", upstream?.map(presentUpstreamRun)),
     ...present("for_run", forRun),
     ...present("news", news && newsForm(news)),
     ...(result === undefined ? {} : { result: JSON.parse(result) }),

@@ -33,7 +33,7 @@ function optional<T extends TSchema>(schema: T) {
 
 const instant = Type.String({ maxLength: 64, description: "an RFC 3339 timestamp, like 2026-11-21T09:30:00Z" });
 
-export const jobId = Type.String({ pattern: JOB_ID, description: "1 to 128 letters, digits, . _ : or -" });
+export const jobId = Type.String({ pattern: JOB_ID, description: "1 to 128 letters, digits, . _ : or - (hash any other text)" });
 /** Where a job is named that exists: its id may be that of a copy for one node, like logrotate@web1. */
 const ANY_JOB_CHARS = `${JOB_ID_CHARS}(?:@[A-Za-z0-9._-]{0,63})?`;
 const ANY_JOB = `^(?!\\.{1,2}$)${ANY_JOB_CHARS}$`;

@@ -27,7 +27,7 @@ import type {
   Activity, AlertState, AllRedriven, CancelledExecution, ChangeOptions, Changed, Cluster, DeadLetter, DeadLetterErrors, DeadLetterFilter,
   Execution, ExecutionFilter, ExecutionStatus, Forecast, ImportOptions, ImportProgress, Job, JobFilter, JobGraph,
   JobUpdate, ListedJob, Live, Namespace, NewJob, NewMember, Occurrence, OfNamespace, Page, PageOptions, PawlEvent, Preview,
-  PreviewedSchedule, Queue, QueueChange, ReadOptions, Redriven, Secret, SpanOptions, Submitted, Triggered, UpdateOptions,
+  Dated, PreviewedSchedule, Queue, QueueChange, ReadOptions, Redriven, Secret, SpanOptions, Submitted, Triggered, UpdateOptions,
 } from "./types.ts";
 import type { JobDiff, JobRevisions } from "./revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
@@ -57,6 +57,7 @@ export type EventOptions = {
 
 export type Client = ReturnType<typeof createClient>;
 
+/** Creates a client of a cluster's API. It moves to another server when one fails. Call `close()` when you are done. */
 export function createClient(options: ClientOptions) {
   const servers = options.servers ?? (options.server === undefined ? [] : [options.server]);
   if (servers.length === 0) throw new PawlError("config", "a client needs at least one server");
@@ -123,8 +124,11 @@ function jobCalls(caller: Caller, json: Json) {
     return json<T>({ method, path: at, body, headers, change: true, idempotencyKey: options?.idempotencyKey });
   };
   return {
-    submit: (job: NewJob, options?: ChangeOptions) => submit(caller, job, options),
-    update: (jobId: string, fields: JobUpdate, options?: UpdateOptions) => change<Changed<"updated">>("PUT", path(jobId), options, fields),
+    /** Creates a job. Rejects with the code "exists" if its `job_id` is taken. */
+    submit: (job: Dated<NewJob>, options?: ChangeOptions) => submit(caller, job, options),
+    /** Changes the given fields of a job that hasn't finished; null resets a field. */
+    update: (jobId: string, fields: Dated<JobUpdate>, options?: UpdateOptions) =>
+      change<Changed<"updated">>("PUT", path(jobId), options, fields),
     /**
      * Running executions end by themselves unless `running` is "cancel". Refused as "has_dependants" while others run after it, unless
      * `dependants` is "cancel", too.
@@ -141,8 +145,11 @@ function jobCalls(caller: Caller, json: Json) {
     /** Makes a new revision with the fields of revision `to`. With `options.revision`, only if the job still has that one. */
     rollback: (jobId: string, to: number, options?: UpdateOptions) =>
       change<Changed<"updated">>("POST", path(jobId, "/rollback"), options, { to }),
+    /** Keeps the job from starting new runs. Runs that have begun continue. */
     pause: (jobId: string, options?: ChangeOptions) => change<Changed<"paused">>("POST", path(jobId, "/pause"), options),
+    /** Lets a paused job run again. */
     resume: (jobId: string, options?: ChangeOptions) => change<Changed<"resumed">>("POST", path(jobId, "/resume"), options),
+    /** Starts an extra run now. */
     trigger: (jobId: string, options?: TriggerOptions) =>
       change<Triggered>("POST", path(jobId, "/trigger"), options, options?.inputs && { inputs: options.inputs }),
     /** Skips the next run, or the one at a time. */
@@ -153,6 +160,7 @@ function jobCalls(caller: Caller, json: Json) {
     /** Runs past due times by the present schedule, oldest first; `operations.get` says how far it is. */
     backfill: (jobId: string, range: Backfill, options?: ChangeOptions) =>
       change<Operation>("POST", path(jobId, "/backfill"), options, range),
+    /** Returns the job with its status and payload. Rejects with the code "not_found" if there is none. */
     get: (jobId: string, read: ReadOptions = {}) => json<Job>({ method: "GET", path: path(jobId, queryOf(read)) }),
     /** Those of many jobs that there are, by their ids. */
     find: (jobIds: Iterable<string>, read: ReadOptions = {}): Promise<Map<string, Job>> =>
@@ -206,7 +214,7 @@ async function* definitions(
   }
 }
 
-async function submit(caller: Caller, job: NewJob, options: ChangeOptions | undefined): Promise<Submitted> {
+async function submit(caller: Caller, job: Dated<NewJob>, options: ChangeOptions | undefined): Promise<Submitted> {
   const call = { method: "POST", path: `${API}/jobs`, body: job, change: true, idempotencyKey: options?.idempotencyKey } as const;
   return caller.run(call, async (response) => {
     const [nextRun, timezone] = [response.header("pawl-next-run"), response.header("pawl-timezone")];

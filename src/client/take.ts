@@ -41,7 +41,7 @@ export type TakenAttempt = {
   at_most_once: boolean;
   checkpoint?: unknown;
   inputs?: Record<string, string>;
-  upstream?: { job_id: string; execution_id: string | null; status: string; result?: unknown }[];
+  upstream?: { job_id: string; execution_id: string | null; status: string; result?: unknown; result_omitted?: string }[];
   heartbeat_timeout_ms?: number;
   news?: { title: string; text: string };
 };

@@ -31,13 +31,17 @@ export type CountingEnd = "success" | "failure" | "completion";
 export type Upstream = { job_id: string; on?: CountingEnd };
 
 export type JobChange = ChangeableFields & {
+  /** What runs it: "http", "shell", "container", "email", or the name of one of your handlers. */
   job_type?: string;
+  /** When it runs, once: an RFC 3339 time such as "2027-03-27T09:00:00Z". */
   schedule_time?: string;
+  /** When it runs repeatedly, such as `{ cron: "0 9 * * *", timezone: "Europe/Berlin" }`. */
   schedule?: Schedule;
   /** In place of a schedule: the jobs that it runs after. Never changes. */
   depends_on?: readonly Upstream[];
   /** In place of a schedule: of what it tells. */
   alert?: Alert;
+  /** Any JSON value up to 256 KiB. Handlers get it as `context.payload`. */
   payload?: unknown;
 };
 
@@ -51,8 +55,18 @@ export type JobUpdate = Pick<JobChange, "job_type" | "payload"> &
   Changing<Omit<JobChange, "job_type" | "payload" | "labels" | "inputs">> &
   { labels?: JobChange["labels"] | null; inputs?: JobChange["inputs"] | null };
 
-/** Needs schedule_time, schedule, depends_on or alert. Without job_id the server makes one. */
-export type NewJob = JobChange & NewFields & { job_type: string; job_id?: string };
+/** A job to submit. It needs one of `schedule_time`, `schedule`, `depends_on` and `alert`. */
+export type NewJob = JobChange & NewFields & {
+  job_type: string;
+  /** Up to 128 letters, digits and . _ : -. Hash other text, such as an email address. Without it, Pawl generates one. */
+  job_id?: string;
+};
+
+/** `submit` and `update` also take a Date. */
+export type Dated<Fields extends JobUpdate> = Omit<Fields, "schedule_time"> & {
+  /** When it runs, once: a Date or an RFC 3339 time. `new Date()` runs it now. */
+  schedule_time?: Exclude<Fields["schedule_time"], undefined> | Date;
+};
 
 export type ImportOptions = {
   /** Under which nothing is done twice for about a day; without it the lines themselves say whether they came before. */
@@ -162,7 +176,7 @@ export type Execution = {
   /** The execution that failed and is run once more; neither this nor what follows is in lists. */
   redrive_of?: string;
   /** Which executions of the jobs before it it follows. */
-  upstream?: readonly { job_id: string; execution_id: string | null; status: string; result?: unknown }[];
+  upstream?: readonly { job_id: string; execution_id: string | null; status: string; result?: unknown; result_omitted?: string }[];
   /** The execution of its chain's first job that it is for. */
   for_run?: string;
   /** What an alert tells: events, and how many there were besides. */

@@ -10,8 +10,9 @@ import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
+import { fanInBytes } from "../jobs/views/abouts.ts";
 import type { RecordOf } from "../jobs/views/abouts.ts";
-import { warnedText } from "../jobs/warnings.ts";
+import { joinedWarnings, warnedText } from "../jobs/warnings.ts";
 import { formatDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
 import type { CallResult, OwnAttempt } from "../worker/remote/calls.ts";
@@ -121,7 +122,7 @@ export class Assignments {
       if (state.version > 2 && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot)) assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
       definitions.push(definition);
-      bytes += definition.specJson.length;
+      bytes += definition.specJson.length + fanInBytes(state, assigned.slot, definition, recordOf);
     }
     return slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, recordOf);
   }
@@ -162,8 +163,10 @@ export class Assignments {
     return Math.min(wallMs, durationMs === undefined ? assignedAtMs : Math.max(assignedAtMs, wallMs - durationMs));
   }
 
-  private writeSuccess(assigned: Assigned, { result, warning }: CallResult, startAtMs: number, clocks: CallClocks): void {
-    const kept = result !== undefined && this.describe(assigned.token)[0]?.keepsResult === true ? result : "";
+  private writeSuccess(assigned: Assigned, { result, omission, warning: own }: CallResult, startAtMs: number, clocks: CallClocks): void {
+    const keepsResult = (result ?? omission) !== undefined && this.describe(assigned.token)[0]?.keepsResult === true;
+    const kept = keepsResult ? (result ?? "") : "";
+    const warning = joinedWarnings(keepsResult ? omission : undefined, own);
     if (warning === undefined || this.mayHaveOlderLeader) this.write(assigned, resultOutcome.completed, startAtMs, kept, clocks);
     else this.write(assigned, resultOutcome.warned, startAtMs, warnedText(warning, kept), clocks);
   }

@@ -75,6 +75,8 @@ export type UpstreamRun = {
   readonly status: string;
   /** What it gave back, as JSON, where that is kept. */
   readonly result?: string | undefined;
+  /** It gave something back that isn't here, for this reason. */
+  readonly resultOmitted?: string | undefined;
 };
 
 const scratch = new ByteWriter(1_024);

@@ -27,3 +27,18 @@ export function splitWarned(text: string): { readonly warning: string; readonly 
   const [line = ""] = text.split("\n", 1);
   return { warning: line || "warning", result: text.slice(line.length + 1) };
 }
+
+/** The warning of a run whose result couldn't be kept. It is how the jobs after it learn that there was one. */
+export function omissionWarning(why: string): string {
+  return `result omitted: ${why}`;
+}
+
+/** Why a run's result wasn't kept, if its warning says so. The Python package has its own wording. */
+export function omissionIn(warning: string): string | undefined {
+  return /(?:^|; )(?:result omitted|the result was left out): (.+)/.exec(warning)?.[1];
+}
+
+/** The omission comes first, because a long warning is cut. */
+export function joinedWarnings(omission: string | undefined, own: string | undefined): string | undefined {
+  return omission === undefined || own === undefined ? (omission ?? own) : `${omission}; ${own}`;
+}

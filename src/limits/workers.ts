@@ -48,4 +48,9 @@ export const workerLimits = {
   /** Longer than a lease, so that a member that stops over its full disk gets no further attempt. */
   fullDiskGivenBackMs: 30_000,
   fullDiskGivenBackMax: 3,
+  /** A worker hands back a run that its own settings forbid up to this attempt, which takes about four minutes. Then attempts count. */
+  unfitGivenBackMax: 100,
+  unfitGivenBackMs: 100,
+  /** Handlers that ignored their abort and never ended. With this many, a process starts nothing more. */
+  hungHandlersMax: 100_000,
 } as const;

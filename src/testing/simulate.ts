@@ -118,8 +118,8 @@ class Simulation {
     this.seed = seed;
     this.span = spanOf(options.from, options.for, { from: "from", for: "for" });
     if (this.span.toMs - this.span.fromMs > testingLimits.simulatedSpanMaxMs) throw wrong("for", "expected at most ten years");
-    // So that what is due at `from` is due after its job was made.
-    this.clock = new SimulatedClock(this.span.fromMs - 1, seed, options.setTime);
+    // So that what is due at `from` is due after its job was made. The user's clock never shows that earlier millisecond.
+    this.clock = new SimulatedClock(this.span.fromMs - 1, seed, (nowMs) => options.setTime?.(Math.max(nowMs, this.span.fromMs)));
     this.script = new Script(this.span, takes, failures, this.clock.random);
     this.userCode = new UserCodeRunner(patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"));
     const vault = new Vault();

@@ -10,11 +10,12 @@ import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
 import type { StoredNewsEvent, Undelivered } from "../jobs/about.ts";
 import { checkpointText } from "./checkpoints.ts";
-import { failedWith, succeeded } from "./executor.ts";
+import { succeeded } from "./executor.ts";
 import { succeededWith } from "./kept.ts";
 import { unprocessable } from "./payload.ts";
 import { Template, wordsOf } from "./templates.ts";
 import type { TemplateValues } from "./templates.ts";
+import { thrownOutcome, thrownText } from "./thrown.ts";
 import { followedRun } from "./upstream.ts";
 import type { FollowedRun } from "./upstream.ts";
 import { payloadWith } from "./inputs.ts";
@@ -43,8 +44,9 @@ export type HandlerContext = {
   /** What the attempts before this one have saved last, wherever they ran; undefined for nothing. */
   readonly checkpoint?: unknown;
   /**
-   * Saves how far this attempt has got, any JSON value up to 4 KiB: a next attempt begins with it. Takes no time; at most one a second is
-   * sent, and the newest counts. Throws when it is too large.
+   * Saves how far this attempt has got, any JSON value up to 4 KiB: a next attempt begins with it.
+   * It returns before the value is stored: the newest is sent once a second, so a crash can lose the latest saves.
+   * Throws when it is too large.
    */
   save(value: unknown): void;
   /** Says that this attempt is alive, where its job has a heartbeat_timeout; log lines and save() say so too. */
@@ -100,7 +102,7 @@ export function pluginExecutor(plugin: Plugin): Executor {
     try {
       plugin.validate?.(payload);
     } catch (error) {
-      throw unprocessable("payload", `rejected by ${plugin.type}: ${messageOf(error)}`);
+      throw unprocessable("payload", `rejected by ${plugin.type}: ${thrownText(error)}`);
     }
   };
   return {
@@ -113,7 +115,7 @@ export function pluginExecutor(plugin: Plugin): Executor {
         const value = await plugin.run(handlerContext(payload === context.payload ? context : { ...context, payload }));
         return context.keepsResult === true ? succeededWith(value, context) : succeeded;
       } catch (error) {
-        return failedWith(messageOf(error));
+        return thrownOutcome(error, context.output);
       }
     },
   };

@@ -38,7 +38,7 @@ import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 
 export type RunnerOptions = {
   readonly executors: ReadonlyMap<string, Executor>;
-  /** What the leader plans with. Here at most twice as many run, counting those that were aborted and do not end. */
+  /** What the leader plans with. Here at most twice as many run, counting a job's own attempts that never ended. */
   readonly slots: number;
   readonly shard: number;
   readonly system: System;
@@ -72,6 +72,7 @@ type Attempt = {
   verdict: "timeout" | "silent" | "cancelled" | "given_back" | undefined;
   readonly deliverOnce: boolean;
   reported: boolean;
+  isHung?: boolean;
 };
 
 export class Runner {
@@ -89,6 +90,9 @@ export class Runner {
   private newestToken = -1;
   /** Calls of `run` that have not returned, with those whose attempt was already reported. */
   private running = 0;
+  /** How many of those were reported without their end, in all and by job. They hold back only their own job. */
+  private hung = 0;
+  private readonly hungByJob = new Map<string, number>();
   private refusing = false;
   /** For how long it was waited already for what was aborted at the end. */
   private waitedMs = 0;
@@ -226,7 +230,7 @@ export class Runner {
     const { system, logger } = this.options;
     const sequence = batch.sequences[i] as number;
     const token = batch.tokens[i] as number;
-    if (this.running >= 2 * this.options.slots) {
+    if (this.isFull(batch, i)) {
       const { jobId, executionId } = runIdsOf(batch.details, i, sequence);
       logger.warn({ jobId, executionId, sequence, running: this.running }, "no free slot: too many aborted handlers are still running");
       this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
@@ -276,6 +280,21 @@ export class Runner {
       else await checkpoints.settle();
       this.settle(attempt, outcome);
     });
+  }
+
+  private isFull({ details, sequences }: StartBatch, i: number): boolean {
+    const mostRunning = 2 * this.options.slots;
+    if (this.running < mostRunning) return false;
+    const ownHung = this.hungByJob.get(runIdsOf(details, i, sequences[i] as number).jobId ?? "") ?? 0;
+    return this.running - this.hung + ownHung >= mostRunning || this.hung >= limits.hungHandlersMax;
+  }
+
+  private countHung(attempt: Attempt, change: 1 | -1): void {
+    const count = (this.hungByJob.get(attempt.jobId) ?? 0) + change;
+    attempt.isHung = change === 1;
+    this.hung += change;
+    if (count === 0) this.hungByJob.delete(attempt.jobId);
+    else this.hungByJob.set(attempt.jobId, count);
   }
 
   /** All that an attempt does outwards is a sign of life. */
@@ -382,6 +401,7 @@ export class Runner {
       const { jobId, executionId, sequence } = attempt;
       const { logger } = this.options;
       logger.warn({ jobId, executionId, sequence, verdict }, "the attempt is still running after its abort; its result will be dropped");
+      this.countHung(attempt, 1);
       this.finish(attempt, failedWith(`${reason}, and didn't stop within ${limits.abortMaxMs} ms`));
     });
     attempt.controller.abort(new Error(reason));
@@ -396,6 +416,7 @@ export class Runner {
 
   private settle(attempt: Attempt, outcome: RunOutcome): void {
     this.running--;
+    if (attempt.isHung === true) this.countHung(attempt, -1);
     if (this.running === 0) this.still?.();
     this.finish(attempt, outcome);
   }

@@ -15,7 +15,7 @@ import type { Definition } from "../jobs/definition.ts";
 import { findDefinition } from "../jobs/tables/definitionrows.ts";
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import type { HistoryRow } from "../jobs/history.ts";
-import { startAbout } from "../jobs/views/abouts.ts";
+import { fanInBytes, startAbout } from "../jobs/views/abouts.ts";
 import type { RecordOf } from "../jobs/views/abouts.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
@@ -291,6 +291,8 @@ export class WorkerSession {
     const alive = this.session !== 0 && nowMs < notAfterMs;
     const startable: number[] = [];
     const definitions: (Definition | undefined)[] = [];
+    // Wide fan-ins that don't fit into this batch are handed back uncounted, and start a moment later.
+    let roomBytes: number = limits.takeAnswerBytes;
     for (const slot of this.arrivals) {
       if (live.session[slot] !== this.session || !this.state.occupies(slot)) continue;
       const sequence = live.sequence[slot] as number;
@@ -301,7 +303,9 @@ export class WorkerSession {
       const isNeeded = isStartable && (needsDetails(this.state.classOfLive(slot)) || live.hasCheckpoint(slot) || this.io.wantsDetails);
       const isNamed = isStartable && this.state.version > 2 && this.state.jobs.has(live.job[slot] as number, jobFlags.oneShot);
       const definition = isNeeded || isNamed ? pinned(this.state, slot) : undefined;
-      if (isStartable && (definition !== undefined || !isNeeded)) {
+      const bytes = isNeeded ? fanInBytes(this.state, slot, definition, this.recordOf) : 0;
+      if (isStartable && (definition !== undefined || !isNeeded) && (bytes === 0 || roomBytes > 0)) {
+        roomBytes -= bytes;
         const row = this.running.put(sequence, token, isNamed ? definition?.jobId : "");
         this.running.void[row] = 0;
         startable.push(slot);

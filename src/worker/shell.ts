@@ -32,8 +32,10 @@ import { enterCgroup, launcherFor } from "./shell/launcher.ts";
 import type { Account } from "../base/children.ts";
 import { Families } from "./shell/family.ts";
 import { MemoryWatch } from "./shell/memory.ts";
+import { writeOwnFile } from "./shell/ownfile.ts";
 import { takeResult } from "./shell/resultfile.ts";
 import { Usages } from "./shell/usages.ts";
+import { upstreamJson } from "./upstream.ts";
 import { exitOutcome, keepingWarning } from "./verdicts.ts";
 
 export type ShellOptions = {
@@ -91,6 +93,15 @@ class Commands {
   }
 
   async run(command: ShellCommand, context: RunContext): Promise<RunOutcome> {
+    try {
+      return await this.runToEnd(command, context);
+    } finally {
+      const { pipes } = this.options;
+      if (context.upstream !== undefined) fs.rmSync(pipes.upstreamFile(context.tokenCounter), { force: true, recursive: true });
+    }
+  }
+
+  private async runToEnd(command: ShellCommand, context: RunContext): Promise<RunOutcome> {
     const { pipes, system, account } = this.options;
     const cgroup = this.options.cgroups?.make();
     const saved = new CheckpointFile(pipes.checkpointFile(context.tokenCounter), context, system, account);
@@ -160,11 +171,13 @@ class Commands {
         return pipe;
       });
       const result = context.keepsResult === true ? pipes.resultFile(context.tokenCounter) : undefined;
+      const upstream = context.upstream && pipes.upstreamFile(context.tokenCounter);
+      if (upstream !== undefined) writeOwnFile(upstream, upstreamJson(context.upstream ?? []), account);
       saved.begin();
       const launcher = launcherFor(command, cgroup, account);
       const child = spawn("/bin/sh", launcher.argv, {
         ...launcher.options,
-        env: environmentOf(this.environment, command.env, context, { result, checkpoint: saved.name }),
+        env: environmentOf(this.environment, command.env, context, { result, upstream, checkpoint: saved.name }),
         detached: true,
         stdio: [input ?? "ignore", made[0]?.writeFd ?? "pipe", made[1]?.writeFd ?? "pipe", "pipe"],
       });

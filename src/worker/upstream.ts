@@ -9,35 +9,51 @@ export type FollowedRun = {
   /** Absent when its record has aged out. */
   readonly executionId?: string | undefined;
   readonly status: string;
-  /** What it gave back, where its job keeps that. */
+  /** What it returned, if its job has `keep_result`. Reading it throws if the result was omitted. */
   readonly result?: unknown;
+  /** Present if it returned something that Pawl doesn't have, such as a result over 4 KiB. Contains the reason. */
+  readonly resultOmitted?: string | undefined;
 };
 
-export function followedRun({ jobId, executionId, status, result }: UpstreamRun): FollowedRun {
+export function followedRun({ jobId, executionId, status, result, resultOmitted }: UpstreamRun): FollowedRun {
+  const run = { jobId, ...(executionId !== undefined && { executionId }), status };
+  if (resultOmitted === undefined) return result === undefined ? run : { ...run, result: JSON.parse(result) as unknown };
   return {
-    jobId,
-    ...(executionId !== undefined && { executionId }),
-    status,
-    ...(result !== undefined && { result: JSON.parse(result) as unknown }),
+    ...run,
+    resultOmitted,
+    get result(): never {
+      throw new Error(`the result of ${jobId} was omitted: ${resultOmitted}. To go on without it, check resultOmitted first`);
+    },
   };
 }
 
-/** A list in JSON, as the API shows it; the last ones are left out where there is no room. */
+type PresentedRun = { job_id: string; execution_id: string | null; status: string; result?: unknown; result_omitted?: string };
+
+/** As the API shows it. */
+export function presentUpstreamRun({ jobId, executionId, status, result, resultOmitted }: UpstreamRun): PresentedRun {
+  return {
+    job_id: jobId, execution_id: executionId ?? null, status,
+    ...(result !== undefined && { result: JSON.parse(result) as unknown }),
+    ...(resultOmitted !== undefined && { result_omitted: resultOmitted }),
+  };
+}
+
+/** The whole list in JSON, for $PAWL_UPSTREAM_FILE. */
+export function upstreamJson(runs: readonly UpstreamRun[]): string {
+  return JSON.stringify(runs.map(presentUpstreamRun));
+}
+
+/** For $PAWL_UPSTREAM. A list that doesn't fit is replaced by text that no JSON parser takes, because a part would pass for the whole. */
 export function upstreamText(runs: readonly UpstreamRun[]): string {
-  const parts = runs.map(({ jobId, executionId, status, result }) => {
-    const known = JSON.stringify({ job_id: jobId, execution_id: executionId ?? null, status });
-    return result === undefined ? known : `${known.slice(0, -1)},"result":${result}}`;
-  });
-  return `[${fitting(parts, ",", limits.upstreamTextMaxBytes - 2)}]`;
+  const json = upstreamJson(runs);
+  return Buffer.byteLength(json) <= limits.upstreamTextMaxBytes ? json : "too large for a variable: read the file $PAWL_UPSTREAM_FILE";
 }
 
-/** The ids of the executions. */
+const CUT_OFF = "truncated";
+
+/** The ids of the executions. A list that doesn't fit ends with a word that is no id. */
 export function upstreamHeader(runs: readonly UpstreamRun[]): string {
-  return fitting(runs.flatMap(({ executionId }) => executionId ?? []), ", ", limits.upstreamHeaderMaxBytes);
-}
-
-function fitting(parts: readonly string[], separator: string, maxBytes: number): string {
-  let usedBytes = 0;
-  const end = parts.findIndex((part) => (usedBytes += Buffer.byteLength(part) + separator.length) - separator.length > maxBytes);
-  return (end < 0 ? parts : parts.slice(0, end)).join(separator);
+  const all = runs.flatMap(({ executionId }) => executionId ?? []).join(", ");
+  if (all.length <= limits.upstreamHeaderMaxBytes) return all;
+  return `${all.slice(0, all.lastIndexOf(", ", limits.upstreamHeaderMaxBytes - CUT_OFF.length - 2))}, ${CUT_OFF}`;
 }

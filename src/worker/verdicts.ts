@@ -2,6 +2,7 @@
 
 import { exitCodeField, meaningOf, parseCodes, statusCodeField } from "../definition/codes.ts";
 import type { CodeMeaning } from "../definition/codes.ts";
+import { joinedWarnings } from "../jobs/warnings.ts";
 import { failedWith, succeeded } from "./executor.ts";
 import type { RunOutcome } from "./executor.ts";
 
@@ -34,5 +35,7 @@ function outcomeOf(meaning: CodeMeaning, code: string, isUsuallySuccess: boolean
 
 /** `withResult` is what became of reading the result of an attempt that ended with `outcome`. */
 export function keepingWarning(outcome: RunOutcome, withResult: RunOutcome): RunOutcome {
-  return outcome.ok && withResult.ok && outcome.warning !== undefined ? { ...withResult, warning: outcome.warning } : withResult;
+  if (!outcome.ok || !withResult.ok || outcome.warning === withResult.warning) return withResult;
+  const warning = joinedWarnings(withResult.warning, outcome.warning);
+  return warning === undefined ? withResult : { ...withResult, warning };
 }

@@ -51,7 +51,7 @@ test("values are refused with what is expected and what came", () => {
     labels: { "a b": "x", c: [] }, description: "x".repeat(1025),
   };
   assert.deepEqual(mismatches(newJob, body, "the body").map(({ detail }) => detail), [
-    'job_id: expected 1 to 128 letters, digits, . _ : or -, got "a b"',
+    'job_id: expected 1 to 128 letters, digits, . _ : or - (hash any other text), got "a b"',
     "priority: must be one of high, medium, low, not \"hihg\"; did you mean high?",
     'schedule: expected an object like {"cron": ...}, got "0 9 * * *"',
     "timeout: expected a string (a duration like 30s, 1h30m or PT30S), got 30",

@@ -63,7 +63,7 @@ test("an unknown type is named with the one that was meant, and commands with th
   assert.equal(await refused("HTTP"), 'job_type: unknown job type "HTTP" (available: http, noop, shell); did you mean http?');
   backend.jobTypes = () => ["http", "noop"];
   assert.match(await refused("shell"), /\(available: http, noop\); to run commands, set \[shell\] enabled = true on a node$/);
-  assert.match(await refused("cobol"), /\(available: http, noop\)$/);
+  assert.match(await refused("cobol"), /\(available: http, noop\); to add a type, first start a worker that handles it$/);
 });
 
 /** Method, URL, body, status, field. */

@@ -64,7 +64,7 @@ export const bounds: readonly Bound[] = [
   bound("grants per user, token or group", "grantsMax", "invalid"),
   bound("pending password checks per node", "passwordsWaitingMax", "overloaded"),
   bound("audit log records per book", "auditRecordsMax", { text: "the oldest are dropped" }),
-  bound("stored result of a run", "resultMaxBytes", { text: "it is dropped, with a note in the output" }),
+  bound("stored result of a run", "resultMaxBytes", { text: "it is omitted, and the run gets a warning" }),
   bound("checkpoint of a run", "progressMaxBytes", "too_large"),
   bound("attempts per run", "attemptsMax", "invalid"),
   bound("uncounted attempts lost with their node", "lossesMax", { text: "the run fails" }),

@@ -240,6 +240,18 @@ test("a job that is added after its upstream job has ended gets the kept result"
   assert.equal((JSON.parse(about) as { upstream: { result?: string }[] }).upstream[0]?.result, '{"rows":3}');
 });
 
+test("a wide fan-in gets every result, and is told of one that is gone", () => {
+  const names = Array.from({ length: 90 }, (_, n) => `item${n}`);
+  const play = new ChainPlay({ ...Object.fromEntries(names.map((name) => [name, once])), sum: after(...names) });
+  for (const name of names) play.end(play.start(name), "completed", JSON.stringify("r".repeat(3_000)));
+  const { state, history } = play.machine;
+  const [slot, definition] = [play.start("sum"), definitionOf(state, play.machine.job("sum"))];
+  const told = (kept: typeof history) =>
+    (JSON.parse(startAbout(state, slot, definition, (ordinal) => kept[ordinal - 1])) as { upstream: object[] }).upstream;
+  assert.equal(told(history).filter((run) => "result" in run).length, 90);
+  assert.equal(told([]).filter((run) => "resultOmitted" in run).length, 90);
+});
+
 for (const isPutAside of [false, true]) {
   test(`a schedule whose last run failed${isPutAside ? " and was put aside" : ""} is no success for a job that is added later`, () => {
     const play = new ChainPlay({});

@@ -120,12 +120,13 @@ test("what a program writes into its files is kept, as of a command", async () =
   assert.deepEqual(await doneWith(give('{"rows": 3}\n'), { keepsResult }), [{ ok: true, result: '{"rows":3}' }, ""]);
   assert.deepEqual(await doneWith(give("three"), { keepsResult }), [{ ok: true, result: '"three"' }, ""]);
   assert.deepEqual(await doneWith(() => undefined, { keepsResult }), [{ ok: true }, ""]);
-  const tooLong = "warn result omitted: 4099 bytes as JSON, but the limit is 4096\n";
-  assert.deepEqual(await doneWith(give("x".repeat(4_097)), { keepsResult }), [{ ok: true }, tooLong]);
-  const huge = "warn result omitted: $PAWL_RESULT is too large (1000000 bytes)\n";
-  assert.deepEqual(await doneWith(give("x".repeat(1_000_000)), { keepsResult }), [{ ok: true }, huge]);
+  const omitted = (why: string) => [{ ok: true, warning: `result omitted: ${why}` }, `warn result omitted: ${why}\n`];
+  const tooLong = omitted("4099 bytes as JSON, but the limit is 4096");
+  assert.deepEqual(await doneWith(give("x".repeat(4_097)), { keepsResult }), tooLong);
+  const huge = omitted("$PAWL_RESULT is too large (1000000 bytes)");
+  assert.deepEqual(await doneWith(give("x".repeat(1_000_000)), { keepsResult }), huge);
   const folder = (container: FakeContainer): void => void mkdirSync(container.fileOf("PAWL_RESULT"));
-  assert.deepEqual(await doneWith(folder, { keepsResult }), [{ ok: true }, "warn result omitted: $PAWL_RESULT is not a regular file\n"]);
+  assert.deepEqual(await doneWith(folder, { keepsResult }), omitted("$PAWL_RESULT is not a regular file"));
   await doneWith((container) => assert.throws(() => container.fileOf("PAWL_RESULT"), /it has no/));
 });
 

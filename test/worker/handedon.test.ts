@@ -13,7 +13,7 @@ import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { handlerExecutor } from "../../src/worker/plugin.ts";
 import type { HandlerContext } from "../../src/worker/plugin.ts";
-import { upstreamText } from "../../src/worker/upstream.ts";
+import { followedRun, upstreamHeader } from "../../src/worker/upstream.ts";
 import { ProcessSystem, TestSystem, contextOf } from "./fixtures.ts";
 import { commandContext, shellIn } from "./shellparts.ts";
 
@@ -31,6 +31,8 @@ const shown = [
 const news = { events: [{ event: "failed", atMs: 0, jobId: "load", text: "$(touch x); `id` \"'" } as const], more: 2 };
 const told = "load failed at 1970-01-01T00:00:00.000Z: $(touch x); `id` \"'\nand 2 more";
 
+const omitted = (why: string) => [{ ok: true, warning: `result omitted: ${why}` }, `warn result omitted: ${why}\n`];
+
 async function outcomeOf(executor: Executor, payload: unknown, overrides: Partial<RunContext>) {
   const { context, text } = commandContext(payload, overrides);
   return { outcome: await executor.run(context), log: text("log"), stdout: text("stdout") };
@@ -45,9 +47,9 @@ test("a command reads whom it follows, and writes what it gives back", async () 
   assert.deepEqual(await run("true"), { outcome: { ok: true }, log: "", stdout: "" });
   assert.deepEqual((await run('echo 1 > "$PAWL_RESULT"; exit 3')).outcome, { ok: false, error: "exit code 3" });
   const large = await run('head -c 5000 /dev/zero | tr "\\0" x > "$PAWL_RESULT"');
-  assert.deepEqual([large.outcome, large.log], [{ ok: true }, "warn result omitted: 5002 bytes as JSON, but the limit is 4096\n"]);
+  assert.deepEqual([large.outcome, large.log], omitted("5002 bytes as JSON, but the limit is 4096"));
   const odd = await run('mkfifo "$PAWL_RESULT"');
-  assert.deepEqual([odd.outcome, odd.log], [{ ok: true }, "warn result omitted: $PAWL_RESULT is not a regular file\n"]);
+  assert.deepEqual([odd.outcome, odd.log], omitted("$PAWL_RESULT is not a regular file"));
   assert.deepEqual(fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("result")), []);
   assert.equal((await run('echo "${PAWL_RESULT-none}${PAWL_UPSTREAM-none}"', { keepsResult: false })).stdout, "nonenone\n");
 });
@@ -82,9 +84,8 @@ test("a handler gets them as values, and what it returns is kept", async () => {
   assert.deepEqual((await outcomeOf(returning(5), null, {})).outcome, { ok: true });
   const circular: unknown[] = [];
   circular.push(circular);
-  const omitted = await outcomeOf(returning(circular), null, { keepsResult: true });
-  const why = "warn result omitted: JSON can't represent a BigInt or a circular reference\n";
-  assert.deepEqual([omitted.outcome, omitted.log], [{ ok: true }, why]);
+  const odd = await outcomeOf(returning(circular), null, { keepsResult: true });
+  assert.deepEqual([odd.outcome, odd.log], omitted("JSON can't represent a BigInt or a circular reference"));
 });
 
 test("a request names them, and its answer is kept", async (t) => {
@@ -109,16 +110,25 @@ test("a request names them, and its answer is kept", async (t) => {
   assert.equal(asked[0]?.headers["pawl-upstream"], "x-1");
   assert.deepEqual(await run("/text"), [{ ok: true, result: '"fine ☃"' }, ""]);
   assert.deepEqual(await run("/empty"), [{ ok: true }, ""]);
-  const omitted = `warn result omitted: the response is too large (${limits.responseMaxBytes + 2} bytes)\n`;
-  assert.deepEqual(await run("/large"), [{ ok: true }, omitted]);
+  assert.deepEqual(await run("/large"), omitted(`the response is too large (${limits.responseMaxBytes + 2} bytes)`));
   assert.deepEqual(await run("/json", { keepsResult: false }), [{ ok: true }, ""]);
   assert.equal(asked.at(-1)?.headers["pawl-upstream"], undefined);
 });
 
-test("of too many upstreams the last ones are left out", () => {
+test("a part of a wide fan-in never passes for the whole", async () => {
   const run = { status: "completed", result: JSON.stringify("r".repeat(200)) };
   const many = Array.from({ length: 1_000 }, (_, n) => ({ ...run, jobId: `job-${n}`, executionId: `x-${n}` }));
-  const text = upstreamText(many);
-  const kept = JSON.parse(text) as unknown[];
-  assert.ok(text.length <= limits.upstreamTextMaxBytes && text.length > limits.upstreamTextMaxBytes - 400 && kept.length < 1_000);
+  const shell = shellIn(folder, new ProcessSystem());
+  const printed = async (command: string) => (await outcomeOf(shell, { command }, { upstream: many })).stdout;
+  assert.match(await printed("printenv PAWL_UPSTREAM"), /^too large.*PAWL_UPSTREAM_FILE/);
+  assert.equal(await printed(`tr , '\\n' < "$PAWL_UPSTREAM_FILE" | grep -c '"result"'`), "1000\n");
+  assert.deepEqual(fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("upstream")), []);
+  assert.match(upstreamHeader(many), /^x-0, .*\d, truncated$/);
+  assert.ok(upstreamHeader(many).length <= limits.upstreamHeaderMaxBytes);
+});
+
+test("a handler can't take an omitted result for an absent one", () => {
+  const run = followedRun({ jobId: "big", status: "completed", resultOmitted: "5002 bytes" });
+  assert.equal(run.resultOmitted, "5002 bytes");
+  assert.throws(() => run.result, /the result of big was omitted: 5002 bytes/);
 });

@@ -52,6 +52,7 @@ export const takeRequest = Type.Object({
 const text = Type.String();
 const upstream = Type.Object({
   job_id: text, execution_id: Type.Union([text, Type.Null()]), status: text, result: optional(Type.Unknown()),
+  result_omitted: optional(text),
 });
 
 const attempt = Type.Object({

@@ -5,11 +5,12 @@ import { PawlError, assert } from "../../base/errors.ts";
 import { parseDuration } from "../../base/time.ts";
 import { parseToken, tokenText } from "../../base/token.ts";
 import { isNodeTag } from "../../definition/copies.ts";
-import type { UpstreamRun } from "../../jobs/about.ts";
 import { limits } from "../../limits.ts";
 import { latenessOf, withoutFindings } from "../../worker/briefing.ts";
 import { hasFields, payloadWith } from "../../worker/inputs.ts";
 import type { CallResult, CallVerdict, CallingWorker, TakeCall } from "../../worker/remote/calls.ts";
+import { succeededWith } from "../../worker/kept.ts";
+import { presentUpstreamRun } from "../../worker/upstream.ts";
 import { cut } from "../../worker/results.ts";
 import { detailsOf } from "../../worker/startdetails.ts";
 import { Template, wordsOf } from "../../worker/templates.ts";
@@ -86,11 +87,12 @@ function resultFrom(sent: SentResult, at: number): CallResult {
   if (outcome === "completed" && error !== undefined) {
     throw new PawlError("invalid", `results.${at}.error: a completed attempt has no error`, { field: `results.${at}.error` });
   }
-  const json = sent.result === undefined ? undefined : JSON.stringify(sent.result);
+  const kept = succeededWith(sent.result, { output: { write: () => undefined } });
   return {
     token: counterOf(sent.token),
     outcome,
-    ...(json !== undefined && Buffer.byteLength(json) <= limits.resultMaxBytes && { result: json }),
+    ...(kept.result !== undefined && { result: kept.result }),
+    ...(kept.warning !== undefined && { omission: kept.warning }),
     ...(warning && { warning: cut(warning.replaceAll(/\p{Cc}+/gu, " ")) }),
     ...(error && { error: cut(error) }),
     ...(sent.retry === false && { isFinal: true }),
@@ -132,13 +134,8 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt 
     at_most_once: details.deliverOnce,
     ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
     ...(inputs && { inputs }),
-    ...(upstream && { upstream: upstream.map(upstreamFrom) }),
+    ...(upstream && { upstream: upstream.map(presentUpstreamRun) }),
     ...(heartbeatMs !== undefined && { heartbeat_timeout_ms: heartbeatMs }),
     ...(template && { news: { title: template.words.title, text: template.words.text } }),
   };
-}
-
-function upstreamFrom({ jobId, executionId, status, result }: UpstreamRun): NonNullable<SentAttempt["upstream"]>[number] {
-  const kept = result !== undefined && { result: JSON.parse(result) as unknown };
-  return { job_id: jobId, execution_id: executionId ?? null, status, ...kept };
 }

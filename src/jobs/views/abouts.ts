@@ -16,7 +16,7 @@ import type { ExecutionView } from "../views.ts";
 import type { StoredSecret } from "../apply/applyaccess.ts";
 import { checkpointOf } from "../apply/checkpoints.ts";
 import { isUntimed, specFrom } from "../../definition/stored.ts";
-import { limits } from "../../limits.ts";
+import { omissionIn } from "../warnings.ts";
 
 export type RecordOf = (ordinal: number) => HistoryRow | undefined;
 
@@ -36,6 +36,15 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const checkpoint = checkpointOf(state, slot)?.text;
   if (after === undefined && news === undefined && secrets === undefined && checkpoint === undefined && inputs === undefined) return "";
   return JSON.stringify({ news, upstream: after && upstreamRuns(state, definition, after, recordOf), secrets, checkpoint, inputs });
+}
+
+/** A shorter definition names so few upstream jobs that their results are no larger than a payload or two. */
+const WIDE_SPEC_BYTES = 2_048;
+
+/** What the start of a wide fan-in carries besides its definition, which can be megabytes. 0 for other jobs. */
+export function fanInBytes(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): number {
+  const isWide = definition !== undefined && definition.specJson.length > WIDE_SPEC_BYTES && isUntimed(definition.specJson);
+  return isWide ? startAbout(state, slot, definition, recordOf).length : 0;
 }
 
 /** The secrets that a payload refers to, encrypted as they are now; a name without one is left out. */
@@ -64,17 +73,17 @@ const REDRIVE = 2;
 function upstreamRuns(state: State, definition: Definition, after: NonNullable<About["after"]>, recordOf: RecordOf): UpstreamRun[] {
   const { schedule } = specOf(definition);
   const upstreams: readonly UpstreamSpec[] = schedule.kind === "after" ? schedule.upstreams : [];
-  let room: number = limits.payloadMaxBytes;
   return after.flatMap(([ordinal, ending], at) => {
     const { jobId } = upstreams[at] ?? {};
     if (jobId === undefined) return [];
-    const sequence = recordOf(ordinal)?.sequence ?? 0;
+    const { sequence = 0, note = "" } = recordOf(ordinal) ?? {};
     const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence) };
     const run = { jobId, status: endings[ending % KEPT] as string, ...id };
     const result = sequence === 0 || ending < KEPT ? undefined : aboutOf(state, sequence)?.result;
-    if (result === undefined || result.length > room) return [run];
-    room -= result.length;
-    return [{ ...run, result }];
+    if (result !== undefined) return [{ ...run, result }];
+    const omission = run.status === "completed" ? omissionIn(note) : undefined;
+    const resultOmitted = ending >= KEPT ? "its run is no longer, or not yet, in this node's history" : omission;
+    return [resultOmitted === undefined ? run : { ...run, resultOmitted }];
   });
 }
 

@@ -6,6 +6,7 @@ import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
 import { resultOmitted } from "../kept.ts";
 import type { OwnFiles } from "../shell/environment.ts";
+import { upstreamJson } from "../upstream.ts";
 import { keepingWarning } from "../verdicts.ts";
 import { ProgressSaver, resultIn, textOfCheckpoint } from "../written.ts";
 import { archiveOf, firstFileIn } from "./archive.ts";
@@ -16,11 +17,12 @@ import { reasonOf } from "./failures.ts";
 
 const FOLDER = ".pawl";
 const RESULT = `/${FOLDER}/result`;
+const UPSTREAM = `/${FOLDER}/upstream`;
 const CHECKPOINT = `/${FOLDER}/checkpoint`;
 
 /** What their variables say. */
-export function fileNamesFor({ keepsResult }: RunContext): OwnFiles {
-  return { result: keepsResult === true ? RESULT : undefined, checkpoint: CHECKPOINT };
+export function fileNamesFor({ keepsResult, upstream }: RunContext): OwnFiles {
+  return { result: keepsResult === true ? RESULT : undefined, checkpoint: CHECKPOINT, upstream: upstream && UPSTREAM };
 }
 
 export class ContainerFiles {
@@ -40,10 +42,11 @@ export class ContainerFiles {
 
   /** Before the container starts. */
   async begin(): Promise<void> {
-    const { checkpoint } = this.context;
+    const { checkpoint, upstream } = this.context;
     const text = checkpoint === undefined ? undefined : textOfCheckpoint(checkpoint);
     const file = text === undefined ? [] : [{ name: CHECKPOINT.slice(1), mode: 0o666, text }];
-    const body = archiveOf([{ name: FOLDER, mode: 0o777 }, ...file]); // (P2)
+    const followed = upstream === undefined ? [] : [{ name: UPSTREAM.slice(1), mode: 0o444, text: upstreamJson(upstream) }];
+    const body = archiveOf([{ name: FOLDER, mode: 0o777 }, ...file, ...followed]); // (P2)
     await this.engine.ask(`/containers/${this.container}/archive`, { method: "PUT", query: { path: "/" }, body });
     if (text !== undefined) this.seen = stampOf(firstFileIn(archiveOf(file)));
   }

@@ -15,6 +15,8 @@ export type CallResult = {
   readonly outcome: (typeof callOutcomes)[number];
   /** As JSON. */
   readonly result?: string | undefined;
+  /** The warning for a result that is too large, in case its job keeps results. */
+  readonly omission?: string | undefined;
   readonly warning?: string | undefined;
   readonly error?: string | undefined;
   readonly isFinal?: boolean | undefined;

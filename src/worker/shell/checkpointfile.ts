@@ -7,7 +7,7 @@ import type { System, Timer } from "../../system.ts";
 import type { RunContext } from "../executor.ts";
 import { ProgressSaver, textOfCheckpoint } from "../written.ts";
 import type { Account } from "../../base/children.ts";
-import { readOwnFile } from "./ownfile.ts";
+import { readOwnFile, writeOwnFile } from "./ownfile.ts";
 
 export class CheckpointFile {
   readonly name: string;
@@ -30,15 +30,7 @@ export class CheckpointFile {
   /** Throws when it cannot be written. */
   begin(): void {
     if (this.checkpoint !== undefined) {
-      // Another command may have put a link under this name, to a file that only this process can write.
-      fs.rmSync(this.name, { force: true });
-      const fd = fs.openSync(this.name, "wx", 0o600);
-      try {
-        fs.writeFileSync(fd, textOfCheckpoint(this.checkpoint));
-        if (this.account !== undefined) fs.fchownSync(fd, this.account.uid, this.account.gid);
-      } finally {
-        fs.closeSync(fd);
-      }
+      writeOwnFile(this.name, textOfCheckpoint(this.checkpoint), this.account);
       this.seen = this.look();
     }
     this.watch();

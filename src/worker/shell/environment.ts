@@ -29,8 +29,8 @@ export function cronEnvironment(account?: { readonly name: string; readonly home
   };
 }
 
-/** Where the command may write what it gives back, and how far it has got. */
-export type OwnFiles = { readonly result?: string | undefined; readonly checkpoint?: string | undefined };
+/** Where the command may write what it gives back, and how far it has got; and where it finds the runs that it follows. */
+export type OwnFiles = Readonly<Partial<Record<"result" | "checkpoint" | "upstream", string | undefined>>>;
 
 export function environmentOf(base: Environment, declared: Environment, context: RunContext, files: OwnFiles = {}): Environment {
   return {
@@ -43,6 +43,7 @@ export function environmentOf(base: Environment, declared: Environment, context:
     PAWL_JOB_ID: context.jobId,
     PAWL_SCHEDULED_AT: formatInstant(context.scheduledAtMs),
     ...(context.upstream !== undefined && { PAWL_UPSTREAM: upstreamText(context.upstream) }),
+    ...(files.upstream !== undefined && { PAWL_UPSTREAM_FILE: files.upstream }),
     ...(files.result !== undefined && { PAWL_RESULT: files.result }),
     ...(files.checkpoint !== undefined && { PAWL_CHECKPOINT: files.checkpoint }),
     ...newsVariables(context),

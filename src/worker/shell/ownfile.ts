@@ -21,3 +21,16 @@ export function readOwnFile(file: string, owner: number | undefined): WrittenTex
     fs.closeSync(fd);
   }
 }
+
+/** Creates a file that only the command's user can read. */
+export function writeOwnFile(name: string, text: string, owner: { readonly uid: number; readonly gid: number } | undefined): void {
+  // Another command may have put a link under this name, to a file that only this process can write.
+  fs.rmSync(name, { force: true });
+  const fd = fs.openSync(name, "wx", 0o600);
+  try {
+    fs.writeFileSync(fd, text);
+    if (owner !== undefined) fs.fchownSync(fd, owner.uid, owner.gid);
+  } finally {
+    fs.closeSync(fd);
+  }
+}

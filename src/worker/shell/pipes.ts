@@ -76,6 +76,11 @@ export class Pipes {
     return path.join(this.results, `result-${token}`);
   }
 
+  /** Of a file with the runs that a command follows. */
+  upstreamFile(token: number): string {
+    return path.join(this.results, `upstream-${token}`);
+  }
+
   /** Of a file for how far a command has got. */
   checkpointFile(token: number): string {
     return path.join(this.results, `checkpoint-${token}`);

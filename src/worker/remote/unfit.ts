@@ -1,0 +1,42 @@
+// A worker doesn't get the members' settings, so it can be given a run that only others may do. It hands that back uncounted.
+// In case no node may do it, late attempts count again, and the run fails with the name of the worker's option.
+
+import { PawlError } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import { failedWith } from "../executor.ts";
+import type { Executor, RunContext, RunOutcome } from "../executor.ts";
+
+/** Errors that come before any work is done, each with the worker's name for its setting. Anchored, so that no target can imitate one. */
+const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [
+  [
+    /^((?:HTTP jobs may not reach \S+|\S+ has an address that HTTP jobs may not reach): [\w, ]+) http\.allow_addresses/,
+    "$1 httpAllowAddresses (--http-allow-addresses)",
+  ],
+  [/^(\S+ the target's certificate is signed by a CA that .* and set) http\.ca_file/, "$1 NODE_EXTRA_CA_CERTS"],
+  [/^(payload\.mounts\.\d+\.source: .* is outside the directories that) container\.mounts/, "$1 container.mounts (--container-mounts)"],
+];
+
+export function handingBack(executor: Executor, worker: string, system: Pick<System, "random">): Executor {
+  return {
+    ...executor,
+    async run(context) {
+      const outcome = await outcomeOf(executor, context);
+      const remedy = outcome.ok ? undefined : REMEDIES.find(([onMember]) => onMember.test(outcome.error));
+      if (outcome.ok || remedy === undefined) return outcome;
+      const error = `on the worker ${worker}: ${outcome.error.replace(...remedy)}`;
+      if (context.mayGiveBack !== true || context.attempt > limits.unfitGivenBackMax) return failedWith(error);
+      // Nodes are taken in turn, so runs that came back in step could meet the same worker every time.
+      return { ok: false, error, isGivenBack: true, waitMs: Math.ceil(limits.unfitGivenBackMs * (1 + system.random())) };
+    },
+  };
+}
+
+async function outcomeOf(executor: Executor, context: RunContext): Promise<RunOutcome> {
+  try {
+    return await executor.run(context);
+  } catch (error) {
+    if (error instanceof PawlError) return failedWith(error.message);
+    throw error;
+  }
+}

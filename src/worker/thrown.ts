@@ -1,0 +1,98 @@
+// What a handler throws: the two errors that steer retries, and how any thrown value becomes a failed attempt.
+// Reading a thrown value can run its getters and proxy traps, so nothing here lets them throw.
+
+import { inspect } from "node:util";
+import { parseShortDuration } from "../base/shortduration.ts";
+import { realSystem } from "../system.ts";
+import type { OutputSink, RunOutcome } from "./executor.ts";
+
+export type RetryOptions = {
+  /** The shortest wait before the next attempt: milliseconds, a duration such as "20s", or a time. Pawl waits an hour at most. */
+  readonly after?: number | string | Date | null | undefined;
+  readonly cause?: unknown;
+};
+
+// A plugin can import another copy of this package than the one that runs it, so `instanceof` wouldn't do.
+const WAIT_MS = Symbol.for("pawl.retryAfterMs");
+const IS_FINAL = Symbol.for("pawl.givesUp");
+
+/**
+ * Fails this attempt and delays the next one. It uses up an attempt, like any other error.
+ * `after` also takes the value of a Retry-After header.
+ */
+export class Retry extends Error {
+  override readonly name = "Retry";
+  /** 0 if the job's retry policy alone decides. */
+  readonly afterMs: number;
+
+  constructor(options?: RetryOptions);
+  constructor(message: string, options?: RetryOptions);
+  constructor(first?: string | RetryOptions, second?: RetryOptions) {
+    const options = (typeof first === "string" ? second : first) ?? {};
+    super(typeof first === "string" ? first : "the handler asked for a retry", "cause" in options ? { cause: options.cause } : {});
+    this.afterMs = waitMsOf(options.after ?? 0);
+    Object.defineProperty(this, WAIT_MS, { value: this.afterMs });
+  }
+}
+
+/** Fails the run now, without further attempts. It becomes a dead letter. */
+export class GiveUp extends Error {
+  override readonly name = "GiveUp";
+
+  constructor(message = "the handler gave up", options?: ErrorOptions) {
+    super(message, options);
+    Object.defineProperty(this, IS_FINAL, { value: true });
+  }
+}
+
+function waitMsOf(after: number | string | Date): number {
+  if (typeof after === "string") {
+    if (/^\d+$/.test(after)) return waitMsOf(Number(after) * 1_000);
+    return after.endsWith(" GMT") ? waitMsOf(new Date(after)) : parseShortDuration(after, "after");
+  }
+  const waitMs = after instanceof Date ? after.getTime() - realSystem.wallMs() : after;
+  if (Number.isNaN(Number(waitMs))) throw new TypeError('after: expected milliseconds, a Date or a duration like "20s"');
+  return Math.ceil(Math.min(Math.max(0, waitMs), Number.MAX_SAFE_INTEGER / 2));
+}
+
+const CAUSES_MAX = 5;
+const UNREADABLE = "the handler threw a value that can't be read";
+
+/** Writes the stack and its causes to the attempt's output. */
+export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
+  const error = thrownText(thrown);
+  output.write("log", `error ${orElse(() => (typeof thrown === "string" ? thrown : inspect(thrown, { depth: CAUSES_MAX })), error)}\n`);
+  const mark = (name: symbol): unknown => orElse(() => (thrown as Record<symbol, unknown>)[name], undefined);
+  if (mark(IS_FINAL) === true) return { ok: false, error, isFinal: true };
+  const waitMs = mark(WAIT_MS);
+  return typeof waitMs === "number" && waitMs > 0 ? { ok: false, error, waitMs } : { ok: false, error };
+}
+
+/** The message, followed by those of its causes: "fetch failed" alone helps nobody. */
+export function thrownText(thrown: unknown): string {
+  let text = orElse(() => ownText(thrown), UNREADABLE);
+  let cause = thrown;
+  for (let depth = 0; depth < CAUSES_MAX; depth++) {
+    cause = orElse(() => (cause instanceof Error ? cause.cause : undefined), undefined);
+    if (cause === undefined) break;
+    const more = orElse(() => ownText(cause), "");
+    if (!text.includes(more)) text += `: ${more}`;
+  }
+  return text.toWellFormed();
+}
+
+/** Far more than is stored: secrets are masked before the text is cut, and a cut here must not expose the start of one. */
+const TEXT_MAX_CHARS = 1_048_576;
+
+function ownText(value: unknown): string {
+  const told: unknown = value instanceof Error ? value.message || value.name : value;
+  return (typeof told === "string" ? told : inspect(told, { breakLength: Number.POSITIVE_INFINITY })).slice(0, TEXT_MAX_CHARS);
+}
+
+function orElse<T>(read: () => T, fallback: T): T {
+  try {
+    return read();
+  } catch {
+    return fallback;
+  }
+}
