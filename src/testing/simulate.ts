@@ -21,7 +21,7 @@ import type { Route } from "../api/registry.ts";
 import { secretRoutes } from "../api/secrets.ts";
 import { whyRoutes } from "../api/why/routes.ts";
 import { createClient } from "../client/index.ts";
-import type { Client, NewJob, Upstream } from "../client/index.ts";
+import type { Client, NewJob, Transport, Upstream } from "../client/index.ts";
 import { upstreamsFirst } from "../client/upstreamsfirst.ts";
 import { limits } from "../limits.ts";
 import { testingLimits } from "../limits/testing.ts";
@@ -62,7 +62,7 @@ export type SimulateOptions = {
   readonly nodes?: number | readonly SimulatedNode[] | undefined;
   /** Is told of each time that the simulation comes to, in milliseconds since 1970: `vi.setSystemTime` lets `new Date()` follow. */
   readonly setTime?: ((nowMs: number) => unknown) | undefined;
-  /** How long in real time a handler may take; PT4S when absent. */
+  /** How long in real time a handler may take, and `jobs` between two changes; PT4S when absent. */
   readonly patience?: string | undefined;
 };
 
@@ -133,7 +133,14 @@ class Simulation {
     this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax, vault, types: [...executors.keys()], executorsOf });
     const backend = simulatedBackend({ cluster: this.cluster, executors, vault, isOver: () => this.isOver });
     const reading = { ...this.clock.reading(), random: seeded(seed ^ CLIENT_CHANCE) };
-    const transport = doorTo(routesOf(backend, reading));
+    const door = doorTo(routesOf(backend, reading));
+    const transport: Transport = {
+      ...door,
+      send: async (request) => {
+        this.userCode.noteRequest(request.method !== "GET");
+        return door.send(request);
+      },
+    };
     this.client = createClient({ transport, server: "http://simulation", token: TOKEN, system: reading });
   }
 
@@ -156,7 +163,7 @@ class Simulation {
 
   private async submit(): Promise<void> {
     const { client, options: { jobs } } = this;
-    if (typeof jobs === "function") return void (await this.userCode.run("the function `jobs`", () => jobs(client)));
+    if (typeof jobs === "function") return this.userCode.setUp(() => jobs(client));
     for (const job of inOrder(jobs)) await client.jobs.submit(job);
   }
 

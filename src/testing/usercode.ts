@@ -19,6 +19,7 @@ type Call = { readonly what: string; sleeps: number };
 export class UserCodeRunner {
   private readonly patienceMs: number;
   private readonly calls = new Set<Call>();
+  private setUpUntilMs: number | undefined;
   private changed: () => void = () => undefined;
 
   constructor(patienceMs: number) {
@@ -41,6 +42,22 @@ export class UserCodeRunner {
       this.calls.delete(call);
       this.changed();
     }
+  }
+
+  /** Runs the function that submits the jobs. It is stuck once it has changed nothing for too long, even if it keeps reading. */
+  async setUp(work: () => unknown): Promise<void> {
+    this.setUpUntilMs = realSystem.monotonicMs() + this.patienceMs;
+    await Promise.all([this.run("the function `jobs`", work), this.settle()]);
+    this.setUpUntilMs = undefined;
+  }
+
+  /** Throws if the request comes from a set-up that is stuck: a loop of requests may never let a timer fire. */
+  noteRequest(isChange: boolean): void {
+    if (this.setUpUntilMs === undefined) return;
+    if (!isChange && realSystem.monotonicMs() > this.setUpUntilMs) throw this.stuck();
+    if (!isChange) return;
+    this.setUpUntilMs = realSystem.monotonicMs() + this.patienceMs;
+    this.changed();
   }
 
   /** Until everybody has ended, or waits for simulated time. Throws a PawlError that names who does neither (U1). */
@@ -70,7 +87,8 @@ export class UserCodeRunner {
 
   private stuck(): PawlError {
     const within = `within ${formatDuration(this.patienceMs)} of real time, and simulated time is stopped until it does`;
-    const instead = "To let time pass, set the job's duration in `takes`, or await its context's `sleep`";
+    const instead = this.setUpUntilMs !== undefined ? "No job runs before it returns, so it can't wait for one"
+      : "To let time pass, set the job's duration in `takes`, or await its context's `sleep`";
     return new PawlError("timeout", `${this.busy?.what} didn't finish ${within}. ${instead}. To wait longer, raise \`patience\``);
   }
 }

@@ -285,3 +285,16 @@ test("the hot path stays cheap: a no-op costs microseconds at most", () => {
   assert.ok(microsEach < 5, `${microsEach} microseconds each`);
   process.stdout.write(`# no-op: ${microsEach.toFixed(3)} microseconds each\n`);
 });
+
+test("handlers that never end hold back only their own job", () => {
+  const executor = new HandMade();
+  const { runner, system } = runnerWith([executor], 1);
+  const start = (n: number, jobId: string): void => runner.start(startBatch([{ ...hand(n, n, 1_000), details: { jobId } }]));
+  for (const n of [1, 2, 3]) {
+    start(n, "hangs");
+    system.advance(1_000);
+    system.advance(limits.abortMaxMs);
+  }
+  start(4, "healthy");
+  assert.deepEqual(executor.contexts.map(({ jobId }) => jobId), ["hangs", "hangs", "healthy"]);
+});

@@ -574,6 +574,7 @@ class _ExecutionUpstreamItemRequired(TypedDict):
 
 class _ExecutionUpstreamItemOptional(TypedDict, total=False):
     result: Any
+    result_omitted: str
 
 
 class ExecutionUpstreamItem(_ExecutionUpstreamItemRequired, _ExecutionUpstreamItemOptional):
