@@ -125,10 +125,13 @@ function jobCalls(caller: Caller, json: Json) {
   };
   return {
     /** Creates a job. Rejects with the code "exists" if its `job_id` is taken. */
-    submit: (job: Dated<NewJob>, options?: ChangeOptions) => submit(caller, job, options),
+    submit(job: Dated<NewJob>, options?: ChangeOptions) {
+      return submit(caller, job, options);
+    },
     /** Changes the given fields of a job that hasn't finished; null resets a field. */
-    update: (jobId: string, fields: Dated<JobUpdate>, options?: UpdateOptions) =>
-      change<Changed<"updated">>("PUT", path(jobId), options, fields),
+    update(jobId: string, fields: Dated<JobUpdate>, options?: UpdateOptions) {
+      return change<Changed<"updated">>("PUT", path(jobId), options, fields);
+    },
     /**
      * Running executions end by themselves unless `running` is "cancel". Refused as "has_dependants" while others run after it, unless
      * `dependants` is "cancel", too.
@@ -145,9 +148,7 @@ function jobCalls(caller: Caller, json: Json) {
     /** Makes a new revision with the fields of revision `to`. With `options.revision`, only if the job still has that one. */
     rollback: (jobId: string, to: number, options?: UpdateOptions) =>
       change<Changed<"updated">>("POST", path(jobId, "/rollback"), options, { to }),
-    /** Keeps the job from starting new runs. Runs that have begun continue. */
     pause: (jobId: string, options?: ChangeOptions) => change<Changed<"paused">>("POST", path(jobId, "/pause"), options),
-    /** Lets a paused job run again. */
     resume: (jobId: string, options?: ChangeOptions) => change<Changed<"resumed">>("POST", path(jobId, "/resume"), options),
     /** Starts an extra run now. */
     trigger: (jobId: string, options?: TriggerOptions) =>

@@ -10,10 +10,12 @@ export const NAMESPACE = "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$";
 
 /** What decides when and where a job runs. Stored once for all jobs that agree on all of them. */
 export const policyRows = {
+  /** Which jobs start first when there aren't enough slots. */
   priority: {
     key: "priority", kind: "word", words: ["high", "medium", "low"], omitted: "medium",
     flag: "--priority <priority>", help: "which jobs start first when there aren't enough slots",
   },
+  /** What to do if a run is due while the previous one is still waiting or running. */
   overlap: {
     key: "overlap", kind: "word", words: ["allow", "skip", "queue", "cancel_running"], omitted: "skip",
     otherwise: "`skip`; `allow` for a one-off job; `queue` with `depends_on` or `alert`",
@@ -21,6 +23,7 @@ export const policyRows = {
     flag: "--overlap <policy>", help: "what to do if a run is due while the previous one is still waiting or running",
     see: "schedules.md#overlapping-runs",
   },
+  /** What to do about missed runs. */
   misfire: {
     key: "misfire", kind: "group",
     parts: {
@@ -38,6 +41,7 @@ export const policyRows = {
       },
     },
   },
+  /** How often a run is attempted, and how long Pawl waits between attempts. */
   retry: {
     key: "retry", kind: "group",
     parts: {
@@ -61,15 +65,18 @@ export const policyRows = {
       },
     },
   },
+  /** The time limit for each attempt, such as "5m". */
   timeout: {
     key: "timeoutMs", kind: "duration", minMs: 1, omitted: 3_600_000, default: limits.timeoutDefaultMs,
     flag: "--timeout <duration>", help: "the time limit for each attempt",
   },
+  /** With "at_most_once", a run is never retried, even if its node is lost. */
   delivery: {
     key: "delivery", kind: "word", words: ["at_least_once", "at_most_once"], omitted: "at_least_once",
     flag: "--at-most-once", sets: "at_most_once", help: "never retry a run, even if its node is lost (at_most_once)",
     see: "retries.md#when-an-effect-must-not-happen-twice",
   },
+  /** Which nodes may run it, by their tags. */
   placement: {
     key: "placement", kind: "group",
     parts: {
@@ -77,24 +84,27 @@ export const policyRows = {
       mode: { key: "mode", kind: "word", words: ["any", "all"], omitted: "all", help: "whether a node needs any or all of the tags" },
     },
   },
+  /** The concurrency limit of this job, or of all jobs with its concurrency key. */
   max_concurrent: {
     key: "maxConcurrent", kind: "integer", optional: true, otherwise: "1; no limit with overlap `allow`", since: 2,
     schema: { minimum: 1, maximum: limits.liveExecutionsMax, description: "The most executions that can run at once" },
     flag: "--max-concurrent <n>", help: "the concurrency limit of this job, or of all jobs with its concurrency key",
     see: "sharing.md#one-run-at-a-time",
   },
-  /** Inside, its namespace stands in front of it. */
+  /** Jobs in a namespace that have the same key share one concurrency limit. The stored key starts with the namespace. */
   concurrency_key: {
     key: "concurrencyKey", kind: "text", optional: true, since: 2,
     schema: { pattern: "^[^\\u0000-\\u001f\\u007f]{1,128}$", description: "1 to 128 characters, like customer-7" },
     flag: "--concurrency-key <key>", help: "share the concurrency limit with jobs in the namespace that have this key",
   },
+  /** The queue to wait in, instead of its namespace's queue. */
   queue: {
     key: "queue", kind: "text", optional: true, otherwise: "its namespace's queue",
     schema: { pattern: QUEUE_NAME, description: "1 to 63 letters, digits, . _ or -" },
     since: 2, isNew: (name: unknown, namespace: string) => name !== namespace && name !== "default",
     flag: "--queue <name>", help: "the queue to wait in, instead of its namespace's queue", see: "sharing.md#queue-weights-and-priorities",
   },
+  /** The CPUs and memory that a node must have free for a run. */
   resources: {
     key: "resources", kind: "group", optional: true, since: 2,
     parts: {
@@ -110,10 +120,12 @@ export const policyRows = {
       },
     },
   },
+  /** Fails an attempt that is silent for this long. */
   heartbeat_timeout: {
     key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
     flag: "--heartbeat-timeout <duration>", help: "fail an attempt that is silent for this long", see: "retries.md#resume-long-work",
   },
+  /** Runs it on every member, or on every node with the tags. */
   every_node: {
     key: "everyNode", kind: "boolean", optional: true, since: 3,
     schema: { description: "Each member gets a copy of the job; with placement tags, each member or worker that has them" },
@@ -123,47 +135,58 @@ export const policyRows = {
 
 /** What is stored with each job. */
 export const propertyRows = {
+  /** The job's namespace, which decides who may see and change it. */
   namespace: {
     key: "namespace", kind: "text", schema: { pattern: NAMESPACE, description: "1 to 63 lowercase letters, digits or inner hyphens" },
     omitted: "default", otherwise: "the only one that you can write to, or else `default`", fixed: true,
     flag: "--namespace <name>", help: "the job's namespace",
   },
+  /** What the job is for. */
   description: {
     key: "description", kind: "text", schema: { maxLength: limits.descriptionMaxChars },
     flag: "--description <text>", help: "what the job is for",
   },
+  /** Names and values to find the job by. */
   labels: { key: "labels", kind: "labels", flag: "--label <name=value>", help: "a label to find the job by" },
+  /** Creates the job paused. */
   paused: { key: "paused", kind: "boolean", fixed: true, flag: "--paused", help: "create the job paused" },
+  /** Keeps each run's result, up to 4 KiB of JSON. */
   keep_result: {
     key: "keepsResult", kind: "boolean", optional: true, since: 2,
     schema: { description: "Keep each execution's result for the jobs that run after it" },
     flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it",
     see: "chains.md#pass-results-to-the-next-job",
   },
+  /** Who to contact about the job; shown in lists and alerts. */
   owner: {
     key: "owner", kind: "text", schema: { maxLength: 128, description: "Who to contact about the job" }, optional: true, since: 3,
     flag: "--owner <text>", help: "who to contact about the job; shown in lists and alerts",
   },
+  /** The encoding of its command's output, such as "latin1". */
   output_encoding: {
     key: "outputEncoding", kind: "text", optional: true, otherwise: "UTF-8", since: 3,
     schema: { maxLength: 32, description: "The encoding of the command's output, like latin1 or shift_jis" },
     flag: "--output-encoding <name>", help: "the encoding of its command's output, like latin1", see: "output.md",
   },
+  /** What exit codes mean, such as "100=ok 1=warn 3=give-up". */
   exit_codes: {
     key: "exitCodes", kind: "text", optional: true, otherwise: "`0=ok other=retry`", since: 3,
     schema: { maxLength: 256, description: "What the exit codes of a command or container mean, like 75=retry 100=ok 3=give-up 1=warn" },
     flag: "--exit-codes <rules>", help: 'what exit codes mean, like "100=ok 1=warn 3=give-up"', see: "retries.md#exit-codes-and-statuses",
   },
+  /** What HTTP statuses mean, such as "404=ok 4xx=give-up". */
   status_codes: {
     key: "statusCodes", kind: "text", optional: true, otherwise: "`200-299=ok other=retry`", since: 3,
     schema: { maxLength: 256, description: "What the statuses of an http job mean, like 404=ok 400-499=give-up 429=retry" },
     flag: "--status-codes <rules>", help: 'what HTTP statuses mean, like "404=ok 4xx=give-up"', see: "retries.md#exit-codes-and-statuses",
   },
+  /** How long to keep each run's output. */
   keep_output: {
     key: "keepOutputMs", kind: "duration", minMs: limits.keepOutputMinMs, maxMs: limits.keepOutputMaxMs, optional: true, since: 3,
     otherwise: "as long as there is space",
     flag: "--keep-output <duration>", help: "how long to keep each run's output", see: "output.md#how-long-output-is-kept",
   },
+  /** Values that you can set when you trigger the job. */
   inputs: {
     key: "inputs", kind: "inputs", optional: true, since: 3,
     flag: "--input <name[=default]>", help: "a value that you can set when you trigger the job", see: "running.md#inputs",

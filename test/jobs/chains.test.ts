@@ -240,6 +240,16 @@ test("a job that is added after its upstream job has ended gets the kept result"
   assert.equal((JSON.parse(about) as { upstream: { result?: string }[] }).upstream[0]?.result, '{"rows":3}');
 });
 
+test("a job that is added later isn't told of an omitted result where there was none", () => {
+  const play = new ChainPlay({ extract: once });
+  play.end(play.start("extract"), "completed");
+  play.add("show", after("extract"));
+  const { state, history } = play.machine;
+  const about = startAbout(state, play.start("show"), definitionOf(state, play.machine.job("show")), (ordinal) => history[ordinal - 1]);
+  assert.match(about, /"status":"completed"/);
+  assert.doesNotMatch(about, /result/);
+});
+
 test("a wide fan-in gets every result, and is told of one that is gone", () => {
   const names = Array.from({ length: 90 }, (_, n) => `item${n}`);
   const play = new ChainPlay({ ...Object.fromEntries(names.map((name) => [name, once])), sum: after(...names) });

@@ -76,13 +76,16 @@ function upstreamRuns(state: State, definition: Definition, after: NonNullable<A
   return after.flatMap(([ordinal, ending], at) => {
     const { jobId } = upstreams[at] ?? {};
     if (jobId === undefined) return [];
-    const { sequence = 0, note = "" } = recordOf(ordinal) ?? {};
+    const record = recordOf(ordinal);
+    const sequence = record?.sequence ?? 0;
     const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence) };
     const run = { jobId, status: endings[ending % KEPT] as string, ...id };
     const result = sequence === 0 || ending < KEPT ? undefined : aboutOf(state, sequence)?.result;
     if (result !== undefined) return [{ ...run, result }];
-    const omission = run.status === "completed" ? omissionIn(note) : undefined;
-    const resultOmitted = ending >= KEPT ? "its run is no longer, or not yet, in this node's history" : omission;
+    if (run.status !== "completed") return [run];
+    // KEPT alone proves no result: a job that is added after its upstream job has ended gets that mark in any case.
+    const isLost = record === undefined && ending >= KEPT;
+    const resultOmitted = isLost ? "its run is no longer, or not yet, in this node's history" : omissionIn(record?.note ?? "");
     return [resultOmitted === undefined ? run : { ...run, resultOmitted }];
   });
 }
