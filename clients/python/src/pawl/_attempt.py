@@ -48,6 +48,18 @@ class Report(NamedTuple):
     plain: dict[str, Any] | None = None
 
 
+class _OmittedRun(dict[str, Any]):
+    """An upstream run whose result is missing. Reading it raises, so that it can't pass for a run that returned nothing."""
+
+    def __missing__(self, key: str) -> Any:
+        if key == "result":
+            raise RuntimeError(f"the result of {self['job_id']} was omitted: {self['result_omitted']}")
+        raise KeyError(key)
+
+    def get(self, key: str, default: Any = None) -> Any:
+        return self[key] if key == "result" else super().get(key, default)
+
+
 class Attempt:
     """One attempt of a run. You can call its methods from any thread; only `sleep` blocks."""
 
@@ -63,7 +75,7 @@ class Attempt:
         #: What this or an earlier attempt saved last, or None.
         self.checkpoint: Any = sent.get("checkpoint")
         self.inputs: dict[str, str] = sent.get("inputs", {})
-        self.upstream: list[dict[str, Any]] = sent.get("upstream", [])
+        self.upstream: list[dict[str, Any]] = [_OmittedRun(run) if "result_omitted" in run else run for run in sent.get("upstream", [])]
         self.news: dict[str, str] | None = sent.get("news")
         #: When it times out, on the clock of time.monotonic().
         self.deadline: float = time.monotonic() + sent["timeout_ms"] / 1000
@@ -156,6 +168,9 @@ class Attempt:
                     extra["result"] = result
                 else:
                     self.log(f"The result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}.")
+                    extra["warning"] = f"the result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}"
+                    if self._warning is not None:
+                        extra["warning"] += f"; {self._warning}"
             except (TypeError, ValueError, RecursionError) as error:
                 # The work is done, so failing would only repeat it.
                 extra["warning"] = f"the result was left out: {_describe(error)}"
