@@ -91,3 +91,13 @@ test("output is plain text that no browser shows as a page, or JSON (T15)", asyn
   assert.deepEqual(json.json(), backend.outputs.get("c-1"));
   assert.equal((await ask(api, "GET", "/api/v1/executions/c-2/logs")).statusCode, 404);
 });
+
+test("the details that lists show can be filtered by", async () => {
+  const { api, backend } = await face();
+  for (const status of ["retrying", "cancelling"]) {
+    for (const list of ["executions", "jobs"]) {
+      assert.equal((await ask(api, "GET", `/api/v1/${list}?status=${status}`)).statusCode, 200);
+      assert.partialDeepStrictEqual(backend.queries.at(-1), { query: { filter: { status } } });
+    }
+  }
+});
