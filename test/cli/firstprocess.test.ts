@@ -5,9 +5,10 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { underShell } from "../../src/cli/firstprocess.ts";
+import { requires } from "../support/requires.ts";
 
 const ENCLOSE = ["--user", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"];
-const canEnclose = spawnSync("unshare", [...ENCLOSE, "true"]).status === 0;
+const namespaces = { name: "Linux user namespaces", isMet: spawnSync("unshare", [...ENCLOSE, "true"]).status === 0 };
 
 function begun(script: string, isFirst = false) {
   const [shell = "", ...args] = underShell(["sh", "-c", script]);
@@ -42,8 +43,9 @@ test("a signal isn't lost when the program is ready sooner than the shell that s
   assert.deepEqual(await once(child, "exit"), [3, null]);
 });
 
-test("nothing that has lost its parent stays behind as a zombie", async () => {
+test("nothing that has lost its parent stays behind as a zombie", async (t) => {
+  if (!requires(t, namespaces)) return;
   const looks = 'while grep -qs ") Z 1 " /proc/[0-9]*/stat; do :; done; echo none';
-  const { code, text } = await begun(`(sleep 0 &); (true &); ${canEnclose ? looks : "echo none"}`, canEnclose).ended;
+  const { code, text } = await begun(`(sleep 0 &); (true &); ${looks}`, true).ended;
   assert.deepEqual([code, text], [0, "none\n"]);
 });

@@ -9,6 +9,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { test } from "node:test";
 import { usersAt, usersIn } from "../../src/net/localusers.ts";
 import type { Ends } from "../../src/net/localusers.ts";
+import { linux, requires, rootUser } from "../support/requires.ts";
 import { closeAll, freePorts, makeNode, upCount } from "./harness.ts";
 import type { TestNode } from "./harness.ts";
 
@@ -27,10 +28,8 @@ test("the table of connections tells whose the other end is", () => {
   assert.deepEqual(usersIn(table(row(`${mapped}:9C40`, `${mapped}:1DB0`, "01", 1000)), ends), [1000]);
 });
 
-const isRoot = process.getuid?.() === 0 && process.platform === "linux";
-
 test("a connection of another user is seen to be one", async (t) => {
-  if (!isRoot) return t.diagnostic("not tried: only root can be another user");
+  if (!requires(t, linux, rootUser)) return;
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;

@@ -13,6 +13,7 @@ import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
 import { families } from "../support/exposition.ts";
 import { temporaryFolder } from "../support/processes.ts";
+import { linux, requires } from "../support/requires.ts";
 import { toldMetrics } from "../support/told.ts";
 
 test("files are added up by what is stored in them", async (t) => {
@@ -35,7 +36,8 @@ test("files are added up by what is stored in them", async (t) => {
   assert.deepEqual(families(again).get("pawl_stored_bytes")?.samples, samples);
 });
 
-test("a log that nobody takes costs lines, not the node", async () => {
+test("a log that nobody takes costs lines, not the node", async (t) => {
+  if (!requires(t, linux)) return;
   const full = openSync("/dev/full", "w");
   const output = new LogOutput(full);
   const line = `${"x".repeat(1 << 16)}\n`;

@@ -156,7 +156,8 @@ const TEST_NAMES = ["test", "it", "describe", "suite", "t", "context"];
 const TEST_SWITCHES = ["only", "skip", "todo"];
 
 function testSwitches(file: SourceFile): Finding[] {
-  if (!file.path.startsWith("test/")) return [];
+  // `requires` skips only what this machine can't run, and never in CI.
+  if (!file.path.startsWith("test/") || file.path === "test/support/requires.ts") return [];
   return perToken(file, (tokens, at) => {
     if (!TEST_NAMES.includes(tokens[at]?.text ?? "") || !standsAlone(tokens, at)) return undefined;
     const advice = "every test always runs: repair it or delete it.";

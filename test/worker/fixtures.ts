@@ -11,6 +11,7 @@ import { realSystem } from "../../src/system.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { Runner } from "../../src/worker/runner.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
+import { processTable } from "../../src/worker/shell/processes.ts";
 import { DetailsWriter } from "../../src/worker/startdetails.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { resultOutcome } from "../../src/jobs/items.ts";
@@ -217,6 +218,10 @@ const EXITING = 4;
 
 /** Whether a process still runs. One that the kernel is taking down has closed its files already, but may not yet look dead. */
 export function isAlive(pid: number): boolean {
+  if (process.platform !== "linux") {
+    const table = processTable();
+    return table.list().includes(pid) && table.read(pid)?.hasEnded === false;
+  }
   try {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");
     const [state, , , , , , flags] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");

@@ -12,6 +12,7 @@ import { Journal } from "../../src/worker/journal.ts";
 import type { CommandRecord } from "../../src/worker/journal.ts";
 import { killLeftovers } from "../../src/worker/shell/leftovers.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
+import { linux, requires } from "../support/requires.ts";
 import { ProcessSystem, isAlive } from "./fixtures.ts";
 import { ownId } from "./shellparts.ts";
 
@@ -40,7 +41,8 @@ async function begun(command: string, marks: Readonly<Record<string, string>> = 
   return { group, pids, exit };
 }
 
-test("a number that belongs to strangers meanwhile is left alone (L1)", async () => {
+test("a number that belongs to strangers meanwhile is left alone (L1)", async (t) => {
+  if (!requires(t, linux)) return;
   const { group, exit } = await begun("echo $$; exec sleep 600");
   const file = path.join(folder, String(group));
   journal.add(recordOf(group, `${ownId}-7`));
@@ -60,7 +62,8 @@ test("a number that belongs to strangers meanwhile is left alone (L1)", async ()
   assert.deepEqual(await exit, [null, "SIGKILL"]);
 });
 
-test("members of a session whose first process is gone are killed only when they carry its marks (L1)", async () => {
+test("members of a session whose first process is gone are killed only when they carry its marks (L1)", async (t) => {
+  if (!requires(t, linux)) return;
   const carried = [[`${ownId}-8`, "64"], [`${ownId}-88`, "64"], [`${ownId}-8`, "65"], undefined] as const;
   for (const marks of carried) {
     const env = marks && { PAWL_EXECUTION_ID: marks[0], PAWL_FENCING_TOKEN: marks[1] };
@@ -72,7 +75,8 @@ test("members of a session whose first process is gone are killed only when they
   }
 });
 
-test("what the first version noted, without a token, is understood: also what has left the session", async () => {
+test("what the first version noted, without a token, is understood: also what has left the session", async (t) => {
+  if (!requires(t, linux)) return;
   const marks = { PAWL_EXECUTION_ID: `${ownId}-9`, PAWL_FENCING_TOKEN: "128" };
   const stay = "sh -c 'echo $$; exec sleep 600'";
   const { group, pids } = await begun(`setsid ${stay} & timeout 600 ${stay} & wait`, marks, 2);

@@ -15,6 +15,7 @@ import { killLeftovers } from "../../src/worker/shell/leftovers.ts";
 import { Pipes } from "../../src/worker/shell/pipes.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { processesNaming, until } from "../support/processes.ts";
+import { linux, requires } from "../support/requires.ts";
 import { ProcessSystem, isAlive } from "./fixtures.ts";
 import { commandContext, journalIn, ownId, shellIn } from "./shellparts.ts";
 
@@ -70,7 +71,8 @@ for (const { name, groups, command, count } of ways) {
     return { pids: await Promise.race([pids, early]), controller, stopped };
   };
 
-  test(`a command's processes end when it ends, is stopped, or its node stops: they are known by their ${name} (S2, S3)`, async () => {
+  test(`a command's processes end when it ends, is stopped, or its node stops: they are known by their ${name} (S2, S3)`, async (t) => {
+    if (!requires(t, linux)) return;
     const shell = shellIn(own, system, groups);
     const ending = await begun(shell);
     process.kill(ending.pids[0] as number, "SIGKILL");
@@ -88,7 +90,8 @@ for (const { name, groups, command, count } of ways) {
     assert.deepEqual([await closed.stopped, fs.readdirSync(path.join(own, "shell"))], [{ ok: false, error: "killed by SIGKILL" }, []]);
   });
 
-  test(`a command that ends at once has no time to leave anything behind, by its ${name} (S2)`, async () => {
+  test(`a command that ends at once has no time to leave anything behind, by its ${name} (S2)`, async (t) => {
+    if (!requires(t, linux)) return;
     const shell = shellIn(own, system, groups);
     const mark = `600.${process.pid}${name.length}`;
     const quick = `setsid sleep ${mark} & (setsid sh -c '(exec sleep ${mark}) &' >/dev/null 2>&1 &)`;
@@ -98,7 +101,8 @@ for (const { name, groups, command, count } of ways) {
   });
 }
 
-test("without /proc a stopped command takes its group and its children's children with it", async () => {
+test("without /proc a stopped command takes its group and its children's children with it", async (t) => {
+  if (!requires(t, linux)) return;
   const own = path.join(folder, "ps");
   const options = { system, journal: journalIn(own), pipes: new Pipes(path.join(own, "pipes")), cgroups: undefined };
   const shell = shellExecutor({ ...options, table: processTable("darwin") });
@@ -110,7 +114,8 @@ test("without /proc a stopped command takes its group and its children's childre
   assert.deepEqual([await stopped, numbers.filter(isAlive)], [{ ok: false, error: "killed by SIGTERM" }, []]);
 });
 
-test("what a killed node leaves ends at the next start (H6h)", async () => {
+test("what a killed node leaves ends at the next start (H6h)", async (t) => {
+  if (!requires(t, linux)) return;
   const own = (name: string): string => path.join(folder, `killed ${name}`);
   const child = nodeProcess(ways.map(({ name, groups, command }) => `{
     const { context } = commandContext({ command: ${JSON.stringify(command)} }, { executionId: ${JSON.stringify(ownId + name)} });
@@ -151,6 +156,6 @@ test("the command does not run when the process dies before the journal has it (
     journal.add = ({ group }) => { console.log(group); process.kill(process.pid, "SIGKILL"); };
     shellIn(${own}, realSystem, undefined, journal).run(commandContext({ argv: ["touch", ${JSON.stringify(marker)}] }).context)`);
   const [line] = (await once(child.stdout, "data")) as [Buffer];
-  while (isAlive(Number(line.toString()))) await fs.promises.stat("/proc");
+  while (isAlive(Number(line.toString()))) await fs.promises.stat(folder);
   assert.equal(fs.existsSync(marker), false);
 });

@@ -10,6 +10,7 @@ import { notStartedError } from "../../src/base/notstarted.ts";
 import { limits } from "../../src/limits.ts";
 import { Journal } from "../../src/worker/journal.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
+import { linux, requires } from "../support/requires.ts";
 import { ProcessSystem, isAlive, silent } from "./fixtures.ts";
 import { commandContext, ownId, shellIn } from "./shellparts.ts";
 
@@ -95,7 +96,8 @@ test("a folder may begin at home, which the job can name", async () => {
   assert.equal((await run({ command: "pwd -P", cwd: "~" })).stdout, `${fs.realpathSync(os.userInfo().homedir)}\n`);
 });
 
-test("standard output and error can be opened by name, and keep their order", async () => {
+test("standard output and error can be opened by name, and keep their order", async (t) => {
+  if (!requires(t, linux)) return;
   const command = "echo 1; echo 2 > /dev/stdout; echo 3; echo a >&2; echo b > /dev/stderr; sh -c 'echo c >> /proc/self/fd/2'; echo d >&2";
   assert.deepEqual(await run({ command }), { error: undefined, stdout: "1\n2\n3\n", stderr: "a\nb\nc\nd\n" });
 });
@@ -115,7 +117,8 @@ test("the environment is cron's and what is declared, and nothing else of this p
   process.env["SECRET_OF_THE_NODE"] = "1";
   const { stdout } = await run({ argv: ["env"], env: { MINE: "a=b", LANG: "de_DE", TZ: "Asia/Tokyo" }, cwd: folder });
   delete process.env["SECRET_OF_THE_NODE"];
-  const lines = stdout.trim().split("\n").filter((line) => !/^(?:PWD|PAWL_CHECKPOINT)=/.test(line));
+  // Where /bin/sh is bash, as on macOS, it adds SHLVL and _.
+  const lines = stdout.trim().split("\n").filter((line) => !/^(?:PWD|SHLVL|_|PAWL_CHECKPOINT)=/.test(line));
   const { username, homedir } = os.userInfo();
   assert.deepEqual(lines.sort(), [
     `HOME=${homedir}`, "LANG=de_DE", `LOGNAME=${username}`, "MINE=a=b", `PATH=${process.env["PATH"]}`, "PAWL_ATTEMPT=2",
@@ -193,6 +196,7 @@ test("a command whose group cannot be journalled does not run (S2)", async () =>
 });
 
 test("a command that finds the disk full is handed back, but not forever", async (t) => {
+  if (!requires(t, linux)) return;
   const journal = new Journal(path.join(folder, "full", "journal"));
   t.mock.method(journal, "add", () => fs.writeFileSync("/dev/full", "x"));
   const marker = path.join(folder, "ran on a full disk");

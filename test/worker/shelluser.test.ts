@@ -12,6 +12,7 @@ import { shellExecutor } from "../../src/worker/shell.ts";
 import { Cgroups } from "../../src/worker/shell/cgroups.ts";
 import { Pipes } from "../../src/worker/shell/pipes.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
+import { linux, requires, rootUser } from "../support/requires.ts";
 import { ProcessSystem } from "./fixtures.ts";
 import { commandContext, journalIn } from "./shellparts.ts";
 
@@ -19,10 +20,7 @@ type Ran = { readonly outcome: RunOutcome; readonly stdout: string; readonly std
 
 /** Runs commands as nobody, from a folder that holds what a node has; undefined where this process cannot. */
 function asNobody(t: TestContext): ((payload: object, more?: Partial<RunContext>) => Promise<Ran>) | undefined {
-  if (process.getuid?.() !== 0 || process.platform !== "linux") {
-    t.diagnostic("not tried: only root can start commands of another user");
-    return undefined;
-  }
+  if (!requires(t, linux, rootUser)) return undefined;
   const data = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-shelluser-"));
   t.after(() => fs.rmSync(data, { recursive: true, force: true }));
   fs.writeFileSync(path.join(data, "admin.token"), "secret", { mode: 0o600 });

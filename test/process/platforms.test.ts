@@ -1,0 +1,28 @@
+// What the project's own tools do on another platform. macOS is imitated: only the platform's name is changed.
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { root, temporaryFolder } from "../support/processes.ts";
+
+const AS_MACOS = 'data:text/javascript,Object.defineProperty(process, "platform", { value: "darwin" })';
+
+function onMacos(args: readonly string[], env: NodeJS.ProcessEnv = {}): { status: number | null; stdout: string; stderr: string } {
+  return spawnSync(process.execPath, ["--import", AS_MACOS, ...args], { cwd: root, env, encoding: "utf8" });
+}
+
+test("a test that needs Linux is skipped elsewhere with the reason, and fails when CI is set", () => {
+  const script = `
+    import { test } from "node:test";
+    import { linux, requires } from "./test/support/requires.ts";
+    test("unmet", (t) => void (requires(t, linux) && console.log("unmet ran")));
+    test("met", (t) => void (requires(t, { name: "nothing", isMet: true }) && console.log("only this ran")));`;
+  const args = ["--test-reporter=tap", "--input-type=module", "-e", script];
+  const [local, ci] = [onMacos(args), onMacos(args, { CI: "true" })];
+  assert.deepEqual([local.status, ci.status], [0, 1]);
+  assert.match(local.stdout, /^ok 1 - unmet # SKIP not tried: needs Linux$/m);
+  assert.match(ci.stdout, /^not ok 1 - unmet$.*needs Linux, and CI is set/ms);
+  for (const { stdout } of [local, ci]) assert.deepEqual(stdout.match(/^.* ran$/gm), ["only this ran"]);
+});

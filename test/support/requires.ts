@@ -1,0 +1,23 @@
+// For tests that can't run on every machine.
+
+import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
+
+export type Requirement = { readonly name: string; readonly isMet: boolean };
+
+/** Includes /proc, /dev/full and the programs that every distribution has, such as `setsid` and `timeout`. */
+export const linux: Requirement = { name: "Linux", isMet: process.platform === "linux" };
+export const rootUser: Requirement = { name: "root", isMet: process.getuid?.() === 0 };
+
+/**
+ * Start a test with `if (!requires(t, linux)) return;`. If a requirement isn't met, the test is reported as skipped, with the reason.
+ * When CI is set, it fails instead, so that a green build means that it ran.
+ */
+export function requires(t: Pick<TestContext, "skip">, ...requirements: readonly Requirement[]): boolean {
+  const missing = requirements.filter(({ isMet }) => !isMet).map(({ name }) => name);
+  if (missing.length === 0) return true;
+  const reason = `not tried: needs ${missing.join(" and ")}`;
+  if (process.env["CI"]) assert.fail(`${reason}, and CI is set`);
+  t.skip(reason);
+  return false;
+}
