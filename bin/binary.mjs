@@ -11,6 +11,12 @@ import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
 import { inject } from "postject";
 
+// macOS would need a segment of its own for the embedded files, and a new signature.
+if (process.platform !== "linux") {
+  process.stderr.write("pawl: the single executable can only be built on Linux. To use Pawl here, run `npm install --global .` instead.\n");
+  process.exit(1);
+}
+
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const at = (...parts) => join(root, ...parts);
 const node = at("node_modules", "node", "bin", "node");
@@ -108,7 +114,7 @@ async function makeExecutable(file, assets) {
 
 /** A sixth of it are names for debuggers. */
 function strip(file) {
-  const { error } = process.platform === "linux" ? spawnSync("strip", [file], { stdio: "inherit" }) : {};
+  const { error } = spawnSync("strip", [file], { stdio: "inherit" });
   if (error !== undefined) process.stderr.write(`pawl: strip is missing (package binutils): the executable is 18 MB larger than need be\n`);
 }
 

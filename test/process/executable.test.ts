@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePorts, temporaryFolder, until } from "../support/processes.ts";
+import { linux, requires } from "../support/requires.ts";
 
 const run = promisify(execFile);
 const made = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "dist.binary", "pawl");
@@ -25,6 +26,7 @@ function isOpenToAll(folder: string): boolean {
 }
 
 test("one file, in a folder that nobody may write to, as another user, without HOME", async (t) => {
+  if (!requires(t, linux)) return;
   assert.notEqual(executable, "", "`npm run build:binary` has failed");
   const folder = temporaryFolder(t, async () => chmodSync(program, 0o755));
   chmodSync(folder, 0o755);

@@ -26,3 +26,10 @@ test("a test that needs Linux is skipped elsewhere with the reason, and fails wh
   assert.match(ci.stdout, /^not ok 1 - unmet$.*needs Linux, and CI is set/ms);
   for (const { stdout } of [local, ci]) assert.deepEqual(stdout.match(/^.* ran$/gm), ["only this ran"]);
 });
+
+test("the executable isn't built on macOS, and the refusal says what to do instead", (t) => {
+  const folder = temporaryFolder(t);
+  const { status, stderr } = onMacos(["bin/binary.mjs", join(folder, "pawl")]);
+  assert.deepEqual([status, readdirSync(folder)], [1, []]);
+  assert.match(stderr, /^pawl: the single executable can only be built on Linux\. .*`npm install --global \.`.*\n$/);
+});
