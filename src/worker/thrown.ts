@@ -2,7 +2,7 @@
 // Reading a thrown value can run its getters and proxy traps, so nothing here lets them throw.
 
 import { inspect } from "node:util";
-import { parseShortDuration } from "../base/shortduration.ts";
+import { parseDuration } from "../base/time.ts";
 import { realSystem } from "../system.ts";
 import type { OutputSink, RunOutcome } from "./executor.ts";
 
@@ -48,7 +48,7 @@ export class GiveUp extends Error {
 function waitMsOf(after: number | string | Date): number {
   if (typeof after === "string") {
     if (/^\d+$/.test(after)) return waitMsOf(Number(after) * 1_000);
-    return after.endsWith(" GMT") ? waitMsOf(new Date(after)) : parseShortDuration(after, "after");
+    return after.endsWith(" GMT") ? waitMsOf(new Date(after)) : parseDuration(after, "after");
   }
   const waitMs = after instanceof Date ? after.getTime() - realSystem.wallMs() : after;
   if (Number.isNaN(Number(waitMs))) throw new TypeError('after: expected milliseconds, a Date or a duration like "20s"');

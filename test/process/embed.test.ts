@@ -82,7 +82,8 @@ test("a handler gets what it needs, its failure is retried, and its words are ke
   ]);
   assert.ok(BigInt(seen[1]?.token ?? "0") > BigInt(seen[0]?.token ?? "0"));
   const outputs = await node.client.executions.logs(executionId ?? "");
-  assert.deepEqual(outputs.map((output) => [output.attempt, output.text]), [[1, "info attempt 1\n"], [2, "info attempt 2\n"]]);
+  const texts = outputs.map(({ attempt, text }) => [attempt, text.replaceAll(/^ +at .*\n/gm, "")]);
+  assert.deepEqual(texts, [[1, "info attempt 1\nerror Error: not yet\n"], [2, "info attempt 2\n"]]);
 });
 
 test("a node that stops answers no more, and opens again in the same process with the same data", async (t) => {
