@@ -25,7 +25,8 @@ export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: numb
   checkAfterEnd(body);
   const idHash = jobId === undefined ? undefined : hashText(jobId);
   if (body.at !== undefined) return onceOf(body, body.at);
-  const of = body.any_of === undefined ? [countedFromEnd(ruleOf(anchored(body, body), idHash), body)] : severalOf(body, body.any_of, idHash);
+  const { any_of: several } = body;
+  const of = several === undefined ? [countedFromEnd(ruleOf(anchored(body, body), idHash), body)] : severalOf(body, several, idHash);
   const spec = withBounds(of, body);
   const schedule = compileSchedule(spec);
   if (spec.kind === "any") checkWindow(spec, schedule.nextAfter((spec.startMs ?? 0) - 1));

@@ -31,8 +31,8 @@ export const timelines: readonly string[] = [
   ...lettered("H22", "f"),
   ...lettered("H23", "f"),
   ...lettered("H24", "f"),
-  ...lettered("H25", "f"),
-  ...lettered("H26", "g"),
+  ...lettered("H25", "g"),
+  ...lettered("H26", "k"),
   ...lettered("H27", "f"),
 ];
 

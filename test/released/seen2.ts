@@ -74,5 +74,7 @@ export async function resume(node: DatedNode, credentials: Readonly<Record<strin
   }
   await until("the backfills are done", WAIT_MAX_MS, async () =>
     (await filler.send<readonly Row[]>("GET", "/operations")).every(({ status }) => status !== "running"));
-  return normal(answers, { names: [], fromMs: reopenedAtMs, toMs: reopenedAtMs + OPENING_MS });
+  // How late a message is depends on how quickly the node came up.
+  const lasting: unknown = JSON.parse(JSON.stringify(answers, (name, value: unknown) => (name === "age_ms" ? undefined : value)));
+  return normal(lasting, { names: [], fromMs: reopenedAtMs, toMs: reopenedAtMs + OPENING_MS });
 }

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import type { ScheduleBody } from "../../src/api/schemas.ts";
 import { scheduleSpecOf } from "../../src/api/times.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { scheduleInWords } from "../../src/schedule/words.ts";
 import { sized } from "../support/depth.ts";
+import fc from "../support/fc.ts";
 
 const seed = Number(process.env["PAWL_SEED"] ?? 20_270_105);
 const NOW_MS = Date.parse("2027-01-01T00:00:00Z") - 1;
