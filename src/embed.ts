@@ -35,7 +35,8 @@ export type EmbeddedNode = {
   readonly client: Client;
   /** URL of the HTTP API, "" when it does not listen. */
   readonly apiAddress: string;
-  /** Settles only when the node cannot go on, with the reason. If you never read this, the reason goes to stderr and the exit code is 1. */
+  /** Settles only when the node cannot go on, with the reason. Unless you read this or called stop(), the reason goes to stderr and
+   * the exit code is 1. */
   readonly failed: Promise<unknown>;
   /** Lets running work finish for a bounded time, flushes and ends. */
   stop(): Promise<void>;
@@ -57,6 +58,10 @@ export async function createNode(options: EmbedOptions): Promise<EmbeddedNode> {
   });
   return {
     ...node,
+    stop() {
+      isWatched = true;
+      return node.stop();
+    },
     get failed() {
       isWatched = true;
       return node.failed;
