@@ -18,13 +18,17 @@ const BOM = 0xfeff;
 /** A text so short cannot have too many keys, and what is built from it is small however deep it is nested. */
 const SHORT_CHARS = 16 * 1024;
 const DIGITS_SHOWN = 40;
+const LISTED_FIELD_DEPTH = 3;
 const forbiddenNames: ReadonlySet<string> = new Set(["__proto__", "constructor", "prototype"]);
 
+/** Changes a body that would be refused. `problemOf` says what is wrong with a field of an object in one of the body's lists. */
+export type Mend = (body: unknown, problemOf: (value: unknown, name: string) => string | undefined) => void;
+
 /** The value of a JSON body; undefined for an empty one. Throws invalid, naming the field where there is one. */
-export function parseBody(body: Uint8Array, isSecret = false): unknown {
+export function parseBody(body: Uint8Array, isSecret = false, mend?: Mend): unknown {
   if (body.length === 0) return undefined;
   try {
-    return parseSound(decode(body), "the body");
+    return parseSound(decode(body), "the body", mend);
   } catch (error) {
     // What is wrong would be shown with what stands there.
     if (isSecret && error instanceof PawlError) throw new PawlError("invalid", "the body is not valid JSON", { field: "body" });
@@ -39,15 +43,45 @@ export function parseText(text: string, what: string): unknown {
   return value;
 }
 
-function parseSound(text: string, what: string): unknown {
+function parseSound(text: string, what: string, mend?: Mend): unknown {
   if (text.length > SHORT_CHARS) checkShape(text, what);
   const value = parse(text, what);
   // One walk without a path; where it fails, a second one finds out why.
   if (!isSound(value, 0)) {
+    if (mend !== undefined) return mended(withoutMark(text), what, mend);
     checkValue(value, "", 0, what);
     checkDigits(withoutMark(text));
   }
   return value;
+}
+
+function mended(text: string, what: string, mend: Mend): unknown {
+  let value: unknown;
+  try {
+    // A number that would change becomes one that checkValue refuses.
+    value = JSON.parse(text, (_name, each: unknown, { source = "" }: { source?: string } = {}) =>
+      (losesDigits(each, source) ? Number.POSITIVE_INFINITY : each));
+  } catch {
+    // The text is valid JSON, so the stack ran out.
+    refuseDepth(what);
+  }
+  mend(value, problemOf);
+  checkValue(value, "", 0, what);
+  return value;
+}
+
+function problemOf(value: unknown, name: string): string | undefined {
+  try {
+    checkValue(value, `.${name}`, LISTED_FIELD_DEPTH, name);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof PawlError)) throw error;
+    return error.message;
+  }
+}
+
+function losesDigits(value: unknown, source: string): boolean {
+  return typeof value === "number" && /^-?\d+$/.test(source) && source !== "-0" && String(value) !== source;
 }
 
 function decode(body: Uint8Array): string {
@@ -137,7 +171,7 @@ function checkDigits(text: string): void {
   let found: { readonly holder: unknown; readonly path: string; readonly digits: string } | undefined;
   const look = function (this: unknown, name: string, value: unknown, { source = "" }: { source?: string } = {}): unknown {
     if (found === undefined) {
-      if (typeof value === "number" && /^-?\d+$/.test(source) && source !== "-0" && String(value) !== source) {
+      if (losesDigits(value, source)) {
         found = { holder: this, path: `.${name}`, digits: source };
       }
     } else if (value === found.holder && name !== "") found = { ...found, holder: this, path: `.${name}${found.path}` };

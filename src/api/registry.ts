@@ -23,6 +23,7 @@ import { isGroupName } from "./company/forms.ts";
 import { isJobId, isMemberId, isNamespace, isQueueName } from "./schemas.ts";
 import { bodyValidator, validator } from "./validation.ts";
 import type { Validator } from "./validation.ts";
+import type { Mend } from "./json.ts";
 
 export const PREFIX = "/api/v1";
 /** The media type of a list. */
@@ -107,6 +108,7 @@ type RouteBase = {
   readonly isLongPoll?: true;
   /** Its body holds what no refusal may show. */
   readonly isSecret?: true;
+  readonly mend?: Mend;
   /** What a body of another form means, if it has one that is taken too. */
   readonly revised?: (body: unknown) => unknown;
   handle(call: Call<unknown, unknown>): Promise<Result> | Result;

@@ -208,7 +208,7 @@ function bareServer({ tls, logger, system }: ApiOptions, access: Access): Bare {
   app.addContentTypeParser("application/json", { parseAs: "buffer" }, (request: FastifyRequest, body: Buffer, done) => {
     settle(done, () => {
       requireForm(request, false);
-      return parseBody(body, routeOf(request)?.isSecret);
+      return parseBody(body, routeOf(request)?.isSecret, routeOf(request)?.mend);
     });
   });
   app.addContentTypeParser(NDJSON, async (request: FastifyRequest, source: IncomingMessage) => {

@@ -112,6 +112,74 @@ class WorkerTest(unittest.TestCase):
         self.outcomes(20)
         self.assertEqual([token for token, result in self.results.items() if "warning" in result and "result" not in result], ["7"])
 
+    def test_how_odd_handlers_end(self):
+        class Mute(Exception):
+            def __str__(self):
+                raise SystemExit
+
+            __notes__ = property(__str__)
+
+        def raises(error):
+            raise error
+
+        def generates(_):
+            yield
+
+        async def generates_later(_):
+            yield
+
+        name, deep = os.fsdecode(b"caf\xe9"), json.loads("[" * 30 + "]" * 30)
+        cases = [
+            (lambda _: raises(ValueError(name)), "error", "ValueError: caf\ufffd"),
+            (lambda _: raises(pawl.GiveUp(name)), "error", "caf\ufffd"),
+            (lambda _: raises(Mute()), "error", "Mute"),
+            (lambda _: raises(KeyboardInterrupt()), "error", "KeyboardInterrupt"),
+            (lambda _: raises(pawl.Retry("quota", after=float("inf"))), "retry_after", "86400000ms"),
+            (lambda each: each.warn(OSError(name)), "warning", "caf\ufffd"),
+            (lambda each: each.log(name), "output", "caf\ufffd"),
+            (generates, "error", "generator"),
+            (generates_later, "error", "generator"),
+            (lambda each: each.save_checkpoint({"id": 2**60 + 1}), "error", "too many digits"),
+            (lambda each: each.save_checkpoint({name: 1}), "error", "surrogate"),
+            (lambda each: each.save_checkpoint({"constructor": 1}), "error", "the key constructor"),
+            (lambda each: each.save_checkpoint(deep), "error", "nested"),
+            (lambda each: each.save_checkpoint([10**18, True]) or "saved", "result", "saved"),
+        ]
+        sent = [attempt(token + 1) for token in range(len(cases))]
+        self.start(lambda each: cases[each.fencing_token - 1][0](each), {"attempts": sent}, concurrency=len(cases))
+        self.outcomes(len(cases))
+        for token, (_, field, text) in enumerate(cases, 1):
+            self.assertIn(text, self.results[str(token)][field])
+
+    def test_a_worker_with_stuck_handlers_hands_attempts_back_and_asks_for_none(self):
+        started, release = [], threading.Event()
+        self.addCleanup(release.set)
+        self.start(lambda each: (started.append(each), release.wait()), {"attempts": [attempt(1)]}, concurrency=1, prefetch=1)
+        until(lambda: started)
+        self.answers.put({"cancel": ["1"], "attempts": [attempt(2)]})
+        self.assertEqual(self.outcomes(1), {"2": "declined"})
+        until(lambda: self.polls[-1]["leaving"])
+        release.set()
+        until(lambda: not self.polls[-1]["leaving"])
+        self.answers.put({"attempts": [attempt(3)]})
+        self.assertEqual(self.outcomes(3), {"1": None, "2": "declined", "3": None})
+
+    def test_an_attempt_behind_a_blocked_loop_is_handed_back_and_never_starts(self):
+        started, release = [], threading.Event()
+        self.addCleanup(release.set)
+
+        async def blocks(each):
+            started.append(each.fencing_token)
+            release.wait()
+
+        self.start(blocks, {"attempts": [attempt(1), attempt(2, timeout_ms=1000)]})
+        self.assertEqual(self.outcomes(1), {"2": "declined"})
+        until(lambda: self.polls[-1]["leaving"])
+        release.set()
+        self.outcomes(2)
+        until(lambda: not self.polls[-1]["leaving"])
+        self.assertEqual(started, [1])
+
     def test_a_timeout_needs_no_word_from_the_cluster(self):
         self.start(lambda each: each.sleep(600), {"attempts": [attempt(1, timeout_ms=300)]})
         self.assertEqual(self.outcomes(1), {"1": "timeout"})

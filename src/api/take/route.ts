@@ -5,6 +5,7 @@ import { PREFIX, route } from "../registry.ts";
 import type { Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import type { TakeCalls, TakeParts } from "./calls.ts";
+import { mendCall } from "./mend.ts";
 import { takeAnswer, takeRequest } from "./shapes.ts";
 
 export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[]; close(): void } {
@@ -12,7 +13,7 @@ export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[
   const take = route({
     method: "POST", path: `${PREFIX}/workers/{name}/take`, permission: "worker:run", reach: "cluster", change: false, isLongPoll: true,
     summary: "A worker reports its results and takes the next attempts. Safe to repeat, at any member",
-    body: takeRequest, query: noQuery, answers: { 200: takeAnswer },
+    body: takeRequest, mend: mendCall, query: noQuery, answers: { 200: takeAnswer },
     handle: async (call) => {
       const isPage = call.caller.isBrowser || call.header("origin") !== undefined;
       if (isPage) throw new PawlError("forbidden", "a browser can't be a worker");

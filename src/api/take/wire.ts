@@ -25,6 +25,7 @@ const BUILT_IN = ["http", "shell", "container", "email"];
 /** What `pawl node ls` shows in place of a version of Pawl. */
 const VERSION = "http";
 const SHARD = 0;
+const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
 
 export function counterOf(token: string): number {
   return parseToken(token).counter;
@@ -83,6 +84,8 @@ function durationWithin(text: string | undefined, field: string, leastMs: number
 
 function resultFrom(sent: SentResult, at: number): CallResult {
   const { error, warning, retry_after: retryAfter, duration_ms: durationMs } = sent;
+  const retryAfterMs = retryAfter === undefined ? undefined : parseDuration(retryAfter, `results.${at}.retry_after`);
+  const isCapped = (retryAfterMs ?? 0) > limits.retryAfterMaxMs;
   const { outcome = error === undefined ? "completed" : "failed" } = sent;
   if (outcome === "completed" && error !== undefined) {
     throw new PawlError("invalid", `results.${at}.error: a completed attempt has no error`, { field: `results.${at}.error` });
@@ -94,9 +97,9 @@ function resultFrom(sent: SentResult, at: number): CallResult {
     ...(kept.result !== undefined && { result: kept.result }),
     ...(kept.warning !== undefined && { omission: kept.warning }),
     ...(warning && { warning: cut(warning.replaceAll(/\p{Cc}+/gu, " ")) }),
-    ...(error && { error: cut(error) }),
+    ...(error && { error: cut(isCapped ? `${error} ${DELAY_CUT}` : error) }),
     ...(sent.retry === false && { isFinal: true }),
-    ...(retryAfter !== undefined && { retryAfterMs: parseDuration(retryAfter, `results.${at}.retry_after`) }),
+    ...(retryAfterMs !== undefined && { retryAfterMs: Math.min(retryAfterMs, limits.retryAfterMaxMs) }),
     ...(durationMs !== undefined && { durationMs: Math.round(durationMs) }),
   };
 }

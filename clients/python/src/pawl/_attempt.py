@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import json
+import re
 import threading
 import time
 import traceback
 from datetime import datetime, timedelta
+from decimal import Decimal
 from typing import Any, Literal, NamedTuple
 
 from ._caller import to_json
@@ -15,6 +17,12 @@ VALUE_MAX_BYTES = 4096
 ERROR_MAX_CHARS = 512
 OUTPUT_MAX_CHARS = 64 * 1024
 PROGRESS_SECONDS = 1.0
+VALUE_MAX_DEPTH = 29
+# Far above the hour that Pawl waits at most, and short enough for every version to parse.
+RETRY_AFTER_MAX_SECONDS = 86_400
+
+_SURROGATE = re.compile("[\ud800-\udfff]")
+_FORBIDDEN_KEYS = ("__proto__", "constructor", "prototype")
 
 StopReason = Literal["cancelled", "timeout", "stopping"]
 
@@ -28,7 +36,7 @@ class GiveUp(Exception):
 
 
 class Retry(Exception):
-    """Raise it to fail the attempt. If the job has attempts left, the next comes no sooner than `after` (seconds or a timedelta)."""
+    """Raise it to fail the attempt. If the job has attempts left, the next waits for `after` (seconds or a timedelta), up to an hour."""
 
     # For a subclass that doesn't call __init__.
     _after_ms = 0
@@ -36,7 +44,7 @@ class Retry(Exception):
     def __init__(self, message: str, *, after: float | timedelta = 0) -> None:
         super().__init__(message)
         self.after = after.total_seconds() if isinstance(after, timedelta) else after
-        self._after_ms = max(0, round(self.after * 1000))
+        self._after_ms = max(0, round(min(self.after, RETRY_AFTER_MAX_SECONDS) * 1000))
 
 
 class Report(NamedTuple):
@@ -83,6 +91,9 @@ class Attempt:
         self._scheduled_at: str = sent["scheduled_at"]
         self._heartbeat_seconds: float = sent.get("heartbeat_timeout_ms", float("inf")) / 1000
         self._start_by = start_by
+        # Pawl's clock runs while it waits here, and a timeout would use up a retry.
+        self._hand_back_at = min(start_by, self.deadline - sent["timeout_ms"] / 2000)
+        self._has_begun = self._is_withdrawn = False
         self._started_at: float | None = None
         self._reason: StopReason | None = None
         self._stopped = threading.Event()
@@ -114,10 +125,12 @@ class Attempt:
         text = to_json(value)
         if len(text) > VALUE_MAX_BYTES:
             raise ValueError(f"the checkpoint has {len(text)} bytes, and the limit is {VALUE_MAX_BYTES}")
+        # A copy, because the handler may go on changing its value.
+        copy = json.loads(text)
+        _check_storable(copy)
         with self._lock:
             self.checkpoint = value
-            # A copy, because the handler may go on changing its value.
-            self._unsent.update(checkpoint=json.loads(text), heartbeat=True)
+            self._unsent.update(checkpoint=copy, heartbeat=True)
 
     def heartbeat(self) -> None:
         """Reports progress, for a job with a heartbeat_timeout. Checkpoints and output count too."""
@@ -126,17 +139,27 @@ class Attempt:
 
     def log(self, line: object) -> None:
         """Adds a line to the run's output. Of what isn't sent yet, the last 65,536 characters are kept."""
-        text = f"{line}\n"
+        text = _well_formed(f"{line}\n")
         with self._lock:
             self._unsent.update(output=(self._unsent.get("output", "") + text)[-OUTPUT_MAX_CHARS:], heartbeat=True)
 
-    def warn(self, message: str) -> None:
+    def warn(self, message: object) -> None:
         """Marks the run with a warning if it succeeds."""
-        self._warning = " ".join(message.split())[:ERROR_MAX_CHARS]
+        self._warning = _one_line(f"{message}")
 
-    def _may_start(self) -> bool:
+    def _begin(self) -> bool:
         """After `_start_by`, another worker may have it. Ask just before the handler is called: the process can freeze at any time."""
-        return not self.cancelled and time.monotonic() < self._start_by
+        with self._lock:
+            self._has_begun = not self.cancelled and time.monotonic() < self._start_by
+            return self._has_begun
+
+    def _withdraw(self) -> bool:
+        """Makes sure that the handler is never called. Returns False if it is too late for that."""
+        with self._lock:
+            if not self._has_begun:
+                self._is_withdrawn = True
+                self._stop("timeout")
+            return self._is_withdrawn
 
     def _stop(self, reason: StopReason) -> None:
         self._reason = reason
@@ -199,7 +222,31 @@ class Attempt:
 
 def _describe(error: BaseException) -> str:
     # This survives an exception whose __str__ fails.
-    text = " ".join("".join(traceback.format_exception_only(type(error), error)).split())
+    text = "".join(traceback.format_exception_only(type(error), error))
     if type(error) in (GiveUp, Retry):
         text = text.partition(": ")[2] or type(error).__name__
-    return text[:ERROR_MAX_CHARS]
+    return _one_line(text)
+
+
+def _one_line(text: str) -> str:
+    return _well_formed(" ".join(text.split())[:ERROR_MAX_CHARS])
+
+
+def _well_formed(text: str) -> str:
+    """File names that aren't UTF-8 have lone surrogates, for which older versions of Pawl refuse the whole call."""
+    return _SURROGATE.sub("\ufffd", text)
+
+
+def _check_storable(value: Any, depth: int = 0) -> None:
+    """Raises for JSON that Pawl would refuse."""
+    if isinstance(value, str) and _SURROGATE.search(value):
+        raise ValueError("the checkpoint has an unpaired Unicode surrogate")
+    if isinstance(value, int) and (abs(value) >= 10**21 or Decimal(repr(float(value))) != value):
+        raise ValueError(f"the checkpoint's {value} has too many digits for a JSON number; save it as a string")
+    if isinstance(value, dict) and (keys := [key for key in _FORBIDDEN_KEYS if key in value]):
+        raise ValueError(f"the checkpoint can't have the key {keys[0]}")
+    if isinstance(value, (dict, list)):
+        if depth >= VALUE_MAX_DEPTH:
+            raise ValueError(f"the checkpoint is nested deeper than {VALUE_MAX_DEPTH} levels")
+        for each in [*value, *value.values()] if isinstance(value, dict) else value:
+            _check_storable(each, depth + 1)

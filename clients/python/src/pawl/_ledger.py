@@ -14,7 +14,7 @@ from typing import Any
 
 from ._attempt import Attempt, Report, StopReason
 from ._caller import to_json
-from ._runner import Handler, Runner
+from ._runner import Handler, Runner, log
 
 REPORTS_MAX = 1000
 # A request can have 1 MiB and 10,000 keys. The rest is for the worker's description.
@@ -23,10 +23,13 @@ REPORTS_MAX_KEYS = 9000
 
 
 class Ledger:
-    def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int) -> None:
+    def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int, slots: int) -> None:
         self.newest = 0
         self.is_leaving = False
+        #: Stuck handlers have left no thread for new attempts, so it asks for none.
+        self.is_paused = False
         self._concurrency = concurrency
+        self._slots = slots
         self._runner = Runner(handlers, loop, self._ended)
         self._changed = threading.Condition(threading.Lock())
         self._waiting: OrderedDict[str, Attempt] = OrderedDict()
@@ -35,6 +38,10 @@ class Ledger:
         # Each attempt has at most one progress report in the queue, which bounds it while the cluster is away.
         self._reporting: set[str] = set()
         self._is_closed = False
+
+    @property
+    def refuses_work(self) -> bool:
+        return self.is_leaving or self.is_paused
 
     def is_running(self) -> bool:
         return bool(self._running)
@@ -59,6 +66,7 @@ class Ledger:
                     self._waiting[attempt._token] = attempt
             self.newest = max(self.newest, newest)
             self._start_waiting()
+            self._shed()
 
     def cancel(self, tokens: list[str]) -> None:
         with self._changed:
@@ -82,11 +90,16 @@ class Ledger:
         now = time.monotonic()
         with self._changed:
             for token, attempt in [*self._running.items(), *self._waiting.items()]:
-                if now >= attempt.deadline or (token in self._waiting and not attempt._may_start()):
+                is_late = now >= attempt._hand_back_at
+                if is_late and token in self._running and not attempt.cancelled and attempt._withdraw():
+                    self._report(attempt._declined())
+                    self._pause("the event loop is blocked")
+                elif now >= attempt.deadline or (is_late and token in self._waiting):
                     self._stop(token, "timeout")
                 elif token not in self._reporting and (report := attempt._progress(now)) is not None:
                     self._reporting.add(token)
                     self._report(report)
+            self._shed()
 
     def next_reports(self, most: int) -> list[Report]:
         """Waits for the oldest reports that fit into one request. Returns none once the ledger is closed."""
@@ -124,9 +137,26 @@ class Ledger:
 
     def _ended(self, report: Report) -> None:
         with self._changed:
-            del self._running[report.token]
-            self._report(report)
+            if not self._running.pop(report.token)._is_withdrawn:
+                self._report(report)
             self._start_waiting()
+            if self.is_paused and len(self._running) < self._concurrency:
+                self.is_paused = False
+                log.info("taking attempts again")
+
+    def _shed(self) -> None:
+        """Pawl frees the slot of an attempt that it gave up on, though its handler may keep the thread. Hands back what came for it."""
+        if not self._waiting or not (stuck := [attempt.job_id for attempt in self._running.values() if attempt.cancelled]):
+            return
+        room = 0 if len(stuck) == self._concurrency else self._slots - self._concurrency
+        for token in list(self._waiting)[room:]:
+            self._stop(token, "stopping")
+            self._pause(f"{len(stuck)} of {self._concurrency} are stuck after a timeout or cancellation, the first in job {stuck[0]}")
+
+    def _pause(self, why: str) -> None:
+        if not self.is_paused:
+            log.warning("taking no attempts until a handler returns: %s", why)
+        self.is_paused = True
 
     def _report(self, report: Report) -> None:
         self._reports.append(report)

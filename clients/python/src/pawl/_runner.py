@@ -91,15 +91,11 @@ class Runner:
 
     def _work(self) -> None:
         while (attempt := self._queue.get()) is not None:
-            self._ended(self._call(attempt) if attempt._may_start() else attempt._declined())
+            self._ended(self._call(attempt) if attempt._begin() else attempt._declined())
 
     def _call(self, attempt: Attempt) -> Report:
         try:
-            result = self._handlers[attempt.job_type](attempt)
-            if inspect.iscoroutine(result):
-                result.close()
-                raise TypeError("the handler returned a coroutine; declare it, and any decorator around it, with async def")
-            return attempt._completed(result)
+            return attempt._completed(_finished(self._handlers[attempt.job_type](attempt)))
         except BaseException as error:
             return _failure(attempt, error)
 
@@ -118,16 +114,30 @@ class Runner:
             self._tasks[attempt].cancel()
 
     async def _await(self, attempt: Attempt) -> Report:
-        if not attempt._may_start():
+        if not attempt._begin():
             return attempt._declined()
         try:
-            return attempt._completed(await self._handlers[attempt.job_type](attempt))
+            return attempt._completed(_finished(await self._handlers[attempt.job_type](attempt)))
         except BaseException as error:
             return _failure(attempt, error)
 
 
+def _finished(result: object) -> object:
+    """Refuses a result that stands for work which hasn't run."""
+    if inspect.iscoroutine(result):
+        result.close()
+        raise TypeError("the handler returned a coroutine; await it, and declare the handler and its decorators with async def")
+    if inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError("the handler returned a generator, whose code hasn't run; use return instead of yield")
+    return result
+
+
 def _failure(attempt: Attempt, error: BaseException) -> Report:
     was_stopped = attempt.cancelled and isinstance(error, (Cancelled, asyncio.CancelledError))
-    if not was_stopped and not isinstance(error, (GiveUp, Retry)):
-        log.error("attempt %d of job %s (execution %s) failed", attempt.number, attempt.job_id, attempt.execution_id, exc_info=error)
-    return attempt._failed(error, was_stopped)
+    try:
+        if not was_stopped and not isinstance(error, (GiveUp, Retry)):
+            log.error("attempt %d of job %s (execution %s) failed", attempt.number, attempt.job_id, attempt.execution_id, exc_info=error)
+        return attempt._failed(error, was_stopped)
+    except BaseException:
+        # Describing an exception runs its own code. Without a report, the attempt would keep its thread for ever.
+        return attempt._failed(GiveUp(type(error).__name__) if isinstance(error, GiveUp) else Retry(type(error).__name__), was_stopped)

@@ -20,6 +20,7 @@ from ._runner import log
 TICK_SECONDS = 0.2
 WAIT_MAX_SECONDS = 20.0
 RETRY_MAX_SECONDS = 1.0
+PAUSE_SECONDS = 0.5
 # How long interrupted handlers get to end, and Pawl to confirm that the worker has left.
 FAREWELL_SECONDS = 5.0
 
@@ -36,7 +37,9 @@ class Session:
         self._wait = self._margin = min(WAIT_MAX_SECONDS, lost_after / 3)
         self._ledger = ledger
         self._mailbox = mailbox
-        self._is_polling_to_stay = False
+        # What the open call says about leaving, and how often one was closed because that had changed.
+        self._polled_leaving: bool | None = None
+        self._hang_ups = 0
         self._is_reachable: bool | None = None
         self._over = threading.Event()
 
@@ -63,6 +66,9 @@ class Session:
 
     def _tick(self) -> str | None:
         self._ledger.tick()
+        if self._polled_leaving not in (None, self._ledger.refuses_work):
+            self._hang_ups += 1
+            self._poller.hang_up()
         try:
             message = self._mailbox.get(timeout=TICK_SECONDS)
         except Empty:
@@ -79,8 +85,6 @@ class Session:
         has_left = False
         while not (has_left and self._ledger.is_empty()):
             now = time.monotonic()
-            if self._is_polling_to_stay:
-                self._poller.hang_up()
             if now >= interrupt_at:
                 self._ledger.interrupt()
             if not self._ledger.is_empty():
@@ -106,7 +110,7 @@ class Session:
             nonlocal sent_at
             sent_at = time.monotonic()
             fields = self._fields()
-            self._is_polling_to_stay = not fields["leaving"]
+            self._polled_leaving = fields["leaving"]
             running = [{"token": token} for token in self._ledger.cancellable()]
             # The first answer comes at once, so that the log shows when the worker is connected.
             return to_json({**fields, "running": running, "wait": f"{round(self._wait * 1000) if self._is_reachable else 0}ms"})
@@ -117,6 +121,9 @@ class Session:
             if answer["leave"] and self._ledger.is_leaving:
                 self._mailbox.put("left")
                 return
+            if answer["leave"]:
+                # It is only paused, and Pawl answers at once while it has no session.
+                self._over.wait(PAUSE_SECONDS)
 
     def _report(self) -> None:
         most = REPORTS_MAX
@@ -138,7 +145,7 @@ class Session:
             most = min(REPORTS_MAX, most * 2)
 
     def _fields(self) -> dict[str, Any]:
-        return {**self._description, "newest": str(self._ledger.newest), "leaving": self._ledger.is_leaving}
+        return {**self._description, "newest": str(self._ledger.newest), "leaving": self._ledger.refuses_work}
 
     def _request_with(self, reports: list[Report]) -> bytes:
         results, running = (b",".join(report.text for report in reports if report.is_result == wanted) for wanted in (True, False))
@@ -148,13 +155,13 @@ class Session:
         """Calls one member after another until one answers, or refuses for good. Returns None when the session is over."""
         failures = 0
         while not self._over.is_set():
-            was_leaving = self._ledger.is_leaving
+            hang_ups = self._hang_ups
             try:
                 answer = caller.attempt(caller.turn, Call("POST", self._path, body=request(), timeout=timeout), read_json)
             except PawlError as error:
                 if error.code not in TRANSIENT and (error.status or 0) < 500 and error.status not in (408, 429):
                     raise
-                if was_leaving != self._ledger.is_leaving:
+                if hang_ups != self._hang_ups:
                     continue
                 caller.turn = (caller.turn + 1) % len(caller.servers)
                 failures += 1

@@ -122,5 +122,5 @@ class Worker:
         name = self._name or os.environ.get("PAWL_WORKER_NAME") or f"{host}-{os.getpid()}"
         lost_after = f"{round(self._lost_after * 1000)}ms"
         description = {"instance": uuid.uuid4().hex, "types": list(self._handlers), "lost_after": lost_after, **self._offer}
-        ledger = Ledger(self._handlers, loop, self._concurrency)
+        ledger = Ledger(self._handlers, loop, self._concurrency, self._offer["slots"])
         return Session(caller, f"/api/v1/workers/{segment(name)}/take", description, self._lost_after, ledger, self._mailbox)

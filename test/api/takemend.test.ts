@@ -1,0 +1,39 @@
+// One bad value in an HTTP worker's call harms only its own attempt.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseBody } from "../../src/api/json.ts";
+import { mendCall } from "../../src/api/take/mend.ts";
+import type { TakeBody } from "../../src/api/take/shapes.ts";
+import { callFrom } from "../../src/api/take/wire.ts";
+
+function bodyWith(fields: string, instance = "12345678"): TakeBody {
+  const text = `{"instance":"${instance}","types":["t"],"results":[{"token":"64",${fields}},{"token":"128","result":[1e300,7]}]}`;
+  return parseBody(Buffer.from(text), false, mendCall) as TakeBody;
+}
+
+test("half a surrogate pair in a text is replaced, and a failure stays a failure", () => {
+  const body = bodyWith(String.raw`"error":"caf\udce9","warning":"\ud83d","output":"\udc80!"`);
+  assert.deepEqual(body.results?.[0], { token: "64", error: "caf\ufffd", warning: "\ufffd", output: "\ufffd!" });
+  assert.deepEqual(callFrom("w", body).results.map(({ outcome }) => outcome), ["failed", "completed"]);
+});
+
+test("a result or checkpoint that can't be stored unchanged is left out, and the others are kept", () => {
+  const deep = "[".repeat(2_000) + "]".repeat(2_000);
+  for (const value of ["1152921504606846977", "1e999", String.raw`"\udc80"`, String.raw`{"\udc80":1}`, '{"__proto__":1}', deep]) {
+    const [bad, good] = bodyWith(`"warning":"own","result":${value},"checkpoint":${value}`).results ?? [];
+    assert.deepEqual(Object.keys(bad ?? {}), ["token", "warning", "output"]);
+    assert.match(bad?.warning ?? "", /^result omitted: Pawl refused it \(.+\); own$/);
+    assert.match(bad?.output ?? "", /^warn not saved: .+\n$/);
+    assert.deepEqual(good, { token: "128", result: [1e300, 7] });
+  }
+});
+
+test("the worker's own fields are still refused", () => {
+  assert.throws(() => bodyWith('"result":1', String.raw`1234567\udc80`), /instance: has an unpaired/);
+});
+
+test("a retry delay beyond the limit is named in the error", () => {
+  const errorOf = (after: string): unknown => callFrom("w", bodyWith(`"error":"quota","retry_after":"${after}"`)).results[0]?.error;
+  assert.deepEqual(["1h", "3456000000ms"].map(errorOf), ["quota", "quota (its retry delay was cut to the limit of 60 minutes)"]);
+});
