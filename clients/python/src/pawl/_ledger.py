@@ -30,6 +30,7 @@ class Ledger:
         self.is_paused = False
         self._concurrency = concurrency
         self._slots = slots
+        self._warned = ""
         self._runner = Runner(handlers, loop, self._ended)
         self._changed = threading.Condition(threading.Lock())
         self._waiting: OrderedDict[str, Attempt] = OrderedDict()
@@ -140,9 +141,10 @@ class Ledger:
             if not self._running.pop(report.token)._is_withdrawn:
                 self._report(report)
             self._start_waiting()
-            if self.is_paused and len(self._running) < self._concurrency:
-                self.is_paused = False
-                log.info("taking attempts again")
+            self.is_paused = self.is_paused and len(self._running) == self._concurrency
+            if self._warned and not self.is_paused and not any(attempt.cancelled for attempt in self._running.values()):
+                self._warned = ""
+                log.info("no handler is stuck any more")
 
     def _shed(self) -> None:
         """Pawl frees the slot of an attempt that it gave up on, though its handler may keep the thread. Hands back what came for it."""
@@ -154,8 +156,10 @@ class Ledger:
             self._pause(f"{len(stuck)} of {self._concurrency} are stuck after a timeout or cancellation, the first in job {stuck[0]}")
 
     def _pause(self, why: str) -> None:
-        if not self.is_paused:
-            log.warning("taking no attempts until a handler returns: %s", why)
+        # With only some handlers stuck, it pauses each time the others are busy.
+        if why != self._warned:
+            log.warning("taking attempts only while a handler is free: %s", why)
+        self._warned = why
         self.is_paused = True
 
     def _report(self, report: Report) -> None:
