@@ -53,7 +53,7 @@ export async function createNode(options: EmbedOptions): Promise<EmbeddedNode> {
   let isWatched = false;
   void node.failed.then((reason) => {
     if (isWatched) return;
-    process.stderr.write(`pawl: the embedded node has stopped for good: ${messageOf(reason)}\n`);
+    process.stderr.write(`pawl: the embedded node has stopped permanently: ${messageOf(reason)}\n`);
     process.exitCode ||= 1;
   });
   return {

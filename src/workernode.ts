@@ -100,7 +100,7 @@ export async function createWorker(options: WorkerOptions): Promise<RunningWorke
   let isWatched = false;
   void worker.ended.then(({ error }) => {
     if (error === undefined) return;
-    logger.error({ name: worker.name }, `the worker has stopped for good: ${error.message}`);
+    logger.error({ name: worker.name }, `the worker has stopped permanently: ${error.message}`);
     if (!isWatched) process.exitCode ||= 1;
   });
   const watched = (end: Promise<WorkerEnd>): Promise<WorkerEnd> => {

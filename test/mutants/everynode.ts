@@ -61,7 +61,7 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26j", "a change queues runs for an absent node", promises, {
     file: "src/planner/changes.ts", find: "if (isAway)", put: "if (false)",
   }),
-  mutant("H26k", "a copy starts counting its runs anew", converted, passing("carryRuns(state, copy, runCount);", "")),
+  mutant("H26k", "a copy counts its runs from zero", converted, passing("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {
     file: "src/jobs/apply/admission.ts", find: "spec.everyNode === true && version > 3", put: "version > 9",
   }),
