@@ -64,6 +64,44 @@ test("H26h: what a node missed for lack of room has a record", () => {
   assert.deepEqual(play.records("j@c"), ["13 missed 2", "15 completed"]);
 });
 
+test("a node doesn't catch up on the time when it wasn't selected, or when it had a copy", () => {
+  const pin = (play: Play, ...tags: string[]): string => update(play, { class: { placement: { tags, mode: "all" } } });
+  for (const isOrderLate of [false, true]) {
+    const play = withRoomFor(3);
+    play.lose("c");
+    const job = everywhere(hourly, { misfire: { policy: "fire_all", withinMs: SECOND, max: 9 } });
+    play.machine.entry(play.commands({ kind: "create", jobId: "j", spec: job }));
+    const order = play.order();
+    if (!isOrderLate) play.keep();
+    if (!isOrderLate) pin(play, "node:a");
+    play.machine.entry(play.commands({ kind: "set", name: settingNames.namespace("default"), value: undefined, what: "test" }));
+    play.machine.up("c", { incarnation: 2 });
+    play.machine.entry(order);
+    play.keep();
+    hours(play, 2);
+    pin(play, "node:a");
+    pin(play);
+    play.pass(SECOND);
+    assert.deepEqual(play.records("j@c"), [], `late order: ${isOrderLate}`);
+  }
+});
+
+test("an absent node whose copy has no room for its new policies catches up with its next copy", () => {
+  const play = new Play(["c"]);
+  for (const jobId of ["j", "k"]) play.add(jobId, everywhere(hourly));
+  play.lose("c");
+  hours(play, 3);
+  const { classes } = play.machine.state;
+  const { most } = classes;
+  classes.most = classes.size + 1;
+  assert.equal(update(play, { class: { timeoutMs: HOUR } }), "updated");
+  classes.most = most;
+  play.machine.up("c", { incarnation: 2 });
+  play.keep();
+  play.pass(SECOND);
+  assert.deepEqual([play.records("j@c"), statusOf(play)], [["13 missed 2", "15 completed"], undefined]);
+});
+
 test("a job that couldn't get any copy is refused, and one that was to be converted runs on", () => {
   const play = withRoomFor(1);
   assert.match(play.add("j", everywhere(hourly)), /no room for one: default may have 1 jobs/);

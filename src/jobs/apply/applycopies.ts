@@ -12,7 +12,7 @@ import { settingNames } from "../tables/settings.ts";
 import { setAnew } from "../unsure.ts";
 import { holdInterval } from "./afterend.ts";
 import { copier, current, notAnInstant } from "./applychanges.ts";
-import { noteWaiting } from "./everynode.ts";
+import { endWaiting, noteWaiting } from "./everynode.ts";
 import { ending, leaveIfDone, recordUnrun } from "./executions.ts";
 
 /** A node has a new session, or may run other jobs than before. `isBack`: until now it could start nothing. */
@@ -21,6 +21,7 @@ export function nodeChanged(state: State, node: NodeRow, isBack: boolean): void 
   if (everyNode.isEmpty) return;
   everyNode.changes++;
   for (const parent of everyNode.sortedParents()) {
+    endWaiting(state, parent, node);
     const copy = everyNode.copyOn(parent, node.id);
     if (copy !== 0 && isBack) everyNode.changeCopy(copy, { backAtMs: clockMs });
     else if (node.session !== 0 && lacksCopy(state, parent, node)) copier.addCopy(state, parent, node.id, clockMs);
@@ -87,7 +88,11 @@ export function applyCopies(state: State, body: ByteReader): void {
     const isParent = isAsSeen(each) && everyNode.isParent(each.job);
     if (isParent && node !== undefined && lacksCopy(state, each.job, node)) copier.addCopy(state, each.job, node.id);
   }
-  for (const each of waiting) if (isAsSeen(each) && everyNode.isParent(each.job)) noteWaiting(state, each.job, each.node);
+  for (const each of waiting) {
+    const node = nodes.find(each.node);
+    const isParent = isAsSeen(each) && everyNode.isParent(each.job);
+    if (isParent && node !== undefined && lacksCopy(state, each.job, node)) noteWaiting(state, each.job, node.id);
+  }
   for (const { job } of ended.filter((each) => isAsSeen(each) && everyNode.isParent(each.job))) {
     if (everyNode.countOf(job) > 0 || nodes.rows.some((node) => node.session !== 0 && lacksCopy(state, job, node))) continue;
     everyNode.changeParent(job, { isOver: true });

@@ -20,11 +20,12 @@ import { changeEnded, findEnded } from "../tables/endedrows.ts";
 import { statusOfAll, valueOn, withValueOn } from "../tables/everynode.ts";
 import type { CopyRow, ParentRow } from "../tables/everynode.ts";
 import { jobFlags } from "../tables/jobtable.ts";
+import type { NodeRow } from "../tables/nodes.ts";
 import { carryRuns, limitRuns, runCountOf, runsToCarry } from "../tables/runcounts.ts";
 import { NEXT_RUN } from "../tables/skips.ts";
 import { takeOverFromCopies } from "./conversion.ts";
 import { CopyTimes, inheritSkips, passSkipOn } from "./copyskips.ts";
-import { ending, leaveIfDone, recordUnrun } from "./executions.ts";
+import { leaveIfDone } from "./executions.ts";
 
 /** A command's kind and length. */
 const HEAD_BYTES = 5;
@@ -78,6 +79,7 @@ export class Copier {
       state.jobs.mark(job, jobFlags.dead, false);
     }
     neverDue(state, job);
+    for (const node of waiting === undefined ? [] : state.nodes.rows) endWaiting(state, job, node);
     for (const copy of everyNode.copiesOf(job)) this.updateCopy(state, copy, isRescheduled);
     for (const node of state.nodes.rows) if (node.session !== 0 && lacksCopy(state, job, node)) this.addCopy(state, job, node.id);
     const skipOfNext = before === undefined ? state.skips.ofNext(job, NEXT_RUN) : undefined;
@@ -124,8 +126,13 @@ export class Copier {
     const reply = passOn(state, this.own.applyUpdate, { kind: "update", key: undefined, ref, nextDueMs: 0, reschedule, ...fields });
     // There is no room for its new policies. It must not go on with the old ones.
     if (reply.kind === "done") return;
-    if (state.version > 3) missDue(state, copy);
-    if (everyNode.copies.has(copy)) this.dropCopy(state, copy, false, status);
+    const dueMs = jobs.dueAtMs[copy] as number;
+    if (state.version > 3 && dueMs !== 0 && dueMs <= state.clockMs) {
+      // It stayed due for an absent node. The node's next copy takes over from there.
+      jobs.dueAtMs[copy] = 0;
+      noteWaiting(state, parent, node, dueMs - 1);
+    }
+    this.dropCopy(state, copy, false, status);
   }
 
   /** The caller has made sure that no passed due time of it lacks its record. `status`: as in EveryNodeTable.removeCopy(). */
@@ -204,25 +211,24 @@ function passOn(state: State, apply: Applier, command: Command): Reply {
   return reply;
 }
 
-export function noteWaiting({ version, everyNode, jobs, clockMs }: State, parent: number, node: string): void {
+export function noteWaiting(state: State, parent: number, node: string, sinceMs = state.clockMs): void {
+  const { version, everyNode, jobs } = state;
   const { waiting } = everyNode.parents.get(parent) as ParentRow;
   if (version < 4 || jobs.has(parent, jobFlags.paused) || valueOn(waiting, node) !== undefined) return;
-  everyNode.changeParent(parent, { waiting: withValueOn(waiting, node, clockMs) });
+  everyNode.changeParent(parent, { waiting: withValueOn(waiting, node, sinceMs) });
+}
+
+/** A node that isn't selected misses nothing. */
+export function endWaiting(state: State, parent: number, node: NodeRow): void {
+  const { waiting } = state.everyNode.parents.get(parent) as ParentRow;
+  if (valueOn(waiting, node.id) === undefined || selects(state.classOf(parent).spec, node)) return;
+  state.everyNode.changeParent(parent, { waiting: withValueOn(waiting, node.id, undefined) });
 }
 
 /** The last run that the job had as a plain job, at the time when this copy would have been due for it. */
 function lastDueOn(state: State, parent: number, copy: number): number {
   const lastMs = state.version < 4 ? 0 : (state.jobs.lastAtMs[parent] as number);
   return lastMs === 0 ? 0 : new CopyTimes(state, parent).on(copy, lastMs);
-}
-
-function missDue(state: State, copy: number): void {
-  const { jobs } = state;
-  const dueMs = jobs.dueAtMs[copy] as number;
-  if (dueMs === 0 || dueMs > state.clockMs) return;
-  jobs.lastAtMs[copy] = dueMs;
-  jobs.dueAtMs[copy] = 0;
-  recordUnrun(state, copy, ending.missed, dueMs, dueMs, 1, "capacity");
 }
 
 function neverDue(state: State, parent: number): void {
