@@ -65,15 +65,32 @@ function locate(options: ConnectionOptions, env: Env): { readonly servers: reado
   return { servers, near };
 }
 
-/** `pawl dev` comes before the last login, and the login before nodes of this machine. Among the rest, a command never guesses. */
+/** The newest `pawl dev` comes first, then the last login, then nodes of this machine. Among the rest, a command never guesses. */
 function foundServers(nearby: readonly Nearby[], env: Env): readonly string[] {
-  const usable = nearby.filter(({ kind, tokenFile }) => kind !== "service" || isReadable(tokenFile));
-  const login = nearby.some(({ kind }) => kind === "dev") ? undefined : findLogin(env, undefined);
+  const dev = nearby.find(({ kind }) => kind === "dev");
+  if (dev !== undefined) return dev.servers;
+  const usable = nearby.filter(isUsable);
+  const login = findLogin(env, undefined);
   const created = usable.filter(({ kind }) => kind === "cluster");
   const found = distinct(login === undefined ? usable : [{ title: `your login as ${login.name}`, servers: login.servers }, ...created]);
   if (found.length <= 1) return (found[0] ?? nearby[0])?.servers ?? noServer();
-  const choices = found.map(({ title, servers }) => `--server ${servers[0]} for ${title}`).join(", or ");
-  throw new PawlError("config", `found ${found.length} clusters; choose one with ${choices} (or set PAWL_SERVER)`);
+  throw new PawlError("config", `found ${found.length} clusters; choose one with ${choicesOf(found)} (or set PAWL_SERVER)`);
+}
+
+/** Names the other clusters of this machine, if `servers` are those of a `pawl dev` that nobody asked for. */
+export function noteOnChoice(servers: readonly string[], options: ConnectionOptions, env: Env): string | undefined {
+  if (textsOf(options, env) !== undefined) return undefined;
+  const [first, ...others] = distinct(allNearby(env).filter(isUsable));
+  if (first?.kind !== "dev" || others.length === 0 || !servers.every((server) => first.servers.includes(server))) return undefined;
+  return `using the newest \`pawl dev\`, at ${first.servers[0]}; otherwise add ${choicesOf(others)}`;
+}
+
+function isUsable({ kind, tokenFile }: Nearby): boolean {
+  return kind !== "service" || isReadable(tokenFile);
+}
+
+function choicesOf(clusters: readonly Pick<Nearby, "title" | "servers">[]): string {
+  return clusters.map(({ title, servers }) => `--server ${servers[0]} for ${title}`).join(", or ");
 }
 
 function nearbyToken({ kind, title, tokenFile }: Nearby): Token {

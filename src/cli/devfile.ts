@@ -2,7 +2,7 @@
 // readable by their owner only, and hold no token. Which one a command uses is decided by nearby.ts.
 // (D1) A note whose process is gone counts as none.
 
-import { existsSync, linkSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, linkSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 
@@ -47,8 +47,10 @@ export function readDevNote(env: Env): DevNote | undefined {
   return readDevNotes(env)[0];
 }
 
+/** Newest first. */
 export function readDevNotes(env: Env): readonly DevNote[] {
-  return notesOf<DevNote>(env, "dev").map(({ note }) => note).filter(isAlive);
+  const notes = notesOf<DevNote>(env, "dev").map(({ file, note }) => ({ note, writtenAtMs: tried(() => statSync(file).mtimeMs) ?? 0 }));
+  return notes.sort((a, b) => b.writtenAtMs - a.writtenAtMs).map(({ note }) => note).filter(isAlive);
 }
 
 /** Returns what removes the note. A node runs without one if its user has no home to write to, or if that is its data directory. */

@@ -7,11 +7,12 @@ import { createClient } from "../client/index.ts";
 import { networkTransport } from "../client/transport.ts";
 import type { Client } from "../client/index.ts";
 import { clearTextToo } from "./cleartext.ts";
-import { findConnection, whoseToken } from "./connection.ts";
+import { findConnection, noteOnChoice, whoseToken } from "./connection.ts";
 import type { Connection } from "./connection.ts";
 import type { Context, ProcessParts } from "./context.ts";
 import { exitCodeMeanings, exitCodeOf, exitCodes } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
+import { replaceFormerIds } from "./formerjobs.ts";
 import { addCommands, commandNames } from "./groups.ts";
 import { addHelp, helpSettings } from "./help.ts";
 import { inOwnWords } from "./messages.ts";
@@ -25,18 +26,16 @@ import { instantOfShown, timesFor, withTimes } from "./times.ts";
 /** Runs one command line (without program name) and returns its exit code. Never throws. */
 export async function run(argv: readonly string[], io: Io, parts: ProcessParts): Promise<ExitCode> {
   let code: ExitCode = exitCodes.ok;
+  let root: Command | undefined;
   let invocation: Invocation | undefined;
   const clients: Client[] = [];
   const stale = new StaleAnswers(io);
   let connection: Connection | undefined;
   const open = (given: Connection): Client => {
+    const note = connection === undefined ? noteOnChoice(given.servers, root?.opts() ?? {}, io.env) : undefined;
+    if (note !== undefined) io.stderr.write(`note: ${plain(note)}\n`);
     connection = given;
-    const { guessed = [], ca } = given;
-    const warn = (server: string): void => {
-      io.stderr.write(`warning: ${server} doesn't use TLS, so the token is sent unencrypted; if that's intended, use http://\n`);
-    };
-    const transport = guessed.length === 0 ? {} : { transport: clearTextToo(networkTransport(ca), guessed, warn) };
-    const client = createClient({ ...given, system: io.system, stale, ...transport });
+    const client = clientFor(given, io, stale);
     clients.push(client);
     return client;
   };
@@ -59,7 +58,7 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
   };
   try {
     const line = withGroup(argv, commandNames);
-    const root = await program(context, line.words[0] ?? "");
+    root = await program(context, line.words[0] ?? "");
     invocation = reworded(root, line);
     await root.parseAsync([...invocation.argv], { from: "user" });
     stale.finish();
@@ -73,6 +72,15 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
   } finally {
     await Promise.all(clients.map((client) => client.close()));
   }
+}
+
+function clientFor(connection: Connection, io: Io, stale: StaleAnswers): Client {
+  const { guessed = [], ca } = connection;
+  const warn = (server: string): void => {
+    io.stderr.write(`warning: ${server} doesn't use TLS, so the token is sent unencrypted; if that's intended, use http://\n`);
+  };
+  const transport = guessed.length === 0 ? {} : { transport: clearTextToo(networkTransport(ca), guessed, warn) };
+  return createClient({ ...connection, system: io.system, stale, ...transport });
 }
 
 function isJson(argv: readonly string[]): boolean {
@@ -115,7 +123,8 @@ async function program(context: Context, name: string): Promise<Command> {
       getErrHasColors: () => false,
     })
     .showHelpAfterError("(use --help for usage)")
-    .hook("preAction", (_, command) => readShownTimes(command, context.io));
+    .hook("preAction", (_, command) => readShownTimes(command, context.io))
+    .hook("preAction", (_, command) => replaceFormerIds(command, context));
   await addCommands(root, context, name);
   context.stale?.offerIn(root);
   addHelp(root, (names) => commandAt(root, names));

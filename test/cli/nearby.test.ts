@@ -1,7 +1,7 @@
 // Which cluster a command finds on this machine, and what it says about a server that it asks in the wrong way.
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
@@ -59,19 +59,32 @@ test("two clusters are named and none is used; nodes of one cluster count once",
   const stop = here.startNode(2, process.ppid, [1, 2]);
   assert.match(here.found(), /:(\d) \1$/);
   stop();
-  writeDevNote(here.env, here.note(3));
-  const choices = `--server ${urlOf(3)} for the running \`pawl dev\`, or --server ${urlOf(1)} for the running node n1`;
-  assert.throws(() => here.found(), { code: "config", message: `found 2 clusters; choose one with ${choices} (or set PAWL_SERVER)` });
+  here.startNode(3, process.ppid);
+  const choice = "--server http://127.0.0.1:[13] for the running node n[13]";
+  assert.throws(() => here.found(), { code: "config", message: new RegExp(`^found 2 clusters; choose one with ${choice}, or ${choice} `) });
   assert.deepEqual([here.found("1"), here.found("3")], [`${urlOf(1)} 1`, `${urlOf(3)} 3`]);
 });
 
-test("of two pawl dev, the one that is left is found", (t) => {
+test("pawl dev is used although a node runs too, and a note names the node", async (t) => {
+  const here = new Here(t);
+  const { url } = await fakeServer(t, { "GET /api/v1/jobs": { body: [] } });
+  writeDevNote(here.env, { ...here.note(3), servers: [url] });
+  const listed = (...flags: string[]) => ranWith(["job", "ls", "--json", ...flags], { env: here.env });
+  assert.deepEqual(await listed(), { code: 0, stdout: "[]\n", stderr: "" });
+  here.startNode(1);
+  const note = `note: using the newest \`pawl dev\`, at ${url}; otherwise add --server ${urlOf(1)} for the running node n1\n`;
+  assert.deepEqual(await listed(), { code: 0, stdout: "[]\n", stderr: note });
+  assert.equal((await listed("--server", url)).stderr, "");
+});
+
+test("of two pawl dev, the newest is found, and then the one that is left", (t) => {
   const here = new Here(t);
   writeDevNote(here.env, here.note(1));
+  utimesSync(join(here.env.HOME, ".pawl", "dev.json"), 1, 1);
   writeDevNote(here.env, here.note(2, process.ppid));
-  assert.throws(() => here.found(), /found 2 clusters/);
-  removeDevNote(here.env, process.pid);
   assert.equal(here.found(), `${urlOf(2)} 2`);
+  removeDevNote(here.env, process.ppid);
+  assert.equal(here.found(), `${urlOf(1)} 1`);
 });
 
 test("a login goes where it went, and is not silently preferred to a cluster that was created here", (t) => {

@@ -30,6 +30,19 @@ export class UniqueNames {
   }
 }
 
+/** The end of a derived id, such as "-6edcc5" or "-6edcc5-2". */
+export function hashIn(id: string): string | undefined {
+  return /-[0-9a-f]{6}(?:-\d{1,4})?$/.exec(id)?.[0];
+}
+
+/** The id that earlier releases derived from the same command, if `id` was derived from it. */
+export function formerIdOf(id: string, command: string): string | undefined {
+  const end = hashIn(id);
+  if (end === undefined) return undefined;
+  const own = programOf(command) + end;
+  return id.endsWith(own) ? id.slice(0, -own.length) + firstWordOf(command) + end : undefined;
+}
+
 /** "backup" of ". ~/.profile; $HOME/bin/backup.sh >> log 2>&1". */
 function programOf(command: string): string {
   const bare = command

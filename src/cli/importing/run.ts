@@ -42,10 +42,10 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
     throw new PawlError("config", `${file} is a folder; import its files one at a time`);
   }
   const read = await sourceOf(file, flags.crontab === true, options, context);
-  if ("brought" in read && read.isEmpty === true) {
-    throw new PawlError("config", `${file === "-" ? "standard input" : file} is empty or has only comments, so nothing was imported`);
-  }
   const { client, notes } = connected(flags, context);
+  if ("brought" in read && read.isEmpty === true) {
+    notes.push(`${file === "-" ? "standard input" : file} is empty or has only comments, so nothing was imported`);
+  }
   const isMatched = client !== undefined && "brought" in read && read.isCrontab;
   const matched = isMatched ? { ...read, brought: await matchedWithCluster(read.brought, client) } : read;
   const inFile = flags.update ? new JobsOfFile(matched) : undefined;
