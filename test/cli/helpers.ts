@@ -40,6 +40,8 @@ export type RunOptions = {
   readonly encoding?: BufferEncoding;
   readonly parts?: Partial<ProcessParts>;
   readonly system?: System;
+  /** The command line of another build. */
+  readonly program?: typeof run;
 };
 
 /** Runs one command line in this process. Its home is an empty place, so that no running `pawl dev` is found. */
@@ -61,7 +63,7 @@ export async function ranWith(argv: readonly string[], options: RunOptions = {})
     },
   };
   const none = (): void => undefined;
-  const code = await run(argv, io, { onSignal: none, onInputEnd: none, exitNow: none, ...parts });
+  const code = await (options.program ?? run)(argv, io, { onSignal: none, onInputEnd: none, exitNow: none, ...parts });
   return { code, ...said };
 }
 

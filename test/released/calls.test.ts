@@ -8,37 +8,24 @@ import { test } from "node:test";
 import { root, temporaryFolder } from "../support/processes.ts";
 import { presentBuild } from "./calls/builds.ts";
 import { play } from "./calls/play.ts";
+import { namedCalls } from "./commands/play.ts";
 import { corrected } from "./corrected.ts";
-import { assertKept } from "./kept.ts";
+import { assertAllKept } from "./kept.ts";
 import { recorded, versions } from "./versions.ts";
 import type { Version } from "./versions.ts";
 
 type Answers = Readonly<Record<string, unknown>>;
 const DATA_CALL = /^data of /;
 
-function failureOf(check: () => void): string | undefined {
-  try {
-    check();
-    return undefined;
-  } catch (error) {
-    if (error instanceof assert.AssertionError) return error.message;
-    throw error;
-  }
-}
-
 test("every call is answered as released versions did, or with more", async (t) => {
   const now = await play(await presentBuild(), temporaryFolder(t));
-  const failures = versions.flatMap((version) => {
-    const then = Object.entries(recorded(version, "answers") as Answers);
-    return then.map(([call, was]) => failureOf(() => assertKept(version, call, was, now[call])));
-  });
-  const found = failures.filter((each) => each !== undefined);
-  if (found.length > 0) assert.fail(`${found.length} calls differ\n${found.join("\n")}`);
-  const unknown = corrected.filter(({ call }) => !(call in now) && !DATA_CALL.test(call));
+  assertAllKept(versions.map((version) => [version, recorded(version, "answers") as Answers]), now);
+  const known = new Set([...Object.keys(now), ...namedCalls().map(({ name }) => name)]);
+  const unknown = corrected.filter(({ call }) => !known.has(call) && !DATA_CALL.test(call));
   assert.deepEqual(unknown, [], "corrected.ts names calls that there are");
 });
 
-// Of what later versions added, the script records only the names.
+// Of the routes and functions that later versions added, only the names are recorded. Their commands are in commands.test.ts.
 test("every route, command and client function of version 1 is called", () => {
   const [version] = versions as [Version];
   const calls = Object.keys(recorded(version, "answers") as Answers);

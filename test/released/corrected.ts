@@ -20,7 +20,51 @@ function lostAttempts(version: number, executionIds: readonly string[]): readonl
   }));
 }
 
+const IMPORT = "$ pawl job import {folder}/made/";
+
+/** These calls now give another exit code. The other version's recording holds the rest of their answers. */
+function nowExits(version: number, code: number, why: string, calls: readonly string[]): readonly Corrected[] {
+  return calls.map((call) => ({ version, call, at: [], now: { code }, why }));
+}
+
+/** Where two releases contradict each other, a script that succeeded on either keeps succeeding. */
+const contradictions: readonly Corrected[] = [
+  ...nowExits(3, 0, "an empty file was an error, which broke `generate-jobs | pawl job import -` on a day without jobs", [
+    "$ pawl job import -", "$ pawl job import - --dry-run", "$ pawl job import - --crontab", `${IMPORT}empty`, `${IMPORT}blank`,
+  ]),
+  ...[2, 3].flatMap((version) => nowExits(version, 0, "a file with only comments is empty too", [`${IMPORT}comments.cron`])),
+  { version: 2, call: `${IMPORT}blank`, at: ["stdout", "lines"], now: 0, why: "a file with only blank lines counts as empty" },
+  ...nowExits(3, 0, "with a second node on the machine, `pawl dev` wasn't used", ["$ pawl queue get default (home: dev-and-node)"]),
+  ...nowExits(3, 0, "an imported job wasn't found by its id of version 2", ["$ pawl job get cron-6edcc5"]),
+  ...nowExits(2, 0, "version 3 released this id for the same line", ["$ pawl job get backup-6edcc5"]),
+  ...[
+    { call: "$ pawl job get cron-6edcc5", at: ["stdout", "job_id"], now: "backup-6edcc5" },
+    ...Object.entries({ 0: "backup-6edcc5", 3: "rotate-bdb4a5", 4: "sync-a5832a", 7: "my-254dbb" })
+      .map(([place, now]) => ({ call: `${IMPORT}user.cron --tz UTC --dry-run`, at: ["stdout", "jobs", place, "job_id"], now })),
+  ].map((row) => ({ ...row, version: 2, why: "both ids are released: new imports get version 3's, and commands accept version 2's too" })),
+];
+
+const dryRuns = (...files: readonly string[]): string[] => files.map((file) => `${IMPORT}${file} --tz UTC --dry-run`);
+
+/** What version 3 added, where version 2 had a refusal or less. */
+const additions: readonly Corrected[] = [
+  ...nowExits(2, 0, "these formats couldn't be imported", dryRuns("anacrontab", "trim.timer", "ofelia.ini", "compose.yaml")),
+  ...nowExits(2, 1, "these formats weren't recognized; now each entry is refused with advice", dryRuns("eventbridge.json", "quartz.xml")),
+  ...nowExits(2, 0, "there were no files for Prometheus", ["$ pawl install --for prometheus --print"]),
+  ...nowExits(2, 0, "commands took only one job", ["$ pawl job resume other plain"]),
+  ...nowExits(2, 4, "commands took only one job", ["$ pawl job pause other nobody"]),
+  { version: 2, call: "$ pawl job ls --prefix oth", at: ["stdout", "0", "revision"], now: 7, why: "those two calls now change the job" },
+  {
+    version: 2, call: "$ pawl audit ls --limit 1", at: ["stdout"], now: [{ action: "dashboard.code" }],
+    why: "a link that logs in to the dashboard left no audit record",
+  },
+];
+
 export const corrected: readonly Corrected[] = [
+  ...contradictions,
+  ...additions,
+  ...nowExits(2, 1, "a CronJob's command ran on the node, outside its image; it now needs a cluster that allows containers",
+    dryRuns("cronjob.yaml")),
   {
     call: "pawl job get c-plain", at: ["stdout", "schedule", "anchor"], now: "2026-01-01T00:00:00.000Z",
     why: "`pawl job update --every` named the interval alone, and took away what it was counted from",

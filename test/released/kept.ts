@@ -53,3 +53,20 @@ export function assertKept(version: Version, call: string, was: unknown, now: un
     "Bring the old answer back. Only if it was wrong, and is corrected on purpose, say so in test/released/corrected.ts:", `  ${row},`,
   ].join("\n"));
 }
+
+function failureOf(check: () => void): string | undefined {
+  try {
+    check();
+    return undefined;
+  } catch (error) {
+    if (error instanceof assert.AssertionError) return error.message;
+    throw error;
+  }
+}
+
+/** Like assertKept for whole recordings. It reports every call that differs, not only the first. */
+export function assertAllKept(recordings: readonly (readonly [Version, Fields])[], now: Fields): void {
+  const failures = recordings.flatMap(([version, then]) =>
+    Object.entries(then).flatMap(([call, was]) => failureOf(() => assertKept(version, call, was, now[call])) ?? []));
+  if (failures.length > 0) assert.fail(`${failures.length} calls differ\n${failures.join("\n")}`);
+}

@@ -4,7 +4,9 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { realSystem } from "../../../src/system.ts";
+import type { System } from "../../../src/system.ts";
 import { ranWith } from "../../cli/helpers.ts";
+import type { RunOptions } from "../../cli/helpers.ts";
 import { Pawl, root } from "../../support/processes.ts";
 import { dated } from "../dated.ts";
 import { calledAtMs } from "./world.ts";
@@ -26,9 +28,22 @@ export async function releasedBuild(folder: string): Promise<Build> {
   };
 }
 
-export async function presentBuild(): Promise<Build> {
+/** For long scripts: the release's own commands run in this process. Its node is still a process of its own. */
+export async function releasedBuildInProcess(folder: string): Promise<Build> {
+  const url = pathToFileURL(join(folder, "dist", "cli", "program.js")).href;
+  const { run: program } = (await import(url)) as { run: NonNullable<RunOptions["program"]> };
+  const build = await releasedBuild(folder);
+  const system = datedSystem();
+  return { ...build, run: (argv, options) => ranWith(argv, { ...options, system, program }) };
+}
+
+function datedSystem(): System {
   const aheadMs = calledAtMs - Date.now();
-  const system = { ...realSystem, wallMs: () => realSystem.wallMs() + aheadMs };
+  return { ...realSystem, wallMs: () => realSystem.wallMs() + aheadMs };
+}
+
+export async function presentBuild(): Promise<Build> {
+  const system = datedSystem();
   return {
     folder: root,
     pawl: await import("pawl"),

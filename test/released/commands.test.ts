@@ -1,0 +1,35 @@
+// Scripts written for a release keep working: today's commands give the exit codes, ids and JSON that were recorded from that release.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { temporaryFolder } from "../support/processes.ts";
+import { presentBuild } from "./calls/builds.ts";
+import { namedCalls, playCommands } from "./commands/play.ts";
+import type { Answers } from "./commands/play.ts";
+import { FIRST_RECORDED, commandIn, commandsOf } from "./commands/released.ts";
+import { assertAllKept } from "./kept.ts";
+import { recorded, versions } from "./versions.ts";
+
+const recordings = versions
+  .filter(({ number }) => number >= FIRST_RECORDED)
+  .map((version) => [version, recorded(version, "commands") as Answers] as const);
+
+for (const [version, then] of recordings) {
+  test(`every command of ${version.commit} has a recorded call`, () => {
+    const commands = [...commandsOf(version).keys()];
+    const names = [...Object.keys(then), ...Object.keys(recorded(version, "answers") as Answers)];
+    const lines = names.filter((name) => !name.endsWith("--help")).map((name) => name.replace(/^(?:\$ )?pawl /, ""));
+    const called = new Set(lines.map((line) => commandIn(line, commands)));
+    const isGroup = (command: string): boolean => commands.some((other) => other.startsWith(`${command} `));
+    assert.ok(commands.length > 100);
+    assert.deepEqual(commands.filter((command) => !called.has(command) && !isGroup(command)), []);
+  });
+}
+
+// Each release gets a node of its own, because a call that it lacks would change the answers to later ones.
+test("commands answer as those of each release did, or with more", { concurrency: true }, async (t) => {
+  await Promise.all(recordings.map(([version, then]) => t.test(version.commit, async (inner) => {
+    const calls = namedCalls().filter(({ name }) => name in then);
+    assertAllKept([[version, then]], await playCommands(await presentBuild(), temporaryFolder(inner), calls));
+  })));
+});

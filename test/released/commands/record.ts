@@ -1,0 +1,46 @@
+// Records what the commands of a release do, in its folder's commands.json.
+//   node test/released/commands/record.ts NUMBER CHECKOUT
+// NUMBER is a row of versions.ts, and CHECKOUT a built checkout of its commit. Calls that are recorded already keep their answers.
+
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { releasedBuildInProcess } from "../calls/builds.ts";
+import { differences } from "../kept.ts";
+import { folderOf, recorded, versions } from "../versions.ts";
+import type { Version } from "../versions.ts";
+import { namedCalls, playCommands } from "./play.ts";
+import type { Answers, NamedCall } from "./play.ts";
+import { commandIn, commandsOf } from "./released.ts";
+
+/** Leaves out the calls that need a command or a flag of a later release. */
+function callsOf(version: Version): readonly NamedCall[] {
+  const own = commandsOf(version);
+  const all = new Map(versions.flatMap((each) => [...commandsOf(each)]));
+  return namedCalls().filter(({ line, argv }) => {
+    const command = commandIn(line, all.keys()) ?? "";
+    const flags = own.get(command);
+    return flags !== undefined && argv.every((word) => flags.includes(word) || !all.get(command)?.includes(word));
+  });
+}
+
+async function play(version: Version, checkout: string): Promise<Answers> {
+  const folder = mkdtempSync(join(tmpdir(), "pawl-released-"));
+  try {
+    return await playCommands(await releasedBuildInProcess(checkout), folder, callsOf(version));
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+const [number, checkout] = process.argv.slice(2);
+const version = versions.find((each) => String(each.number) === number);
+assert.ok(version !== undefined && checkout !== undefined, "usage: node test/released/commands/record.ts NUMBER CHECKOUT");
+const file = join(folderOf(version), "commands.json");
+const before = existsSync(file) ? (recorded(version, "commands") as Answers) : {};
+const [first, second] = await Promise.all([play(version, resolve(checkout)), play(version, resolve(checkout))]);
+assert.deepEqual(differences(first, second), [], "two runs differ: add these fields to stable.ts");
+assert.deepEqual(differences(before, first), [], "a new call changes the answer to a recorded one");
+const rows = Object.entries({ ...first, ...before }).map(([name, answer]) => `${JSON.stringify(name)}: ${JSON.stringify(answer)}`);
+writeFileSync(file, `{\n${rows.join(",\n")}\n}\n`);

@@ -1,0 +1,134 @@
+// Every command as a script calls it: in the ordinary case, and with empty input, a missing name or nothing to do.
+// A release is recorded with the calls whose command and flags it has. Add calls freely, but don't change one that is recorded.
+
+export type Call = {
+  /** What follows `pawl`. Single quotes keep words together. `{saved}` is what `save` kept; see World.filled() for other placeholders. */
+  readonly line: string;
+  readonly input?: string;
+  /** Waits until this job's newest run has ended. Put it on a command that every release has. */
+  readonly after?: string;
+  /** The field of the output that later calls need. */
+  readonly save?: string;
+  /** `text`: called without --json, and the text is compared. `code`: the output depends on the machine or on timing. */
+  readonly compare?: "text" | "code";
+  /** Names no server and no token, and finds what this home folder holds (see play.ts). */
+  readonly home?: "nothing" | "dev" | "dev-and-node" | "two-nodes" | "login" | "init";
+};
+
+type Row = Call | string;
+
+const NIGHTLY = "--cron '0 3 * * *'";
+const DAYS = "--from 2026-11-01T00:00:00Z --to 2026-11-03T00:00:00Z";
+const CONFIG = "--config {folder}/node-a.toml";
+const FAILING = ["fails-1", "fails-2", "fails-3"];
+const PASSWORD = "correct horse battery staple";
+
+const emptyCluster: readonly Row[] = [
+  ...["job", "execution", "dead-letter", "alert", "queue", "operation", "calendar", "secret", "user", "token", "access", "namespace"]
+    .map((group) => `${group} ls`),
+  "job export", "forecast --hours 1", "job pause --all --dry-run", "dead-letter redrive --all --dry-run", "node demand",
+  "cluster resume", "node resume node-a", "cluster status --check", "health", "health --live",
+  "whoami",
+];
+
+const missing: readonly Row[] = [
+  ...["get", "logs", "history", "why", "trigger", "skip", "pause", "resume", "rm", "graph", "redrive"].map((verb) => `job ${verb} nobody`),
+  "job update nobody --priority low", "job diff nobody 1", "job rollback nobody", `job backfill nobody ${DAYS}`,
+  "job trigger", "job pause", "job rm", "job get", "job add", "job pause --prefix nobody --dry-run",
+  "execution ls --job nobody", ...["get", "logs", "cancel"].map((verb) => `execution ${verb} aaaaaaaa-1`),
+  "dead-letter show nobody", "dead-letter redrive nobody", "dead-letter aside nobody --reason gone",
+  "alert test nobody", "alert mute nobody 1h", "alert unmute nobody", "alert rm nobody",
+  "queue get nobody", "queue resume nobody", "queue rm nobody", "operation get nobody", "operation cancel nobody",
+  "calendar get nobody", "calendar rm nobody", "secret rm nobody", "token rm nobody", "access unmap nobody",
+  "user code nobody", "user set nobody --rate 5", "user logout nobody", "user rm nobody", "node drain nobody", "node resume nobody",
+  "cluster remove nobody", "cluster promote nobody", "cluster transfer nobody", "inbox", "audit verify {folder}/made/absent",
+  "backup verify {folder}/made/absent", "job import {folder}/made/absent", "apply {folder}/made/absent --yes",
+];
+
+const jobs: readonly Row[] = [
+  `job add --id plain ${NIGHTLY} --type noop`, `job add --id plain ${NIGHTLY} --type noop`, `job add --id other ${NIGHTLY} --type noop`,
+  "job add --id worded --when 'every weekday at 9:00' --tz Europe/Berlin --type noop", "job add --id next --after plain --type noop",
+  `job add --id spread ${NIGHTLY} --jitter 10m --max-executions 3 --queue slow --owner anna --type noop`,
+  { line: "job add --file -", input: "" }, "job add --id past --cron '0 0 30 2 *' --type noop",
+  "job graph plain", "job why plain", "job logs plain", "job history plain", "job redrive plain", "job update plain",
+  "job update plain --description second", "job update plain --description second", "job history plain --changes", "job diff plain 1 2",
+  "job rollback plain --to 1", "job rollback plain --to 9", "job update spread --unset owner",
+  "job skip other", "job skip other --undo", "job skip other --undo",
+  "job pause other", "job pause other", "job resume other", "job resume other", "job pause other nobody", "job resume other plain",
+  `job backfill other ${DAYS} --dry-run`, "job ls --prefix oth", "job ls --prefix nobody", "job ls --search other",
+  "job rm plain", "job rm plain --dependants", "job rm plain", "job rm spread",
+  "job add --id hello -- echo hello", { line: "job get hello", after: "hello" },
+  { line: "job logs hello", compare: "text" }, "job logs hello",
+  { line: "execution logs {execution:hello}", compare: "text" }, "execution get {execution:hello}", "execution cancel {execution:hello}",
+  "job history hello", "job why hello",
+  ...FAILING.flatMap((id) => [`job add --id ${id} --max-attempts 1 -- false`, { line: `job history ${id}`, after: id }]),
+  "job logs fails-1 --follow",
+  "dead-letter ls", "dead-letter ls --by-error", "dead-letter show fails-1", "dead-letter redrive --all --dry-run",
+  "dead-letter aside fails-1 --reason known", "dead-letter aside fails-1 --reason known", "dead-letter redrive fails-2",
+  "job redrive fails-3",
+  "job trigger other", { line: "job pause --prefix oth", after: "other", save: "operation_id" }, "operation get {saved}",
+  "operation cancel {saved}", "operation ls", "job pause --prefix nobody", "job rm --prefix nobody",
+  "schedule next '0 3 * * *' --after 2026-01-01T00:00:00Z --count 2", "schedule next '0 0 30 2 *'",
+  "schedule preview @weekly --after 2026-01-01T00:00:00Z --count 2",
+];
+
+const formats = [
+  "user.cron", "broken.cron", "anacrontab", "cronjob.yaml", "dkron.json", "trim.timer", "ofelia.ini", "compose.yaml", "eventbridge.json",
+  "quartz.xml", "table.csv", "jobs.yaml",
+];
+
+const imports: readonly Row[] = [
+  { line: "job import -", input: "" }, { line: "job import - --dry-run", input: "" }, { line: "job import - --crontab", input: "" },
+  ...["empty", "blank", "none.json", "comments.cron"].map((name) => `job import {folder}/made/${name}`),
+  ...formats.map((name) => `job import {folder}/made/${name} --tz UTC --dry-run`),
+  { line: "job import {folder}/made/cronjob.yaml --tz UTC --dry-run", home: "nothing" },
+  "job import {folder}/made/system.cron --user-column --prefix web1- --tz UTC --dry-run",
+  "job import {folder}/made/jobs.ndjson", "job import {folder}/made/jobs.ndjson", "job import {folder}/made/jobs.ndjson --from 2",
+  "job import {folder}/made/changed.ndjson", "job import {folder}/made/changed.ndjson --keep",
+  "job import {folder}/made/changed.ndjson --update", "job import {folder}/made/broken.cron --tz UTC",
+  "job import {folder}/made/user.cron --tz UTC", "job import {folder}/made/user.cron --tz UTC",
+  "job get cron-6edcc5", "job get backup-6edcc5", "job get nobody-6edcc5", "job export --type noop",
+  "job export --out {folder}/made/export.ndjson",
+  ...["--check", "--dry-run", "--yes", "--yes", "--check"].map((flag) => `apply {folder}/made/managed.ndjson --name repo ${flag}`),
+  ...["", " --yes", " --yes --prune"].map((flags) => `apply {folder}/made/fewer.ndjson --name repo${flags}`),
+  "apply {folder}/made/empty --name repo --yes --prune",
+];
+
+const resources: readonly Row[] = [
+  "queue set mail --weight 2 --max-concurrent 3", "queue get mail", "queue pause mail --reason repair", "queue pause mail",
+  "queue resume mail", "queue resume mail", "queue rm mail",
+  "calendar import days {folder}/made/holidays.ics", "calendar import days {folder}/made/holidays.ics",
+  "calendar import none {folder}/made/empty", "calendar ls", "calendar get days", "calendar rm days",
+  { line: "secret set db-key", input: "a hidden value\n" }, { line: "secret set empty", input: "" }, "secret ls", "cluster rotate-key",
+  "secret rm db-key", "namespace set shop --jobs 5", "namespace ls",
+  "alert add ops --on failed --match none --webhook {target}", "alert add --on missed --match none --command true", "alert add silent",
+  "alert ls", "alert mute ops 1h", "alert unmute ops", "alert unmute ops", "alert test ops", "alert rm ops",
+];
+
+const access: readonly Row[] = [
+  "token add ci --grant viewer@*", "token add ci --grant viewer@*", "token ls", "token rm ci",
+  "access map staff --grant viewer@*", "access ls", "access unmap staff",
+  "user add anna --grant viewer@*", "user add anna --grant viewer@*", "user set anna --grant operator@*",
+  { line: "user code anna", save: "code" }, { line: "login anna --server {api} --code {saved}", input: `${PASSWORD}\n`, home: "login" },
+  { line: "whoami", home: "login" }, { line: "user ls", home: "login" },
+  { line: "password", input: `${PASSWORD}\n${PASSWORD} again\n`, home: "login" }, { line: "logout", home: "login" },
+  { line: "logout", home: "login" }, { line: "login anna --server {api}", input: "wrong\n", home: "login" },
+  "user ls", "user logout anna", "user rm anna", "dashboard", "audit ls --limit 1", "audit verify",
+];
+
+const cluster: readonly Row[] = [
+  ...(["nothing", "dev", "dev-and-node", "two-nodes"] as const).map((home) => ({ line: "queue get default", home })),
+  "node drain node-a --reason repair", "node drain node-a", "node resume node-a",
+  "cluster pause --reason upgrade", "cluster pause", "cluster status --check", "cluster resume", "cluster grow --jobs 1",
+  { line: "top --once", compare: "code" }, "forecast --hours 1",
+  { line: "cluster init here=127.0.0.1 --out {folder}/made/cluster", home: "init" },
+  { line: "install --for systemd --print", compare: "code" }, { line: "install --for prometheus --print", compare: "code" },
+  { line: "completion bash", compare: "code" }, "completion tcsh", { line: "licenses", compare: "code" },
+  `start ${CONFIG} --check`, "worker --join {api} --slots none",
+  { line: "worker --join {api} --name idle --exit-when-idle 1s", compare: "code" },
+  // These would change the machine or start a cluster, so only their refusals are recorded.
+  "uninstall --no-such-flag", "worker install --no-such-flag", "worker check --only nothing -- true",
+];
+
+export const script: readonly Call[] = [...emptyCluster, ...missing, ...jobs, ...imports, ...resources, ...access, ...cluster]
+  .map((row) => (typeof row === "string" ? { line: row } : row));
