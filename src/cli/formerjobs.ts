@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import { PawlError } from "../base/errors.ts";
 import type { Client } from "../client/index.ts";
 import type { Context } from "./context.ts";
-import { listIn, recordIn, textIn } from "./importing/fields.ts";
+import { listIn, recordIn } from "./importing/fields.ts";
 import type { Fields } from "./importing/fields.ts";
 import { formerIdOf, hashIn } from "./importing/names.ts";
 
@@ -56,5 +56,6 @@ async function jobFormerlyNamed(id: string, hash: string, { jobs }: Client): Pro
 /** With a SHELL of its own, a crontab's command is the shell's last argument. */
 function commandOf(job: Fields): string {
   const payload = recordIn(job, "payload");
-  return textIn(payload, "command") ?? String(listIn(payload, "argv").at(-1) ?? "");
+  const command = payload["command"] ?? listIn(payload, "argv").at(-1);
+  return typeof command === "string" ? command : "";
 }
