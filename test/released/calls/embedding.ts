@@ -28,7 +28,10 @@ export async function runEmbedding(of: Package, dataDir: string, keep: (call: st
     });
     for await (const { type } of client.events({ after: "1.0" })) if (type === "execution.completed") break;
     const { status, retries, execution_id: id } = await client.jobs.get("greeting");
-    keep("createNode: a handler", { handled, status, retries, logs: await client.executions.logs(id ?? "") });
+    // Later releases add the stack of what was thrown, which has this machine's paths.
+    const output = await client.executions.logs(id ?? "");
+    const logs = output.map((each) => ({ ...each, text: each.text.replace(/^.*Error: not yet\n[^]*/m, "") }));
+    keep("createNode: a handler", { handled, status, retries, logs: logs.filter(({ text }) => text !== "") });
     const { name, members } = await client.cluster.status();
     keep("createNode: its cluster", { name, members: members.map((member) => member.id), slots: (await client.nodes.list())[0]?.slots });
     const outside: ClientOptions = { server: node.apiAddress, token: "wrong-token-0123456789" };
