@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { generate } from "selfsigned";
 import { underLoad } from "../load.ts";
 import { until } from "../processes.ts";
 
@@ -49,11 +50,21 @@ export class Lan {
 
   /** `machines`: addresses in 10.0.0.0/24, by name. The mail server is mail.example.com:587. */
   async start(machines: Readonly<Record<string, string>>): Promise<void> {
-    const { pid, output } = await this.spawned(["unshare", "--net", process.execPath, join(import.meta.dirname, "mailserver.ts")]);
+    const { cert, private: key } = await generate([{ name: "commonName", value: "mail.example.com" }], {
+      keyType: "ec", algorithm: "sha256", extensions: [{ name: "subjectAltName", altNames: [{ type: 2, value: "mail.example.com" }] }],
+    });
+    const mailServer = [process.execPath, join(import.meta.dirname, "mailserver.ts"), JSON.stringify({ cert, key })];
+    const { pid, output } = await this.spawned(["unshare", "--net", ...mailServer]);
     [this.network, this.mailbox] = [pid, output];
     ip(pid, "link add lan type bridge", "address add 10.0.0.25/24 dev lan", "link set lan up");
     for (const [name, address] of Object.entries(machines)) this.plugIn(name, await this.boot(name), address);
     this.plugIn(ADMIN, (await this.spawned(["unshare", "-mnui", "sh", BOOT, this.mountPoint, ADMIN, "cat"])).pid, "10.0.0.100");
+    for (const machine of this.pids.values()) {
+      // Every machine trusts the mail server's certificate.
+      const folder = `/proc/${machine}/root/etc/ssl/certs`;
+      mkdirSync(folder, { recursive: true });
+      writeFileSync(join(folder, "ca-certificates.crt"), cert);
+    }
     const pidOf = Object.keys(machines).map((name) => `${name}) pid=${this.pids.get(name)};;`).join(" ");
     this.addCommand(ADMIN, "ssh", `[ "$1" = -t ] && shift\ncase $1 in ${pidOf} esac\nshift\nexec nsenter -t $pid ${ENTER} sh -c "$*"`);
     this.addCommand(ADMIN, "scp", SCP);
