@@ -69,8 +69,8 @@ test("a new cluster waits a little for a member that starts later, and begins wi
     return versionsOf(simulation);
   };
   assert.deepEqual(await late(first, 3_000), [1, 1, 1]);
-  assert.deepEqual(await late(ownVersions, 3_000), [3, 3, 3]);
-  assert.deepEqual(await late(ownVersions, 30_000), [3, 3, undefined], "not for ever");
+  assert.deepEqual(await late(ownVersions, 3_000), [ownVersions.max, ownVersions.max, ownVersions.max]);
+  assert.deepEqual(await late(ownVersions, 30_000), [ownVersions.max, ownVersions.max, undefined], "not for ever");
 });
 
 /** A new job, due next year, whose schedule was read as only the second version does. */
