@@ -123,7 +123,7 @@ test("H14: a cluster of version 2 with jobs after others is upgraded one by one,
   }
   for (const node of simulation.nodes) await restart(simulation, node, ownVersions);
   await simulation.until(simulation.world.nowMs + 10_000);
-  assert.deepEqual(versionsOf(simulation), [3, 3, 3]);
+  assert.deepEqual(versionsOf(simulation), [ownVersions.max, ownVersions.max, ownVersions.max]);
   assert.ok((state.links.followerOf(findJob(state, "report"))?.chain?.done ?? 0) > 0, "the report has run for a numbered run");
 });
 
@@ -153,5 +153,5 @@ test("H14: a node that is too old for a snapshot ends before it takes it up", as
   isolate(simulation, old, "both", 25_000);
   old.versions = newer;
   const tooOld = simulation.until(simulation.world.nowMs + 45_000);
-  await assert.rejects(tooOld, { code: "too_new", message: /^the snapshot at \d+: .*the state has version 4.*upgrade Pawl on this node/ });
+  await assert.rejects(tooOld, { code: "too_new", message: /^the snapshot at \d+: .*the state has version 5.*upgrade Pawl on this node/ });
 });
