@@ -6,7 +6,6 @@ import type { Edit, Mutant } from "./mutant.ts";
 const plays = "test/jobs/everynode.test.ts";
 const combined = "test/jobs/copycombos.test.ts";
 const promises = "test/jobs/copypromises.test.ts";
-const converted = "test/sim/conversions.test.ts";
 const simulated = "test/sim/everynode.test.ts";
 const passing = (find: string, put: string): Edit => ({ file: "src/jobs/apply/everynode.ts", find, put });
 const ofNodes = (find: string, put: string): Edit => ({ file: "src/jobs/apply/applycopies.ts", find, put });
@@ -61,7 +60,7 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26j", "a change queues runs for an absent node", promises, {
     file: "src/planner/changes.ts", find: "if (isAway)", put: "if (false)",
   }),
-  mutant("H26k", "a copy counts its runs from zero", converted, passing("carryRuns(state, copy, runCount);", "")),
+  mutant("H26k", "a copy counts its runs from zero", promises, passing("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {
     file: "src/jobs/apply/admission.ts", find: "spec.everyNode === true && version > 3", put: "version > 9",
   }),
