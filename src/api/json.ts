@@ -28,7 +28,7 @@ export type Mend = (body: unknown, problemOf: (value: unknown, name: string) => 
 export function parseBody(body: Uint8Array, isSecret = false, mend?: Mend): unknown {
   if (body.length === 0) return undefined;
   try {
-    return parseSound(decode(body), "the body", mend);
+    return parseText(decode(body), "the body", mend);
   } catch (error) {
     // What is wrong would be shown with what stands there.
     if (isSecret && error instanceof PawlError) throw new PawlError("invalid", "the body is not valid JSON", { field: "body" });
@@ -36,14 +36,8 @@ export function parseBody(body: Uint8Array, isSecret = false, mend?: Mend): unkn
   }
 }
 
-/** As parseBody, for a text from a file or a flag, where a repeated key is a mistake. `what` is its name when it is refused. */
-export function parseText(text: string, what: string): unknown {
-  const value = parseSound(text, what);
-  refuseRepeatedKeys(text, value);
-  return value;
-}
-
-function parseSound(text: string, what: string, mend?: Mend): unknown {
+/** As parseBody, for a text. `what` is its name when it is refused. */
+export function parseText(text: string, what: string, mend?: Mend): unknown {
   if (text.length > SHORT_CHARS) checkShape(text, what);
   const value = parse(text, what);
   // One walk without a path; where it fails, a second one finds out why.
@@ -52,6 +46,8 @@ function parseSound(text: string, what: string, mend?: Mend): unknown {
     checkValue(value, "", 0, what);
     checkDigits(withoutMark(text));
   }
+  // One handler's result must not get a worker's whole call refused.
+  if (mend === undefined) refuseRepeatedKeys(text, value);
   return value;
 }
 
