@@ -4,10 +4,10 @@
 const LONG_CHARS = 64;
 
 /** The name that was meant, if one of them is near enough; capitals, "-" and "_" count for nothing: jobId is job_id. */
-export function nearest(name: string, names: readonly string[]): string | undefined {
+export function nearest(name: string, names: readonly string[], editsMax = LONG_CHARS): string | undefined {
   const own = bare(name);
   let best: string | undefined;
-  let bestDistance = Math.floor(own.length / 3) + 1;
+  let bestDistance = Math.min(editsMax, Math.floor(own.length / 3)) + 1;
   for (const each of names) {
     const other = bare(each);
     const distance = own === other ? 0 : distanceOf(own, other, bestDistance);

@@ -22,6 +22,7 @@ import type { Io } from "./output.ts";
 import { StaleAnswers } from "./staleanswers.ts";
 import { commandAt, reworded, withGroup } from "./rewording.ts";
 import { instantOfShown, timesFor, withTimes } from "./times.ts";
+import { warnOfMisspelledVariables } from "./variables.ts";
 
 /** Runs one command line (without program name) and returns its exit code. Never throws. */
 export async function run(argv: readonly string[], io: Io, parts: ProcessParts): Promise<ExitCode> {
@@ -123,6 +124,7 @@ async function program(context: Context, name: string): Promise<Command> {
       getErrHasColors: () => false,
     })
     .showHelpAfterError("(use --help for usage)")
+    .hook("preAction", (_, command) => warnOfMisspelledVariables(command, context.io))
     .hook("preAction", (_, command) => readShownTimes(command, context.io))
     .hook("preAction", (_, command) => replaceFormerIds(command, context));
   await addCommands(root, context, name);

@@ -83,11 +83,11 @@ export function addWorker(program: Command, context: Context): void {
   const worker = withFlags(program.command("worker"), "the host name plus four digits")
     .description("run jobs on this machine, without storing any data")
     .option("--exit-when-idle [duration]", `exit after being idle this long; ${IDLE} if no value is given (PAWL_WORKER_EXIT_WHEN_IDLE)`)
-    .action((_: unknown, command: Command) => work(withVariables(command.optsWithGlobals<Given>(), context.io.env), context));
+    .action((_: unknown, command: Command) => work(withVariables(command.optsWithGlobals<Given>(), context.io), context));
   withFlags(worker.command("install"), "the host name")
     .description(`install and start a worker as a service, without asking; shell jobs run as ${places.jobsUser} by default`)
     .action(async (_: unknown, command: Command) => {
-      const given = withVariables(command.optsWithGlobals<Given>(), context.io.env);
+      const given = withVariables(command.optsWithGlobals<Given>(), context.io);
       const { join, server = join, tokenFile, caFile, json } = given;
       const [{ installWorker }, { Machine }] = await Promise.all([import("./installworker.ts"), import("../install/machine.ts")]);
       await installWorker({ server, tokenFile, caFile, json }, optionsOf(given), context, new Machine());
@@ -162,7 +162,7 @@ function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exit
 }
 
 /** A flag comes before its variable. */
-function withVariables(given: Given, env: Readonly<Record<string, string | undefined>>): Given {
+function withVariables(given: Given, { env, stderr }: Context["io"]): Given {
   const names = [
     "name", "slots", "tags", "cpu", "memory", "namespaces", "plugins", "httpAllowAddresses", "grace", "lostAfter", "exitWhenIdle",
     "containerSocket", "containerMounts", "shellUser",
@@ -174,6 +174,9 @@ function withVariables(given: Given, env: Readonly<Record<string, string | undef
   }));
   const isOn = (name: "shell" | "container"): boolean | undefined => {
     const text = variable(name);
+    if (given[name] === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
+      stderr.write(`warning: PAWL_WORKER_${name.toUpperCase()}=${JSON.stringify(text)} counts as false; use true or false\n`);
+    }
     return given[name] ?? (text === undefined ? undefined : ["1", "true"].includes(text));
   };
   const implied = (user: string | undefined): true | undefined => (user === undefined ? undefined : true);

@@ -1,0 +1,33 @@
+// Warns about a PAWL_ variable that nearly names one that the command reads. Unknown names can't be refused: Kubernetes sets
+// PAWL_SERVICE_HOST and others for a service called pawl.
+
+import type { Command } from "commander";
+import { nearest } from "../base/nearest.ts";
+import type { Io } from "./output.ts";
+
+const EDITS_MAX = 2;
+
+export function warnOfMisspelledVariables(command: Command, { env, stderr }: Io): void {
+  // Scripts parse stderr then.
+  if (command.optsWithGlobals()["json"] === true) return;
+  const known = variablesOf(command);
+  for (const [variable, value] of Object.entries(env)) {
+    const name = /^PAWL_(\w+)$/i.exec(variable)?.[1];
+    if (name === undefined || !value) continue;
+    const meant = nearest(name, known, EDITS_MAX) ?? completed(name, known);
+    if (meant === undefined || env[`PAWL_${meant}`]) continue;
+    stderr.write(`warning: this command ignores ${variable}; did you mean PAWL_${meant}?\n`);
+  }
+}
+
+/** Without their prefix. Each option's help names its variables. */
+function variablesOf({ options, parent }: Command): string[] {
+  const own = options.flatMap(({ description }) => description.match(/(?<=\bPAWL_)\w+/g) ?? []);
+  return parent === null ? own : [...new Set([...own, ...variablesOf(parent)])];
+}
+
+/** The only name that ends like this one, as NODE_DATA_DIR does for DATA_DIR. */
+function completed(name: string, known: readonly string[]): string | undefined {
+  const found = known.filter((each) => each.endsWith(`_${name}`));
+  return found.length === 1 ? found[0] : undefined;
+}
