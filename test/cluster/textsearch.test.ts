@@ -133,7 +133,7 @@ class Jobs {
   }
 
   /** Every step is made by a new leader. */
-  operate(action: "pause" | "resume", filter: JobFilter, reader: number, isDry = false, onceBegun?: () => void): OperationRow {
+  operate(action: "pause" | "resume" | "cancel", filter: JobFilter, reader: number, isDry = false, onceBegun?: () => void): OperationRow {
     const { search, owner, lastStatus, startFromMs: fromMs, startToMs: toMs } = filter;
     const select = { search, owner, lastStatus, due: fromMs === undefined ? undefined : { fromMs, toMs } };
     const { machine, machine: { state } } = this;
@@ -295,6 +295,18 @@ test("an upgrade doesn't widen an operation that has begun", async () => {
   assert.equal(jobs.operate("pause", filter, ADMIN, false, () => jobs.upgrade()).done, 0);
   assert.deepEqual(await jobs.listed(filter), ["job-300"]);
   assert.equal(jobs.operate("pause", filter, ADMIN).done, 1);
+});
+
+test("a deletion and its dry run match a search as one text", async () => {
+  const jobs = new Jobs(() => kinds.length);
+  jobs.upgrade();
+  for (const [at, description] of ["Old menu", "menu, not old", "old menú"].entries()) {
+    jobs.change({ kind: "update", jobId: `job-${at}`, patch: { description } });
+  }
+  const filter = { search: "old menu" };
+  assert.deepEqual(await jobs.listed(filter), ["job-0", "job-1", "job-2"]);
+  for (const isDry of [true, false]) assert.equal(jobs.operate("cancel", filter, ADMIN, isDry).done, 1);
+  assert.deepEqual(await jobs.listed({ ...filter, status: "cancelled" }), ["job-0"]);
 });
 
 test("an operation with a search is refused by name while a member could ignore the search", () => {

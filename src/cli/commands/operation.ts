@@ -44,11 +44,12 @@ export const pastTense: Readonly<Record<Operation["action"], string>> = {
 
 /** A command for one job, or for all that are selected. */
 export function takesMany(command: Command): Command {
+  const found = command.name() === "rm" ? "contain this as one text; check with --dry-run" : "`pawl job ls --search` finds";
   return command
     .option("--select <label=value>", "all jobs with this label; repeat it to require several", labelList)
     .option("--namespace <name>", "all jobs in this namespace")
     .option("--prefix <text>", "all jobs whose id starts with this")
-    .option("--search <text>", "all jobs that `pawl job ls --search` finds")
+    .option("--search <text>", `all jobs that ${found}`)
     .option("--status <status>", "all jobs with this status")
     .option("--last-status <status>", "all jobs with this last result, like failed")
     .option("--owner <name>", "all jobs with this owner")

@@ -14,6 +14,7 @@ import { count } from "../words.ts";
 import { FormDialog } from "./formdialog.tsx";
 
 const LOOK_MS = 250;
+const LITERAL_SEARCH = "Deleting matches the search as one text, accents and quotes included, so the list may show jobs that stay.";
 
 export type ManyProps = {
   readonly what: ManyAction;
@@ -91,6 +92,7 @@ export function Many({ what, action, select, managed, close, after }: ManyProps)
       <p role="status">
         <b>{countedText(what, found)}</b>
       </p>
+      {what === "cancel" && select.search !== undefined ? <p>{LITERAL_SEARCH}</p> : null}
       {managed === "" || what === "trigger" ? null : <p>{managed}</p>}
       {!isTyped ? null : (
         <label class="field">
