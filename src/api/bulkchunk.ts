@@ -14,7 +14,7 @@ import { checkMayMake, placed, scoped } from "./access/newjobs.ts";
 import type { Backend, BulkReply } from "./backend.ts";
 import { submissionOf } from "./givenback.ts";
 import { parseText } from "./json.ts";
-import { jobSpecOf } from "./parse.ts";
+import { checkedJobBody, jobSpecOf } from "./parse.ts";
 import { newJob } from "./schemas.ts";
 import { bodyCheck } from "./validation.ts";
 import { shownRefusal } from "./storedrefusals.ts";
@@ -56,7 +56,7 @@ export function readChunk(
   for (let place = 0; place < lines.length; place++) {
     try {
       if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
-      const body = checked(parseText(textOf(lines[place]), "the line"));
+      const body = checkedJobBody(parseText(textOf(lines[place]), "the line"), checked, backend, nowMs);
       const ownId = body.job_id ?? idOfLine(firstLine + place);
       const asked = jobSpecOf(placed(body, caller), backend, nowMs, ownId);
       const spec = scoped(asked, asked.namespace, caller);

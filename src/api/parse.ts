@@ -42,21 +42,51 @@ export function jobSpecOf(body: NewJobBody, known: Known, nowMs: number, jobId =
   try {
     return checkedSpec(body, known, nowMs, jobId);
   } catch (error) {
-    throw withOtherProblems(error, [
-      () => whenOf(body, jobId, nowMs),
-      () => requireType(body.job_type, known),
-      () => known.jobTypes().includes(body.job_type) && known.validatePayload(body.job_type, body.payload ?? null, body.alert != null),
-      () => checkEncoding(body.output_encoding),
-      () => checkCodes(body, body.job_type),
-      ...[...policyFields, ...propertyFields].map((field) => () => parseFields([field], body, {})),
-    ]);
+    throw withOtherProblems(error, fieldChecks(body, known, nowMs, jobId));
   }
+}
+
+/** Checks the shape of a job from a file. A refusal also says what is wrong with the fields that have the right shape. */
+export function checkedJobBody(value: unknown, check: (value: unknown) => NewJobBody, known: Known, nowMs: number): NewJobBody {
+  try {
+    return check(value);
+  } catch (error) {
+    if (!(error instanceof InputError) || typeof value !== "object" || value === null) throw error;
+    const topOf = ({ field }: { readonly field: string }): string => field.split(".", 1)[0] ?? "";
+    const wrong = new Set(error.errors.map(topOf));
+    // What a payload needs depends on whether the job is an alert.
+    if (wrong.has("alert")) wrong.add("payload");
+    let rest: NewJobBody;
+    try {
+      rest = check(Object.fromEntries(Object.entries(value).filter(([name]) => !wrong.has(name))));
+    } catch {
+      throw error;
+    }
+    const others = problemsOf(fieldChecks(rest, known, nowMs, rest.job_id ?? ""), []).filter((each) => topOf(each) in rest);
+    throw others.length === 0 ? error : new InputError(error.code as "invalid" | "unprocessable", [...error.errors, ...others]);
+  }
+}
+
+function fieldChecks(body: NewJobBody, known: Known, nowMs: number, jobId: string): (() => unknown)[] {
+  return [
+    () => whenOf(body, jobId, nowMs),
+    () => requireType(body.job_type, known),
+    () => known.jobTypes().includes(body.job_type) && known.validatePayload(body.job_type, body.payload ?? null, body.alert != null),
+    () => checkEncoding(body.output_encoding),
+    () => checkCodes(body, body.job_type),
+    ...[...policyFields, ...propertyFields].map((field) => () => parseFields([field], body, {})),
+  ];
 }
 
 /** Runs the checks that don't depend on each other, so that one try shows every wrong field. */
 function withOtherProblems(first: unknown, checks: readonly (() => unknown)[]): unknown {
   if (!(first instanceof PawlError) || (first.code !== "invalid" && first.code !== "unprocessable")) return first;
-  const errors = [{ field: first.field ?? "", detail: first.message }];
+  const errors = problemsOf(checks, [{ field: first.field ?? "", detail: first.message }]);
+  return errors.length === 1 ? first : new InputError(first.code, errors);
+}
+
+function problemsOf(checks: readonly (() => unknown)[], found: InputError["errors"]): InputError["errors"] {
+  const errors = [...found];
   for (const check of checks) {
     try {
       check();
@@ -66,7 +96,7 @@ function withOtherProblems(first: unknown, checks: readonly (() => unknown)[]): 
       if (errors.every((each) => each.field !== field)) errors.push({ field, detail });
     }
   }
-  return errors.length === 1 ? first : new InputError(first.code, errors);
+  return errors;
 }
 
 function checkedSpec(body: NewJobBody, known: Known, nowMs: number, jobId: string): JobSpec {

@@ -59,6 +59,28 @@ async function everyKind(project: Project): Promise<void> {
   assert.deepEqual([await client.calendars.list(), (await client.apply.get("kinds")).items], [[], []]);
 }
 
+async function allProblems(project: Project): Promise<void> {
+  project.write("jobs.yaml", `- {job_id: tagged, job_type: noop, schedule: {every: often}, description: !vault x}
+- {job_id: mixed, job_type: noop, timout: 5m, schedule: {cron: "61 * * * *"}}
+- {job_id: typed, job_type: shel, schedule: {every: 1h}}
+- {job_id: fine, job_type: noop, schedule: {every: 1h}}
+- 7
+---
+a: &a {b: *a}
+`);
+  const imported = await project.pawl("job", "import", join(project.path, "jobs.yaml"));
+  assert.equal(imported.code, 2);
+  for (const said of [await project.apply(2, "--yes"), imported.stderr]) {
+    for (const problem of [/YAML tag/, /schedule\.every/, /timout.*schedule\.cron/, /"shel"/, /not a job/, /alias/]) {
+      assert.match(said, problem);
+    }
+  }
+  assert.equal((await project.client.jobs.find(["fine"])).size, 0);
+  project.write("jobs.yaml", "# none\n");
+  project.has(yearly("wrong", { timeout: "long" }), after("behind", "wrong"), after("orphan", "nobody"));
+  assert.match(await project.apply(1), /job wrong: timeout.*\n.*job orphan: it needs the job nobody.*\npawl: 2 problems/);
+}
+
 async function ownership(project: Project): Promise<void> {
   const { client } = project;
   await client.jobs.submit({ job_id: "theirs", job_type: "noop", schedule: { cron: "0 0 1 1 *" } });
@@ -213,6 +235,7 @@ test("pawl apply", async (t) => {
   await node.ready();
   const project = (name: string): Project => new Project(folder, name, node, client);
   await t.test("creates, changes and prunes every kind, and names drift", () => everyKind(project("kinds")));
+  await t.test("names all kinds of problems in one try, as an import does", () => allProblems(project("problems")));
   await t.test("leaves alone what others made", () => ownership(project("owning")));
   await t.test("prunes only when told to, within bounds, and not if a file is broken", () => pruning(project("pruning")));
   await t.test("replaces a job whose depends_on changed, with those after it", () => chains(project("chains")));

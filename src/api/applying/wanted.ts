@@ -16,7 +16,7 @@ import { placed, scoped } from "../access/newjobs.ts";
 import { fieldsOf } from "../calendars.ts";
 import { presentFollowing } from "../following.ts";
 import { submissionOf } from "../givenback.ts";
-import { jobSpecOf } from "../parse.ts";
+import { checkedJobBody, jobSpecOf } from "../parse.ts";
 import type { Known } from "../parse.ts";
 import { withoutPhrase } from "../phrases.ts";
 import { presentMergeable } from "../present.ts";
@@ -60,7 +60,7 @@ export function wantedOf({ kind, name, definition }: ApplyItem, known: Known, ca
 }
 
 function wantedJob(jobId: string, definition: unknown, known: Known, caller: Requester): WantedItem {
-  const body = placed(checkedJob(definition), caller);
+  const body = placed(checkedJobBody(definition, checkedJob, known, LONG_AGO_MS), caller);
   if ((body.job_id ?? jobId) !== jobId) throw new PawlError("invalid", "job_id: differs from the item's name", { field: "job_id" });
   if (RELATIVE.test(body.schedule_time ?? "")) throw relative("schedule_time");
   // Read without a clock, words like "in 2 hours" are refused.

@@ -9,6 +9,8 @@ import { textOfFile } from "../../base/textfile.ts";
 import type { ApplyItem, Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
+import { RefusedFile } from "../importing/brought.ts";
+import type { Brought } from "../importing/brought.ts";
 import { isRecord, listIn, recordIn, textIn } from "../importing/fields.ts";
 import type { Fields } from "../importing/fields.ts";
 import { daysOffIn } from "../importing/icalendar.ts";
@@ -63,9 +65,14 @@ export async function readFiles(path: string, flags: ReadingFlags, client: Clien
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
       reader.problems.push(...error.message.split(";\n"));
+      if (error instanceof RefusedFile) reader.addAll(nameOf(file), error.readable);
     }
   }
   return reader;
+}
+
+function nameOf(path: string): string {
+  return path === "-" ? "standard input" : path;
 }
 
 class EntryReader implements ReadFiles {
@@ -86,7 +93,7 @@ class EntryReader implements ReadFiles {
   }
 
   async read(path: string): Promise<void> {
-    const file = path === "-" ? "standard input" : path;
+    const file = nameOf(path);
     const mayBePlain = this.hasNoFlags && /\.ya?ml$/i.test(path);
     const text = textUpTo(path, mayBePlain ? limits.importHeldMaxBytes : LOOK_BYTES);
     if (text !== undefined && hasOnlyComments(file, text)) return;
@@ -102,11 +109,15 @@ class EntryReader implements ReadFiles {
     if ("listed" in source) return this.readLines(file, source.listed);
     // A pipe without entries most likely comes from a command that failed.
     if (source.isEmpty === true) throw new PawlError("config", `${file} has no entries`);
-    const { jobs, refused, notes } = source.isCrontab ? await matchedWithCluster(source.brought, this.client) : source.brought;
+    const brought = source.isCrontab ? await matchedWithCluster(source.brought, this.client) : source.brought;
+    this.addAll(file, brought);
+    const aboutZones = this.flags.tz === undefined ? zoneNotes(source, options.timezone) : [];
+    for (const note of [...brought.notes, ...aboutZones]) this.notes.push(`${file}: ${note}`);
+  }
+
+  addAll(file: string, { jobs, refused }: Brought): void {
     for (const { line, job } of jobs) this.add(file, line, JSON.stringify(job));
     for (const { line, reason } of refused) this.problems.push(`${file}:${line}: ${reason}`);
-    const aboutZones = this.flags.tz === undefined ? zoneNotes(source, options.timezone) : [];
-    for (const note of [...notes, ...aboutZones]) this.notes.push(`${file}: ${note}`);
   }
 
   private async readLines(file: string, { text, lineOf }: ListedSource): Promise<void> {

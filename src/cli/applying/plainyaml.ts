@@ -56,6 +56,7 @@ function outlineOf(events: readonly Event[], text: string): Outline | undefined 
       const { valueStart: start, valueEnd: end, style } = event;
       // An empty value has no place of its own.
       if (start < 0 && /^["']?[ \t]*(?::|\n\s*-)[ \t]+#[^\s#]/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
+      if (start < 0 && isFree && !/^["']?[ \t]*:/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
       if (start < 0) continue;
       lastEnd = end;
       const isKey = text[style === SCALAR_STYLE.PLAIN ? end : end + 1] === ":";

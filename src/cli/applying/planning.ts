@@ -2,6 +2,7 @@
 // what has left them, which jobs are replaced with an upstream job, and what refers to something that won't be there.
 // The name's version is read before anything is compared, so the cluster notices every apply that comes in between (H25a).
 
+import { PawlError } from "../../base/errors.ts";
 import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";
 import { sourceDigest } from "../../jobs/managed.ts";
 import { recordIn, textIn } from "../importing/fields.ts";
@@ -39,7 +40,7 @@ export async function makePlan(client: Client, order: PlanOrder): Promise<WholeP
   const { name, entries } = order;
   const first = await client.apply.get(name);
   const planner = new ItemPlanner(client, order);
-  const inFiles = Array.from(entries.values(), (entry) => ({ kind: entry.kind, name: entry.name, entry }));
+  const inFiles = itemsOf(entries);
   const { managedCount, same, gone } = await managedBy(client, first, entries);
   await planner.plan([...inFiles.filter(({ entry }) => !same.has(entry)), ...gone], false);
   await planner.plan(downstreamOf(inFiles, planner.plans), true);
@@ -48,15 +49,30 @@ export async function makePlan(client: Client, order: PlanOrder): Promise<WholeP
   const refusals = [...inFiles, ...gone].flatMap((item) => planner.refusals.get(item) ?? []);
   const deleted = [...wanted.filter(({ plan }) => plan.action === "replace"), ...(order.prunes ? left : [])];
   const limits = new Map(wanted.flatMap(({ kind, name: id, entry }) => (kind === "namespace" ? [[id, jobsMaxIn(entry)] as const] : [])));
-  const ofWhole = async (): Promise<string[]> => [
-    ...tieProblems(wanted, deleted), ...(await missing(client, order, wanted, left)),
+  const absent = await missing(client, order, wanted, left, new Set(Array.from(planner.refusals.keys(), keyOf)));
+  const ofWhole = (): string[] => [
+    ...tieProblems(wanted, deleted), ...absent,
     ...roomProblems(wanted, deleted, limits).map(([item, why]) => problemOf(item, why)),
   ];
-  const problems = refusals.length > 0 ? refusals : await ofWhole();
+  const problems = refusals.length > 0 ? [...refusals, ...absent] : ofWhole();
   const unchangedCount = entries.size - wanted.filter(({ plan }) => isChange(plan)).length;
   const { version, features = [], last_apply } = first;
   const atomic = features.includes("atomic_replace") ? atomicReplacements(wanted, deleted, limits) : new Set<PlanEntry>();
   return { name, version, features, last_apply, wanted, left, atomic, managedCount, unchangedCount, problems };
+}
+
+/** What the cluster, if it answers, finds wrong with single entries. For files with unreadable parts, which can't be judged as a whole. */
+export async function entryProblems(client: Client, order: PlanOrder): Promise<string[]> {
+  const planner = new ItemPlanner(client, order);
+  const items = itemsOf(order.entries);
+  await planner.plan(items, false).catch((error: unknown) => {
+    if (!(error instanceof PawlError)) throw error;
+  });
+  return items.flatMap((item) => planner.refusals.get(item) ?? []);
+}
+
+function itemsOf(entries: PlanOrder["entries"]): (NamedItem & { readonly entry: FileEntry })[] {
+  return Array.from(entries.values(), (entry) => ({ kind: entry.kind, name: entry.name, entry }));
 }
 
 function jobsMaxIn(entry: FileEntry | undefined): number {
@@ -158,7 +174,9 @@ function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]
  * A job's calendar and upstream jobs must exist, and must not be pruned. The cluster would refuse the job anyway, but for a replacement
  * only after it has deleted the old one.
  */
-async function missing(client: Client, order: PlanOrder, wanted: readonly PlanEntry[], left: readonly PlanEntry[]): Promise<string[]> {
+async function missing(
+  client: Client, order: PlanOrder, wanted: readonly PlanEntry[], left: readonly PlanEntry[], refused: ReadonlySet<string>,
+): Promise<string[]> {
   const { entries, prunes } = order;
   const pruned = new Set(prunes ? left.map(keyOf) : []);
   const written = new Map(wanted.filter(({ plan }) => isChange(plan)).map(({ entry, plan }) => [entry, plan]));
@@ -182,7 +200,7 @@ async function missing(client: Client, order: PlanOrder, wanted: readonly PlanEn
     return isEveryNode === true ? "runs on every node, so no job can run after it" : undefined;
   };
   return uses.flatMap(({ entry, used, isNew }) => {
-    const why = pruned.has(keyOf(used)) ? "--prune would delete" : isNew ? whyNot(used) : undefined;
+    const why = pruned.has(keyOf(used)) ? "--prune would delete" : isNew && !refused.has(keyOf(used)) ? whyNot(used) : undefined;
     return why === undefined ? [] : problemOf({ ...entry, entry }, `it needs the ${keyOf(used)}, which ${why}`);
   });
 }

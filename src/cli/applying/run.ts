@@ -16,7 +16,7 @@ import { carryOut } from "./carryout.ts";
 import { commitOf, detailsOf, gitIn, isUnrelated, orderOf } from "./commit.ts";
 import type { CommitOrder, RunGit } from "./commit.ts";
 import { readFiles } from "./entries.ts";
-import { makePlan, problemOf } from "./planning.ts";
+import { entryProblems, makePlan, problemOf } from "./planning.ts";
 import type { PlanOrder, WholePlan } from "./planning.ts";
 import type { ReadingFlags } from "../readingflags.ts";
 import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJson, showPlan } from "./showplan.ts";
@@ -49,8 +49,8 @@ export async function runApply(typed: string | undefined, given: ApplyFlags, con
   const client = context.connect(flags);
   const { entries, problems, notes } = await readFiles(path, flags, client, context);
   for (const note of notes) context.io.stderr.write(`note: ${plain(note)}\n`);
-  if (problems.length > 0) throw refusal("config", problems, NOTHING, flags, context);
   const order = { name, entries, adopts: flags.adopt === true, prunes: flags.prune !== undefined };
+  if (problems.length > 0) throw refusal("config", [...problems, ...(await entryProblems(client, order))], NOTHING, flags, context);
   await new Applying(client, order, path, flags, context).run();
 }
 

@@ -1,5 +1,6 @@
 // Owns: what a file of another tool becomes: jobs with the place that each came from, and what could not be taken over, with its reason.
 
+import { PawlError } from "../../base/errors.ts";
 import type { NewJob } from "../../client/index.ts";
 
 /** Where something stands in a file, with the text that people know it by. */
@@ -21,3 +22,13 @@ export type Brought = {
   /** The ids under which an earlier release may have imported a line. */
   readonly formerIdsAt?: (line: number) => readonly string[];
 };
+
+/** Nothing of this file may be used. `readable` only serves to find its other problems. */
+export class RefusedFile extends PawlError {
+  readonly readable: Brought;
+
+  constructor(message: string, readable: Brought) {
+    super("config", message);
+    this.readable = readable;
+  }
+}

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { placed, scoped } from "../../api/access/newjobs.ts";
 import { submissionOf } from "../../api/givenback.ts";
 import { parseText } from "../../api/json.ts";
-import { jobSpecOf } from "../../api/parse.ts";
+import { checkedJobBody, jobSpecOf } from "../../api/parse.ts";
 import { presentJob } from "../../api/present.ts";
 import { newJob } from "../../api/schemas.ts";
 import { bodyCheck } from "../../api/validation.ts";
@@ -25,8 +25,10 @@ const checked = bodyCheck(newJob, "the job", submissionOf);
  * `rights` decide the namespace of a job that names none.
  */
 export function wholeJob(text: string, nowMs: number, rights: Rights = everything): NewJob {
-  const given = placed(checked(parseText(text, "the job")), { rights });
-  const known = { jobTypes: () => [given.job_type], validatePayload: () => undefined };
+  const value = parseText(text, "the job");
+  // Only asked once job_type has passed the check.
+  const known = { jobTypes: () => [(value as NewJob).job_type], validatePayload: () => undefined };
+  const given = placed(checkedJobBody(value, checked, known, nowMs), { rights });
   const asked = jobSpecOf(given, known, nowMs);
   const spec = scoped(asked, asked.namespace, { rights });
   const view = { jobId: given.job_id ?? "", spec, status: "scheduled", uid: 0, createdAtMs: 0, revision: 0, runningCount: 0 } as const;

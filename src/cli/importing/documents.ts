@@ -3,10 +3,11 @@
 
 import { LineCounter, isMap, isScalar, isSeq, parseAllDocuments } from "yaml";
 import type { Document, Node } from "yaml";
-import { PawlError, messageOf } from "../../base/errors.ts";
+import { messageOf } from "../../base/errors.ts";
 import type { NewJob } from "../../client/index.ts";
 import { upstreamsFirst } from "../../client/upstreamsfirst.ts";
 import { limits } from "../../limits.ts";
+import { RefusedFile } from "./brought.ts";
 import type { Brought, BroughtJob, RefusedEntry } from "./brought.ts";
 import { isRecord, listIn, recordIn, textIn } from "./fields.ts";
 import { OtherFormats } from "./otherformats.ts";
@@ -15,15 +16,17 @@ import { YamlCheck } from "./yamlcheck.ts";
 import { firstOf } from "./yamlscalars.ts";
 
 type Found = { readonly line: number; readonly value: unknown };
+type Values = { readonly values: readonly Found[]; readonly notes: readonly string[]; readonly problems: readonly string[] };
 
 const ALIASES_MAX = 100;
+const TOO_MANY_ALIASES = `its aliases repeat a value more than ${ALIASES_MAX} times; use fewer aliases inside anchored values`;
 
 /** JSON is read as YAML too, whose parser knows the line of each part. */
 export function readDocuments(text: string, name: string, options: TranslationOptions): Brought {
   const others = new OtherFormats(text, name, options);
   const own: BroughtJob[] = [];
   const odd: RefusedEntry[] = [];
-  const read = others.readWhole() ? { values: [], notes: [] } : valuesIn(text, name);
+  const read = others.readWhole() ? { values: [], notes: [], problems: [] } : valuesIn(text, name);
   for (const { line, value } of read.values) {
     const origin = { line, text: labelOf(value) };
     if (!isRecord(value)) odd.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
@@ -31,7 +34,10 @@ export function readDocuments(text: string, name: string, options: TranslationOp
   }
   const { jobs, refused, notes } = others.brought();
   const ordered = upstreamsFirst([...own, ...jobs], ({ job, line }) => job.job_id ?? `line ${line}`, upstreamsOf);
-  return { jobs: ordered, refused: [...odd, ...refused], notes: [...read.notes, ...notes] };
+  const brought = { jobs: ordered, refused: [...odd, ...refused], notes: [...read.notes, ...notes] };
+  // The whole file is refused: through an alias, one wrong value can reach any job.
+  if (read.problems.length > 0) throw new RefusedFile(firstOf(read.problems, limits.importErrorsShown).join(";\n"), brought);
+  return brought;
 }
 
 function upstreamsOf({ job }: BroughtJob): string[] {
@@ -46,34 +52,26 @@ function labelOf(value: unknown): string {
   return name ?? textIn(value, "kind") ?? Object.keys(value).slice(0, 4).join(", ");
 }
 
-/** Refuses the whole file, with all its problems: through an alias, one wrong value can reach any job. */
-function valuesIn(text: string, name: string): { readonly values: readonly Found[]; readonly notes: readonly string[] } {
+function valuesIn(text: string, name: string): Values {
   const counter = new LineCounter();
   // JSON objects in a row, as a shell loop prints them, become one document each.
   const separated = /^\s*\{/.test(text) ? text.replace(/\}\s*\n(?=\{)/g, "$&--- ") : text;
   const options = { lineCounter: counter, intAsBigInt: true, merge: true, uniqueKeys: false, prettyErrors: false };
-  const documents = [...parseAllDocuments(separated, options)];
+  const documents = [...parseAllDocuments(separated, { ...options, logLevel: "error" })];
   const check = new YamlCheck(separated, counter);
-  for (const document of documents) check.check(document);
-  if (check.problems.size > 0) {
-    const problems = [...check.problems].sort(([a], [b]) => a - b).map(([, problem]) => `${name}: ${problem}`);
-    throw new PawlError("config", firstOf(problems, limits.importErrorsShown).join(";\n"));
-  }
-  const values = documents.flatMap((document) => itemsOf(document).map((node) => {
+  const values = documents.filter((document) => check.check(document)).flatMap((document) => itemsOf(document).flatMap((node) => {
     const { line } = counter.linePos(node.range?.[0] ?? 0);
-    return { line, value: plainValue(resolved(node, document, `${name}: line ${line}`)) };
+    try {
+      return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
+    } catch (error) {
+      // The parser only notices a wrong merge, or too many aliases, here. The check has named an alias without an anchor.
+      const why = /alias count/.test(messageOf(error)) ? TOO_MANY_ALIASES : messageOf(error);
+      if (check.problems.size === 0 || !why.startsWith("Unresolved alias")) check.refuse(node.range?.[0] ?? 0, why);
+      return [];
+    }
   }));
-  return { values, notes: firstOf(check.notes) };
-}
-
-/** The parser only notices a wrong merge, or too many aliases, here. */
-function resolved(node: Node, document: Document, place: string): unknown {
-  try {
-    return node.toJS(document, { maxAliasCount: ALIASES_MAX });
-  } catch (error) {
-    const tooMany = `its aliases repeat a value more than ${ALIASES_MAX} times; use fewer aliases inside anchored values`;
-    throw new PawlError("config", `${place}: ${/alias count/.test(messageOf(error)) ? tooMany : messageOf(error)}`, { cause: error });
-  }
+  const problems = [...check.problems].sort(([a], [b]) => a - b).map(([, problem]) => `${name}: ${problem}`);
+  return { values, notes: firstOf(check.notes), problems };
 }
 
 /** The parts of a list, also of one that Kubernetes or the AWS CLI wraps; else the whole. Helm leaves empty documents. */

@@ -64,6 +64,21 @@ export async function rehearse(
   return { sum: [...told, ...(tally.refused > 0 ? [`${tally.refused} refused`] : [])].join(", "), jobs: all };
 }
 
+/** Only finds what is wrong with single jobs. Without an answer from the cluster, they are checked here. */
+export async function checkEach(source: Source, tally: ImportTally, client: Client | undefined, nowMs: number): Promise<void> {
+  // An import waits long for a cluster that is down; a read doesn't.
+  let asked = await client?.calendars.list().then(() => client, () => undefined);
+  for await (const lines of partsOf(source)) {
+    const there = await refusedThere(lines, asked, tally).catch((error: unknown) => {
+      if (!(error instanceof PawlError)) throw error;
+      return undefined;
+    });
+    if (there === undefined) asked = undefined;
+    const errors = there ?? refusedHere(lines, nowMs);
+    tally.add({ cursor: 0, bytes: 0, submitted: 0, refused: errors.length, errors }, errors, []);
+  }
+}
+
 /** The lines that have a job which wasn't refused. */
 function without(lines: readonly Line[], refused: readonly RefusedLine[]): Line[] {
   const failed = new Set(refused.map(({ line }) => line));

@@ -7,12 +7,14 @@ import { PawlError } from "../../base/errors.ts";
 import type { Client, ImportOptions, ImportProgress, RefusedLine } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { plain } from "../output.ts";
 import { bar, progress } from "../progress.ts";
 import type { Words } from "../progress.ts";
 import { readingWords } from "../readingflags.ts";
 import type { ReadingFlags } from "../readingflags.ts";
 import { typeable } from "../words.ts";
 import { JobsOfFile } from "./beyond.ts";
+import { RefusedFile } from "./brought.ts";
 import type { OnExisting, Settled } from "./existing.ts";
 import { matchedWithCluster, placeNotes } from "./matching.ts";
 import { readOptionsOf, zoneNotes } from "./readoptions.ts";
@@ -41,7 +43,7 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   if (file !== "-" && statSync(file, { throwIfNoEntry: false })?.isDirectory() === true) {
     throw new PawlError("config", `${file} is a folder; import its files one at a time`);
   }
-  const read = await sourceOf(file, flags.crontab === true, options, context);
+  const read = await sourceOf(file, flags.crontab === true, options, context).catch((error: unknown) => refuseFile(error, flags, context));
   const { client, notes } = connected(flags, context);
   if ("brought" in read && read.isEmpty === true) {
     notes.push(`${file === "-" ? "standard input" : file} is empty or has only comments, so nothing was imported`);
@@ -58,6 +60,19 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   if (client !== undefined) for (const note of (await inFile?.notes(file, options.prefix, client)) ?? []) tally.note(note);
   if (trial === undefined) tally.tell(flags, context);
   else tally.tellTrial(trial.sum, trial.jobs, flags, context);
+}
+
+/** Adds the problems of a refused file's jobs, so that one try shows them all. */
+async function refuseFile(error: unknown, flags: ImportFlags, context: Context): Promise<never> {
+  if (!(error instanceof RefusedFile)) throw error;
+  const source = { brought: error.readable, isCrontab: false };
+  const tally = new ImportTally(source, 0);
+  const { checkEach } = await import("./rehearsal.ts");
+  await checkEach(source, tally, connected({ ...flags, dryRun: true }, context).client, context.io.system.wallMs());
+  const problems = [...error.message.split(";\n"), ...tally.refusals()];
+  if (flags.json || problems.length === 1) throw new PawlError("config", problems.join(";\n"), { cause: error });
+  context.io.stderr.write(problems.map((problem) => `${plain(problem)}\n`).join(""));
+  throw new PawlError("config", "nothing was imported", { cause: error });
 }
 
 /** A dry run also works without a cluster. */

@@ -11,6 +11,7 @@ import type { NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { isAnacrontab, readAnacrontab } from "./anacrontab.ts";
+import { RefusedFile } from "./brought.ts";
 import type { Brought } from "./brought.ts";
 import { isCrontab, readCrontab } from "./crontab.ts";
 import type { CrontabOptions } from "./crontab.ts";
@@ -54,15 +55,19 @@ const LOOK_BYTES = 64 * 1024;
 
 /** `crontab`: somebody said that it is one. */
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
-  const source = await unplaced(file, crontab, options, context);
   const { place, prefix, labels, namespace, overlap, isAtMostOnce, runAs } = options;
+  const adjusted = <Job extends Fields>(job: Job): Job => markedJob(place === undefined ? job : placedJob(job, place), options);
+  const source = await unplaced(file, crontab, options, context).catch((error: unknown) => {
+    if (!(error instanceof RefusedFile)) throw error;
+    const { message, readable } = error;
+    throw new RefusedFile(message, { ...readable, jobs: readable.jobs.map((each) => ({ ...each, job: adjusted(each.job) })) });
+  });
   if (runAs !== undefined && !takesRunAs(source)) {
     throw new PawlError("invalid", "--run-as: only applies to crontabs, anacrontabs, systemd timers and Dkron's commands");
   }
   if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
     context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
   }
-  const adjusted = <Job extends Fields>(job: Job): Job => markedJob(place === undefined ? job : placedJob(job, place), options);
   if ("listed" in source) {
     if (!isAtMostOnce && [place, labels, namespace, overlap].every((option) => option === undefined)) return source;
     const text = withEachLine(source.listed.text, (line) => {

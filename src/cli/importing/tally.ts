@@ -79,6 +79,10 @@ export class ImportTally {
     return { line: origin?.line ?? line, text: origin?.text ?? "" };
   }
 
+  refusals(): string[] {
+    return refusalLines(this.errors.toSorted((a, b) => a.line - b.line));
+  }
+
   /** What an import has done. */
   tell(flags: GlobalOptions, context: Context): void {
     const { submitted, refused, ended } = this;
@@ -102,7 +106,7 @@ export class ImportTally {
       return out.json({ lines: cursor, ...counts, errors: shown, ...others, ...(notes.length > 0 ? { notes } : {}) });
     }
     for (const note of notes) io.stderr.write(`note: ${plain(note)}\n`);
-    for (const text of refusalLines(errors)) io.stderr.write(`${plain(text)}\n`);
+    for (const text of this.refusals()) io.stderr.write(`${plain(text)}\n`);
     if (refused > errors.length) io.stderr.write(`and ${refused - errors.length} more lines were refused\n`);
     out.line(sum);
   }

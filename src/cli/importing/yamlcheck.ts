@@ -12,6 +12,7 @@ const JSON_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|merge)$
 /** Leaves room for the lists and wrappers around a job. */
 const DEPTH_MAX = limits.jsonMaxDepth + 4;
 const TOO_DEEP = `nested deeper than ${limits.jsonMaxDepth} levels`;
+const NO_VALUE = "a key here has no value; inside { }, put text with a comma in quotes, and a space after each key's colon";
 const TAG = "a value that starts with ! is a YAML tag, which Pawl doesn't support; if it is text, put it in quotes";
 
 export class YamlCheck {
@@ -21,17 +22,22 @@ export class YamlCheck {
   private readonly text: string;
   private readonly counter: LineCounter;
   private anchors = new Map<string, Anchor>();
+  private isBounded = true;
 
   constructor(text: string, counter: LineCounter) {
     this.text = text;
     this.counter = counter;
   }
 
-  /** Also keeps keys and dates as they were written. */
-  check({ errors, warnings, contents }: Document): void {
+  /** Also keeps keys and dates as they were written. Returns whether values can be built from the document. */
+  check({ errors, warnings, contents }: Document): boolean {
     // After a syntax error the parser guesses, and its other errors mislead.
     const [error] = errors;
-    if (error !== undefined) return this.refuseSyntax(error);
+    if (error !== undefined) {
+      this.refuseSyntax(error);
+      return false;
+    }
+    this.isBounded = true;
     for (const { code, pos } of warnings) {
       if (code === "TAG_RESOLVE_FAILED") this.refuse(pos[0], TAG);
       if (code === "BAD_DIRECTIVE") this.refuse(pos[0], "unknown YAML directive; remove this line");
@@ -42,6 +48,7 @@ export class YamlCheck {
       if (!mayBeText || isUsed) continue;
       this.refuse(offset, "a word that starts with & is a YAML anchor, and nothing refers to this one; if it is text, put it in quotes");
     }
+    return this.isBounded;
   }
 
   private heightOf(value: unknown, depth: number, isFree: boolean): number {
@@ -54,11 +61,13 @@ export class YamlCheck {
     if (node.anchor !== undefined) this.anchors.set(node.anchor, anchor);
     let height = 0;
     if (isScalar(node)) this.checkScalar(node, isFree);
-    else if (depth >= DEPTH_MAX) this.refuse(offset, TOO_DEEP);
-    else if (isMap(node)) height = 1 + this.pairsHeight(node.items, depth + 1, isFree);
+    else if (depth >= DEPTH_MAX) {
+      this.refuse(offset, TOO_DEEP);
+      this.isBounded = false;
+    } else if (isMap(node)) height = 1 + this.pairsHeight(node.items, depth + 1, isFree);
     else if (isSeq(node) && (node.tag === undefined || JSON_TAG.test(node.tag))) {
       height = 1 + node.items.reduce<number>((most, item) => Math.max(most, this.heightOf(item, depth + 1, isFree)), 0);
-    }
+    } else this.isBounded = false;
     anchor.height = height;
     return height;
   }
@@ -74,6 +83,7 @@ export class YamlCheck {
     if (anchor.height === undefined) this.refuse(offset, `the alias *${alias.source} is inside the value that it refers to`);
     else if (depth + anchor.height > DEPTH_MAX) this.refuse(offset, TOO_DEEP);
     else return anchor.height;
+    this.isBounded = false;
     return 0;
   }
 
@@ -82,6 +92,7 @@ export class YamlCheck {
     let height = 0;
     for (const { key, value } of pairs) {
       const name = this.nameOf(key as Node, depth);
+      if (isFree && value === null) this.refuse(offsetOf(key as Node), NO_VALUE);
       const first = name === undefined ? undefined : offsets.get(name);
       if (first !== undefined) this.refuse(offsetOf(key as Node), repeated(name as string, this.counter.linePos(first).line));
       else if (name !== undefined) offsets.set(name, offsetOf(key as Node));
@@ -123,7 +134,7 @@ export class YamlCheck {
     else this.problems.set(line, `line ${line}, column ${col}: syntax error: ${JSON.stringify(own.trim().slice(0, 80))}`);
   }
 
-  private refuse(offset: number, why: string): void {
+  refuse(offset: number, why: string): void {
     const { line } = this.counter.linePos(offset);
     if (!this.problems.has(line)) this.problems.set(line, `line ${line}: ${why}`);
   }

@@ -22,6 +22,9 @@ export function doubtAbout(file: string, start: number, end: number): Doubt | un
     }
     if (isTight) return { isRefused: false, text: "everything from the # on is a comment; if it belongs to the value, put that in quotes" };
   }
+  if (written.includes("\n") && file.slice(file.lastIndexOf("\n", start) + 1, start).trim() === "") {
+    return { isRefused: false, text: "YAML joins these lines into one; write | after the key to keep them apart, or >- to join them" };
+  }
   if (!NUMBER.test(written) || /^0[XO]/.test(written) || String(Number(written)) === written) return undefined;
   if (!Number.isFinite(Number(written))) return { isRefused: true, text: notFinite(written) };
   return { isRefused: false, text: `${written} is read as the number ${Number(written)}; to keep it as written, put it in quotes` };

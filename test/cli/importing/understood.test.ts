@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { parseText } from "../../../src/api/json.ts";
+import { parseBody, parseText } from "../../../src/api/json.ts";
 import { wholeJob } from "../../../src/cli/importing/compare.ts";
 import { refuseForeign } from "../../../src/cli/importing/foreign.ts";
 import { calendarEventOf } from "../../../src/cli/importing/unittimes.ts";
 import { folder, load, put } from "../../config/helpers.ts";
+import { ranWith } from "../helpers.ts";
 import { read } from "./translated.ts";
 
 test("a key that a JSON object sets twice is refused", () => {
@@ -15,6 +16,34 @@ test("a key that a JSON object sets twice is refused", () => {
     assert.throws(() => parseText(text, "the job"), { message: /the key "a" is set twice/ }, text);
   }
   assert.deepEqual(parseText('{"a":{"a":"\\"a\\": : {"},"b":[{"a":1},{"a":2}]}', ""), { a: { a: '"a": : {' }, b: [{ a: 1 }, { a: 2 }] });
+});
+
+test("a request body may repeat a key only with the same value", () => {
+  for (const text of ['{"a":[1,2],"a":[1,3]}', '{"a":1,"a":1,"b":2,"a":"1"}', '{"a\\\\":1,"a\\\\":2}', '[{"a":"\\":","a":","}]']) {
+    assert.throws(() => parseBody(Buffer.from(text)), { code: "invalid", message: /is set twice/ }, text);
+  }
+  assert.deepEqual(parseBody(Buffer.from('{"a": [1,{"a":2}], "b":0, "a":[1,{"a":2}] }')), { a: [1, { a: 2 }], b: 0 });
+  assert.deepEqual(parseBody(Buffer.from('{"a":1,"a":2}'), false, () => undefined), { a: 2 }, "a worker's call isn't refused");
+});
+
+test("a misspelled variable gets a warning, and those of Kubernetes and of other commands don't", async () => {
+  const said = async (line: string, ...names: string[]): Promise<string> =>
+    (await ranWith(line.split(" "), { env: Object.fromEntries(names.map((name) => [`PAWL_${name}`, "x"])) })).stderr;
+  const cases = [
+    ["start --check", "HTTP_REFUSE_ADRESSES", "HTTP_REFUSE_ADDRESSES"], ["start --check", "DATA_DIR", "NODE_DATA_DIR"],
+    ["worker --slots x", "WORKER_MEMORY_MB", "WORKER_MEMORY"], ["job pause", "SERVERS", "SERVER"],
+  ] as const;
+  for (const [line, name, meant] of cases) {
+    assert.match(await said(line, name), new RegExp(`^warning: .*PAWL_${name}; did you mean PAWL_${meant}\\?`));
+    const others = ["SERVICE_HOST", "PORT", "PORT_80_TCP", "API_PORT", "WORKER_PORT", "WORKER_NAME", "JOB_ID", "SEVERITY", "URL"];
+    assert.doesNotMatch(await said(line, name, meant, ...others), /warning/);
+  }
+  assert.match(await said("worker --slots x", "WORKER_SHELL"), /PAWL_WORKER_SHELL="x" counts as false/);
+});
+
+test("a field of the wrong shape isn't also reported as missing", () => {
+  const job = { job_type: "noop", schedule: 5, timeout: "long" };
+  assert.throws(() => wholeJob(JSON.stringify(job), 0), { message: /^(?!.*a job needs)schedule: .*; timeout: / });
 });
 
 test("all wrong fields of a job are named in one try", () => {

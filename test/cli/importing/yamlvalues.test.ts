@@ -14,6 +14,7 @@ test("a value that YAML would change is refused with its line", () => {
     [/YAML anchor/, "PW: &Xy7", "command: &first second"],
     [/YAML alias/, "PW: *Xy7"],
     [/cuts this value short/, 'command: echo "issue #42"', "command: echo 'a # b'", "channel: #ops", '"channel": #ops'],
+    [/has no value/, "body: {text: hello, world}", "body: {count:1}"],
     [/finite number/, "a: .inf", "a: -.inf", "a: .nan", "a: 1e999"],
     [/too many digits/, "a: 9007199254740993"],
     [/inside the value that it refers to/, "a: &a {b: *a}"],
@@ -39,6 +40,13 @@ test("a number that loses its spelling, and a comment that may be text, get a no
     assert.match(notes.join("\n"), /^line 3: .* in quotes$/, value);
     assert.deepEqual(plainEntries(job(`a: ${value}`))?.notes, notes, value);
   }
+});
+
+test("lines that YAML joins for lack of a | get a note from both readers", () => {
+  const text = job("command:\n    cd /tmp\n    rm old");
+  assert.match(read(text).notes.join("\n"), /^line 4: .*joins these lines/);
+  assert.deepEqual(plainEntries(text)?.notes, read(text).notes);
+  assert.deepEqual(read(job("command: a long line\n    that a tool wrapped")).notes, []);
 });
 
 test("what is clear is read without a word", () => {
