@@ -60,6 +60,17 @@ test("a job's own error is never taken for a restore", () => {
   ]);
 });
 
+test("a worker's text for a timeout is never taken for a restore or a forced recovery", () => {
+  for (const word of ["restore", "forced"]) {
+    const texts = [4, 3].map((version) => {
+      const { run, alert } = watched(version);
+      run("a", "timeout", word);
+      return alert().events[0]?.text;
+    });
+    assert.deepEqual(texts, [`timed out: ${word}`, word]);
+  }
+});
+
 test("whatever happens, events add up, and each job's newest is listed unless there are too many jobs", () => {
   const nothing: Listing = { events: [], more: 0 };
   for (let jobs = 1; jobs <= 2 * limits.alertEventsMax; jobs++) {

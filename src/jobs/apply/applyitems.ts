@@ -229,7 +229,9 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");
   // What was cut off may have had its effect: of a job that runs at most once nobody can say that it failed (H7).
   const unsure = outcome === resultOutcome.timeout && state.classOfLive(slot).delivery === "at_most_once";
-  endExecution(state, slot, unsure ? ending.unknown : ending.failed, item.endAtMs, error, item.startAtMs);
+  // On an unknown outcome, these two words mean that the cluster was restored or recovered (applyrestored.ts).
+  const note = unsure && state.version >= 4 && (error === "restore" || error === "forced") ? `timed out: ${error}` : error;
+  endExecution(state, slot, unsure ? ending.unknown : ending.failed, item.endAtMs, note, item.startAtMs);
 }
 
 function settleWarned(state: State, slot: number, item: ResultCursor): void {
