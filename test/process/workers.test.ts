@@ -26,7 +26,7 @@ async function refused(t: TestContext, folder: string, api: string): Promise<voi
 async function alerted(client: Client, api: string): Promise<void> {
   let details: string | undefined;
   const worker = await createWorker({
-    servers: [api], token: TOKEN, name: "pager",
+    servers: [api], token: TOKEN, name: "pager", http: false,
     handlers: {
       broken: ({ logger }) => {
         logger.error("disk full");
@@ -39,6 +39,8 @@ async function alerted(client: Client, api: string): Promise<void> {
     await client.jobs.submit({ job_id: "page", job_type: "page", alert: { on: ["failed"], match: { job_id: "broken" } } });
     await client.jobs.submit({ job_id: "broken", job_type: "broken", schedule_time: new Date().toISOString(), retry: { max_attempts: 1 } });
     assert.match(await until("the alert has run", 20_000, () => details), / on node pager\nLast lines of output:\n\| error disk full\n/);
+    const types = (await client.nodes.list()).find((node) => node.types?.includes("page"))?.types;
+    assert.equal(types?.includes("http"), false);
   } finally {
     await worker.stop();
   }

@@ -16,6 +16,7 @@ import { openEngine, removeAllOf, usualSocket } from "../../src/worker/container
 import { pullReasonOf, reasonOf } from "../../src/worker/container/failures.ts";
 import { ownerIn } from "../../src/worker/container/owner.ts";
 import { partsOf } from "../../src/worker/container/pull.ts";
+import { handingBack } from "../../src/worker/remote/unfit.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import type { FakeContainer } from "./engine.ts";
 import { FakeEngine } from "./engine.ts";
@@ -231,6 +232,25 @@ test("volumes are mounted by name, folders only where the settings open them, be
     assert.match(await errorOf(mountsOf(join(folder, name))), /is outside the directories that container\.mounts allows on this node$/);
   }
   assert.match(await errorOf(mountsOf(join(folder, "open/none"))), /^refused: payload\.mounts\.0\.source: \S+ doesn't exist/);
+});
+
+test("a worker hands back a run whose folder it may not mount", async () => {
+  const { executor, system } = await started();
+  const { context } = contextOf({ image: "tool:1", mounts: [{ source: folderOf(), target: "/work" }] }, { mayGiveBack: true });
+  const outcome = await handingBack(executor, "w1", system).run(context);
+  assert.ok(!outcome.ok && outcome.isGivenBack);
+  assert.match(outcome.error, /^on the worker w1: .*--container-mounts/);
+});
+
+test("a container finds all upstream results in its file, even if they don't fit a variable", async () => {
+  const { engine, errorOf } = await started();
+  const result = "x".repeat(3_000);
+  const ids = Array.from({ length: 500 }, (_, at) => `item-${at}`);
+  let found: unknown;
+  engine.begun = (container) => (found = JSON.parse(readFileSync(container.fileOf("PAWL_UPSTREAM_FILE"), "utf8")) as unknown);
+  const upstream = ids.map((jobId) => ({ jobId, status: "completed" as const, result: JSON.stringify(result) }));
+  assert.equal(await errorOf({}, { upstream }), "done");
+  assert.deepEqual(found, ids.map((id) => ({ job_id: id, execution_id: null, status: "completed", result })));
 });
 
 test("what an earlier process of the same node left is removed at the next start, and nobody else's", async () => {

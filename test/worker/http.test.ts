@@ -11,6 +11,7 @@ import type { Resolver } from "../../src/worker/http/namehelper.ts";
 import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { singleConnection } from "../../src/worker/http/connections.ts";
+import { handingBack } from "../../src/worker/remote/unfit.ts";
 import { TestSystem, contextOf, settled } from "./fixtures.ts";
 
 const system = new TestSystem();
@@ -312,6 +313,9 @@ test("https is verified against the trusted certificates, with the name of the U
   const strict = httpExecutor(opened);
   const untrusted = await strict.run(contextOf({ url: `https://localhost:${port}/` }).context);
   assert.match(untrusted.ok ? "it ran" : untrusted.error, /a CA that this node doesn't trust: .* http\.ca_file/);
+  const back = await handingBack(strict, "w1", system).run(contextOf({ url: `https://localhost:${port}/` }, { mayGiveBack: true }).context);
+  assert.ok(!back.ok && back.isGivenBack);
+  assert.match(back.error, /^on the worker w1: .* NODE_EXTRA_CA_CERTS/);
   trusting.close?.();
   strict.close?.();
 });
