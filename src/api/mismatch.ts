@@ -115,7 +115,10 @@ function placesIn({ properties = {} }: Form, path: string): string[] {
 function* listMismatch(form: Form, value: readonly unknown[], { path, root }: Place): Found {
   const { items = {}, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = form;
   if (value.length < minItems) yield told(path, `needs at least ${minItems} ${minItems === 1 ? "entry" : "entries"}`);
-  if (value.length > maxItems) yield told(path, `has ${value.length} entries; the limit is ${maxItems}`);
+  if (value.length > maxItems) {
+    const advice = path === "depends_on" ? ". Split them into groups, add a job after each group, and depend on those jobs" : "";
+    yield told(path, `has ${value.length} entries; the limit is ${maxItems}${advice}`);
+  }
   for (const [at, item] of value.entries()) yield* mismatch(items, item, { path: joined(path, String(at)), root });
 }
 

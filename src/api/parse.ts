@@ -209,7 +209,7 @@ function requireType(jobType: string, known: Known): void {
   const types = known.jobTypes();
   if (types.includes(jobType)) return;
   const near = nearest(jobType, types);
-  const meant = near === undefined ? "; to add a type, first start a worker that handles it" : `; did you mean ${near}?`;
+  const meant = `; ${near === undefined ? "to" : `did you mean ${near}? To`} add a type, first start a worker that handles it`;
   const hint = jobType === "shell" ? "; to run commands, set [shell] enabled = true on a node" : meant;
   throw refused("job_type", `unknown job type ${JSON.stringify(jobType)} (available: ${types.join(", ")})${hint}`, "unprocessable");
 }

@@ -60,7 +60,8 @@ test("an unknown type is named with the one that was meant, and commands with th
   const refused = async (type: string): Promise<string> => {
     return (await ask(api, "POST", "/api/v1/jobs", { ...good, job_type: type })).json().detail;
   };
-  assert.equal(await refused("HTTP"), 'job_type: unknown job type "HTTP" (available: http, noop, shell); did you mean http?');
+  const advice = "did you mean http? To add a type, first start a worker that handles it";
+  assert.equal(await refused("HTTP"), `job_type: unknown job type "HTTP" (available: http, noop, shell); ${advice}`);
   backend.jobTypes = () => ["http", "noop"];
   assert.match(await refused("shell"), /\(available: http, noop\); to run commands, set \[shell\] enabled = true on a node$/);
   assert.match(await refused("cobol"), /\(available: http, noop\); to add a type, first start a worker that handles it$/);
