@@ -11,6 +11,7 @@ import { calendarCalls } from "./calendars.ts";
 import { Caller, textOf } from "./caller.ts";
 import type { ClientCall } from "./caller.ts";
 import { definitionOf } from "./definition.ts";
+import { withDefaultTime } from "./duenow.ts";
 import { sentEvents } from "./eventstream.ts";
 import { findJobs } from "./findjobs.ts";
 import { importLines, linesOf } from "./import.ts";
@@ -65,7 +66,7 @@ export function createClient(options: ClientOptions) {
   const caller = new Caller({ servers, token: options.token, transport, system: options.system ?? realSystem, stale: options.stale });
   const json = <T>(call: ClientCall): Promise<T> => caller.run(call, async (response) => parsed<T>(await textOf(response)));
   return {
-    jobs: jobCalls(caller, json),
+    jobs: jobCalls(caller, json, options.system ?? realSystem),
     executions: executionCalls(caller, json),
     deadLetters: deadLetterCalls(caller, json),
     alerts: alertCalls(json),
@@ -116,7 +117,7 @@ export function createClient(options: ClientOptions) {
 
 type Json = <T>(call: ClientCall) => Promise<T>;
 
-function jobCalls(caller: Caller, json: Json) {
+function jobCalls(caller: Caller, json: Json, system: System) {
   const path = (jobId: string, rest = ""): string => `${API}/jobs/${encodeURIComponent(jobId)}${rest}`;
   const get = <T>(jobId: string, rest: string): Promise<T> => json<T>({ method: "GET", path: path(jobId, rest) });
   const change = <T>(method: "POST" | "PUT" | "DELETE", at: string, options: UpdateOptions | undefined, body?: unknown): Promise<T> => {
@@ -124,9 +125,9 @@ function jobCalls(caller: Caller, json: Json) {
     return json<T>({ method, path: at, body, headers, change: true, idempotencyKey: options?.idempotencyKey });
   };
   return {
-    /** Creates a job. Rejects with the code "exists" if its `job_id` is taken. */
-    submit(job: Dated<NewJob>, options?: ChangeOptions) {
-      return submit(caller, job, options);
+    /** Creates a job, which is due now if it has no time. Rejects with the code "exists" if its `job_id` is taken. */
+    async submit(job: Dated<NewJob>, options?: ChangeOptions) {
+      return submit(caller, withDefaultTime(job, options, system.wallMs()), options);
     },
     /** Changes the given fields of a job that hasn't finished; null resets a field. */
     update(jobId: string, fields: Dated<JobUpdate>, options?: UpdateOptions) {

@@ -55,7 +55,7 @@ export type JobUpdate = Pick<JobChange, "job_type" | "payload"> &
   Changing<Omit<JobChange, "job_type" | "payload" | "labels" | "inputs">> &
   { labels?: JobChange["labels"] | null; inputs?: JobChange["inputs"] | null };
 
-/** A job to submit. It needs one of `schedule_time`, `schedule`, `depends_on` and `alert`. */
+/** A job to submit. Without `schedule_time`, `schedule`, `depends_on` or `alert`, `submit` runs it now and `import` refuses it. */
 export type NewJob = JobChange & NewFields & {
   job_type: string;
   /** Up to 128 letters, digits and . _ : -. Hash other text, such as an email address. Without it, Pawl generates one. */

@@ -141,7 +141,8 @@ class Simulation {
         return door.send(request);
       },
     };
-    this.client = createClient({ transport, server: "http://simulation", token: TOKEN, system: reading });
+    const wallMs = (): number => Math.max(reading.wallMs(), this.span.fromMs);
+    this.client = createClient({ transport, server: "http://simulation", token: TOKEN, system: { ...reading, wallMs } });
   }
 
   async run(): Promise<SimulatedRun> {
@@ -164,7 +165,8 @@ class Simulation {
   private async submit(): Promise<void> {
     const { client, options: { jobs } } = this;
     if (typeof jobs === "function") return this.userCode.setUp(() => jobs(client));
-    for (const job of inOrder(jobs)) await client.jobs.submit(job);
+    // Definitions are sent as they are, so that one without a time is refused, as it is in a job file.
+    for (const body of inOrder(jobs)) await client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
   }
 
   /** Time stands still while anything happens, then goes on to whatever comes next. */

@@ -307,3 +307,15 @@ test("a worker's call may take as much longer as it asks to wait", async () => {
   await client.nodes.take("w", { instance: "12345678", types: ["a"], wait: "30s" });
   assert.equal(sent[0]?.waitMs, 30_000);
 });
+
+test("a job isn't due now if its time is undefined, or if a repeat under its key would differ", async () => {
+  const untimed = refusal("invalid", "rejected", "schedule_time");
+  await assert.rejects(client.jobs.submit({ job_type: "noop", schedule_time: undefined as never }), untimed);
+  await assert.rejects(client.jobs.submit({ job_type: "noop" }, { idempotencyKey: "k" }), /the same time whenever you repeat/);
+});
+
+test("the refusals of an email address as an id, and of too many upstream jobs, say what to do", async () => {
+  await assert.rejects(client.jobs.submit({ ...job, job_id: "welcome:ann@example.com" }), /hash any other text/);
+  const items = Array.from({ length: limits.upstreamsMax + 1 }, (_, at) => ({ job_id: `item-${at}` }));
+  await assert.rejects(client.jobs.submit({ job_type: "noop", depends_on: items }), /the limit is 1000\. Split them into groups/);
+});

@@ -26,3 +26,14 @@ test("a function that waits for a run is named", async () => {
     await assert.rejects(simulate({ ...hour, jobs, patience: "PT0.05S" }), /the function `jobs` didn't finish.*can't wait for one/);
   }
 });
+
+test("a job that is submitted without a time runs now, but a definition needs one", async () => {
+  const due: number[] = [];
+  await simulate({
+    ...hour,
+    handlers: { work: ({ scheduledAtMs }) => void due.push(scheduledAtMs) },
+    jobs: (client) => client.jobs.submit({ job_type: "work" }),
+  });
+  assert.deepEqual(due, [Date.parse(hour.from)]);
+  await assert.rejects(simulate({ ...hour, jobs: [{ job_type: "noop" }] }), /a job needs schedule_time/);
+});

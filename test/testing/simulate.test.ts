@@ -133,7 +133,8 @@ test("a job is refused with the code, field and text that the API has for it", a
       const { code, field, detail } = (await ask(api, "POST", "/api/v1/jobs", body)).json<Record<string, string>>();
       // The backend of these tests knows fewer types and payloads.
       if ((field === "job_type" && code === "unprocessable") || field?.startsWith("payload") === true) continue;
-      const error: unknown = await client.jobs.submit(body as NewJob).then(() => "taken", (failure: unknown) => failure);
+      const sent = client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
+      const error: unknown = await sent.then(() => "taken", (failure: unknown) => failure);
       assert.ok(error instanceof PawlError, `${JSON.stringify(body)}: ${String(error)}`);
       assert.deepEqual([error.code, error.field, error.message], [code, field, detail], JSON.stringify(body));
       same++;

@@ -1,0 +1,14 @@
+// A job that is submitted without a time is due now, as in Python and on the command line.
+
+import { PawlError } from "../base/errors.ts";
+import type { ChangeOptions, Dated, NewJob } from "./types.ts";
+
+const TRIGGERS = ["schedule_time", "schedule", "depends_on", "alert"] as const;
+
+/** A time that is present but undefined is left for the server to refuse: a reminder whose date is missing must not go out now. */
+export function withDefaultTime(job: Dated<NewJob>, options: ChangeOptions | undefined, nowMs: number): Dated<NewJob> {
+  if (TRIGGERS.some((name) => name in job)) return job;
+  if (options?.idempotencyKey === undefined) return { ...job, schedule_time: new Date(nowMs) };
+  const message = "schedule_time: a job with an idempotencyKey needs a time; pass the same time whenever you repeat the call";
+  throw new PawlError("invalid", message, { field: "schedule_time" });
+}
