@@ -88,12 +88,16 @@ export function parentProblem({ everyNode, jobs }: State, text: string, specSize
   if (job !== 0 && jobs.has(job, jobFlags.follows | jobFlags.followed)) {
     return refusedField("every_node", "a job that is part of a chain can't run on every node");
   }
-  if (specSize > limits.everyNodeJobMaxBytes) {
-    const most = `a job that runs on every node can have up to ${limits.everyNodeJobMaxBytes} bytes, because each node gets a copy`;
-    return refused("too_large", `${most}; this one has ${specSize}`);
-  }
+  const tooLarge = whyTooLargeToCopy(specSize);
+  if (tooLarge !== undefined) return refused("too_large", tooLarge);
   if (everyNode.isParent(job) || everyNode.parents.size + ahead < limits.everyNodeJobsMax) return undefined;
   return refused("capacity", `up to ${limits.everyNodeJobsMax} jobs can run on every node; delete one first`);
+}
+
+export function whyTooLargeToCopy(specSize: number): string | undefined {
+  if (specSize <= limits.everyNodeJobMaxBytes) return undefined;
+  const most = `a job that runs on every node can have up to ${limits.everyNodeJobMaxBytes} bytes, because each node gets a copy`;
+  return `${most}; this one has ${specSize}`;
 }
 
 /** Of the text of a class. Quotes inside its values are escaped, so no value can look like this. */

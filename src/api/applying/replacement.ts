@@ -5,16 +5,13 @@ import { PawlError } from "../../base/errors.ts";
 import type { PlannedItem, RoomUse } from "../../client/apply.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { JobSpec } from "../../definition/spec.ts";
+import { whyTooLargeToCopy } from "../../jobs/everynode.ts";
 import type { JobStanding } from "../../jobs/managed.ts";
-import { limits } from "../../limits.ts";
 
 /** `text`: the stored form of `spec`. `runCount`: of the job that it changes or replaces. */
 export function checkStorable(spec: JobSpec, text: string, runCount: number): void {
-  const bytes = spec.class.everyNode === true ? utf8Bytes(text).length : 0;
-  if (bytes > limits.everyNodeJobMaxBytes) {
-    const most = `a job that runs on every node can have up to ${limits.everyNodeJobMaxBytes} bytes, because each node gets a copy`;
-    throw new PawlError("unprocessable", `${most}; this one has ${bytes}`, { field: "every_node" });
-  }
+  const tooLarge = spec.class.everyNode === true ? whyTooLargeToCopy(utf8Bytes(text).length) : undefined;
+  if (tooLarge !== undefined) throw new PawlError("unprocessable", tooLarge, { field: "every_node" });
   if (runCount < (runsMaxOf(spec) ?? Number.POSITIVE_INFINITY)) return;
   const field = "schedule.max_executions";
   const had = `the job has already had ${counted(runCount, "run")}`;

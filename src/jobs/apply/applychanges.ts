@@ -8,6 +8,7 @@ import { encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
 import { takeDefinition, takeRef } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 import { splitText, untimedIn } from "../../definition/stored.ts";
 import { decodeDefinition, specOf } from "../definition.ts";
 import type { Definition } from "../definition.ts";
@@ -55,14 +56,10 @@ export function findJob(state: State, jobId: string): number {
 export function applyCreate(state: State, body: ByteReader, index: number): Reply {
   const jobId = body.string();
   const nextDueMs = body.f64();
-  const { fields, runsMax } = definitionIn(body);
-  const when = untimedIn(fields.scheduleText);
-  const find = (id: string): number => findJob(state, id);
-  const problem =
-    isTaken(state, find(jobId), jobId) ?? notAnInstant(nextDueMs) ?? roomForNew(state, fields) ?? tieProblem(state, jobId, when, find) ??
-    calendarProblem(state, fields.scheduleText, fields.paused || nextDueMs !== 0) ?? tableIsFull(state);
+  const added = { jobId, nextDueMs, ...definitionIn(body) };
+  const problem = isTaken(state, findJob(state, jobId), jobId) ?? additionProblem(state, added, 0);
   if (problem) return problem;
-  addJob(state, { jobId, nextDueMs, fields, runsMax }, index);
+  addJob(state, added, index);
   return { kind: "done", status: "submitted", jobId, sequence: undefined, index };
 }
 
@@ -101,13 +98,27 @@ export function cancelEnded(state: State, jobId: string, index: number, cancelRu
   return { kind: "done", status: "cancelled", jobId, sequence: undefined, index };
 }
 
-function roomForNew(state: State, fields: DefinitionFields): Reply | undefined {
-  const { classText, specJson } = fields;
-  const problem = quotaProblem(state, classText) ?? roomForTexts(state, fields) ?? parentProblem(state, classText, specJson.length, 0);
-  return problem ?? firstCopyProblem(state, classText, 2);
+/** Why the job can't be added. `old`: the job that it replaces, whose room it can use, or 0. */
+export function additionProblem(state: State, { jobId, nextDueMs, fields, runsMax }: JobToAdd, old: number): Reply | undefined {
+  const { classText, specJson, scheduleText, paused } = fields;
+  const isSameNamespace = old !== 0 && state.classOf(old).spec.namespace === (JSON.parse(classText) as ClassSpec).namespace;
+  const wasParent = state.everyNode.isParent(old);
+  // The old row stays in the table until its running attempts end.
+  const needsRow = old === 0 || runningOf(state, old) > 0;
+  return (
+    notAnInstant(nextDueMs) ??
+    (isSameNamespace ? undefined : quotaProblem(state, classText)) ??
+    roomForTexts(state, fields) ??
+    parentProblem(state, classText, specJson.length, 0, wasParent ? -1 : 0) ??
+    (isSameNamespace && wasParent ? undefined : firstCopyProblem(state, classText, isSameNamespace ? 1 : 2)) ??
+    (old === 0 ? undefined : tooFewRuns(state, old, runsMax, "")) ??
+    tieProblem(state, jobId, untimedIn(scheduleText), (id) => findJob(state, id)) ??
+    calendarProblem(state, scheduleText, paused || nextDueMs !== 0) ??
+    (needsRow ? tableIsFull(state) : undefined)
+  );
 }
 
-export function roomForTexts(state: State, { classText, scheduleText }: DefinitionFields): Reply | undefined {
+function roomForTexts(state: State, { classText, scheduleText }: DefinitionFields): Reply | undefined {
   return roomFor(state, state.classes.fits(classText), !isShared(scheduleText) || state.schedules.fits(scheduleText));
 }
 
@@ -196,7 +207,7 @@ function recallMessages(state: State, job: number): void {
   if (alert?.resendAtMs !== undefined) alerts.set(job, { ...alert, resendAtMs: state.clockMs });
 }
 
-export function tooFewRuns(state: State, job: number, runsMax: number | undefined, classText: string): Reply | undefined {
+function tooFewRuns(state: State, job: number, runsMax: number | undefined, classText: string): Reply | undefined {
   const made = Math.max(runCountOf(state, job)?.made ?? 0, runsOnEveryNode(classText) ? 0 : runsOfCopies(state, job));
   if (runsMax === undefined || runsMax > made) return undefined;
   const way = `set it to ${made + 1} or more, or delete the job`;
