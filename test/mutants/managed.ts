@@ -6,6 +6,7 @@ import type { Mutant } from "./mutant.ts";
 const state = "test/jobs/managed.test.ts";
 const racing = "test/sim/applies.test.ts";
 const file = "src/jobs/apply/applymanaged.ts";
+const replacing = "src/jobs/apply/applyreplace.ts";
 
 export const managing: readonly Mutant[] = [
   mutant("H25a", "an apply begins on any plan", racing, { file, find: "(before?.version ?? 0) !== plannedOn", put: "plannedOn < 0" }),
@@ -28,4 +29,7 @@ export const managing: readonly Mutant[] = [
   mutant("H25f", "an older commit undoes a newer one", "test/cli/applycommit.test.ts", {
     file: "src/cli/applying/commit.ts", find: 'aheadMs > 0 ? "newer" : "older"', put: '"newer"',
   }),
+  mutant("H25h", "a replacement forgets the skips", racing, { file: replacing, find: "skips.set(job, skips)", put: "skips.set(job, [])" }),
+  mutant("H25h", "a replacement ends the mute", racing, { file: replacing, find: "{ ...alert, mutedUntilMs }", put: "alert" }),
+  mutant("H25h", "a replacement counts its runs from zero", racing, { file: replacing, find: "carryRuns(state, job, runCount);", put: "" }),
 ];

@@ -31,7 +31,7 @@ export const timelines: readonly string[] = [
   ...lettered("H22", "f"),
   ...lettered("H23", "f"),
   ...lettered("H24", "f"),
-  ...lettered("H25", "g"),
+  ...lettered("H25", "h"),
   ...lettered("H26", "k"),
   ...lettered("H27", "f"),
 ];

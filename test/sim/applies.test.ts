@@ -1,17 +1,22 @@
 // Applies that race under one name in a simulated cluster with faults. Each change reaches a random node late, and none gives up.
 // I22: an apply begins only on the version that it names, only the newest apply changes a job, and a job and its row exist together.
 //      So a replacement that is refused, or lost with its leader, leaves the old job.
+//      One that succeeds keeps the job's skips, its mute and its run count.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "../../src/base/bytes.ts";
 import { PawlError } from "../../src/base/errors.ts";
+import type { JobSpec } from "../../src/definition/spec.ts";
 import { specFrom, specText } from "../../src/definition/stored.ts";
+import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { standingOf } from "../../src/jobs/apply/applymanaged.ts";
 import type { State } from "../../src/jobs/state.ts";
+import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findSet } from "../../src/jobs/tables/managedrows.ts";
+import { runCountOf } from "../../src/jobs/tables/runcounts.ts";
 import type { Change, StepChange } from "../../src/jobs/views.ts";
-import { at, spec } from "../jobs/machine.ts";
+import { at, everySecond, spec } from "../jobs/machine.ts";
 import { sized } from "../support/depth.ts";
 import { demand } from "./oracle.ts";
 import { Simulation } from "./run.ts";
@@ -85,16 +90,65 @@ function watch({ judge: { reference } }: Simulation): void {
   };
 }
 
-test("I22: of applies that race, only the newest changes anything", async () => {
+type Kept = {
+  readonly jobId: string;
+  readonly spec: JobSpec;
+  readonly arrange?: Change;
+  /** Nothing in this simulation is meant to lower it. */
+  amount(state: State, job: number): number;
+};
+
+const kept: readonly Kept[] = [
+  {
+    jobId: "skipped", spec: spec(at(FAR_MS)), arrange: { kind: "skip", jobId: "skipped" },
+    amount: ({ skips }, job) => skips.of(job).filter(({ atMs }) => atMs === FAR_MS).length,
+  },
+  {
+    jobId: "muted", spec: spec({ kind: "alert", on: ["failed"], match: { namespace: "empty" }, everyMs: 2_000 }),
+    arrange: { kind: "mute", jobId: "muted", untilMs: FAR_MS }, amount: ({ alerts }, job) => alerts.rows.get(job)?.mutedUntilMs ?? 0,
+  },
+  {
+    jobId: "counted", spec: spec({ kind: "any", of: [everySecond], runsMax: 10_000 }),
+    amount: (state, job) => runCountOf(state, job)?.made ?? 0,
+  },
+];
+
+/** Replaces one job again and again, as soon as it has something to lose. */
+function replacer(simulation: Simulation, { jobId, spec: wanted, arrange, amount }: Kept, outcomes: Map<string, number>): void {
+  const { world, nodes, judge: { reference } } = simulation;
+  const { state } = reference;
+  const applyEntry = reference.apply.bind(reference);
+  let before = { uid: 0, amount: 0 };
+  reference.apply = (entry) => {
+    applyEntry(entry);
+    const job = findJob(state, jobId);
+    const now = job === 0 ? { uid: 0, amount: 0 } : { uid: definitionOf(state, job).uid, amount: amount(state, job) };
+    demand(now.amount >= before.amount, "I22", `the ${jobId} job had ${before.amount}, and has ${now.amount} after entry ${entry.index}`);
+    if (before.amount > 0 && now.uid !== before.uid) outcomes.set(`${jobId} replaced`, 1);
+    before = now;
+  };
+  const turn = (): void => {
+    if (!simulation.storming) return;
+    const written: Change = { kind: before.uid === 0 ? "create" : "replace", jobId, spec: wanted };
+    const [node, change] = [world.pick(nodes), before.uid !== 0 && before.amount === 0 ? arrange : written];
+    if (node.up && change !== undefined) node.assembled?.replica.submit(change, undefined, 200, () => undefined);
+    world.at(world.between(50, 500), turn);
+  };
+  world.at(1_000, turn);
+}
+
+test("I22: of applies that race, only the newest changes anything, and replacements keep what was arranged", async () => {
   const outcomes = new Map<string, number>();
   for (let seed = 1; seed <= sized(1, 12); seed++) {
     const simulation = new Simulation({ seed, nodes: 3, stormMs: sized(8_000, 20_000) });
     watch(simulation);
     for (let count = 0; count < APPLIERS; count++) applier(simulation, outcomes);
+    for (const each of kept) replacer(simulation, each, outcomes);
     await simulation.run().catch((error: Error) => assert.fail(`seed ${seed}: ${error.message}`));
   }
   const wanted = [
     "manage_begin done", "manage_begin superseded", "manage_step done", "manage_step superseded", "manage_step unprocessable",
+    ...kept.map(({ jobId }) => `${jobId} replaced`),
   ];
   assert.deepEqual(wanted.filter((what) => !outcomes.has(what)), []);
 });

@@ -19,7 +19,7 @@
 //   I18                  turns.ts: only so many later runs go before one that has waited long
 //   I19                  sockets.ts: nobody asks for pre-votes early without evidence
 //   I21                  finished.ts: one-shots that wait to be archived
-//   I22                  applies.test.ts: only the newest apply changes anything
+//   I22                  applies.test.ts: only the newest apply changes anything, and a replacement keeps skips, mute and run count
 //   I23, I24             everynode.ts: one run or missed run for each node and due time, and for each boot
 //   I25, I26             onerun.ts: skips, and intervals that count from the end
 //   I27                  warnings.ts: a warning reaches the record of its run, and a run that gave up isn't retried
