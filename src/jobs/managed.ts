@@ -111,6 +111,8 @@ export type JobStanding = {
 
 export type JobArrangements = {
   readonly skipCount: number;
+  /** The copies whose skips differ from the parent's. */
+  readonly ownSkipsCopyCount: number;
   readonly isMuted: boolean;
   /** How many runs count toward `max_executions`. */
   readonly runCount: number;

@@ -55,7 +55,7 @@ export async function ranWith(argv: readonly string[], options: RunOptions = {})
   };
   const io = {
     stdout: { isTTY, write },
-    stderr: { isTTY, write: (text: string) => (said.stderr += text) },
+    stderr: { isTTY, write: (text: string, done?: () => void) => ((said.stderr += text), done?.()) },
     env: { HOME: "/nonexistent", PAWL_SERVICE_ROOT: "/nonexistent", ...env },
     system,
     input: async function* () {

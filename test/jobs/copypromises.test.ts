@@ -225,3 +225,28 @@ test("a job isn't converted during a backfill, and loses a dead letter that noth
   assert.notEqual(findDeadLetter(state, "j"), undefined);
   assert.deepEqual([convert(play, true), findDeadLetter(state, "j")], ["updated", undefined]);
 });
+
+test("H25h: after a replacement, each node has the runs that it had left", () => {
+  const play = new Play(["a", "b"]);
+  play.add("j", everywhere(upTo(3), { misfire: { policy: "skip", withinMs: HOUR / 2, max: 1 } }));
+  play.lose("b");
+  hours(play, 2);
+  assert.equal(play.ask({ kind: "replace", jobId: "j", spec: everywhere(upTo(3)) }), "submitted");
+  play.machine.up("b", { incarnation: 2 });
+  play.keep();
+  hours(play, 4);
+  assert.deepEqual([runsOf(play, "j@a"), runsOf(play, "j@b"), statusOf(play)], [1, 3, "completed"]);
+});
+
+test("H25h: a replacement keeps a skip for the nodes that jitter makes later than the parent", () => {
+  const play = new Play([..."abcdefgh"]);
+  const job = everywhere({ kind: "any", of: [hourly], startMs: NOON + HOUR, jitterMs: HOUR / 2 } as WhenSpec);
+  play.add("j", job);
+  play.ask({ kind: "skip", jobId: "j" });
+  const { machine } = play;
+  play.pass((machine.state.skips.of(machine.job("j"))[0]?.atMs ?? 0) - machine.clockMs);
+  const skipped = machine.history.length;
+  play.ask({ kind: "replace", jobId: "j", spec: job });
+  play.pass(NOON + 1.75 * HOUR - machine.clockMs);
+  assert.deepEqual([...new Set(machine.history.slice(skipped).map(({ how }) => how))], ["skipped"]);
+});

@@ -63,9 +63,10 @@ export class Project {
   ): Promise<{ code: number; said: string }> {
     let said = "";
     const left = [...answers];
-    const write = (text: string | Uint8Array): void => {
+    const write = (text: string | Uint8Array, done?: () => void): void => {
       if (said === "") planned();
       said += String(text);
+      done?.();
     };
     const sink = { write };
     const keys = async function* (): AsyncGenerator<Uint8Array> {

@@ -5,8 +5,10 @@ import { spawnSync } from "node:child_process";
 import { dirname } from "node:path";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
+import { run } from "../../src/cli/program.ts";
 import { StaleAnswers } from "../../src/cli/staleanswers.ts";
 import type { Io } from "../../src/cli/output.ts";
+import { realSystem } from "../../src/system.ts";
 import { layOut, until } from "../support/processes.ts";
 import { after, Project, yearly } from "./project.ts";
 
@@ -78,6 +80,37 @@ async function missingJobs(project: Project): Promise<void> {
   assert.deepEqual([code === 0, (await client.jobs.get("head")).namespace], [false, "moved"]);
 }
 
+async function skipsOfOneNode(project: Project): Promise<void> {
+  project.has(yearly("each", { every_node: true }));
+  await project.apply(0, "--yes");
+  project.has(yearly("each", { every_node: true, namespace: "moved" }));
+  const cases = [[["each@a"], true], [["each@a", "--undo"], false], [["each"], false], [["each@a", "--undo"], true]] as const;
+  for (const [words, isLost] of cases) {
+    assert.equal((await project.pawl("job", "skip", ...words)).code, 0);
+    assert.equal((await project.apply(0, "--dry-run")).includes("loses: skips set or undone on 1 node"), isLost, words.join(" "));
+  }
+}
+
+/** A full pipe holds output back, and a kill then loses it. A closed pipe ends a command with 0, unless it outlives its output. */
+async function slowReader(project: Project): Promise<void> {
+  project.has(yearly("front"), after("back", "front"));
+  await project.apply(0, "--yes");
+  project.has(yearly("front", { namespace: "moved" }), after("back", "front"));
+  const seen = new Set<string>();
+  const none = (): void => undefined;
+  const readLate = async (done: () => void): Promise<void> => {
+    seen.add(`note read with ${/\d to replace/.exec(await project.apply(0, "--dry-run"))?.[0]}`);
+    done();
+  };
+  const io: Io = {
+    stdout: { write: () => seen.add("plan") }, stderr: { write: (_, done) => done && readLate(done) },
+    env: { HOME: "/nonexistent", ...project.env }, system: realSystem, input: () => assert.fail("nothing is asked"),
+  };
+  const parts = { onSignal: none, onInputEnd: none, exitNow: none, outliveOutput: () => void seen.add("outlives") };
+  const code = await run(["apply", project.path, "--yes"], io, parts);
+  assert.deepEqual([code, ...seen], [0, "outlives", "plan", "note read with 2 to replace"]);
+}
+
 function git({ path }: Project, ...words: readonly string[]): void {
   const who = ["-c", "user.name=Test", "-c", "user.email=test@example.com"];
   assert.equal(spawnSync("git", [...who, ...words], { cwd: dirname(path) }).status, 0);
@@ -111,6 +144,8 @@ test("pawl apply replaces jobs", async (t) => {
   await t.test("not at all if the plan can tell that they don't fit", () => refusedInThePlan(project("room")));
   await t.test("with their skips, mutes and run counts, and names what is lost", () => arrangements(project("arranged")));
   await t.test("and names those that it left missing", () => missingJobs(project("missing")));
+  await t.test("and names the skips of single nodes as lost", () => skipsOfOneNode(project("copies")));
+  await t.test("only after the names of those that it deletes first have been written", () => slowReader(project("slow")));
   await t.test("only from the repository that has the name", () => repositories(project("ours/jobs"), project("theirs/jobs")));
 });
 

@@ -29,7 +29,7 @@ function counted(count: number, noun: string): string {
 /** Runs can start after the plan, so what happens to them is always said. */
 export function lossesOf(present: JobSpec, wanted: JobSpec, { arranged }: JobStanding): Pick<PlannedItem, "loses" | "keeps"> {
   if (arranged === undefined) return {};
-  const { skipCount, isMuted, runCount, hasDeadLetter, pausedCopyCount } = arranged;
+  const { skipCount, ownSkipsCopyCount, isMuted, runCount, hasDeadLetter, pausedCopyCount } = arranged;
   const kept: readonly (readonly [what: string | false, canKeep: boolean])[] = [
     [skipCount > 0 && counted(skipCount, "planned skip"), isTimed(wanted.schedule)],
     [isMuted && "its mute", wanted.schedule.kind === "alert"],
@@ -38,6 +38,7 @@ export function lossesOf(present: JobSpec, wanted: JobSpec, { arranged }: JobSta
   const named = (wants: boolean): string[] => kept.flatMap(([what, canKeep]) => (what !== false && canKeep === wants ? what : []));
   const loses = [
     ...named(false),
+    ownSkipsCopyCount > 0 && `skips set or undone on ${counted(ownSkipsCopyCount, "node")}`,
     hasDeadLetter && "its dead letter",
     pausedCopyCount > 0 && `the pause on ${counted(pausedCopyCount, "node")}`,
     present.schedule.kind === "alert" ? "unsent events" : "any waiting run",

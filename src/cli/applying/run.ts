@@ -46,6 +46,8 @@ export async function runApply(typed: string | undefined, given: ApplyFlags, con
     throw new PawlError("invalid", `--prune: expected a number, like --prune=120, got ${JSON.stringify(flags.prune)}`);
   }
   const name = nameOf(path, flags);
+  // Otherwise `pawl apply --yes | head` would end with 0 in the middle of the plan.
+  if (flags.check || !flags.dryRun) context.outliveOutput?.();
   const client = context.connect(flags);
   const { entries, problems, notes } = await readFiles(path, flags, client, context);
   for (const note of notes) context.io.stderr.write(`note: ${plain(note)}\n`);
@@ -222,10 +224,10 @@ class Applying {
       throw error;
     }
     this.hasBegun = true;
-    // Said in advance, because nothing can be said after a kill.
+    // Said in advance, because nothing can be said after a kill. A kill also loses what still waits for a full pipe.
     const atRisk = deletedFirst(plan).map((name) => plain(name)).join(", ");
-    if (atRisk !== "") context.io.stderr.write(`note: deleting and then creating ${atRisk}; if this is interrupted, ${AGAIN}\n`);
-    context.outliveOutput?.();
+    const note = `note: deleting and then creating ${atRisk}; if this is interrupted, ${AGAIN}\n`;
+    if (atRisk !== "") await new Promise((written) => void context.io.stderr.write(note, written));
     const shown = progress(context.io, "apply", (steps, perSecond) => `${steps} steps, ${Math.round(perSecond)} per second`);
     const failed = await carryOut(client, order, plan, this.knownApply, { advanced: shown.at, missing: this.missing }).finally(shown.end);
     const final = failed.filter(({ error }) => !outdated.includes(error.code) && error.outcome !== "unknown");

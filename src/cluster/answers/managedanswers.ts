@@ -19,7 +19,7 @@ import { findJob } from "../../jobs/apply/applychanges.ts";
 import { runsMade } from "../../jobs/apply/applyreplace.ts";
 import { selects } from "../../jobs/everynode.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { isAhead } from "../../jobs/tables/skips.ts";
+import { copiesWithOwnSkips, skipsAhead } from "../../jobs/apply/copyskips.ts";
 
 const ROWS_PER_STEP = 32;
 
@@ -69,10 +69,11 @@ function roomFor({ jobs, jobsMax, everyNode, alerts, links, groups, nodes }: Sta
 function withArrangements(state: State, jobId: string, standing: ItemStanding): ItemStanding {
   const job = standing.job === undefined ? 0 : findJob(state, jobId);
   if (standing.job === undefined || job === 0) return standing;
-  const { jobs, skips, alerts, everyNode, clockMs } = state;
+  const { jobs, alerts, everyNode, clockMs } = state;
   const copies = everyNode.copiesOf(job);
   const arranged = {
-    skipCount: skips.of(job).filter(({ atMs }) => isAhead(atMs, clockMs)).length,
+    skipCount: skipsAhead(state, job).length,
+    ownSkipsCopyCount: copiesWithOwnSkips(state, job).length,
     isMuted: (alerts.rows.get(job)?.mutedUntilMs ?? 0) > clockMs,
     runCount: runsMade(state, job),
     hasDeadLetter: [job, ...copies].some((each) => jobs.has(each, jobFlags.dead)),

@@ -44,6 +44,7 @@ import { holdInterval } from "./afterend.ts";
 import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../everynode.ts";
 import { conversionProblem, lastDueOfCopies, runsOfCopies } from "./conversion.ts";
 import { Copier, triggerCopies } from "./everynode.ts";
+import type { NodeCounts } from "./everynode.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -66,7 +67,7 @@ export function applyCreate(state: State, body: ByteReader, index: number): Repl
 export type JobToAdd = ReturnType<typeof definitionIn> & { readonly jobId: string; readonly nextDueMs: number };
 
 /** The caller has checked that it fits. `prepare` sees the new row before any copies are made of it. */
-export function addJob(state: State, added: JobToAdd, index: number, prepare?: (job: number) => void): void {
+export function addJob(state: State, added: JobToAdd, index: number, prepare?: (job: number) => void, counts?: NodeCounts): void {
   const { jobId, nextDueMs, fields, runsMax } = added;
   makeRoom(state, 1);
   const job = state.jobs.pool.take();
@@ -77,7 +78,7 @@ export function addJob(state: State, added: JobToAdd, index: number, prepare?: (
   limitRuns(state, job, runsMax);
   addDefinition(state, job, 1, { uid: index, createdAtMs: state.clockMs, jobId, specJson: fields.specJson });
   prepare?.(job);
-  copier.spread(state, job);
+  copier.spread(state, job, counts);
   tie(state, job, untimedIn(fields.scheduleText), (id) => findJob(state, id));
 }
 

@@ -7,12 +7,15 @@ import { takeRef } from "../command.ts";
 import { stale } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
+import { withValueOn } from "../tables/everynode.ts";
+import type { CopyRow } from "../tables/everynode.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { carryRuns, runCountOf } from "../tables/runcounts.ts";
-import { isAhead } from "../tables/skips.ts";
 import { addJob, additionProblem, cancel, cancelEnded, current, definitionIn, findJob, hasDependants } from "./applychanges.ts";
 import type { JobToAdd } from "./applychanges.ts";
 import { runsOfCopies } from "./conversion.ts";
+import { skipsAhead } from "./copyskips.ts";
+import type { NodeCounts } from "./everynode.ts";
 
 export function applyReplace(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
@@ -22,15 +25,16 @@ export function applyReplace(state: State, body: ByteReader, index: number): Rep
   const found = findJob(state, jobId);
   const problem = (old === 0 && found === 0 ? undefined : old === 0 ? stale : current(state, ref)) ?? problemOf(state, old, added);
   if (problem) return problem;
-  const skips = state.skips.of(old).filter(({ atMs }) => isAhead(atMs, state.clockMs));
+  const skips = skipsAhead(state, old);
   const mutedUntilMs = state.alerts.rows.get(old)?.mutedUntilMs;
   const runCount = old === 0 ? 0 : runsMade(state, old);
+  const counts = countsByNode(state, old);
   if (old === 0) cancelEnded(state, jobId, index);
   else cancel(state, ref, 0, jobId, index);
   addJob(state, added, index, (job) => {
     if (untimedIn(added.fields.scheduleText) === undefined) state.skips.set(job, skips);
     carryRuns(state, job, runCount);
-  });
+  }, counts);
   const job = findJob(state, jobId);
   const alert = state.alerts.rows.get(job);
   if (alert !== undefined && mutedUntilMs !== undefined) state.alerts.set(job, { ...alert, mutedUntilMs });
@@ -40,6 +44,18 @@ export function applyReplace(state: State, body: ByteReader, index: number): Rep
 /** How many runs count toward the job's `max_executions`. */
 export function runsMade(state: State, job: number): number {
   return Math.max(runCountOf(state, job)?.made ?? 0, runsOfCopies(state, job));
+}
+
+/** Undefined unless the job runs on every node. */
+function countsByNode(state: State, job: number): NodeCounts | undefined {
+  const { everyNode } = state;
+  const row = everyNode.parents.get(job);
+  if (row === undefined) return undefined;
+  let { runCounts } = row;
+  for (const copy of everyNode.copiesOf(job)) {
+    runCounts = withValueOn(runCounts, (everyNode.copies.get(copy) as CopyRow).node, runCountOf(state, copy)?.made);
+  }
+  return { runCounts, earlierRuns: row.earlierRuns };
 }
 
 /** `old`: 0 if the table has no such job. */

@@ -60,6 +60,22 @@ export function inheritSkips(state: State, parent: number, copy: number): void {
   skips.set(copy, timed.map((skip) => ({ ...skip, atMs: times.on(copy, skip.atMs) })));
 }
 
+/** The skips that can still take effect: for a parent, on any node. */
+export function skipsAhead(state: State, job: number): SkipRow[] {
+  const passedMs = state.everyNode.isParent(job) ? new CopyTimes(state, job).passedMs : state.clockMs;
+  return state.skips.of(job).filter(({ atMs }) => isAhead(atMs, passedMs));
+}
+
+/** The copies that would skip other runs if they had only their parent's skips. */
+export function copiesWithOwnSkips(state: State, parent: number): number[] {
+  if (!state.everyNode.isParent(parent)) return [];
+  const times = new CopyTimes(state, parent);
+  return state.everyNode.copiesOf(parent).filter((copy) => {
+    const inherited = state.skips.of(parent).map(({ atMs }) => times.on(copy, atMs)).filter((atMs) => isAhead(atMs, state.clockMs));
+    return inherited.join() !== skipsAhead(state, copy).map(({ atMs }) => atMs).join();
+  });
+}
+
 /** Whether a copy has yet to skip its next run because the parent was told to. */
 export function isPending({ everyNode, skips }: State, parent: number, { askedAtMs }: SkipRow): boolean {
   return everyNode.someCopy(parent, (copy) => skips.ofNext(copy, NEXT_RUN)?.askedAtMs === askedAtMs);

@@ -40,6 +40,8 @@ export type OwnCommands = Readonly<Record<"applyCreate" | "applyUpdate" | "apply
   findJob(state: State, jobId: string): number;
 };
 
+export type NodeCounts = Pick<ParentRow, "runCounts" | "earlierRuns">;
+
 export class Copier {
   private readonly own: OwnCommands;
 
@@ -57,8 +59,8 @@ export class Copier {
     return everyNode.copiesOf(job).some((copy) => this.own.current(state, refOfJob(state, copy)) !== undefined && !mayStayDue(copy));
   }
 
-  /** A job was created or updated. It may be a parent now, or have been one. */
-  spread(state: State, job: number): void {
+  /** A job was created or updated. It may be a parent now, or have been one. `carried`: from the parent that it replaces. */
+  spread(state: State, job: number, carried?: NodeCounts): void {
     const { everyNode } = state;
     if (everyNode.isPassingOn) return;
     if (state.classOf(job).spec.everyNode !== true) {
@@ -69,7 +71,7 @@ export class Copier {
     const before = everyNode.parents.get(job);
     const text = JSON.stringify(schedule);
     const isRescheduled = before?.schedule !== text;
-    const counts = before === undefined ? { earlierRuns: runsToCarry(state, job) } : before;
+    const counts = before ?? carried ?? { earlierRuns: runsToCarry(state, job) };
     const { runCounts, earlierRuns }: Partial<ParentRow> = state.jobs.has(job, jobFlags.counted) ? counts : {};
     const { ended, waiting }: Pick<ParentRow, "ended" | "waiting"> = isRescheduled ? { ended: [] } : before;
     everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns });
