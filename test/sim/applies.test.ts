@@ -16,7 +16,7 @@ import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findSet } from "../../src/jobs/tables/managedrows.ts";
 import { runCountOf } from "../../src/jobs/tables/runcounts.ts";
 import type { Change, StepChange } from "../../src/jobs/views.ts";
-import { at, everySecond, spec } from "../jobs/machine.ts";
+import { at, spec } from "../jobs/machine.ts";
 import { sized } from "../support/depth.ts";
 import { demand } from "./oracle.ts";
 import { Simulation } from "./run.ts";
@@ -108,7 +108,7 @@ const kept: readonly Kept[] = [
     arrange: { kind: "mute", jobId: "muted", untilMs: FAR_MS }, amount: ({ alerts }, job) => alerts.rows.get(job)?.mutedUntilMs ?? 0,
   },
   {
-    jobId: "counted", spec: spec({ kind: "any", of: [everySecond], runsMax: 10_000 }),
+    jobId: "counted", spec: spec({ kind: "any", of: [{ kind: "every", everyMs: 1_000, anchorMs: 0 }], runsMax: 10_000 }),
     amount: (state, job) => runCountOf(state, job)?.made ?? 0,
   },
 ];
