@@ -54,11 +54,13 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
   const shared = context.timezone ?? (isOneZone ? named[0] : context.usualZone);
   const once = parts.find(({ day, delayMs }) => (day ?? delayMs) !== undefined);
   if (once !== undefined) return { at: formatInstant(onceMs(once, parts.length, once.zone ?? shared ?? "UTC", context.nowMs)) };
-  const untimed = untimedOf(parts);
+  const untimed = untimedOf(parts, crons.some(Boolean));
   if (untimed !== undefined) return { ...untimed, ...boundsOf(parts, shared) };
   const rules = parts.flatMap((stated, at): PhraseRule[] => {
     const isInterval = Object.keys(stated).join() === "everyMs";
-    const [cron, zone] = [crons[at]?.[1], stated.zone ?? (isInterval && isOneZone ? context.timezone : shared)];
+    // The only zone in "daily at 9:00 until 2027-03-01 at 18:00 Europe/Berlin" is meant for both times.
+    const ofBound = (stated.times ?? stated.window) && (stated.end?.zone ?? stated.start?.zone);
+    const [cron, zone] = [crons[at]?.[1], stated.zone ?? (isInterval && isOneZone ? context.timezone : (shared ?? ofBound))];
     if (cron !== undefined) return [{ cron, ...(zone !== undefined && { timezone: zone }) }];
     return isRule(stated) ? rulesOf(stated, zone, parts.find(({ start }) => start)?.start) : [];
   });
@@ -80,14 +82,14 @@ function isRule(stated: Stated): boolean {
 }
 
 /** A schedule without fixed times. */
-function untimedOf(parts: readonly Stated[]): PhraseSchedule | undefined {
+function untimedOf(parts: readonly Stated[], hasCron: boolean): PhraseSchedule | undefined {
   if (parts.some(({ atBoot }) => atBoot)) {
-    if (parts.flatMap(Object.keys).length > 1) throw unreadable('"at boot" can\'t be combined with anything else');
+    if (hasCron || parts.flatMap(Object.keys).length > 1) throw unreadable('"at boot" can\'t be combined with anything else');
     return { at_boot: true };
   }
   const { afterEndMs } = parts.find((part) => part.afterEndMs !== undefined) ?? {};
   if (afterEndMs === undefined) return undefined;
-  if (parts.flatMap(ruleFields).length > 1) throw unreadable('"after each run ends" can\'t be combined with days or times');
+  if (hasCron || parts.flatMap(ruleFields).length > 1) throw unreadable('"after each run ends" can\'t be combined with days or times');
   return { every: formatDuration(afterEndMs), after_end: true };
 }
 
@@ -117,6 +119,7 @@ function boundsOf(parts: readonly Stated[], zone: string | undefined): PhraseSch
   }
   const { start, end, jitterMs, runsMax, calendar, once } = Object.assign({}, ...parts) as Stated;
   if (parts.some((part) => part.once && isRule(part))) throw unreadable('"once" needs a date, like "once, 2027-01-05 at 9:00"');
+  if (once && (runsMax ?? 1) !== 1) throw unreadable(`"once" conflicts with "${runsMax} times"`);
   const most = once ? 1 : runsMax;
   if (most !== undefined && (most < 1 || most > limits.runsMax)) throw unreadable(`a job can run from 1 to ${limits.runsMax} times`);
   return {

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import type { ScheduleBody } from "../../src/api/schemas.ts";
 import { scheduleSpecOf } from "../../src/api/times.ts";
 import { PawlError } from "../../src/base/errors.ts";
+import { readPhrase } from "../../src/schedule/phrase.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { scheduleInWords } from "../../src/schedule/words.ts";
 import { sized } from "../support/depth.ts";
@@ -36,6 +37,8 @@ const meanings: readonly (readonly [string | ScheduleBody, string])[] = [
   ["yearly on 1 March and 15 September at 9:00", "03-01T09:00 09-15T09:00 03-01T09:00"],
   ["every 4 hours from 9:00 to 5:00 pm", "01-01T09:00 01-01T13:00 01-01T17:00"],
   ["every 4 hours from 10pm to 2:00", "01-01T02:00 01-01T22:00"],
+  ["daily at 9:00 until 2027-03-01 at 18:00 Europe/Berlin", "01-01T08:00"],
+  ["weekdays and Saturdays at 9:00", "01-01T09:00 01-02T09:00 01-04T09:00"],
   ["every night at 10:30", "01-01T22:30"],
   ["at 12:30 nightly", "01-01T00:30"],
   ["the 2nd last day of the month at 9:00", "01-30T09:00 02-27T09:00"],
@@ -60,6 +63,24 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "daily at 9:00 from June": /Give the first day/,
   "every 8 hours 3 times daily": /"times" can mean different things/,
   "yearly on 31 April and 1 May at 9:00": /April has no day 31/,
+  "at boot; 0 9 * * *": /can't be combined/,
+  "5 minutes after each run; 0 9 * * *": /can't be combined/,
+  "daily at 9:00 3 times; once": /"once" conflicts/,
+  "every night hourly": /hours of the night/,
+  "hourly from midnight to midnight": /starts and ends at the same time/,
+  "daily at 18,00": /with a colon/,
+  "every 2 hours and 3 hours": /each unit only once/,
+  "every week monthly on Monday at 9:00": /two different periods/,
+  "every weekday Mon-Thu at 9:00": /conflicts/,
+  "daily from March to May in April at 9:00": /conflicts/,
+  "daily and Sundays at 9:00": /every day and some days/,
+  "every Monday and daily at 9:00": /every day and some days/,
+  "once a day every hour": /more than once/,
+  "once a week on weekdays at 9:00": /more than once/,
+  "once an hour at minutes 0 and 30": /more than once/,
+  "every minute at :30": /at second 30/,
+  "daily at 9:00 if that is": /needs a date/,
+  "weekly on the first Monday of the month at 9:00": /weekly on Monday/,
   "every 6M": /minutes or months/,
   "in 6M": /minutes or months/,
   "daily at 9:00 and Christmas": /use a calendar for holidays/,
@@ -118,38 +139,72 @@ function runsOrRefusal(when: string, count: number): string[] | undefined {
 }
 
 test(`every clause of a phrase has its effect in any order, and its words read back the same (seed ${seed})`, () => {
-  let accepted = 0;
   fc.assert(fc.property(days, bounds, times, fc.nat(9), (own, limits, { words, clocks }, turn) => {
     const clauses = [own.words, words, ...limits.map((each) => each.words)];
     const when = [...clauses.slice(turn % clauses.length), ...clauses.slice(0, turn % clauses.length)].join(", ");
     const twoYears = Array.from({ length: 731 }, (_, at) => new Date(NOW_MS + 1 + at * DAY_MS));
     const meant = twoYears.filter((day) => [own, ...limits].every(({ allows }) => allows(day)))
       .flatMap((day) => clocks.map((clock) => `${day.toISOString().slice(0, 11)}${clock}`));
-    const runs = runsOrRefusal(when, meant.length + 1);
-    if (runs === undefined) return;
-    accepted++;
+    if (when.includes("yearly") && when.includes("in March to")) {
+      assert.throws(() => runsOf({ when }, 1), /which dates belong to which months/);
+      return;
+    }
+    const runs = runsOf({ when }, meant.length + 1);
     assert.deepEqual(runs.filter((run) => run < "2029"), meant, when);
     assert.deepEqual(runsOf({ when: scheduleInWords(scheduleSpecOf({ when })) }, meant.length + 1), runs, when);
   }), { seed, numRuns: sized(60, 600) });
-  assert.ok(accepted > sized(30, 300), `only ${accepted} were accepted`);
 });
 
-test(`no value in an accepted phrase is ignored: another one changes the schedule, or is refused (seed ${seed})`, () => {
-  const swaps = [
-    ["9:00", "9:30"], ["Mondays", "Tuesdays"], ["March", "May"], ["15th", "16th"], ["2 hours", "3 hours"], ["2 weeks", "3 weeks"],
-    ["2027-02-01", "2027-06-09"], ["3 times", "2 times"],
-  ] as const;
-  const clauses = [
-    "at 9:00", "Mondays", "in March", "on the 15th of every month", "every 2 hours", "every 2 weeks", "daily", "starting 2027-02-01",
-    "3 times", "beginning with 2027-02-01",
-  ];
-  fc.assert(fc.property(fc.shuffledSubarray(clauses, { minLength: 1, maxLength: 4 }), (chosen) => {
-    const when = chosen.join(" ");
-    if (runsOrRefusal(when, 1) === undefined) return;
-    for (const [word, other] of swaps.filter(([each]) => when.includes(each))) {
-      const changed = when.replace(word, other);
-      const words = (text: string): string => scheduleInWords(scheduleSpecOf({ when: text }));
-      if (runsOrRefusal(changed, 1) !== undefined) assert.notEqual(words(changed), words(when), `"${word}" is ignored in "${when}"`);
+/** Clauses of schedules with times. Braces hold words that mean different things, and an empty choice drops the word. */
+const CLAUSES = [
+  "at {9|10}:{15|45}{am|pm}", "at {noon|midnight}{ and 17:00|}", "every {2|3} {seconds|minutes|hours|days|weeks}",
+  "every {other |}{hour|day|week}", "from {06|01}:00 to {17|23}:00", "at {minute|second} {5|20}", "{weekdays|weekends}",
+  "every {Monday|Tuesday} {and|to} {Thursday|Friday}", "the {first|second|last} {Monday|Sunday} of the month",
+  "the {10th|12th} {and|to} {15th|16th} of every month", "the {2nd |3rd |}last day of the month", "the {first|last} weekday of the month",
+  "yearly on {3|4} {March|May}", "in {March|May} {and|to} {July|August}", "daily", "{starting|until} 2027-{02|03}-01",
+  "beginning with 2027-02-{01|02}", "counted from 2027-02-01 at 09:00:{00|01}", "{2|3} times", "in {5|6} {hours|days}", "{tomorrow|today}",
+  "{5|6} {minutes|hours} after each run ends", "on the working day {after|before} days off of {bank|shop}", "{7|8} 4 * * *",
+];
+const PARTNERS = ["", "daily", "at 23:59:59", "every 10 minutes", "every 2 weeks at 9:00"];
+const CHOICE = /\{(.*?)\}/g;
+
+function wordsOrRefusal(when: string): string | undefined {
+  return runsOrRefusal(when, 0) && scheduleInWords(scheduleSpecOf({ when }, undefined, NOW_MS));
+}
+
+test(`changing a word of an accepted phrase changes the schedule or is refused, and its words read back (seed ${seed})`, () => {
+  const phrases = fc.tuple(
+    fc.shuffledSubarray(CLAUSES, { minLength: 1, maxLength: 4 }),
+    fc.constantFrom(" ", ", ", "; "),
+    fc.array(fc.nat(59), { minLength: 12, maxLength: 12 }),
+  );
+  // Each clause also meets the partners that it may need, so that none goes untested.
+  const pairs = CLAUSES.flatMap((clause) => PARTNERS.map((partner): [string[], string, number[]] => [[partner, clause], ", ", []]));
+  const unused = new Set(CLAUSES);
+  for (const [clauses, separator, picks] of [...pairs, ...fc.sample(phrases, { seed, numRuns: sized(400, 5_000) })]) {
+    const template = clauses.filter(Boolean).join(separator);
+    const filled = (changedAt: number): string => {
+      let at = -1;
+      return template.replace(CHOICE, (_, list: string) => {
+        const choices = list.split("|");
+        at++;
+        return choices[((picks[at] ?? 0) + Number(at === changedAt)) % choices.length] ?? "";
+      });
+    };
+    const when = filled(-1);
+    const words = wordsOrRefusal(when);
+    if (words === undefined) continue;
+    for (const clause of clauses) unused.delete(clause);
+    assert.deepEqual(runsOf({ when: words }, 3), runsOf({ when }, 3), `${when}: ${words}`);
+    const schedule = readPhrase(when, { nowMs: NOW_MS });
+    const implied = when.includes("at minute") ? /every (?:hour|day|week)/ : /every (?:day|week)/;
+    for (const changed of [...template.matchAll(CHOICE)].map((_, at) => filled(at))) {
+      // Days that are listed twice are redundant. Named weekdays come every week anyway, and named minutes every hour.
+      const isRedundant = /weekdays|weekends/.test(when) && /every (?:Mon|Tues)day/.test(when)
+        || changed.replace(implied, "") === when.replace(implied, "");
+      if (isRedundant || runsOrRefusal(changed, 0) === undefined) continue;
+      assert.notDeepEqual(readPhrase(changed, { nowMs: NOW_MS }), schedule, `"${when}" and "${changed}"`);
     }
-  }), { seed, numRuns: sized(300, 5_000) });
+  }
+  assert.deepEqual([...unused], [], "never accepted");
 });

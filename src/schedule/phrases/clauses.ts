@@ -218,7 +218,7 @@ export function statedIn(text: string): Stated {
     const before = text.slice(0, at).trimEnd();
     for (const [name, value] of Object.entries(read)) {
       // "Mondays in May and Fridays in June" isn't both days in both months, and "2nd last weekday" isn't two dates.
-      const isListed = ADDED.has(name) && lastAdded === name && (name !== "dates" || /(?:,|&|\band)$/i.test(before));
+      const isListed = ADDED.has(name) && lastAdded === name && (/(?:,|&|\band)$/i.test(before) || !mayNarrow(name, stated[name], value));
       if (name in stated && !isListed && !REPEATED.has(name)) {
         const clause = JSON.stringify(text.slice(at, at + length));
         throw unreadable(`${clause} conflicts with what comes before it. To combine schedules, separate them with a semicolon`);
@@ -233,11 +233,36 @@ export function statedIn(text: string): Stated {
   if (others.daysOfYear !== undefined && /(?:each|every) month|monthly/i.test(text)) {
     throw unreadable("it names both a day of the year and every month. To combine schedules, separate them with a semicolon");
   }
+  checkFrequency(text, stated);
   return {
     ...others,
     ...(timeTexts && { times: secondsOfDay(timeTexts, false, isNight) }),
     ...(windowTexts && { window: secondsOfDay(windowTexts, true, isNight) as [number, number] }),
   };
+}
+
+/** Without "and", a clause can narrow the one before it instead of adding to it: "weekdays Mon-Thu". */
+function mayNarrow(name: string, earlier: unknown, later: unknown): boolean {
+  if (name === "dates" || name === "daysOfYear") return name === "dates";
+  const [old = [], added = []] = [earlier, later].map((items) => String(items).split(",").map((item) => parseInt(item)));
+  return String(earlier) !== String(later) && added.some((item) => old.includes(item));
+}
+
+/** Refuses words about how often it runs that the other clauses would overrule. */
+function checkFrequency(text: string, fields: ClauseFields): void {
+  const { timeTexts, windowTexts, isNight, everyMs, seconds, minutes, hours, dates, weekdays, months, daysOfYear } = fields;
+  const isWithinDay = (everyMs ?? seconds ?? minutes) !== undefined && timeTexts === undefined;
+  if (isNight && isWithinDay && !(windowTexts ?? hours)) throw unreadable('name the hours of the night, like "from 22:00 to 06:00"');
+  if (everyMs === UNIT_MS["m"] && /\bat :\d/i.test(text)) throw unreadable('write "every minute at second 30", or "hourly at :30"');
+  if ((dates ?? weekdays) && /(?:daily|every day),? and (?!at )|\band (?:daily|every day)/i.test(text)) {
+    throw unreadable("it names both every day and some days. To combine schedules, separate them with a semicolon");
+  }
+  const unit = /\bonce (?:an?|per) (\w+)/i.exec(text)?.[1]?.toLowerCase() ?? "";
+  const depth = ["minute", "hour", "day", "week", "month", "year"].indexOf(unit) + 1;
+  const lists = [seconds, minutes, timeTexts ?? hours, weekdays, dates, months ?? daysOfYear].slice(0, depth);
+  if (lists.some((list) => (list?.length ?? 0) > 1) || (depth > 2 && isWithinDay && !hours)) {
+    throw unreadable(`it says once per ${unit}, but would run more than once`);
+  }
 }
 
 function clauseAt(text: string, at: number): { readonly length: number; readonly read: ClauseFields } {

@@ -70,6 +70,9 @@ function rulesOfDays(stated: Stated, zone: string | undefined, start: StatedMome
     return [{ every: formatDuration(everyMs), anchor: formatInstant(0) }];
   }
   if (firstDay !== undefined || (isDays && everyMs !== DAY_MS && everyMs !== WEEK_MS)) return [everyDaysRule(stated, zone)];
+  if (isDays && period !== undefined && !{ day: true, week: weekdays, month: dates, year: months }[period]) {
+    throw unreadable("it names two different periods. Leave one out");
+  }
   const named = isDays ? { ...stated, everyMs: undefined, period: everyMs === DAY_MS ? "day" : "week" } as const : stated;
   const days = dayFields(named);
   return timeFields(named).map((time) => ({ cron: `${time} ${days}`, ...(zone !== undefined && { timezone: zone }) }));
@@ -99,7 +102,7 @@ function everyDaysRule(stated: Stated, zone: string | undefined): PhraseRule {
 }
 
 function dayFields({ dates, weekdays, months, join, period, repeats, isShownForm, everyMs, times }: Clauses): string {
-  if (period === "week" && weekdays === undefined) throw unreadable('add the day, like "weekly on Monday at 9:00"');
+  if (period === "week" && !weekdays?.some((day) => day.length === 1)) throw unreadable('add the day, like "weekly on Monday at 9:00"');
   if (period === "month" && (dates ?? weekdays?.find((day) => day.length > 1)) === undefined) {
     throw unreadable('add the day, like "monthly on the 1st at 9:00"');
   }
@@ -112,6 +115,7 @@ function dayFields({ dates, weekdays, months, join, period, repeats, isShownForm
   }
   const month = months === undefined ? "*" : fieldOf(months, 1, 12);
   const [date, weekday] = [dayField(dates, 1, 31), dayField(weekdays, 0, 6)];
+  if (join === "both" && !(dates && weekdays)) throw unreadable('"if that is" needs a date before it and a weekday after it');
   if (dates === undefined || weekdays === undefined) return `${date} ${month} ${weekday}`;
   if (join === "either") return [date, weekday].includes("*") ? `* ${month} *` : `${date} ${month} ${weekday}`;
   if (join === undefined) throw unreadable('write "the 1st, and every Monday" for either day, or "the first Monday of the month"');
@@ -164,6 +168,7 @@ function minutesOfDay({ everyMs = MINUTE_MS, window, minutes, hours, dates, week
   if (window === undefined ? DAY_MINUTES % step !== 0 : step >= DAY_MINUTES) throw unevenInterval();
   if (window?.some((second) => second % 60 !== 0)) throw unreadable("a time range must start and end on whole minutes");
   const [from = 0, to = DAY_MINUTES - 1] = window?.map((second) => second / 60) ?? [];
+  if (to === from && step > 1) throw unreadable("the range starts and ends at the same time. For the whole day, leave it out");
   if (to < from && (dates ?? weekdays ?? months) !== undefined) {
     throw unreadable("the times pass midnight, so it's unclear which days are meant. Write two schedules, separated by a semicolon");
   }

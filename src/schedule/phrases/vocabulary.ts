@@ -104,6 +104,9 @@ function inDoubt(text: string): Error {
 
 /** The times of a list, or both ends of a range. `isNight`: the phrase says that it runs at night. */
 export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight = false): number[] {
+  if (!isRange && texts.some((text, at) => text === "00" && /^\d+$/.test(texts[at - 1] ?? ""))) {
+    throw unreadable('"00" could be minutes or midnight: write times with a colon, like 18:00');
+  }
   const seconds = texts.map(secondOfDay);
   const hasHalf = (text: string): boolean => /[ap]\.?m|noon|midday/i.test(text);
   return texts.map((text, at) => {
@@ -140,8 +143,11 @@ export function durationMs(text: string): number {
   const short = /\d+M(?![a-zA-Z])/.exec(text)?.[0];
   if (short !== undefined) throw unreadable(`"${short}" could be minutes or months: write "minutes", or name the months`);
   const amounts = text.toLowerCase().replaceAll(" and ", " ").matchAll(/(?:([\d.]+) ?|(half an|[a-z]+) )?([smhdw])[a-z]*/g);
+  const seen = new Set<string>();
   let totalMs = 0;
   for (const [, digits, word = "a", unit = "s"] of amounts) {
+    if (seen.has(unit) && !word.startsWith("half")) throw unreadable(`${JSON.stringify(text)} isn't one duration: use each unit only once`);
+    seen.add(unit);
     const count = word === "other" ? 2 : word.startsWith("half") ? 0.5 : Math.max(1, NUMBER_NAMES.indexOf(word) + 1);
     totalMs += (digits === undefined ? count : Number(digits)) * (UNIT_MS[unit] as number);
   }
