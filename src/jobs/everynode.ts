@@ -3,7 +3,7 @@
 
 import { hashText } from "../base/checksum.ts";
 import { copyId, copySpec } from "../definition/copies.ts";
-import type { ClassSpec, JobSpec } from "../definition/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
 import { carries, takes } from "./apply/admission.ts";
@@ -113,15 +113,6 @@ export function firstCopyProblem(state: State, text: string, count: number): Rep
   const why = "each node's copy counts as a job, and there is no room for one";
   if (jobs + count > most) return refused("capacity", `${why}: ${namespace} may have ${most} jobs; delete some, or raise its limit`);
   return state.jobs.pool.count + count > state.jobsMax ? refused("capacity", `${why}: the cluster may have ${state.jobsMax}`) : undefined;
-}
-
-/** Whether a copy's passed due times outlast a change of its parent to `spec`: its misfire policy judges them when its node is back. */
-export function waitsThrough(state: State, copy: number, spec: JobSpec): boolean {
-  const row = state.everyNode.copies.get(copy);
-  if (state.version < 4 || row === undefined || spec.class.everyNode !== true || readyNodeOf(state, copy) !== undefined) return false;
-  const node = state.nodes.find(row.node);
-  const isSameSchedule = state.everyNode.parents.get(row.parent)?.schedule === JSON.stringify(spec.schedule);
-  return isSameSchedule && node !== undefined && selects(spec.class, node);
 }
 
 /** The node of a copy while it has a session and isn't draining. */

@@ -9,7 +9,7 @@ import { hashText } from "../base/checksum.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import { Bulk } from "../jobs/bulk.ts";
 import type { Command, DefinitionFields, JobRef, KeyUse } from "../jobs/command.ts";
-import { classText, scheduleText, specBytes, specFrom, splitText } from "../definition/stored.ts";
+import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { specOf } from "../jobs/definition.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
@@ -33,7 +33,9 @@ import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
 import { SkipAwareWriter } from "./skips.ts";
 import { skipCommand } from "./upcoming.ts";
 import { lastDueOfCopies } from "../jobs/apply/conversion.ts";
-import { readyNodeOf, servedOnNodeSince, waitsThrough } from "../jobs/everynode.ts";
+import { isInPausedQueue, isNodeAway, waitsThrough } from "../jobs/breaks.ts";
+import type { SpecAfter } from "../jobs/breaks.ts";
+import { servedOnNodeSince } from "../jobs/everynode.ts";
 import { ByteWriter } from "../base/bytes.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
@@ -93,15 +95,15 @@ export function planChange(
   const job = jobOf(state, change);
   const ref = job === 0 ? absent : refOf(state, job);
   const command = jobCommand(state, change, ref, key, nowMs);
-  const updated = state.everyNode.isParent(job) ? specAfter(state, ref, command) : undefined;
+  const updated = specAfter(command);
   const settle = job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
   return { settle, command };
 }
 
-/** For the commands that an absent node's due times can outlast. */
-function specAfter(state: State, ref: JobRef, command: Command): JobSpec | undefined {
-  if (command.kind === "update") return specFrom(command.specJson);
-  return command.kind === "skip" ? specAt(state, ref) : undefined;
+/** For the commands that due times can outlast during a break. */
+function specAfter(command: Command): SpecAfter | undefined {
+  if (command.kind === "update") return command.specJson;
+  return command.kind === "skip" || command.kind === "trigger" || command.kind === "triggerWith" ? "unchanged" : undefined;
 }
 
 /** 0 when there is none, or when it is no longer what the change was made from (G2). */
@@ -240,12 +242,14 @@ function updateCommand(
   const merged = state.version === 1 ? { ...changed, class: { ...changed.class, ...unknownToFirst } } : changed;
   // Saving the same schedule again doesn't restart an interval that counts from the end.
   const isRunningOn = afterEndOf(spec.schedule) !== undefined && scheduleText(spec.schedule) === scheduleText(merged.schedule);
-  const reschedule = (change.patch.schedule !== undefined && !isRunningOn) || merged.class.everyNode !== spec.class.everyNode;
+  const fields = fieldsOf(merged);
+  const staysDue = state.jobs.dueAtMs[ref.job] !== 0 && waitsThrough(state, ref.job, fields.specJson);
+  const reschedule = (change.patch.schedule !== undefined && !isRunningOn && !staysDue) || merged.class.everyNode !== spec.class.everyNode;
   // A schedule_time before the last one fired is for apply to refuse, after it has looked for the key (G1).
   const isInstant = merged.schedule.kind === "at";
   const fromMs = Math.max(nowMs, lastDueOfCopies(state, ref.job));
   const nextDueMs = !reschedule ? 0 : isInstant ? firstDue(merged.schedule, nowMs) : dueAfter(state, ref, merged, fromMs);
-  return { kind: "update", key, ref, nextDueMs, reschedule, ...fieldsOf(merged) };
+  return { kind: "update", key, ref, nextDueMs, reschedule, ...fields };
 }
 
 /** The job as it is, with another next due time. */
@@ -268,15 +272,16 @@ export function dueAfter(state: State, ref: JobRef, spec: JobSpec | undefined, n
 
 /**
  * Items that turn the passed due times of one job into records, as the planner would have, without places: what they create is queued.
- * Bounded: a job further behind is stale at apply and settled again. `updated`: what a job that runs on every node is changed to.
+ * Bounded: a job further behind is stale at apply and settled again. `updated`: what the job is changed to.
  */
 export function settleItems(
-  state: State, book: ScheduleBook, job: number, nowMs: number, servedSinceMs: Served, updated?: JobSpec,
+  state: State, book: ScheduleBook, job: number, nowMs: number, servedSinceMs: Served, updated?: SpecAfter,
 ): Uint8Array | undefined {
   if (state.everyNode.isParent(job)) return settleCopies(state, book, job, nowMs, servedSinceMs, updated);
   const { jobs } = state;
   let dueMs = jobs.dueAtMs[job] as number;
   if (dueMs === 0 || dueMs > nowMs || !jobs.enabled(job) || awaitsRefresh(state, job, dueMs)) return undefined;
+  if (waitsThrough(state, job, updated)) return undefined;
   const { spec, queue } = state.classOf(job);
   const sinceMs = typeof servedSinceMs === "number" ? servedSinceMs : servedSinceMs(spec.misfire.withinMs);
   const judgedAtMs = Math.min(nowMs, servedSince(state, queue, spec.everyNode ? servedOnNodeSince(state, job, sinceMs) : sinceMs));
@@ -284,12 +289,12 @@ export function settleItems(
   const writer = new SkipAwareWriter(state, book);
   const owing = new Owing(state, book, writer, job, nowMs);
   const fire = (atMs: number, nextMs: number): void => owing.fire(atMs, nextMs);
-  // A run that is queued for an absent node would start whenever the node returns, however stale it is by then.
-  const isAway = state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
+  // A run that is queued during a break would start whenever the break ends, however stale it is by then.
+  const isMissed = isNodeAway(state, job) || (spec.misfire.policy === "skip" && isInPausedQueue(state, job));
   while (dueMs !== 0 && dueMs <= nowMs && writer.count < limits.missedPerChangeMax) {
     if (dueMs <= unsureUntilMs) unsureItem(state, book, writer, job, dueMs);
     else if (writer.isSkipped(job, dueMs)) writer.skip(job, dueMs);
-    else if (isAway) missedItem(state, book, writer, job, dueMs, nowMs);
+    else if (isMissed) missedItem(state, book, writer, job, dueMs, nowMs);
     else if (isMisfire(state, job, dueMs, judgedAtMs, spec)) misfireItems(state, book, writer, job, dueMs, judgedAtMs, spec, fire);
     else if (dueMs <= judgedAtMs) fire(dueMs, book.next(job, dueMs));
     else owing.settle(dueMs);
@@ -300,12 +305,11 @@ export function settleItems(
 
 /** A change of a job that runs on every node is a change of all its copies. */
 function settleCopies(
-  state: State, book: ScheduleBook, parent: number, nowMs: number, servedSinceMs: Served, updated: JobSpec | undefined,
+  state: State, book: ScheduleBook, parent: number, nowMs: number, servedSinceMs: Served, updated: SpecAfter | undefined,
 ): Uint8Array | undefined {
   const out = new ByteWriter();
   for (const copy of state.everyNode.copiesOf(parent)) {
-    if (updated !== undefined && waitsThrough(state, copy, updated)) continue;
-    const items = out.length < limits.copiesSettledMaxBytes ? settleItems(state, book, copy, nowMs, servedSinceMs) : undefined;
+    const items = out.length < limits.copiesSettledMaxBytes ? settleItems(state, book, copy, nowMs, servedSinceMs, updated) : undefined;
     if (items !== undefined) out.raw(items);
   }
   return out.length === 0 ? undefined : out.take();

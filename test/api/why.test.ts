@@ -119,11 +119,12 @@ const table: readonly (readonly [asked: string, known: Known, code: Cause["code"
     "paused", /^It was paused by alice from 07:10 until 08:20\. It was resumed by bob\.$/, /trigger/,
   ],
   [
-    "08:00", { runs: [{ ...unrun, status: "missed" }], turns: [paused, { atMs: at("08:20:00"), did: "resume", by: "alice" }] },
+    "08:00", { runs: [late], spec: { ...spec, schedule: once }, turns: [paused, { atMs: at("08:20:00"), did: "resume", by: "alice" }] },
     "paused", /^It was paused by alice from 07:10 until 08:20\.$/, /trigger/,
   ],
   // It was given this time when that had passed: until then it was due at others.
   ["08:00", { runs: [late], spec: { ...spec, schedule: once }, status: "paused", turns: [paused, halfPast] }, "missed", /missed/, /t/],
+  ["08:00", { runs: [late], status: "paused", turns: [{ ...paused, withOthers: true }] }, "missed", /missed/, /trigger/],
   ["08:00", { status: "paused", turns: [paused] }, "paused", /^It has been paused by alice since 07:10\.$/, /pawl job resume report/],
   ["10:00", { status: "paused", turns: [paused] }, "paused", /It won't run then unless it is resumed\.$/, /pawl job resume/],
   ["07:30", { runs: [{ ...range, status: "missed" }] }, "not_due", /times are 07:00 and 08:00\.$/, /pawl job get/],

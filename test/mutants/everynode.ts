@@ -57,10 +57,16 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26h", "what a node missed for lack of room has no record", promises, passing("waitedSinceMs ?? clockMs", "clockMs")),
   mutant("H26i", "finished copies outlive their parent", promises,
     passing("state.version < 4 ? [] : state.nodes.rows", "state.nodes.rows.slice(9)")),
-  mutant("H26j", "a change queues runs for an absent node", promises, {
-    file: "src/planner/changes.ts", find: "if (isAway)", put: "if (false)",
+  mutant("H26i", "a deleted copy's retry waits for ever", promises, {
+    file: "src/jobs/apply/executions.ts", find: ".everyNode === true) cancelLive(state, slot);", put: ".everyNode === true) return;",
   }),
-  mutant("H26k", "a copy counts its runs from zero", promises, passing("carryRuns(state, copy, runCount);", "")),
+  mutant("H26j", "a change queues runs for an absent node", promises, {
+    file: "src/planner/changes.ts", find: "if (isMissed)", put: "if (false)",
+  }),
+  mutant("H9", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
+    file: "src/jobs/breaks.ts", find: "!(isAway || isInPausedQueue(state, job))", put: "!isAway",
+  }),
+  mutant("H26k", "a copy counts its runs from zero", "test/sim/conversions.test.ts", passing("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {
     file: "src/jobs/apply/admission.ts", find: "spec.everyNode === true && version > 3", put: "version > 9",
   }),

@@ -18,7 +18,7 @@ import { demand } from "./oracle.ts";
 import type { World } from "./world.ts";
 
 const NAMESPACE = "converted";
-const RUNS_MAX = 6;
+const RUNS_MAX = 4;
 const ASK_MS = 400;
 const TIDY_ROUNDS = 25;
 const PLAIN = "";
@@ -88,6 +88,9 @@ export class Conversions {
     const [jobId, node] = [world.pick(live), world.pick(members)];
     const anyId = world.pick([...this.accounts.keys()].slice(-4));
     const update = (patch: JobPatch): Change => ({ kind: "update", jobId, patch });
+    // Left to chance, few jobs are converted between their first run and their last.
+    const { runs, isOneOff } = this.accounts.get(jobId) as Account;
+    if (!isOneOff && runs.size === 1 && runs.has(PLAIN) && world.chance(0.7)) return update({ class: { everyNode: true } });
     const halt = { by: "operator", atMs: this.state.clockMs, reason: "" };
     const tags = jobId.includes("counted") && world.chance(0.3) ? [nodeTag(node)] : [];
     const redrive = (id: string): Change => ({ kind: "redrive", jobId: id });

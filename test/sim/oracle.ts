@@ -10,7 +10,7 @@ import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
-import { isTimed } from "../../src/definition/spec.ts";
+import { DEFAULT_QUEUE, isTimed } from "../../src/definition/spec.ts";
 import type { ClassSpec, ScheduleSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { limits } from "../../src/limits.ts";
@@ -29,6 +29,7 @@ type Account = {
   readonly id: string;
   schedule: ScheduleSpec;
   misfire: ClassSpec["misfire"];
+  queue: string;
   nextMs: number;
   lastMs: number;
   paused: boolean;
@@ -43,7 +44,7 @@ type Account = {
   readonly isFree: boolean;
 };
 
-type Defined = Pick<Account, "id" | "schedule" | "misfire" | "paused"> & { readonly isUntimed: boolean; readonly uid: number };
+type Defined = Pick<Account, "id" | "schedule" | "misfire" | "queue" | "paused"> & { readonly isUntimed: boolean; readonly uid: number };
 
 /** First due time strictly after `afterMs`; 0 for none. Simulated cron expressions are "every n seconds" only. */
 export function dueAfter(schedule: ScheduleSpec, afterMs: number): number {
@@ -64,6 +65,8 @@ function runsMaxOf(schedule: ScheduleSpec): number {
   return schedule.kind === "any" ? (schedule.runsMax ?? Number.POSITIVE_INFINITY) : Number.POSITIVE_INFINITY;
 }
 
+/** A leader can plan a change for this long without having applied an earlier resume. */
+const FLIGHT_MS = 5_000;
 const unrunCodes = { "execution.missed": "missed", "execution.skipped": "skipped" } as const;
 
 export class Oracle {
@@ -104,6 +107,14 @@ export class Oracle {
   /** A copy whose node was down or drained during this entry: a change leaves it due, or records all of that as missed (H26j). */
   private isAway(key: string): boolean {
     return this.away.flat().includes(this.of(key).id.split("@")[1] ?? "");
+  }
+
+  /** During a pause, a change leaves a job due. If it can't, the policy "skip" misses all that has passed (H9). */
+  private wasQueuePaused(key: string, withinMs: number): boolean {
+    const { settings, groups, version } = this.state;
+    const { queue } = this.of(key);
+    const isPaused = settings.halt !== undefined || groups.queues.get(queue)?.halt !== undefined;
+    return version > 3 && (isPaused || this.nowMs - Math.max(settings.resumedAtMs, settings.resumedAtMsOf(queue)) <= withinMs);
   }
 
   private servedSinceFor({ misfire }: Account): number {
@@ -159,12 +170,12 @@ export class Oracle {
   }
 
   private submitted(key: string, event: StoredEvent, isBack = false): void {
-    const { id, schedule, misfire, paused, isUntimed, uid } = this.definition(event.job, event.generation);
+    const { id, schedule, misfire, queue, paused, isUntimed, uid } = this.definition(event.job, event.generation);
     const isFree = isBack || isUntimed;
     const nextMs = paused || isFree ? 0 : schedule.kind === "at" ? schedule.atMs : dueAfter(schedule, event.atMs);
     const counts = { made: 0, most: runsMaxOf(schedule) };
     const since = { lastMs: 0, sinceMs: event.atMs };
-    this.accounts.set(key, { id, schedule, misfire, nextMs, ...since, paused, gone: false, records: 0, ...counts, isFree });
+    this.accounts.set(key, { id, schedule, misfire, queue, nextMs, ...since, paused, gone: false, records: 0, ...counts, isFree });
     if (!isFree) this.causes.made(key, id, uid, event.atMs);
   }
 
@@ -184,7 +195,7 @@ export class Oracle {
     const isUntimed = !isTimed(spec.schedule) || afterEndOf(spec.schedule) !== undefined || hasNoOwnRuns;
     // Operations on many jobs write no definitions.
     const paused = isHere ? jobs.has(job, jobFlags.paused) : spec.paused;
-    return { id: ownId, uid, schedule, misfire: spec.class.misfire, paused, isUntimed };
+    return { id: ownId, uid, schedule, misfire: spec.class.misfire, queue: spec.class.queue ?? DEFAULT_QUEUE, paused, isUntimed };
   }
 
   /** No due time that has passed may be left when a job is changed (H1f). */
@@ -194,7 +205,7 @@ export class Oracle {
   }
 
   private changed(key: string, event: StoredEvent): void {
-    if (event.type !== "job.updated" || !this.isAway(key)) this.settled(key, event.atMs);
+    if (event.type !== "job.updated" || !(this.isAway(key) || this.wasQueuePaused(key, 0))) this.settled(key, event.atMs);
     this.lost(key, event.atMs);
     const account = this.of(key);
     // A one-shot that has fired may leave with this change, and its number may be another job's at the end of the entry.
@@ -203,11 +214,13 @@ export class Oracle {
       account.nextMs = 0;
       return;
     }
-    const { schedule, misfire, paused } = this.definition(event.job);
+    const { schedule, misfire, queue, paused } = this.definition(event.job);
     const moved = JSON.stringify(schedule) !== JSON.stringify(account.schedule);
+    if (moved) this.settled(key, event.atMs);
     const resumed = account.paused && !paused;
     account.schedule = schedule;
     account.misfire = misfire;
+    account.queue = queue;
     account.paused = paused;
     account.most = runsMaxOf(schedule);
     if (account.most === Number.POSITIVE_INFINITY) account.made = 0;
@@ -252,7 +265,7 @@ export class Oracle {
   private isOld(key: string, { scheduledAtMs, rangeToMs, rangeCount }: HistoryRow): void {
     const { id, misfire } = this.of(key);
     const ageMs = this.nowMs - (this.state.version === 1 || misfire.policy === "skip" ? rangeToMs : scheduledAtMs);
-    const mayMiss = ageMs > misfire.withinMs || this.isAway(key);
+    const mayMiss = ageMs > misfire.withinMs || this.isAway(key) || (misfire.policy === "skip" && this.wasQueuePaused(key, FLIGHT_MS));
     demand(mayMiss, "H9", `job ${id} missed a due time of ${ageMs} ms ago, within its ${misfire.withinMs} ms`);
     this.missed += rangeCount;
   }

@@ -46,7 +46,9 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   const dueAtMs = schedule && dueIn(afterEndOf(then.schedule) === undefined ? schedule : onlyAt(job.nextDueAtMs), fromMs, toMs);
   const run = bestOf(facts.runs, dueAtMs);
   // One-shots that are resumed when their time has passed may be missed then; what kept them from running was the pause.
-  if (run?.status === "missed" && then.paused && dueAtMs !== undefined) return ofPause(facts, then, fromMs, dueAtMs);
+  if (run?.status === "missed" && then.paused && then.schedule.kind === "at" && dueAtMs !== undefined) {
+    return ofPause(facts, then, fromMs, dueAtMs);
+  }
   if (run !== undefined) return ofRun(facts, run, dueAtMs ?? run.scheduledAtMs);
   const id = job.jobId;
   if (fromMs < job.createdAtMs) {

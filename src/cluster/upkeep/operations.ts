@@ -143,7 +143,8 @@ export class OperationRunner {
   take(clockMs: number, servedSinceMs: Served): Command[] {
     if (!this.isReady) return [];
     const { command, jobs } = this.lot as Lot;
-    const isResuming = command.kind === "step" && this.state.operations.rows.get(command.number)?.action === "resume";
+    const action = command.kind === "step" ? this.state.operations.rows.get(command.number)?.action : undefined;
+    const isResuming = command.kind === "step" && action === "resume";
     // The leader's clock has gone back: a due time in between would be passed over without a record.
     if (isResuming && clockMs < this.computedAtMs) {
       this.lot = undefined;
@@ -152,11 +153,12 @@ export class OperationRunner {
     this.isSent = true;
     const { dueAtMs } = this.state.jobs;
     const settled: Command[] = [];
+    const after = action === "trigger" ? "unchanged" : undefined;
     let bytes = 0;
     for (let i = 0; i < jobs.length && bytes < limits.stepMaxBytes; i++) {
       const dueMs = dueAtMs[jobs[i] as number] as number;
       if ((dueMs === 0 && !this.state.everyNode.isParent(jobs[i] as number)) || dueMs > clockMs) continue;
-      const items = settleItems(this.state, this.book, jobs[i] as number, clockMs, servedSinceMs);
+      const items = settleItems(this.state, this.book, jobs[i] as number, clockMs, servedSinceMs, after);
       if (items === undefined) continue;
       bytes += items.length;
       settled.push({ kind: "plan", items });

@@ -1,11 +1,13 @@
 // Owns: what callers' commands do to the rows: create, update, cancel, pause, resume, trigger, cancel an execution.
 // (A3) A change to a job whose due time has passed is stale until that due time has its record: the leader puts it into the same
-//      entry in front of the change (H1f).
+//      entry in front of the change (H1f). src/jobs/breaks.ts has the exception.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
 import { encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
+import { waitsThrough } from "../breaks.ts";
+import type { SpecAfter } from "../breaks.ts";
 import { takeDefinition, takeRef } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
@@ -144,13 +146,14 @@ const tooEarly: Reply = refused(
 );
 
 /** The row that a change names, if it still is what the change was computed from and owes no record for a passed due time (A3). */
-export function current(state: State, ref: JobRef, specJson?: Uint8Array): Reply | undefined {
+export function current(state: State, ref: JobRef, after?: SpecAfter, reschedule = false): Reply | undefined {
   if (ref.job === 0) return refused("not_found", "no such job");
   const { jobs } = state;
   if (!jobs.is(ref.job, ref.generation, ref.revision) || jobs.has(ref.job, jobFlags.deleted)) return stale;
-  if (copier.awaitsCopies(state, ref.job, specJson)) return stale;
+  if (copier.awaitsCopies(state, ref.job, after)) return stale;
   // The parent's check has let this copy stay due.
-  if (specJson !== undefined && state.everyNode.isPassingOn && state.version > 3) return undefined;
+  if (after !== undefined && state.everyNode.isPassingOn && state.version > 3) return undefined;
+  if (!reschedule && waitsThrough(state, ref.job, after)) return undefined;
   const due = jobs.dueAtMs[ref.job] as number;
   return due !== 0 && due <= state.clockMs && !awaitsRefresh(state, ref.job, due) ? stale : undefined;
 }
@@ -162,7 +165,8 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   const { fields, runsMax } = definitionIn(body);
   const when = untimedIn(fields.scheduleText);
   const problem =
-    current(state, ref, fields.specJson) ?? notAnInstant(nextDueMs) ?? roomForTexts(state, fields) ?? otherKind(state, ref.job, when) ??
+    current(state, ref, fields.specJson, reschedule) ?? notAnInstant(nextDueMs) ?? roomForTexts(state, fields) ??
+    otherKind(state, ref.job, when) ??
     parentProblem(state, fields.classText, fields.specJson.length, ref.job) ?? conversionProblem(state, ref.job, fields.classText) ??
     (reschedule ? tooFewRuns(state, ref.job, runsMax, fields.classText) : undefined) ??
     calendarProblem(state, fields.scheduleText, !reschedule || nextDueMs !== 0);
@@ -418,7 +422,7 @@ export function applyTrigger(state: State, body: ByteReader, index: number): Rep
 }
 
 export function trigger(state: State, ref: JobRef, index: number, inputs?: About["inputs"]): Reply {
-  const problem = current(state, ref);
+  const problem = current(state, ref, "unchanged");
   if (problem) return problem;
   if (state.everyNode.isParent(ref.job)) return triggerCopies(state, ref.job, (copy) => trigger(state, copy, index, inputs));
   const { jobId } = definitionOf(state, ref.job);

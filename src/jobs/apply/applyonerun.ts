@@ -19,7 +19,7 @@ import { CopyTimes, passSkipOn } from "./copyskips.ts";
 export function applyTriggerWith(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
   const given = JSON.parse(body.string()) as InputValues;
-  const problem = current(state, ref);
+  const problem = current(state, ref, "unchanged");
   if (problem) return problem;
   const definition = definitionOf(state, ref.job);
   const { inputs: declared = {} } = specOf(definition);
@@ -33,8 +33,7 @@ export function applyTriggerWith(state: State, body: ByteReader, index: number):
 export function applySkip(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
   const order = JSON.parse(body.string()) as SkipOrder;
-  const specJson = state.everyNode.isParent(ref.job) ? definitionOf(state, ref.job).specJson : undefined;
-  const problem = current(state, ref, specJson) ?? changeSkips(state, ref.job, order);
+  const problem = current(state, ref, "unchanged") ?? changeSkips(state, ref.job, order);
   return problem ?? { kind: "done", status: "changed", jobId: definitionOf(state, ref.job).jobId, sequence: undefined, index };
 }
 

@@ -5,12 +5,14 @@
 import { ByteReader } from "../../base/bytes.ts";
 import { assert } from "../../base/errors.ts";
 import { copyId, splitCopyId } from "../../definition/copies.ts";
-import { specFrom, splitText } from "../../definition/stored.ts";
+import { splitText } from "../../definition/stored.ts";
+import { waitsThrough } from "../breaks.ts";
+import type { SpecAfter } from "../breaks.ts";
 import { encodeCommand, takeKey } from "../command.ts";
 import type { Command, JobRef } from "../command.ts";
 import { decodeDefinition, specOf } from "../definition.ts";
 import type { Ended } from "../definition.ts";
-import { copyFields, copyProblem, lacksCopy, refOfJob, selects, statusIfDropped, waitsThrough } from "../everynode.ts";
+import { copyFields, copyProblem, lacksCopy, refOfJob, selects, statusIfDropped } from "../everynode.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -49,14 +51,13 @@ export class Copier {
     this.own = own;
   }
 
-  /** Whether a change has to wait: a copy may have passed a due time that has no record yet (H1f). `specJson`: see waitsThrough(). */
-  awaitsCopies(state: State, job: number, specJson?: Uint8Array): boolean {
+  /** Whether a change has to wait: a copy may have passed a due time that has no record yet (H1f). */
+  awaitsCopies(state: State, job: number, after?: SpecAfter): boolean {
     const { everyNode } = state;
     if (everyNode.isEmpty || everyNode.isPassingOn) return false;
     if (!everyNode.isParent(job)) return (everyNode.copies.get(job)?.undatedSinceMs ?? 0) !== 0;
-    const spec = specJson && specFrom(specJson);
-    const mayStayDue = (copy: number): boolean => spec !== undefined && waitsThrough(state, copy, spec);
-    return everyNode.copiesOf(job).some((copy) => this.own.current(state, refOfJob(state, copy)) !== undefined && !mayStayDue(copy));
+    const isBehind = (copy: number): boolean => this.own.current(state, refOfJob(state, copy)) !== undefined;
+    return everyNode.copiesOf(job).some((copy) => isBehind(copy) && !waitsThrough(state, copy, after));
   }
 
   /** A job was created or updated. It may be a parent now, or have been one. `carried`: from the parent that it replaces. */

@@ -135,6 +135,7 @@ export function retryExecution(state: State, slot: number, atMs: number, error: 
   if (error !== "") state.events.attemptErrors.add(state.live.token[slot] as number, error);
   queue(state, slot, Math.max(atMs, state.clockMs));
   event(state, eventCode["execution.retrying"], slot, 0);
+  cancelIfDeletedCopy(state, slot);
 }
 
 /**
@@ -154,6 +155,13 @@ export function requeueExecution(state: State, slot: number, notBeforeMs = 0, wh
   const usualMs = state.clockMs + Math.min(limits.requeueDelayMaxMs, (losses - 1) * limits.requeueDelayStepMs);
   queue(state, slot, Math.max(usualMs, notBeforeMs));
   event(state, eventCode["execution.retrying"], slot, 0);
+  cancelIfDeletedCopy(state, slot);
+}
+
+/** Only one node can run it, and nothing watches that node for a deleted copy: the run could wait for ever (H26i). */
+function cancelIfDeletedCopy(state: State, slot: number): void {
+  const job = state.live.job[slot] as number;
+  if (state.version > 3 && state.jobs.has(job, jobFlags.deleted) && state.classOfLive(slot).everyNode === true) cancelLive(state, slot);
 }
 
 /** The session that ran it is gone (H6): at_most_once ends as unknown, cancelling as cancelled, everything else is tried again. */

@@ -1,0 +1,37 @@
+// Which changes leave a job due during a break (H9): while its queue or the cluster is paused, or a copy's node is away. Only the end
+// of the break shows how late its scheduled times are, so its misfire policy decides then. Apply and the leader must agree on this.
+
+import { specFrom } from "../definition/stored.ts";
+import { specOf } from "./definition.ts";
+import { readyNodeOf, selects } from "./everynode.ts";
+import type { State } from "./state.ts";
+import { definitionOf } from "./tables/definitionrows.ts";
+import { jobFlags } from "./tables/jobtable.ts";
+
+/** The stored definition after an update. A trigger or a skip leaves it "unchanged". */
+export type SpecAfter = Uint8Array | "unchanged";
+
+/** False for a chained job or an alert, whose runs are never missed. */
+export function isInPausedQueue(state: State, job: number): boolean {
+  const isPaused = state.settings.halt !== undefined || state.classOf(job).queue.halt !== undefined;
+  return isPaused && state.version > 3 && !state.jobs.has(job, jobFlags.follows);
+}
+
+export function isNodeAway(state: State, job: number): boolean {
+  return state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
+}
+
+/** Whether the job's passed scheduled times outlast the change. For a copy, `after` is its parent's. */
+export function waitsThrough(state: State, job: number, after: SpecAfter | undefined): boolean {
+  const isAway = isNodeAway(state, job);
+  if (after === undefined || state.version < 4 || !(isAway || isInPausedQueue(state, job))) return false;
+  if (after === "unchanged") return true;
+  const copy = state.everyNode.copies.get(job);
+  const [before, spec] = [specOf(definitionOf(state, copy?.parent ?? job)), specFrom(after)];
+  if (before.class.everyNode !== spec.class.everyNode || JSON.stringify(before.schedule) !== JSON.stringify(spec.schedule)) return false;
+  const node = copy && state.nodes.find(copy.node);
+  if (copy !== undefined && (node === undefined || !selects(spec.class, node))) return false;
+  // This run starts however late it is, so it can keep the definition that it was due with.
+  const runsAnyway = before.schedule.kind === "at" && before.class.misfire.policy !== "skip";
+  return isAway || (before.class.queue === spec.class.queue && !runsAnyway);
+}

@@ -1,0 +1,52 @@
+// Changing a job while its queue or the cluster is paused doesn't get around its misfire policy (H9).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ClassSpec, JobSpec } from "../../src/definition/spec.ts";
+import { settingNames } from "../../src/jobs/tables/settings.ts";
+import type { Plannable } from "../../src/planner/changes.ts";
+import { everywhere, Play } from "./copyplay.ts";
+import { at, HOUR, hourly, NOON, SECOND, spec } from "./machine.ts";
+
+const policies = ["skip", "fire_once", "fire_all"] as const;
+const pauses = [settingNames.halt, settingNames.queueHalt("mail")];
+const edit: Plannable = { kind: "update", jobId: "j", patch: { description: "changed" } };
+
+function policyClass(policy: (typeof policies)[number]): Partial<ClassSpec> {
+  return { queue: "mail", overlap: "allow", misfire: { policy, withinMs: 60 * SECOND, max: 2 } };
+}
+
+/** Pauses for three scheduled times, makes the change right after each, and counts the runs after the pause. */
+function runsAfterPause(pause: string, job: JobSpec, change?: Plannable): number {
+  const play = new Play(["a"]);
+  play.leader.servedSinceMs = NOON - 1;
+  play.add("j", job);
+  play.set(pause, { reason: "", by: "admin", atMs: NOON });
+  for (let hour = 0; hour < 3; hour++) {
+    play.pass(HOUR + SECOND);
+    if (change) assert.doesNotMatch(play.ask(change), /stale/);
+  }
+  play.pass(HOUR / 2);
+  play.set(pause, undefined);
+  for (let turn = 0; turn < 6; turn++) play.pass(SECOND);
+  return play.records(job.class.everyNode ? "j@a" : "j").filter((record) => record.endsWith("completed")).length;
+}
+
+for (const policy of policies) {
+  test(`H9: with ${policy}, a job that is changed during a pause catches up like one that isn't`, () => {
+    const part = policyClass(policy);
+    for (const job of [spec(hourly, part), everywhere(hourly, part), spec(at(NOON + HOUR), part)]) {
+      for (const pause of pauses) {
+        const untouched = runsAfterPause(pause, job);
+        assert.equal(runsAfterPause(pause, job, edit), untouched);
+        assert.equal(runsAfterPause(pause, job, { kind: "update", jobId: "j", patch: { schedule: job.schedule } }), untouched);
+        assert.equal(runsAfterPause(pause, job, { kind: "trigger", jobId: "j" }), untouched + 3);
+      }
+    }
+  });
+}
+
+test("H9: a job that skips late runs has none queued when it is paused or rescheduled during a pause", () => {
+  const changes: Plannable[] = [{ kind: "pause", jobId: "j" }, { kind: "update", jobId: "j", patch: { schedule: at(NOON + 9 * HOUR) } }];
+  for (const change of changes) assert.equal(runsAfterPause(settingNames.halt, spec(hourly, policyClass("skip")), change), 0);
+});
