@@ -176,7 +176,7 @@ test("H26k: a one-off job that has run on a node doesn't run again as a plain jo
   const play = new Play(NODES);
   play.add("j", everywhere(at(NOON + HOUR)));
   startNext(play);
-  assert.match(convert(play, false), /must be later than the job's last scheduled time/);
+  assert.match(convert(play, false), /copies were already due; to unset every_node/);
 });
 
 test("H26k: a run in progress blocks the next one across a conversion", () => {

@@ -62,3 +62,9 @@ test("a node stops in order when the launcher that started it is killed", async 
   await until("no process is left", 20_000, () => processesNaming(folder).length === 0);
   assert.match(log, /"msg":"stopped"/);
 });
+
+test("a command that a signal ends doesn't exit with 1, which would mean that nothing was changed", (t) => {
+  const preload = join(temporaryFolder(t), "old.cjs");
+  writeFileSync(preload, `if (process.env.PAWL_LAUNCHED) process.kill(process.pid, "SIGKILL");\n${OLD}`);
+  assert.equal(spawnSync(process.execPath, ["--require", preload, join(root, "bin", "pawl"), "--version"]).status, 137);
+});

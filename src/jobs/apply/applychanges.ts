@@ -145,6 +145,8 @@ const tooEarly: Reply = refused(
   "schedule_time must be later than the job's last scheduled time; to use an earlier time, create a new job",
 );
 
+const alreadyDue: Reply = refused("unprocessable", "its copies were already due; to unset every_node, also set a later schedule_time");
+
 /** The row that a change names, if it still is what the change was computed from and owes no record for a passed due time (A3). */
 export function current(state: State, ref: JobRef, after?: SpecAfter, reschedule = false): Reply | undefined {
   if (ref.job === 0) return refused("not_found", "no such job");
@@ -175,6 +177,8 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   const { job } = ref;
   if (when?.kind === "alert") state.alerts.define(job, when, state.clockMs);
   const lastMs = Math.max(jobs.lastAtMs[job] as number, runsOnEveryNode(fields.classText) ? 0 : lastDueOfCopies(state, job));
+  const isUnset = state.everyNode.isParent(job) && !runsOnEveryNode(fields.classText);
+  if (isUnset && state.version > 3 && fields.oneShot && nextDueMs !== 0 && nextDueMs <= lastMs) return alreadyDue;
   if (reschedule && nextDueMs !== 0 && nextDueMs <= lastMs) return fields.oneShot ? tooEarly : stale;
   const { jobId } = revise(state, job, fields.specJson, reschedule ? "reschedule" : undefined);
   const schedule = acquireSchedule(state, fields);
