@@ -18,6 +18,7 @@ import { ownerIn } from "../../src/worker/container/owner.ts";
 import { partsOf } from "../../src/worker/container/pull.ts";
 import { handingBack } from "../../src/worker/remote/unfit.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
+import { linux, requires } from "../support/requires.ts";
 import type { FakeContainer } from "./engine.ts";
 import { FakeEngine } from "./engine.ts";
 import { ProcessSystem, contextOf, settled, silent } from "./fixtures.ts";
@@ -253,7 +254,8 @@ test("a container finds all upstream results in its file, even if they don't fit
   assert.deepEqual(found, ids.map((id) => ({ job_id: id, execution_id: null, status: "completed", result })));
 });
 
-test("what an earlier process of the same node left is removed at the next start, and nobody else's", async () => {
+test("what an earlier process of the same node left is removed at the next start, and nobody else's", async (t) => {
+  if (!requires(t, linux)) return;
   const dataDir = folderOf();
   const { engine, run } = await started([], dataDir);
   const other = await started([], folderOf(), engine);
@@ -285,7 +287,8 @@ test("after a failed create, a container of that name is removed only if its lab
   assert.equal(engine.containers.size, 1);
 });
 
-test("a node on a copy of a data directory leaves the containers of the running original alone", async () => {
+test("a node on a copy of a data directory leaves the containers of the running original alone", async (t) => {
+  if (!requires(t, linux)) return;
   const dataDir = folderOf();
   const { engine } = await started([], dataDir);
   const { id, maker } = ownerIn(dataDir, realSystem);
