@@ -258,3 +258,9 @@ test("a one-off job whose only run was cancelled wasn't deleted", () => {
   assert.equal(causeNow(factsOf({ ...ended, execution }, NOW_MS)).code, "cancelled");
   assert.equal(causeNow(factsOf({ ...ended, execution, turns: [{ atMs: at("08:00:04"), did: "delete" }] }, NOW_MS)).code, "deleted");
 });
+
+test("an at-boot job isn't promised a run on a worker that reports no boots", () => {
+  const atBoot = { spec: { ...spec, schedule: { kind: "boot" } }, nextDueAtMs: undefined } as const;
+  assert.match(causeNow(factsOf(atBoot, NOW_MS)).text, /runs the next time its machine boots/);
+  assert.match(causeNow(factsOf({ ...atBoot, bootless: ["web-1"] }, NOW_MS)).text, /won't run at boot on web-1/);
+});
