@@ -30,7 +30,7 @@ const deep = [
   "api/passwords.",
   ...[
     "chaos", "children", "credentials", "disk", "executable", "following", "import", "lasting", "members", "package", "pause", "recovery",
-    "rejoining", "replacing", "returning", "roles", "snapshot", "threemachines", "tls", "workercheck",
+    "rejoining", "replacing", "returning", "roles", "snapshot", "threemachines", "tls", "workercheck", "workerwarnings",
   ].map((name) => `process/${name}.`),
 ];
 

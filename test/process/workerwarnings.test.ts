@@ -1,0 +1,45 @@
+// A program that calls createWorker() without a logger, and never reads `ended`, still learns of trouble.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { layOut, until } from "../support/processes.ts";
+
+const WORKER = new URL("../../src/workernode.ts", import.meta.url).href;
+
+test("an application's worker doesn't fail in silence", async (t) => {
+  const { nodes: [node], client, folder } = await layOut(t, ["a"]);
+  assert.ok(node);
+  node.start();
+  await node.ready();
+  const { token } = await client.tokens.add({ name: "app", grants: ["worker:run@*"] });
+  const start = (): { stdout: string; stderr: string; end?: { code: number | null } } => {
+    const program = `import { createWorker } from ${JSON.stringify(WORKER)};
+      await createWorker(${JSON.stringify({ servers: [node.api], token })});
+      console.log("attached");`;
+    const file = join(folder, "app.mjs");
+    writeFileSync(file, program);
+    const child = spawn(process.execPath, [file]);
+    t.after(() => child.kill("SIGKILL"));
+    const seen: ReturnType<typeof start> = { stdout: "", stderr: "" };
+    for (const stream of ["stdout", "stderr"] as const) child[stream].on("data", (part) => void (seen[stream] += String(part)));
+    child.on("close", (code) => void (seen.end = { code }));
+    return seen;
+  };
+
+  await t.test("when its token is revoked", async () => {
+    const seen = start();
+    await until("the worker has attached", 60_000, () => seen.stdout !== "" || seen.end !== undefined);
+    assert.equal(seen.stdout, "attached\n", seen.stderr);
+    await client.tokens.remove("app");
+    assert.deepEqual(await until("the program has ended", 30_000, () => seen.end), { code: 1 });
+    assert.match(seen.stderr, /the worker has stopped permanently: .*token/);
+  });
+  await t.test("when no server answers", async () => {
+    await node.kill("SIGKILL");
+    const seen = start();
+    await until("the worker has warned", 30_000, () => seen.stderr.includes(new URL(node.api).host));
+  });
+});
