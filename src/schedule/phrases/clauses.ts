@@ -100,6 +100,8 @@ function nthWeekdays(nths: string, days: string): Stated {
 
 function namedWeekdays(every: string | undefined, list: string): Stated {
   const days = numbersIn(list, scales.weekday);
+  const circle = itemsOf(list).find((item) => new RegExp(TO, "i").test(item) && numbersIn(item, scales.weekday).length === 1);
+  if (circle !== undefined) throw unreadable(`"${circle}" could be one day or all seven. Name the day, or write "daily"`);
   return { weekdays: days.map(String), ...((every !== undefined || days.length > 1 || /days$/i.test(list)) && { repeats: true }) };
 }
 
@@ -217,6 +219,8 @@ export function statedIn(text: string): Stated {
     const { length, read } = clauseAt(text, at);
     const before = text.slice(0, at).trimEnd();
     for (const [name, value] of Object.entries(read)) {
+      // In "every Monday and every Friday", "and" only lists weekdays.
+      if (value === "either" && !("dates" in stated || "daysOfYear" in stated)) continue;
       // "Mondays in May and Fridays in June" isn't both days in both months, and "2nd last weekday" isn't two dates.
       const isListed = ADDED.has(name) && lastAdded === name && (/(?:,|&|\band)$/i.test(before) || !mayNarrow(name, stated[name], value));
       if (name in stated && !isListed && !REPEATED.has(name)) {
@@ -254,6 +258,12 @@ function checkFrequency(text: string, fields: ClauseFields): void {
   const isWithinDay = (everyMs ?? seconds ?? minutes) !== undefined && timeTexts === undefined;
   if (isNight && isWithinDay && !(windowTexts ?? hours)) throw unreadable('name the hours of the night, like "from 22:00 to 06:00"');
   if (everyMs === UNIT_MS["m"] && /\bat :\d/i.test(text)) throw unreadable('write "every minute at second 30", or "hourly at :30"');
+  const isDays = everyMs !== undefined && everyMs % (UNIT_MS["d"] as number) === 0;
+  const lacksHour = isWithinDay && (seconds ?? minutes) !== undefined && !(windowTexts ?? hours) && !/every \w* ?minute/i.test(text);
+  if (lacksHour && (isDays || (fields.period && everyMs === undefined))) throw unreadable('add the time of day, like "at 9:30"');
+  if (isDays && fields.end?.hasTime && !(timeTexts ?? hours ?? fields.anchor) && !(fields.firstDay ?? fields.start)?.hasTime) {
+    throw unreadable('is that the time of the runs or of the end? Write it like "every day at 9:00 until 2027-03-01"');
+  }
   if ((dates ?? weekdays) && /(?:daily|every day),? and (?!at )|\band (?:daily|every day)/i.test(text)) {
     throw unreadable("it names both every day and some days. To combine schedules, separate them with a semicolon");
   }
@@ -274,8 +284,9 @@ function clauseAt(text: string, at: number): { readonly length: number; readonly
   const rest = text.slice(at);
   const filler = /^(?:[ ,]+|and )/i.exec(rest)?.[0];
   if (filler !== undefined) return { length: filler.length, read: {} };
-  // People who write EST mostly mean New York, which has DST.
-  const isNoZone = /\b(?:est|mst|hst)\b/i.test(rest) || HOLIDAYS.test(rest) || /\band $/i.test(text.slice(0, at));
+  // People who write EST mostly mean New York, which has DST. Some zones are named like everyday words.
+  const isNoZone = /\b(?:est|mst|hst)\b|^(?:wake|midway|center)$/i.test(rest) || HOLIDAYS.test(rest)
+    || /\band $/i.test(text.slice(0, at));
   const zone = isNoZone ? undefined : zoneNamed(rest.replace(/^in /i, "").replace(/ time$/i, ""));
   if (zone !== undefined) return { length: rest.length, read: { zone } };
   throw unreadable(whatIsWrong(rest));

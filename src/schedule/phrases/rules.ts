@@ -43,6 +43,9 @@ function startedRule(stated: Stated, zone: string | undefined, start: StatedMome
   const isDays = everyMs % DAY_MS === 0;
   const anchor = instantOf(start, zone);
   if (!isBare) {
+    if (!isDays && !(stated.window ?? stated.minutes ?? stated.seconds) && start.hasTime && start.localMs % everyMs !== 0) {
+      throw unreadable('on named days, an interval counts from midnight. Give its hours, like "every 2 hours from 9:00 to 23:00"');
+    }
     // "Every 2 weeks at 9:00, starting 2027-01-04".
     const isSeveral = isDays && everyMs !== DAY_MS && !(everyMs === WEEK_MS && weekdays !== undefined);
     return isSeveral && (times !== undefined || start.hasTime) ? everyDaysRule({ ...stated, firstDay: start }, zone) : undefined;

@@ -118,7 +118,7 @@ export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight
     const next = seconds[texts.findIndex((other, place) => place > at && hasHalf(other))];
     if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S <= next % NOON_S) throw inDoubt(text);
     const before = texts[at - 1];
-    const last = before !== undefined && (hasHalf(before) || (isRange && isLoose(before))) ? (seconds[at - 1] as number) : 0;
+    const last = before !== undefined && (hasHalf(before) || (isRange && (isLoose(before) || before.startsWith("0")))) ? (seconds[at - 1] as number) : 0;
     // After "10pm", "2:00" is the next morning. After "9am" or "6pm", an earlier time may lack its pm.
     if (own < last && own + NOON_S > last && !(isNight && isRange)) throw inDoubt(text);
     return own;
