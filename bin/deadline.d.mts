@@ -1,3 +1,3 @@
 import type { ChildProcess } from "node:child_process";
 
-export function endAfter(minutes: number, runner: ChildProcess): void;
+export function endAfter(minutes: number, runner: ChildProcess): NodeJS.Timeout;

@@ -28,7 +28,7 @@ function kill(pid) {
 }
 
 export function endAfter(minutes, runner) {
-  setTimeout(() => {
+  return setTimeout(() => {
     const left = descendantsOf(runner.pid);
     const heading = `pawl: the tests did not finish in ${minutes} minutes (PAWL_TEST_MINUTES). Still running:`;
     process.stderr.write(`${[heading, ...left.map(({ line }) => line)].join("\n")}\n`);

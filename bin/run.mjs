@@ -1,10 +1,9 @@
 // Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|check|lint|sim|mutants|chaos|docs|pictures|bench|bench:docs|bench:peers [arguments]`.
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { endAfter } from "./deadline.mjs";
-import { testFiles } from "./testfiles.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const local = join(root, "node_modules", "node", "bin", "node");
@@ -15,8 +14,8 @@ const tsc = join(root, "node_modules", ".bin", "tsc");
 // The timeout only ends a test that hangs: waits have their own bounds, which grow with the load (test/support/load.ts).
 const runner = ["--test", "--test-concurrency=3", "--test-timeout=900000"];
 const tasks = {
-  test: () => [node, [...runner, ...(rest.length ? rest : testFiles(false))]],
-  "test:all": () => [node, [...runner, ...testFiles(true, process.env.PAWL_TEST_AFTER_QUICK === "1")]],
+  test: () => [node, rest.length ? [...runner, ...rest] : [join(root, "bin", "tests.mjs"), "quick"]],
+  "test:all": () => [node, [join(root, "bin", "tests.mjs"), ...rest]],
   "build:binary": () => [node, [join(root, "bin", "binary.mjs"), ...rest]],
   check: () => [node, [tsc, "-p", join(root, "test", "tsconfig.json"), ...rest]],
   lint: () => [node, [join(root, "bin", "lint.mjs")]],
@@ -36,34 +35,22 @@ if (!Object.hasOwn(tasks, task ?? "")) {
   process.stderr.write(`usage: node bin/run.mjs ${Object.keys(tasks).join("|")}\n`);
   process.exit(2);
 }
-if (rest.length > 0 && ["test:all", "lint", "docs", "pictures", "bench:docs"].includes(task)) {
+if (rest.length > 0 && ["lint", "docs", "pictures", "bench:docs"].includes(task)) {
   process.stderr.write(`${task} takes no arguments\n`);
   process.exit(2);
 }
 const isTest = task === "test" || task === "test:all";
-const testMinutes = Number(process.env.PAWL_TEST_MINUTES || 30);
+const testMinutes = Number(process.env.PAWL_TEST_MINUTES || 15);
 if (isTest && !(testMinutes > 0 && testMinutes <= 1_440)) {
   process.stderr.write("PAWL_TEST_MINUTES must be a number above 0, and at most 1440\n");
   process.exit(2);
 }
 const [command, args] = tasks[task]();
 
-/** Empty where it cannot be built: test/process/executable.test.ts then says so. */
-function builtExecutable() {
-  const { status } = spawnSync(node, [join(root, "bin", "binary.mjs")], { stdio: ["ignore", "ignore", "inherit"] });
-  return status === 0 ? join(root, "dist.binary", "pawl") : "";
-}
-
-function testEnvironment() {
-  // The tests load the same modules in dozens of processes: half of what each takes to begin is to compile them.
-  const env = { NODE_COMPILE_CACHE: join(root, "dist.tests", "compiled"), ...process.env };
-  if (task === "test:all") return { ...env, PAWL_TEST_QUICK: "", PAWL_TEST_EXECUTABLE: env.PAWL_TEST_EXECUTABLE ?? builtExecutable() };
-  return rest.length === 0 ? { ...env, PAWL_TEST_QUICK: "1" } : env;
-}
-
-const env = isTest ? testEnvironment() : process.env;
+// The tests load the same modules in dozens of processes: half of what each takes to begin is to compile them.
+const env = isTest ? { NODE_COMPILE_CACHE: join(root, "dist.tests", "compiled"), ...process.env } : process.env;
 const child = spawn(command, args, { cwd: root, stdio: "inherit", env });
-if (isTest) endAfter(testMinutes, child);
+if (task === "test" && rest.length > 0) endAfter(testMinutes, child);
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill(signal));
 child.on("error", (error) => {
   process.stderr.write(`pawl: ${error.message}\n`);

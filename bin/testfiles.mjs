@@ -1,66 +1,50 @@
-// Which files the test runner gets, and in which order. The runner starts a process for each file, which for most tests costs more than
-// they do. So the tests of a room share a process: one file in dist.tests/ imports them all. The runner sorts files by name, so these
-// files are numbered, fastest first.
-import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+// Which test files run in `npm test`, and which in each part of `npm run test:all`.
+import { readFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..");
-/** Fastest first. */
-const rooms = [
-  "config", "definition", "dashboard", "base", "raft", "net", "worker", "planner", "jobs", "schedule", "cli", "storage", "cluster", "api",
-];
-/** The first looks at the threads of its process, and the others start a cluster. */
-const alone = [
-  "api/passwords.", "dashboard/pages.", "dashboard/finding.", "dashboard/runs.", "dashboard/forms.", "dashboard/night.",
-  "dashboard/storypage.",
-];
-/** These come after the rooms, in this order. Other files outside the rooms are fast and come first. */
-const slow = [
-  "tidy/", "constants.", "python/", "dashboard/", "docs/typed.", "process/", "api/", "bench/smoke.", "bench/peers.", "released/", "sim/",
-];
-/** Only `npm run test:all` runs these. */
-const deep = [
-  "released/", "bench/smoke.", "bench/peers.", "docs/typed.", "docs/examples.", "sim/applies.", "sim/divergence.", "sim/grow.", "sim/retention.",
-  "sim/versions.", "process/everynode.", "sim/everynode.", "process/copycombos.", "sim/calling.", "sim/conversions.",
-  "monitoring/promtool.", "python/cases.", "python/cluster.", "python/package.",
-  "docs/languages.", "python/outbox.", "process/company.",
-  "dashboard/finding.", "dashboard/runs.", "dashboard/storypage.", "dashboard/night.", "dashboard/forms.",
-  // It waits until a processor is idle.
-  "api/passwords.",
-  ...[
-    "chaos", "children", "credentials", "disk", "executable", "following", "import", "lasting", "members", "package", "pause", "recovery",
-    "rejoining", "replacing", "returning", "roles", "snapshot", "threemachines", "tls", "workercheck", "workerwarnings",
-  ].map((name) => `process/${name}.`),
-];
+const testFolder = join(import.meta.dirname, "..", "test");
+const under = (folder, names) => names.split(" ").map((name) => `${folder}/${name}.`);
 
-const isIn = (starts, file) => starts.some((start) => file.startsWith(start));
+/** Path prefixes below test/, slowest first. A file belongs to the first part that names it. */
+export const parts = {
+  static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
+  simulator: ["sim/sim.", "sim/"],
+  browser: ["dashboard/pages.", "process/company.", ...under("dashboard", "forms finding runs night storypage")],
+  manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
+  processes: ["process/", "api/passwords."],
+  released: ["released/"],
+  bench: under("bench", "smoke peers"),
+};
 
-/** Whether a file of test/, or one that it imports from there, has sizes or starts Pawl: only then does `test:all` run it differently. */
-function hasDepth(file, seen = new Set()) {
-  if (file === "support/depth.ts" || file === "support/processes.ts") return true;
-  if (file.startsWith("..") || seen.has(file)) return false;
-  seen.add(file);
-  const imports = [...readFileSync(join(root, "test", file), "utf8").matchAll(/^(?:import|\}) [^"\n]*"(\.[^"]*\.ts)";$/gm)];
-  return imports.some(([, path]) => hasDepth(join(dirname(file), path), seen));
+/** `npm test` runs these, and every file that no part names. */
+const quick = [...under("process", "failover node"), "dashboard/pages.", ...under("sim", "sim linear causes"), "python/generated."];
+/** Slowest first. The remaining folders share one process. */
+const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "planner", "worker", "net", "raft", "dashboard"];
+
+const rankIn = (prefixes, file) => prefixes.findIndex((prefix) => file.startsWith(prefix));
+const partOf = (file) => Object.keys(parts).find((part) => rankIn(parts[part], file) >= 0);
+const isQuick = (file) => partOf(file) === undefined || rankIn(quick, file) >= 0;
+const hasSizes = (file) => readFileSync(join(testFolder, file), "utf8").includes('/depth.ts";');
+
+function allFiles() {
+  return readdirSync(testFolder, { recursive: true }).filter((file) => file.endsWith(".test.ts")).sort();
 }
 
-/** `afterQuick`: leaves out what `npm test` has just run in exactly the same way. */
-export function testFiles(withDeep, afterQuick = false) {
-  const all = readdirSync(join(root, "test"), { recursive: true }).filter((file) => file.endsWith(".test.ts")).sort();
-  const chosen = all.filter((file) => (isIn(deep, file) ? withDeep : !afterQuick || hasDepth(file)));
-  const together = rooms.map((name) => ({ name, files: chosen.filter((file) => file.startsWith(`${name}/`) && !isIn(alone, file)) }));
-  const single = chosen.filter((file) => !together.some(({ files }) => files.includes(file)));
-  const ranked = (rank) =>
-    single
-      .filter((file) => slow.findIndex((start) => file.startsWith(start)) === rank)
-      .map((file) => ({ name: file.replace(".test.ts", "").replaceAll("/", "-"), files: [file] }));
-  const folder = join(root, "dist.tests", withDeep ? "all" : "quick");
-  mkdirSync(folder, { recursive: true });
-  const groups = [...ranked(-1), ...together, ...slow.flatMap((_, rank) => ranked(rank))];
-  return groups.filter(({ files }) => files.length > 0).map(({ name, files }, at) => {
-    const entry = join(folder, `${String(at).padStart(3, "0")}-${name}.test.mjs`);
-    writeFileSync(entry, files.map((file) => `import ${JSON.stringify(pathToFileURL(join(root, "test", file)).href)};\n`).join(""));
-    return entry;
-  });
+function eachAlone(files, prefixes) {
+  const ordered = files.toSorted((a, b) => rankIn(prefixes, a) - rankIn(prefixes, b));
+  return ordered.map((file) => ({ name: file.replace(".test.ts", ""), files: [file] }));
+}
+
+/** The files of a group share a process, because starting one costs more than most unit tests do. */
+export function quickGroups() {
+  const { units = [], others = [] } = Object.groupBy(allFiles().filter(isQuick), (file) => (partOf(file) ? "others" : "units"));
+  const byFolder = Object.groupBy(units, (file) => largeFolders.find((folder) => file.startsWith(`${folder}/`)) ?? "other folders");
+  const folders = [...largeFolders, "other folders"].map((name) => ({ name, files: byFolder[name] }));
+  return [...folders.slice(0, 3), ...eachAlone(others, quick), ...folders.slice(3)];
+}
+
+/** A file of `npm test` runs again only if it has a larger size. Property tests then join the simulator. */
+export function partGroups(part) {
+  const files = allFiles().filter((file) => (partOf(file) ?? "simulator") === part && (!isQuick(file) || hasSizes(file)));
+  return eachAlone(files, [...parts[part], ""]);
 }

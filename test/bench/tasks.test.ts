@@ -13,7 +13,7 @@ const cases: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["bench:peers", ["nonsense"], /^there is no work and no side called "nonsense" here; there are "ready", .*\n$/],
   ["capacity", ["--jobs", "many"], /^--jobs: expected a number like 5000, 200k or 2.5M, got many\n$/],
   ["bench:docs", ["nonsense"], /^bench:docs takes no arguments\n$/],
-  ["test:all", ["nonsense"], /^test:all takes no arguments\n$/],
+  ["test:all", ["nonsense"], /^there is no part "nonsense"; there are quick, .*\n$/],
   ["sim", ["--nonsense"], /^there is no --nonsense; there are --seed-start, --seeds, .*\n$/],
   ["mutants", ["nonsense"], /^no mutant has "nonsense" in its name or file; there are those of the rules 1, 2, .*\n$/],
   ["chaos", ["nonsense"], /^no fault has "nonsense" in its name; there are kill-leader, .*\n$/],

@@ -17,6 +17,7 @@ import { output } from "../../src/cli/output.ts";
 import type { WorkerOptions } from "../../src/workernode.ts";
 import { folder, stillSystem } from "./helpers.ts";
 import { Played } from "./played.ts";
+import { requires, rootUser } from "../support/requires.ts";
 
 const GOOD = "a-good-token-0123456789";
 type Flags = Omit<WorkerOptions, "servers">;
@@ -116,7 +117,7 @@ test("a worker that doesn't attach is no success", async (t) => {
 });
 
 test("with --container, the service gets the socket's group", async (t) => {
-  if (process.geteuid?.() !== 0) return t.diagnostic("not tried: this needs root");
+  if (!requires(t, rootUser)) return;
   const { machine, install, text } = await setUp(t);
   const socket = machine.path("/run/d.sock");
   const engine = createServer().listen(socket);

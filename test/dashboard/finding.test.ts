@@ -6,7 +6,7 @@ import type { TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
-import { findChromium, launch } from "./chromium.ts";
+import { withChromium, launch } from "./chromium.ts";
 import { findingsOn, topsOf } from "./looks.ts";
 import { signIn } from "./ways.ts";
 
@@ -250,6 +250,4 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   assert.deepEqual(errors, []);
 }
 
-const chromium = await findChromium();
-if ("path" in chromium) test("finding jobs, in a browser", (t) => inBrowser(t, chromium.path));
-else test("finding jobs, in a browser", (t) => t.diagnostic(`not tried: ${chromium.missing}`));
+test("finding jobs, in a browser", withChromium(inBrowser));

@@ -7,7 +7,7 @@ import type { Locator } from "playwright-core";
 import type { Client, NewJob } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
-import { findChromium, launch } from "./chromium.ts";
+import { withChromium, launch } from "./chromium.ts";
 import { findingsOn } from "./looks.ts";
 import { signIn } from "./ways.ts";
 
@@ -284,6 +284,4 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
   }
 }
 
-const chromium = await findChromium();
-if ("path" in chromium) test("forms, in a browser", (t) => inBrowser(t, chromium.path));
-else test("forms, in a browser", (t) => t.diagnostic(`not tried: ${chromium.missing}`));
+test("forms, in a browser", withChromium(inBrowser));

@@ -9,7 +9,7 @@ import type { Client } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import type { RealNode } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
-import { findChromium, launch } from "./chromium.ts";
+import { withChromium, launch } from "./chromium.ts";
 import { findingsOn } from "./looks.ts";
 
 type Scene = { readonly page: BrowserPage; readonly nodes: readonly RealNode[]; readonly client: Client; readonly home: RealNode };
@@ -214,6 +214,4 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
   await t.test("hatches what isn't known, and says when the session has ended", () => unknownAndSignedOut(scene));
 }
 
-const chromium = await findChromium();
-if ("path" in chromium) test("the night, in a browser", (t) => inBrowser(t, chromium.path));
-else test(`the night in a browser is not tried: ${chromium.missing}`, { skip: true });
+test("the night, in a browser", withChromium(inBrowser));

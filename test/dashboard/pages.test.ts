@@ -11,7 +11,7 @@ import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage, pageWithoutBrowser } from "./browsing.ts";
 import type { Page } from "./browsing.ts";
 import { awaitRun } from "./chain.ts";
-import { findChromium, launch } from "./chromium.ts";
+import { findChromium, withChromium, launch } from "./chromium.ts";
 import { submitHostile } from "./hostile.ts";
 import { findingsBeforeMidnight, findingsOn } from "./looks.ts";
 import { seeManager } from "./managed.ts";
@@ -149,8 +149,6 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   assert.deepEqual(complaints, []);
 }
 
-const chromium = await findChromium();
-if ("path" in chromium) {
-  const { path } = chromium;
-  test("the dashboard, in a browser", { concurrency: 2 }, (t) => sized(mainPaths, inBrowser)(t, path));
-} else test(`the dashboard, but not how it looks, nor what it does in trouble: ${chromium.missing}`, (t) => mainPaths(t));
+// `npm test` needs nothing but Node.js, so without a browser it takes the main paths in a simulated DOM.
+if (sized(true, false)) test("the dashboard's main paths", (t) => mainPaths(t, findChromium()));
+else test("the dashboard, in a browser", { concurrency: 2 }, withChromium(inBrowser));

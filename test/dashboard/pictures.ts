@@ -91,11 +91,11 @@ async function letIn({ users, tokens }: Client): Promise<void> {
 }
 
 test("pictures of the dashboard", { timeout: 10 * WORKED_MS }, async (t) => {
-  const found = await findChromium();
-  if ("missing" in found) throw new Error(found.missing);
+  const found = findChromium();
+  if (found === undefined) throw new Error("the pictures need Chromium");
   const { nodes, client } = await layOut(t, ["node-a", "node-b", "node-c"], "[shell]\nenabled = true\n");
   for (const node of nodes) node.start();
-  const browser = await launch(found.path);
+  const browser = await launch(found);
   t.after(() => browser.close());
   await Promise.all(nodes.map((node) => node.ready()));
   const { failed } = await work(client);

@@ -7,7 +7,7 @@ import type { Client } from "../../src/client/index.ts";
 import { duration } from "../../src/dashboard/words.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
-import { findChromium, launch } from "./chromium.ts";
+import { withChromium, launch } from "./chromium.ts";
 import { findingsOn } from "./looks.ts";
 import { signIn } from "./ways.ts";
 
@@ -218,5 +218,4 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   assert.deepEqual(errors, []);
 }
 
-const chromium = await findChromium();
-test("runs in the dashboard", (t) => ("path" in chromium ? inBrowser(t, chromium.path) : t.diagnostic(`not tried: ${chromium.missing}`)));
+test("runs in the dashboard", withChromium(inBrowser));

@@ -6,7 +6,7 @@ import { createClient } from "../../src/client/index.ts";
 import type { Client } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage } from "./browsing.ts";
-import { findChromium, launch } from "./chromium.ts";
+import { withChromium, launch } from "./chromium.ts";
 import { findingsOn, topsOf } from "./looks.ts";
 
 async function runOnce({ jobs, executions }: Client, status: string): Promise<void> {
@@ -28,13 +28,11 @@ async function breakJob(client: Client, api: string): Promise<void> {
   await runOnce(client, "failed");
 }
 
-test("a job's story in a browser", async (t) => {
-  const chromium = await findChromium();
-  if ("missing" in chromium) return t.diagnostic(`not tried: ${chromium.missing}`);
+test("a job's story in a browser", withChromium(async (t, path) => {
   const { nodes: [node], client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
   assert.ok(node);
   node.start();
-  const browser = await launch(chromium.path);
+  const browser = await launch(path);
   t.after(() => browser.close());
   await node.ready();
   await breakJob(client, node.api);
@@ -85,4 +83,4 @@ test("a job's story in a browser", async (t) => {
     await page.press("report");
     await page.sees(/Story/);
   });
-});
+}));

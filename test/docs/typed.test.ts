@@ -14,6 +14,7 @@ import type { ShownCommand } from "./console.ts";
 import { blocksOf, manualPages, pageAt, root } from "./pages.ts";
 import type { Page } from "./pages.ts";
 import { setupOf, Terminal } from "./terminal.ts";
+import { noObstacle, requires } from "../support/requires.ts";
 
 const isRecording = process.env["PAWL_RECORD"] === "1";
 const PROGRAMS = ["curl", "jq", "python3", "php", "ruby"];
@@ -77,7 +78,7 @@ describe("each page works as it is written", { concurrency: 2 }, () => {
       const lines = [setupOf(page), ...commandsOf(page).map(({ line }) => line)].join("\n");
       const missing = PROGRAMS.find((name) => lines.includes(`${name} `) && !existsSync(`/usr/bin/${name}`));
       const obstacle = lanObstacle() ?? (missing && `${missing} is not installed`);
-      if (obstacle !== undefined) return t.diagnostic(`not tried: ${obstacle}`);
+      if (!requires(t, noObstacle(obstacle))) return;
       const lan = new Lan();
       t.after(() => lan.stop());
       const terminal = new Terminal(lan, page);

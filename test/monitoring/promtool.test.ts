@@ -11,9 +11,7 @@ import { rulesText } from "../../src/cli/monitoring/rules.ts";
 import { exampleCluster, prometheusFiles, scrapeText } from "../../src/cli/monitoring/scrape.ts";
 import { folder } from "../cli/helpers.ts";
 import { queriesIn, rulesIn } from "./files.ts";
-
-const isMissing = spawnSync("promtool", ["--version"]).status !== 0;
-const NOT_TRIED = "not tried: this needs promtool, from the package prometheus";
+import { installed, requires } from "../support/requires.ts";
 
 /** By series: a value a minute, in promtool's notation. A list is by node, a text is for all three. Node a leads. */
 type Nodes = Readonly<Record<string, string | readonly string[]>>;
@@ -83,7 +81,7 @@ function promtool(cwd: string, files: Readonly<Record<string, string>>, ...args:
 }
 
 test("promtool accepts the configuration, the rules and the dashboard's queries", (t) => {
-  if (isMissing) return t.diagnostic(NOT_TRIED);
+  if (!requires(t, installed("promtool"))) return;
   const { config, rules, token, ca } = prometheusFiles;
   const files = { [config]: scrapeText(exampleCluster), [rules]: rulesText(), [token]: "", [ca]: "" };
   promtool(folder(t), files, "check", "config", "--lint-fatal", config);
@@ -93,7 +91,7 @@ test("promtool accepts the configuration, the rules and the dashboard's queries"
 
 test("each cause fires its rule once, and no other", (t) => {
   assert.deepEqual(new Set(cases.flatMap(({ fires }) => fires)), new Set(rulesIn(rulesText()).map(({ alert }) => alert)));
-  if (isMissing) return t.diagnostic(NOT_TRIED);
+  if (!requires(t, installed("promtool"))) return;
   const tests = cases.map(({ name, series, fires, at = "30m" }) => ({
     name, interval: "1m",
     // A healthy second cluster must not hide the first one's trouble.

@@ -1,7 +1,7 @@
 // Owns: the private copies of the checkout that mutants are put into. The checkout itself is never changed, and what is changed in it
 // during the run does not count.
 
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { edited, occurrences } from "./mutant.ts";
@@ -12,6 +12,8 @@ const PARTS = ["src", "test", "bench", "docs", "bin", "README.md", "CHANGELOG.md
 export class Copies {
   private readonly folder = mkdtempSync(join(tmpdir(), "pawl-mutants-"));
   private made = 0;
+  /** Copies are used again: making one, and compiling it under a new path, takes longer than most killers. */
+  private readonly idle: string[] = [];
 
   constructor(root: string) {
     for (const part of PARTS) cpSync(join(root, part), join(this.folder, "sound", part), { recursive: true });
@@ -20,8 +22,8 @@ export class Copies {
 
   /** A copy with these edits. Throws when one of them does not apply exactly once. */
   make(edits: readonly Edit[] = []): string {
-    const copy = join(this.folder, String(++this.made));
-    cpSync(join(this.folder, "sound"), copy, { recursive: true });
+    const copy = this.idle.pop() ?? join(this.folder, String(++this.made));
+    if (!existsSync(copy)) cpSync(join(this.folder, "sound"), copy, { recursive: true });
     for (const edit of edits) {
       const file = join(copy, edit.file);
       const text = readFileSync(file, "utf8");
@@ -32,8 +34,9 @@ export class Copies {
     return copy;
   }
 
-  remove(copy: string): void {
-    rmSync(copy, { recursive: true, force: true });
+  release(copy: string, edits: readonly Edit[]): void {
+    for (const { file } of edits) cpSync(join(this.folder, "sound", file), join(copy, file));
+    this.idle.push(copy);
   }
 
   close(): void {

@@ -1,8 +1,9 @@
 // Owns: `npm run mutants`: puts each mutant back into a copy of the code and lets its killer look for it. One line each: rules, killed or
 // alive, name, and which test or seed found it. Exits with 1 when one stays alive, or when something is wrong with the list or the code.
-//   npm run mutants -- [TEXT] [--only TEXT] [--workers W] [--json]
-// TEXT picks those with this rule, or with this text in the name or a file.
+//   npm run mutants -- [TEXT] [--only TEXT] [--sample N] [--workers W] [--json]
+// TEXT picks those with this rule, or with this text in the name or a file. --sample takes up to N of them, other ones at each commit.
 
+import { spawnSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { positive, refuse, taskArguments } from "../../bench/taskarguments.ts";
@@ -14,6 +15,7 @@ import type { Verdict } from "./runner.ts";
 
 const { values, positionals } = taskArguments({
   only: { type: "string" },
+  sample: { type: "string" },
   workers: { type: "string", default: String(availableParallelism()) },
   json: { type: "boolean", default: false },
 });
@@ -38,6 +40,14 @@ function has({ rules, name, edits }: Mutant, text: string): boolean {
   return rules.includes(text) || name.includes(text) || edits.some(({ file }) => file.includes(text));
 }
 
+/** Every nth mutant, starting at the number of commits, so that consecutive commits cover all of them. */
+function sampled(all: readonly Mutant[]): readonly Mutant[] {
+  if (values.sample === undefined) return all;
+  const stride = Math.ceil(all.length / positive("--sample", values.sample));
+  const commits = Number(spawnSync("git", ["rev-list", "--count", "HEAD"], { cwd: import.meta.dirname, encoding: "utf8" }).stdout ?? 0);
+  return all.filter((_, at) => at % stride === commits % stride);
+}
+
 /** What kills mutants must let the code pass as it is: each test file, and as many seeds. */
 function soundWork(chosen: readonly Mutant[]): Work[] {
   const killers = [...new Set(chosen.map(({ killer }) => killer))];
@@ -52,7 +62,7 @@ async function verdictOf({ mutant, sound }: Work): Promise<Verdict> {
     return { outcome: "broken", by: error instanceof Error ? error.message : String(error) };
   }
   const verdict = await judge(copy, mutant.killer);
-  copies.remove(copy);
+  copies.release(copy, mutant.edits);
   if (!sound) return verdict;
   return verdict.outcome === "alive" ? { outcome: "killed", by: "" } : { outcome: "broken", by: verdict.by };
 }
@@ -63,9 +73,11 @@ function print({ rules, name }: Mutant, { outcome, by }: Verdict, seconds: numbe
 }
 
 async function main(): Promise<number> {
-  const chosen = mutants.filter((mutant) => only.length === 0 || only.some((text) => has(mutant, text)));
+  const chosen = sampled(mutants.filter((mutant) => only.length === 0 || only.some((text) => has(mutant, text))));
   const count = { killed: 0, alive: 0, broken: 0 };
-  const queue: Work[] = [...soundWork(chosen), ...chosen.map((mutant) => ({ mutant, sound: false }))];
+  // A sample runs after the other tests, which have tried the code as it is.
+  const controls = values.sample === undefined ? soundWork(chosen) : [];
+  const queue: Work[] = [...controls, ...chosen.map((mutant) => ({ mutant, sound: false }))];
   const startedMs = performance.now();
   const work = async (): Promise<void> => {
     for (let next = queue.shift(); next; next = queue.shift()) {

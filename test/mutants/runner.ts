@@ -7,12 +7,13 @@ import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { realSystem } from "../../src/system.ts";
 import type { Timer } from "../../src/system.ts";
+import { underLoad } from "../support/load.ts";
 import type { Killer } from "./mutant.ts";
 
 export type Verdict = { readonly outcome: "killed" | "alive" | "broken"; readonly by: string };
 
 const TEST_TIMEOUT_MS = 30_000;
-const CLEARING_UP_MS = 5_000;
+const CLEARING_UP_MS = 1_000;
 const OUTPUT_KEPT = 100_000;
 const FAILED_TEST = /^ *not ok \d+ - (.*)\n/m;
 
@@ -28,7 +29,7 @@ export function endAll(): void {
 }
 
 async function play(copy: string, file: string): Promise<Verdict> {
-  const options = ["--test", "--test-reporter=tap", `--test-timeout=${TEST_TIMEOUT_MS}`];
+  const options = ["--test", "--test-reporter=tap", `--test-timeout=${underLoad(TEST_TIMEOUT_MS)}`];
   const { code, output } = await run(copy, [...options, join(copy, file)], FAILED_TEST);
   if (code === 0) return { outcome: "alive", by: file };
   const failed = FAILED_TEST.exec(output)?.[1] ?? file;
@@ -52,7 +53,8 @@ function reason(output: string): string {
 /** The code is that of the process; null when it was ended because `found` is in its output (R2). */
 function run(copy: string, args: readonly string[], found: RegExp): Promise<{ code: number | null; output: string }> {
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, args, { cwd: copy, stdio: ["ignore", "pipe", "pipe"], detached: true });
+    const env = { ...process.env, NODE_COMPILE_CACHE: join(copy, "compiled") };
+    const child = spawn(process.execPath, args, { cwd: copy, env, stdio: ["ignore", "pipe", "pipe"], detached: true });
     running.add(child);
     let output = "";
     let clearing: Timer | undefined;

@@ -142,7 +142,7 @@ test("connections that never finish their handshake, or fall silent, are closed 
   await closeAll(b);
 });
 
-test("garbage and a second stream end their own connection", async () => {
+test("garbage and a second stream end their own connection", { timeout: 120_000 }, async () => {
   const b = await lonelyNode();
   const raw = connectTcp({ host: "127.0.0.1", port: b.port });
   raw.on("error", () => undefined);

@@ -27,6 +27,7 @@ const bounded = { timeout: underLoad(240_000), killSignal: "SIGKILL" } as const;
 
 const PLUGIN = `import { exec, execSync } from "node:child_process";
 import { promisify } from "node:util";
+import { installed, requires, rootUser } from "../support/requires.ts";
 export const list = { type: "list", run: async ({ logger }) => {
   logger.info(String(execSync("${LIST}")).trim() + " and " + (await promisify(exec)("${LIST}")).stdout.trim());
 } };`;
@@ -152,7 +153,7 @@ function moduleOf(t: TestContext, text: string): string {
 }
 
 test("a command of shell.user gets none of the capabilities that let the node become that user", { skip }, async (t) => {
-  if (!isRoot || !existsSync("/usr/bin/setpriv")) return t.diagnostic("not tried: this needs root and setpriv");
+  if (!requires(t, rootUser, installed("/usr/bin/setpriv"))) return;
   const { node, client, folder } = await oneNode(t);
   chmodSync(folder, 0o777);
   const capabilities = "+kill,+setuid,+setgid,+dac_override";
@@ -165,7 +166,7 @@ test("a command of shell.user gets none of the capabilities that let the node be
 });
 
 test("a worker's commands run as --shell-user, with results and checkpoints, and are cleaned up after kill -9", { skip }, async (t) => {
-  if (!isRoot || !existsSync("/usr/bin/setpriv")) return t.diagnostic("not tried: this needs root and setpriv");
+  if (!requires(t, rootUser, installed("/usr/bin/setpriv"))) return;
   const { node, client, folder } = await oneNode(t);
   node.start();
   await node.ready();

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Page } from "playwright-core";
-import { findChromium, launch } from "../dashboard/chromium.ts";
+import { withChromium, launch } from "../dashboard/chromium.ts";
 import { Pawl, layOut, ran, until } from "../support/processes.ts";
 import type { RealCluster, RealNode } from "../support/processes.ts";
 import { CLIENT_SECRET, TestProvider, Visitor } from "../support/provider.ts";
@@ -156,10 +156,8 @@ async function afterRestore({ nodes, folder, first, env, client }: Stage): Promi
 
 test("company login in a cluster of three", async (t) => {
   const staged = await stage(t);
-  const chromium = await findChromium();
-  await t.test("in Chromium", { skip: "missing" in chromium && `not tried: ${chromium.missing}` }, async (inner) => {
-    assert.ok("path" in chromium);
-    const browser = await launch(chromium.path);
+  await t.test("in Chromium", withChromium(async (inner, path) => {
+    const browser = await launch(path);
     inner.after(() => browser.close());
     const page = await (await browser.newContext()).newPage();
     const addresses: string[] = [];
@@ -167,7 +165,7 @@ test("company login in a cluster of three", async (t) => {
     await inner.test("the dashboard", () => inDashboard(staged, page));
     await inner.test("pawl login", () => withBrowser(staged, page));
     for (const token of staged.provider.issued) assert.ok(!addresses.join().includes(token));
-  });
+  }));
   await t.test("pawl login by a code, while the member that began it is killed", () => withCode(staged));
   await t.test("a restored cluster has the mappings", () => afterRestore(staged));
 });

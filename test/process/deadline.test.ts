@@ -8,9 +8,10 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { endAfter } from "../../bin/deadline.mjs";
 import { processesNaming, temporaryFolder, until } from "../support/processes.ts";
+import { installed, requires } from "../support/requires.ts";
 
 test("at the deadline, a run that hangs is named and ended with all that it started", async (t) => {
-  if (spawnSync("ps").status !== 0) return t.diagnostic("not tried: this needs ps");
+  if (!requires(t, installed("ps"))) return;
   const folder = temporaryFolder(t, async () => spawnSync("/bin/sh", ["-c", `kill -9 ${processesNaming(folder).join(" ")}`]));
   const [file, left] = [join(folder, "stuck.test.mjs"), join(folder, "left.mjs")];
   writeFileSync(left, "setInterval(() => {}, 1000);");

@@ -63,13 +63,13 @@ test("the end waits for the log's last lines, but not for a reader that takes no
   closeSync(reader);
 });
 
-test("the whole scrape can be read, and memory is told in bytes", async () => {
+test("the whole scrape can be read, and memory is told in bytes", async (t) => {
   const told = families(await toldMetrics());
   const value = (name: string, label = ""): number => told.get(name)?.samples.get(name + label) ?? Number.NaN;
   const resident = value("pawl_process_resident_memory_bytes");
   assert.ok(resident > 20e6 && value("pawl_core_heap_used_bytes") > 1e6 && value("pawl_core_heap_used_bytes") < resident);
   assert.ok(value("pawl_process_cpu_seconds_total") > 0);
-  if (process.platform !== "linux") return;
+  if (!requires(t, linux)) return;
   const parts = ["anon", "file", "shmem"].map((kind) => value("pawl_resident_bytes", `{kind="${kind}"}`));
   const sum = parts.reduce((all, part) => all + part, 0);
   assert.ok(Math.abs(sum - resident) < 0.2 * resident, `${parts} of ${resident}`);

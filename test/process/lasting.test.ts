@@ -11,6 +11,7 @@ import type { Client } from "../../src/client/index.ts";
 import { ask, yearly } from "../support/asking.ts";
 import { Pawl, layOut, processesNaming, program, until } from "../support/processes.ts";
 import type { RealNode } from "../support/processes.ts";
+import { installed, requires } from "../support/requires.ts";
 
 const skip = process.platform !== "linux";
 const PATIENCE_MS = 60_000;
@@ -73,7 +74,7 @@ test("a log on a full disk ends neither a node nor a worker", { skip }, async (t
 });
 
 test("when their terminal is closed, a node and a worker stop in order", { skip }, async (t) => {
-  if (!existsSync("/usr/bin/script")) return t.diagnostic("not tried: this needs script(1) for a terminal");
+  if (!requires(t, installed("/usr/bin/script"))) return;
   const { node, client, folder, start, worker } = await stage(t);
   const terminals = [worker, start].map((args, at) => {
     const codeFile = join(folder, `code-${at}`);
@@ -96,7 +97,7 @@ test("a disk that runs out of inodes, then of bytes: the node says which, and go
   const { node, client, start } = await stage(t);
   mkdirSync((mounted = node.dataDir));
   const mount = spawnSync("mount", ["-t", "tmpfs", "-o", "size=330m,nr_inodes=2000", "pawl-test", mounted]);
-  if (mount.status !== 0) return t.diagnostic("not tried: this needs the right to mount a small file system");
+  if (!requires(t, { name: "the right to mount a file system", isMet: mount.status === 0 })) return;
   node.process = new Pawl(start);
   await node.ready();
   const kept: string[] = [];

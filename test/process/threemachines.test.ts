@@ -11,6 +11,7 @@ import { commandsOf, steady } from "../docs/console.ts";
 import { blocksOf, pageAt, root } from "../docs/pages.ts";
 import { ADMIN, Lan, lanObstacle } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
+import { noObstacle, requires } from "../support/requires.ts";
 
 const page = pageAt("docs/three-machines.md");
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
@@ -24,8 +25,7 @@ const PRIVATE = [
 const commands = commandsOf(page);
 
 async function lanOf(t: TestContext, machines: Readonly<Record<string, string>>): Promise<Lan | undefined> {
-  const obstacle = lanObstacle();
-  if (obstacle !== undefined) return void t.diagnostic(`not tried: ${obstacle}`);
+  if (!requires(t, noObstacle(lanObstacle()))) return undefined;
   const lan = new Lan();
   t.after(() => lan.stop());
   await lan.start(machines);

@@ -1,6 +1,7 @@
 // For tests that can't run on every machine.
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import type { TestContext } from "node:test";
 
 export type Requirement = { readonly name: string; readonly isMet: boolean };
@@ -8,6 +9,15 @@ export type Requirement = { readonly name: string; readonly isMet: boolean };
 /** Includes /proc, /dev/full and the programs that every distribution has, such as `setsid` and `timeout`. */
 export const linux: Requirement = { name: "Linux", isMet: process.platform === "linux" };
 export const rootUser: Requirement = { name: "root", isMet: process.getuid?.() === 0 };
+
+export function installed(program: string): Requirement {
+  return { name: program, isMet: spawnSync("/bin/sh", ["-c", 'command -v "$0"', program]).status === 0 };
+}
+
+/** For a check that returns what is missing, or undefined. */
+export function noObstacle(obstacle: string | undefined): Requirement {
+  return { name: `another machine (${obstacle})`, isMet: obstacle === undefined };
+}
 
 /**
  * Start a test with `if (!requires(t, linux)) return;`. If a requirement isn't met, the test is reported as skipped, with the reason.

@@ -160,7 +160,7 @@ function testSwitches(file: SourceFile): Finding[] {
   if (!file.path.startsWith("test/") || file.path === "test/support/requires.ts") return [];
   return perToken(file, (tokens, at) => {
     if (!TEST_NAMES.includes(tokens[at]?.text ?? "") || !standsAlone(tokens, at)) return undefined;
-    const advice = "every test always runs: repair it or delete it.";
+    const advice = "repair the test or delete it; if it can't run on every machine, use test/support/requires.ts.";
     if (reads(tokens, at + 1, ".") && TEST_SWITCHES.includes(tokens[at + 2]?.text ?? "")) return advice;
     const options = reads(tokens, at + 1, "(") && tokens[at + 2]?.kind === "string" && reads(tokens, at + 3, ",", "{") ? at + 4 : -1;
     if (options < 0) return undefined;

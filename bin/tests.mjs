@@ -1,0 +1,104 @@
+// Runs the named parts of the tests, or all of them. Prints a line when a file ends, and its whole output if it failed.
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { endAfter } from "./deadline.mjs";
+import { partGroups, parts, quickGroups } from "./testfiles.mjs";
+import { summarize } from "./testsummary.mjs";
+
+/** Most tests of real processes spend much of their time waiting. */
+const CONCURRENCY = 3;
+const MUTANT_SAMPLE = "12";
+const root = join(import.meta.dirname, "..");
+const entryFolder = join(root, "dist.tests");
+const allParts = ["quick", ...Object.keys(parts), "mutants"];
+const withExecutable = ["browser", "manual", "processes", "released", "bench"];
+const fileMinutes = Number(process.env.PAWL_TEST_MINUTES || 15);
+const running = new Set();
+let executable = process.env.PAWL_TEST_EXECUTABLE;
+
+const secondsSince = (startMs) => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`;
+const countsText = ({ passed, failed, skipped }) => `${passed} passed, ${failed} failed, ${skipped} skipped`;
+
+function total(results) {
+  const sum = (key) => results.reduce((count, result) => count + result[key], 0);
+  return { passed: sum("passed"), failed: sum("failed"), skipped: sum("skipped") };
+}
+
+function start(args, options) {
+  const child = spawn(process.execPath, args, { cwd: root, ...options });
+  const deadline = endAfter(fileMinutes, child);
+  running.add(child);
+  return child.once("exit", () => {
+    clearTimeout(deadline);
+    running.delete(child);
+  });
+}
+
+function entryFile({ name, files }) {
+  const paths = files.map((file) => join(root, "test", file));
+  if (paths.length === 1) return paths[0];
+  const entry = join(entryFolder, `${name.replaceAll(" ", "-")}.test.mjs`);
+  writeFileSync(entry, paths.map((path) => `import ${JSON.stringify(pathToFileURL(path).href)};\n`).join(""));
+  return entry;
+}
+
+async function runGroup(group, env) {
+  const startMs = performance.now();
+  const child = start(["--test", "--test-reporter=spec", entryFile(group)], { env, stdio: ["ignore", "pipe", "pipe"] });
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text) => (output += text));
+  const [code] = await once(child, "close");
+  writeFileSync(join(entryFolder, `${group.name.replaceAll(/[/ ]/g, "-")}.log`), output);
+  const result = summarize(output, code, Boolean(process.env.CI));
+  console.log(`${result.failed > 0 ? "✖" : "✔"} ${secondsSince(startMs).padStart(7)}  ${group.name} (${result.passed})`);
+  for (const line of result.details) console.log(`    ${line}`);
+  return result;
+}
+
+/** Empty where it can't be built, which test/process/executable.test.ts reports. */
+function buildExecutable() {
+  const { status } = spawnSync(process.execPath, [join(root, "bin", "binary.mjs")], { stdio: ["ignore", "ignore", "inherit"] });
+  return status === 0 ? join(root, "dist.binary", "pawl") : "";
+}
+
+async function runPart(part) {
+  const env = { ...process.env, PAWL_TEST_QUICK: part === "quick" ? "1" : "" };
+  if (part === "mutants") {
+    const [code] = await once(start(["test/mutants/main.ts", "--sample", MUTANT_SAMPLE], { env, stdio: "inherit" }), "close");
+    return { passed: Number(code === 0), failed: Number(code !== 0), skipped: 0 };
+  }
+  if (withExecutable.includes(part)) env.PAWL_TEST_EXECUTABLE = executable ??= buildExecutable();
+  const queue = part === "quick" ? quickGroups() : partGroups(part);
+  const results = [];
+  const drain = async () => {
+    while (queue.length > 0) results.push(await runGroup(queue.shift(), env));
+  };
+  await Promise.all(Array.from({ length: CONCURRENCY }, drain));
+  return total(results);
+}
+
+const names = process.argv.slice(2).flatMap((name) => (name === "deep" ? allParts.slice(1) : name));
+const unknown = names.find((name) => !allParts.includes(name));
+if (unknown !== undefined) {
+  console.error(`there is no part "${unknown}"; there are ${allParts.join(", ")}, and deep for all but quick`);
+  process.exit(2);
+}
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.on(signal, () => {
+    for (const child of running) child.kill(signal);
+    process.exit(signal === "SIGINT" ? 130 : 1);
+  });
+}
+mkdirSync(entryFolder, { recursive: true });
+const results = [];
+for (const part of names.length > 0 ? names : allParts) {
+  const startMs = performance.now();
+  console.log(`== ${part}`);
+  results.push(await runPart(part));
+  console.log(`== ${part} took ${secondsSince(startMs)} (${countsText(results.at(-1))})\n`);
+}
+console.log(countsText(total(results)));
+process.exitCode = total(results).failed > 0 ? 1 : 0;
