@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   mayWords, secretName, tokenBody, tokenCommand, tokenStanding, userBody, userCommand, userStanding,
-} from "../../src/dashboard/admitting.ts";
-import { auditCommand, auditQuery, fieldOf, wayWords, whatWords } from "../../src/dashboard/auditing.ts";
-import type { AccessToken, AuditRecord, User } from "../../src/dashboard/types.ts";
+} from "../../src/dashboard/access/grants.ts";
+import { auditCommand, auditQuery, fieldOf, wayWords, whatWords } from "../../src/dashboard/access/audit-records.ts";
+import type { AccessToken, AuditRecord, User } from "../../src/dashboard/app/types.ts";
 
 const nowMs = Date.parse("2026-02-12T10:00:00Z");
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { Problem, ask, change } from "../../src/dashboard/api.ts";
+import { Problem, ask, change } from "../../src/dashboard/app/api.ts";
 
 function answering(t: TestContext, response: () => Response): void {
   t.mock.method(globalThis, "fetch", async () => response());

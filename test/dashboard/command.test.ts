@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { definitionCommand } from "../../src/dashboard/command.ts";
+import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
 
 const add = ["pawl", "job", "add"];
 

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   changesOf, differences, headersIn, headersOf, isoOf, lineOf, rebased, variablesIn, variablesOf, withField, withNeed, wordsOf,
-} from "../../src/dashboard/editing.ts";
-import { placeRefusals } from "../../src/dashboard/refusals.ts";
-import { typeable } from "../../src/dashboard/words.ts";
+} from "../../src/dashboard/editor/draft.ts";
+import { placeRefusals } from "../../src/dashboard/editor/field-errors.ts";
+import { typeable } from "../../src/dashboard/format/humanize.ts";
 
 test("a change names only what differs, and takes back what is gone", () => {
   const was = {

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { definitionCommand } from "../../src/dashboard/command.ts";
-import { lastRun } from "../../src/dashboard/lastrun.ts";
-import { scheduleWords } from "../../src/dashboard/words.ts";
+import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
+import { lastRun } from "../../src/dashboard/jobs/last-run.ts";
+import { scheduleWords } from "../../src/dashboard/format/humanize.ts";
 
 test("the dashboard words a job that runs at boot, sums up its copies, and knows its flags", () => {
   const schedule = { at_boot: true };

@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { kinds } from "../../src/dashboard/alertkinds.ts";
-import type { AlertKind } from "../../src/dashboard/alertkinds.ts";
-import { standings, together } from "../../src/dashboard/chainstates.ts";
-import { definitionCommand } from "../../src/dashboard/command.ts";
-import { partOf, redriveMany } from "../../src/dashboard/deciding.ts";
-import { lastRun } from "../../src/dashboard/lastrun.ts";
-import { FIRST, alertCommand, definitionOf, nameFor, standingOf, whom } from "../../src/dashboard/telling.ts";
-import type { Alert, Graph, RecentRun } from "../../src/dashboard/types.ts";
+import { kinds } from "../../src/dashboard/alerts/channels.ts";
+import type { AlertKind } from "../../src/dashboard/alerts/channels.ts";
+import { standings, together } from "../../src/dashboard/graph/job-states.ts";
+import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
+import { partOf, redriveMany } from "../../src/dashboard/runs/dead-letters.ts";
+import { lastRun } from "../../src/dashboard/jobs/last-run.ts";
+import { FIRST, alertCommand, definitionOf, nameFor, standingOf, whom } from "../../src/dashboard/alerts/describe.ts";
+import type { Alert, Graph, RecentRun } from "../../src/dashboard/app/types.ts";
 
 type Node = Graph["nodes"][number];
 

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pictureOf } from "../../src/dashboard/graphing.ts";
-import type { Picture } from "../../src/dashboard/graphing.ts";
-import { rankAll } from "../../src/dashboard/ranking.ts";
-import type { Graph } from "../../src/dashboard/types.ts";
+import { pictureOf } from "../../src/dashboard/graph/layout.ts";
+import type { Picture } from "../../src/dashboard/graph/layout.ts";
+import { rankAll } from "../../src/dashboard/graph/ranks.ts";
+import type { Graph } from "../../src/dashboard/app/types.ts";
 import fc from "../support/fc.ts";
 
 const DESK = 1_190;

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hasRecovered, jobsWords, nightAt, recoveredWords, tallyOf } from "../../src/dashboard/night.ts";
-import { heldBack, isLate } from "../../src/dashboard/verdict.ts";
+import { hasRecovered, jobsWords, nightAt, recoveredWords, tallyOf } from "../../src/dashboard/overview/night-totals.ts";
+import { heldBack, isLate } from "../../src/dashboard/overview/health.ts";
 
 test("a night runs from 18:00 to 08:00 on the viewer's clock, also across daylight saving time", () => {
   for (const [zone, now, from, to] of [

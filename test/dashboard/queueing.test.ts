@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { queueChange, queueOptions, rateWords, reasonWords, reasonsIn, settingsOf, waitingIn } from "../../src/dashboard/queueing.ts";
-import type { Queue } from "../../src/dashboard/types.ts";
+import { queueChange, queueOptions, rateWords, reasonWords, reasonsIn, settingsOf, waitingIn } from "../../src/dashboard/cluster/queues.ts";
+import type { Queue } from "../../src/dashboard/app/types.ts";
 
 const bare: Queue = {
   name: "etl", weight: 1, max_concurrent: null, rate_limit: null, paused: null,

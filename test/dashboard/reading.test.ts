@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { labelsIn, labelsOf } from "../../src/dashboard/editing.ts";
-import { troubleOf, whatHappened } from "../../src/dashboard/failing.ts";
-import { instantIn } from "../../src/dashboard/instants.ts";
-import { badRow, lastRun } from "../../src/dashboard/lastrun.ts";
-import { columnOf, ordered } from "../../src/dashboard/order.ts";
-import { inLines, runSteps, scaleOf, spanFor, usual } from "../../src/dashboard/scale.ts";
-import type { Execution, ListedJob, RecentRun } from "../../src/dashboard/types.ts";
+import { labelsIn, labelsOf } from "../../src/dashboard/editor/draft.ts";
+import { troubleOf, whatHappened } from "../../src/dashboard/overview/failing-jobs.ts";
+import { instantIn } from "../../src/dashboard/format/timestamps.ts";
+import { badRow, lastRun } from "../../src/dashboard/jobs/last-run.ts";
+import { columnOf, ordered } from "../../src/dashboard/jobs/sort.ts";
+import { inLines, runSteps, scaleOf, spanFor, usual } from "../../src/dashboard/ui/time-scale.ts";
+import type { Execution, ListedJob, RecentRun } from "../../src/dashboard/app/types.ts";
 
 const NOON = Date.UTC(2026, 1, 12, 12);
 const MINUTE = 60_000;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { grantObstacle, grantWords, grantsIn, lacking, rightsOf } from "../../src/dashboard/rights.ts";
+import { grantObstacle, grantWords, grantsIn, lacking, rightsOf } from "../../src/dashboard/access/permissions.ts";
 import { permissions, roles } from "../../src/jobs/access.ts";
 
 test("a button says which permission it needs, and where", () => {

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { estimateOf, isInStep, jobTime, slowestOf } from "../../src/dashboard/chaintimes.ts";
-import type { ChainJob } from "../../src/dashboard/chaintimes.ts";
-import { lastLineOf, unstartedBefore } from "../../src/dashboard/runwords.ts";
-import type { Execution, Graph, RecentRun } from "../../src/dashboard/types.ts";
-import { isSlow, usualOf } from "../../src/dashboard/usual.ts";
+import { estimateOf, isInStep, jobTime, slowestOf } from "../../src/dashboard/graph/estimates.ts";
+import type { ChainJob } from "../../src/dashboard/graph/estimates.ts";
+import { lastLineOf, unstartedBefore } from "../../src/dashboard/runs/describe.ts";
+import type { Execution, Graph, RecentRun } from "../../src/dashboard/app/types.ts";
+import { isSlow, usualOf } from "../../src/dashboard/runs/usual-duration.ts";
 
 const NOW_MS = Date.parse("2026-12-20T06:00:00Z");
 const at = (seconds: number): string => new Date(NOW_MS + seconds * 1_000).toISOString();

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { needsTyping } from "../../src/dashboard/harm.ts";
-import { managedAmong, marksOf } from "../../src/dashboard/marks.ts";
-import { shortcutOf } from "../../src/dashboard/shortcuts.ts";
+import { needsTyping } from "../../src/dashboard/actions/confirmation-level.ts";
+import { managedAmong, marksOf } from "../../src/dashboard/jobs/badges.ts";
+import { shortcutOf } from "../../src/dashboard/app/shortcuts.ts";
 
 test("only a key with Alt acts, on any keyboard layout", () => {
   const plain = { code: "", ctrlKey: false, metaKey: false, altKey: false, shiftKey: false };

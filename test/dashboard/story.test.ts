@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { linkedWords } from "../../src/dashboard/auditing.ts";
-import { decisive, storyLines, suspects } from "../../src/dashboard/story.ts";
-import type { Revision } from "../../src/dashboard/story.ts";
-import type { AuditRecord, Execution } from "../../src/dashboard/types.ts";
+import { linkedWords } from "../../src/dashboard/access/audit-records.ts";
+import { decisive, storyLines, suspects } from "../../src/dashboard/jobs/timeline-entries.ts";
+import type { Revision } from "../../src/dashboard/jobs/timeline-entries.ts";
+import type { AuditRecord, Execution } from "../../src/dashboard/app/types.ts";
 
 const STATUSES: Readonly<Record<string, string>> = { "+": "completed", "-": "failed", "s": "skipped", "?": "unknown" };
 const FIELDS: Readonly<Record<string, string>> = { U: "payload.url", D: "description" };

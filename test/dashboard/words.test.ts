@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { placeOf, to } from "../../src/dashboard/address.ts";
-import { clock, moment, nextClockChange } from "../../src/dashboard/instants.ts";
-import { manyCommand, requestOf, selectionOf, selectionWords, toldOf, worthTelling } from "../../src/dashboard/operating.ts";
-import { plain } from "../../src/dashboard/plain.ts";
-import { scaleOf, stepsOf } from "../../src/dashboard/scale.ts";
-import type { Operation } from "../../src/dashboard/types.ts";
-import { cronWords, duration, fromNow, isoWords, scheduleWords, typeable } from "../../src/dashboard/words.ts";
+import { placeOf, to } from "../../src/dashboard/app/url.ts";
+import { clock, moment, nextClockChange } from "../../src/dashboard/format/timestamps.ts";
+import { manyCommand, requestOf, selectionOf, selectionWords, toldOf, worthTelling } from "../../src/dashboard/actions/bulk-operations.ts";
+import { plain } from "../../src/dashboard/format/sanitize.ts";
+import { scaleOf, stepsOf } from "../../src/dashboard/ui/time-scale.ts";
+import type { Operation } from "../../src/dashboard/app/types.ts";
+import { cronWords, duration, fromNow, isoWords, scheduleWords, typeable } from "../../src/dashboard/format/humanize.ts";
 
 const table = <From, To>(of: (from: From) => To, rows: readonly (readonly [From, To])[]): void => {
   for (const [from, expected] of rows) assert.deepEqual(of(from), expected, JSON.stringify(from));

@@ -1,24 +1,24 @@
 // Owns: the alerts: is somebody told when something goes wrong? Whom each tells of what, when it last did and will next, and a new one.
 
 import { useEffect, useState } from "preact/hooks";
-import { alertActions, jobActions } from "../actions.ts";
-import { useAnswer } from "../asking.ts";
-import { pagesOf } from "../failing.ts";
-import { useHeld, useOwnChange } from "../held.ts";
-import { returns } from "../live.ts";
-import { Act } from "../parts/acting.tsx";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { Head, Waiting } from "../parts/frame.tsx";
-import { NewAlert } from "../parts/newalert.tsx";
-import { Fresh } from "../parts/runs.tsx";
-import { State } from "../parts/state.tsx";
-import { Time } from "../parts/time.tsx";
-import { Undelivered } from "../parts/undelivered.tsx";
-import { to } from "../router.ts";
-import { eventWords, matchWords, standingOf, whom } from "../telling.ts";
-import type { Alert } from "../types.ts";
-import { count } from "../words.ts";
+import { alertActions, jobActions } from "../actions/actions.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { pagesOf } from "../overview/failing-jobs.ts";
+import { useHeld, useOwnChange } from "../app/stable-list.ts";
+import { returns } from "../app/live-stats.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { Head, Waiting } from "../ui/page-layout.tsx";
+import { NewAlert } from "../alerts/alert-form.tsx";
+import { Fresh } from "../runs/run-table.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { Undelivered } from "../alerts/undelivered.tsx";
+import { to } from "../app/router.ts";
+import { eventWords, matchWords, standingOf, whom } from "../alerts/describe.ts";
+import type { Alert } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
 
 const idOf = ({ job_id: id }: Alert): string => id;
 

@@ -1,22 +1,22 @@
 // Owns: the audit log: who changed what, when, and from where? Newest first, by book, person and time; and all of it as a file.
 
 import { useState } from "preact/hooks";
-import { ask, textOf } from "../api.ts";
-import { useAnswer } from "../asking.ts";
-import { BOOKS, auditCommand, auditQuery, fieldOf, linkedWords, wayWords, whatWords } from "../auditing.ts";
-import { notice } from "../doing.ts";
-import { useHeld } from "../held.ts";
-import { instantIn } from "../instants.ts";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { Filter } from "../parts/filter.tsx";
-import { Empty, Head, Waiting } from "../parts/frame.tsx";
-import { Fresh } from "../parts/runs.tsx";
-import { Time } from "../parts/time.tsx";
-import { place, refine, to } from "../router.ts";
-import { zone, zoneWord } from "../settings.ts";
-import type { AuditRecord } from "../types.ts";
-import { count } from "../words.ts";
+import { ask, textOf } from "../app/api.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { BOOKS, auditCommand, auditQuery, fieldOf, linkedWords, wayWords, whatWords } from "../access/audit-records.ts";
+import { notice } from "../actions/run-action.ts";
+import { useHeld } from "../app/stable-list.ts";
+import { instantIn } from "../format/timestamps.ts";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { Filter } from "../ui/filter.tsx";
+import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
+import { Fresh } from "../runs/run-table.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { place, refine, to } from "../app/router.ts";
+import { zone, zoneWord } from "../app/preferences.ts";
+import type { AuditRecord } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
 
 /** Of a file all is read: as much at once as a node answers. */
 const FILE_PAGE = 1_000;

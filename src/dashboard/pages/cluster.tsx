@@ -1,20 +1,20 @@
 // Owns: the cluster: will it survive the next failure? Its members, who leads, how far each is behind, and the nodes that run jobs.
 
-import { clusterActions, memberActions, nodeActions } from "../actions.ts";
-import { useAnswer } from "../asking.ts";
-import { Act } from "../parts/acting.tsx";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { EndingCertificates } from "../parts/certificates.tsx";
-import { Head, Section, Waiting } from "../parts/frame.tsx";
-import { Halted } from "../parts/halt.tsx";
-import { Slots } from "../parts/slots.tsx";
-import { State } from "../parts/state.tsx";
-import { Workers, capacity } from "../parts/workers.tsx";
-import { to } from "../router.ts";
-import { byName } from "../rowsorting.ts";
-import type { Cluster as Members, WorkerNode } from "../types.ts";
-import { count, duration } from "../words.ts";
+import { clusterActions, memberActions, nodeActions } from "../actions/actions.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { EndingCertificates } from "../cluster/certificates.tsx";
+import { Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Halted } from "../cluster/pause-banner.tsx";
+import { Slots } from "../cluster/slots.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Workers, capacity } from "../cluster/workers.tsx";
+import { to } from "../app/router.ts";
+import { byName } from "../ui/row-order.ts";
+import type { Cluster as Members, WorkerNode } from "../app/types.ts";
+import { count, duration } from "../format/humanize.ts";
 
 const SKEW_MS = 500;
 /** As `limits.jobsGrownMax`, which the dashboard may not import. */

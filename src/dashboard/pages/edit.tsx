@@ -4,21 +4,21 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { runsPrograms } from "../../jobs/access.ts";
-import { Problem, ask, change, textOf } from "../api.ts";
-import { obstacle, notice } from "../doing.ts";
-import { definitionCommand } from "../command.ts";
-import { changesOf, definitionOf, differences, lineOf, rebased, textIn } from "../editing.ts";
-import type { Fields } from "../editing.ts";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { refusalsIn, refuse, unreadable } from "../parts/field.tsx";
-import { FORM_ID, Form } from "../parts/form.tsx";
-import { ErrorText, Head, Section } from "../parts/frame.tsx";
-import { Managed } from "../parts/managed.tsx";
-import { goSaved, place, to } from "../router.ts";
-import { localZone } from "../settings.ts";
-import type { Job } from "../types.ts";
-import { count } from "../words.ts";
+import { Problem, ask, change, textOf } from "../app/api.ts";
+import { obstacle, notice } from "../actions/run-action.ts";
+import { definitionCommand } from "../editor/cli-command.ts";
+import { changesOf, definitionOf, differences, lineOf, rebased, textIn } from "../editor/draft.ts";
+import type { Fields } from "../editor/draft.ts";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { refusalsIn, refuse, unreadable } from "../editor/text-field.tsx";
+import { FORM_ID, Form } from "../editor/job-form.tsx";
+import { ErrorText, Head, Section } from "../ui/page-layout.tsx";
+import { Managed } from "../jobs/managed-banner.tsx";
+import { goSaved, place, to } from "../app/router.ts";
+import { localZone } from "../app/preferences.ts";
+import type { Job } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
 
 type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 

@@ -1,19 +1,19 @@
 // Owns: the list of executions of all jobs, live ones first.
 
 import { useMemo } from "preact/hooks";
-import { useAnswer } from "../asking.ts";
-import { useHeld } from "../held.ts";
-import { tookMs } from "../lastrun.ts";
-import { nowMs } from "../live.ts";
-import { Filter } from "../parts/filter.tsx";
-import { Empty, Head, Waiting } from "../parts/frame.tsx";
-import { Runs, runId } from "../parts/runs.tsx";
-import { place, refine, to } from "../router.ts";
-import { latestFirst } from "../rowsorting.ts";
-import { useTimedJobs } from "../timing.ts";
-import type { Execution } from "../types.ts";
-import { SLOWER_BY_MS } from "../usual.ts";
-import { count } from "../words.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { useHeld } from "../app/stable-list.ts";
+import { tookMs } from "../jobs/last-run.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { Filter } from "../ui/filter.tsx";
+import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
+import { Runs, runId } from "../runs/run-table.tsx";
+import { place, refine, to } from "../app/router.ts";
+import { latestFirst } from "../ui/row-order.ts";
+import { useTimedJobs } from "../runs/fetch-durations.ts";
+import type { Execution } from "../app/types.ts";
+import { SLOWER_BY_MS } from "../runs/usual-duration.ts";
+import { count } from "../format/humanize.ts";
 
 const STATUSES = ["queued", "running", "completed", "warned", "failed", "cancelled", "missed", "skipped", "unknown"];
 const SINCE = { hour: "in the last hour", day: "in the last day", week: "in the last week" };

@@ -1,17 +1,17 @@
 // Owns: the forecast: when will it be tight? A row for each hour, a cell for each minute, and the busiest minutes with their jobs.
 
-import { useAnswer } from "../asking.ts";
-import { atMoment, clock, date } from "../instants.ts";
-import { nowMs } from "../live.ts";
-import { Among, notable } from "../parts/among.tsx";
-import { Columns } from "../parts/columns.tsx";
-import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
-import { Spreading } from "../parts/spreading.tsx";
-import { Time } from "../parts/time.tsx";
-import { go, place, to } from "../router.ts";
-import { zone } from "../settings.ts";
-import type { Forecast as Coming, Queue } from "../types.ts";
-import { count } from "../words.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { atMoment, clock, date } from "../format/timestamps.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { Among, notable } from "../overview/job-sample.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Spreading } from "../overview/jitter-advice.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { go, place, to } from "../app/router.ts";
+import { zone } from "../app/preferences.ts";
+import type { Forecast as Coming, Queue } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
 
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;

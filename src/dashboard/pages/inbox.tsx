@@ -2,13 +2,13 @@
 
 import type { Static } from "typebox";
 import type { listedMails, wholeMail } from "../../api/inbox.ts";
-import { useAnswer } from "../asking.ts";
-import { Command } from "../parts/command.tsx";
-import { FactList } from "../parts/factlist.tsx";
-import { Empty, Head, Waiting } from "../parts/frame.tsx";
-import { Time } from "../parts/time.tsx";
-import { place, to } from "../router.ts";
-import { count } from "../words.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { Command } from "../ui/copy-command.tsx";
+import { FactList } from "../ui/description-list.tsx";
+import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { place, to } from "../app/router.ts";
+import { count } from "../format/humanize.ts";
 
 type ListedMails = Static<typeof listedMails>;
 

@@ -2,27 +2,27 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { actionsOf } from "../actions.ts";
-import { useAnswer } from "../asking.ts";
-import { atMoment } from "../instants.ts";
-import { nowMs } from "../live.ts";
-import { Act, Commands } from "../parts/acting.tsx";
-import { Head, Section, Waiting } from "../parts/frame.tsx";
-import { DidItRun } from "../parts/diditrun.tsx";
-import { Chain } from "../parts/graph.tsx";
-import { About } from "../parts/definition.tsx";
-import { JobRibbon } from "../parts/jobribbon.tsx";
-import { Story, StoryNotes } from "../parts/story.tsx";
-import { NextTimes } from "../parts/nexttimes.tsx";
-import { LatestRuns, isOver } from "../parts/latestruns.tsx";
-import { place, to } from "../router.ts";
-import { jobZone, zone } from "../settings.ts";
-import type { Execution, Graph, Job as Definition } from "../types.ts";
-import { waitText } from "../waiting.ts";
-import { fromNow, typeable } from "../words.ts";
-import { NextAfterEnd, OneRunButtons, SkipMark, SkippedRuns } from "../parts/onerun.tsx";
-import { lastWords } from "../onerun.ts";
-import { CopyList, CopyOf } from "../parts/copies.tsx";
+import { actionsOf } from "../actions/actions.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { atMoment } from "../format/timestamps.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { Act, Commands } from "../actions/buttons.tsx";
+import { Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { DidItRun } from "../jobs/why-form.tsx";
+import { Chain } from "../graph/graph.tsx";
+import { About } from "../jobs/definition.tsx";
+import { JobRibbon } from "../jobs/duration-chart.tsx";
+import { Story, StoryNotes } from "../jobs/timeline.tsx";
+import { NextTimes } from "../editor/schedule-preview.tsx";
+import { LatestRuns, isOver } from "../jobs/latest-runs.tsx";
+import { place, to } from "../app/router.ts";
+import { jobZone, zone } from "../app/preferences.ts";
+import type { Execution, Graph, Job as Definition } from "../app/types.ts";
+import { waitText } from "../format/wait-reason.ts";
+import { fromNow, typeable } from "../format/humanize.ts";
+import { NextAfterEnd, OneRunButtons, SkipMark, SkippedRuns } from "../jobs/upcoming-runs.tsx";
+import { lastWords } from "../actions/trigger-skip.ts";
+import { CopyList, CopyOf } from "../jobs/node-copies.tsx";
 
 const RUNS = 24;
 

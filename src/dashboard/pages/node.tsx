@@ -2,21 +2,21 @@
 
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
-import { nodeActions } from "../actions.ts";
-import { useAnswer } from "../asking.ts";
-import { useHeld } from "../held.ts";
-import { Act, Commands } from "../parts/acting.tsx";
-import { FactList } from "../parts/factlist.tsx";
-import type { FactRow } from "../parts/factlist.tsx";
-import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
-import { Halted } from "../parts/halt.tsx";
-import { NodeState } from "../parts/nodestate.tsx";
-import { Runs, runId } from "../parts/runs.tsx";
-import { place, to } from "../router.ts";
-import { latestFirst } from "../rowsorting.ts";
-import { versionWords } from "../parts/workers.tsx";
-import type { Execution, WorkerNode } from "../types.ts";
-import { count, typeable } from "../words.ts";
+import { nodeActions } from "../actions/actions.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { useHeld } from "../app/stable-list.ts";
+import { Act, Commands } from "../actions/buttons.tsx";
+import { FactList } from "../ui/description-list.tsx";
+import type { FactRow } from "../ui/description-list.tsx";
+import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Halted } from "../cluster/pause-banner.tsx";
+import { NodeState } from "../cluster/node-status.tsx";
+import { Runs, runId } from "../runs/run-table.tsx";
+import { place, to } from "../app/router.ts";
+import { latestFirst } from "../ui/row-order.ts";
+import { versionWords } from "../cluster/workers.tsx";
+import type { Execution, WorkerNode } from "../app/types.ts";
+import { count, typeable } from "../format/humanize.ts";
 
 const EVERY_MS = 2_000;
 const MOST = 100;

@@ -1,22 +1,22 @@
 // Owns: the people: who may do what? Users and tokens, what each may do in plain words, and new ones.
 
-import { removingToken, userActions } from "../accessactions.ts";
-import { tokenStanding, userStanding } from "../admitting.ts";
-import { useAnswer } from "../asking.ts";
-import { nowMs } from "../live.ts";
-import { Act } from "../parts/acting.tsx";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { Empty, Head, Section, Waiting } from "../parts/frame.tsx";
-import { Groups } from "../parts/groups.tsx";
-import { Namespaces } from "../parts/namespaces.tsx";
-import { AddToken, AddUser } from "../parts/newaccess.tsx";
-import { State } from "../parts/state.tsx";
-import { Time } from "../parts/time.tsx";
-import { grantObstacle, grantWords } from "../rights.ts";
-import { me, rights } from "../session.ts";
-import type { AccessToken, User } from "../types.ts";
-import { count } from "../words.ts";
+import { removingToken, userActions } from "../access/actions.ts";
+import { tokenStanding, userStanding } from "../access/grants.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Groups } from "../access/oidc-groups.tsx";
+import { Namespaces } from "../cluster/namespaces.tsx";
+import { AddToken, AddUser } from "../access/user-token-forms.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { grantObstacle, grantWords } from "../access/permissions.ts";
+import { me, rights } from "../app/session.ts";
+import type { AccessToken, User } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
 
 export function People() {
   const users = useAnswer<User[]>("/users");

@@ -1,21 +1,21 @@
 // Owns: the queues: does somebody wait, and for what? What runs and waits in each, what is set of it, and who paused it.
 
-import { queueActions, settingQueue } from "../actions.ts";
-import { useAnswer } from "../asking.ts";
-import { useHeld } from "../held.ts";
-import { nowMs, standing } from "../live.ts";
-import { Act } from "../parts/acting.tsx";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { Head, Waiting } from "../parts/frame.tsx";
-import { Halted } from "../parts/halt.tsx";
-import { Fresh } from "../parts/runs.tsx";
-import { State } from "../parts/state.tsx";
-import { Time } from "../parts/time.tsx";
-import { rateWords, reasonWords, reasonsIn, waitingIn } from "../queueing.ts";
-import { to } from "../router.ts";
-import type { Queue } from "../types.ts";
-import { count, duration } from "../words.ts";
+import { queueActions, settingQueue } from "../actions/actions.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { useHeld } from "../app/stable-list.ts";
+import { nowMs, standing } from "../app/live-stats.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { Head, Waiting } from "../ui/page-layout.tsx";
+import { Halted } from "../cluster/pause-banner.tsx";
+import { Fresh } from "../runs/run-table.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { rateWords, reasonWords, reasonsIn, waitingIn } from "../cluster/queues.ts";
+import { to } from "../app/router.ts";
+import type { Queue } from "../app/types.ts";
+import { count, duration } from "../format/humanize.ts";
 
 const MOST = 1000;
 const EVERY_MS = 2_000;

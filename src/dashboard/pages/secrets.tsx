@@ -1,25 +1,25 @@
 // Owns: the secrets: which are there, and who changed them last? Their values go in here and never come out.
 
 import { useState } from "preact/hooks";
-import { secretActions, secretIn } from "../accessactions.ts";
-import { secretName } from "../admitting.ts";
-import { change } from "../api.ts";
-import { useAnswer } from "../asking.ts";
-import { obstacle } from "../doing.ts";
-import type { Notice } from "../doing.ts";
-import { Act } from "../parts/acting.tsx";
-import { Columns } from "../parts/columns.tsx";
-import { Command } from "../parts/command.tsx";
-import { Text } from "../parts/field.tsx";
-import { Filter } from "../parts/filter.tsx";
-import { Empty, Head, Waiting } from "../parts/frame.tsx";
-import { Making } from "../parts/newaccess.tsx";
-import { State } from "../parts/state.tsx";
-import { Time } from "../parts/time.tsx";
-import { place } from "../router.ts";
-import { rights } from "../session.ts";
-import type { Secret } from "../types.ts";
-import { count, typeable } from "../words.ts";
+import { secretActions, secretIn } from "../access/actions.ts";
+import { secretName } from "../access/grants.ts";
+import { change } from "../app/api.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { obstacle } from "../actions/run-action.ts";
+import type { Notice } from "../actions/run-action.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { Text } from "../editor/text-field.tsx";
+import { Filter } from "../ui/filter.tsx";
+import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
+import { Making } from "../access/user-token-forms.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { place } from "../app/router.ts";
+import { rights } from "../app/session.ts";
+import type { Secret } from "../app/types.ts";
+import { count, typeable } from "../format/humanize.ts";
 
 const PAGE = 1000;
 const DEFAULT = "default";

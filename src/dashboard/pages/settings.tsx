@@ -1,16 +1,16 @@
 // Owns: the settings: how do I see it? Zone, theme, keys, and the session.
 
 import { signal } from "@preact/signals";
-import { FactList } from "../parts/factlist.tsx";
-import type { FactRow } from "../parts/factlist.tsx";
-import { Head, Section } from "../parts/frame.tsx";
-import { Holidays } from "../parts/holidays.tsx";
-import { KeyList } from "../parts/keylist.tsx";
-import { Time } from "../parts/time.tsx";
-import { NewPassword } from "../parts/newpassword.tsx";
-import { me, signOut } from "../session.ts";
-import { localZone, theme, zoneChoice } from "../settings.ts";
-import type { Theme, ZoneChoice } from "../settings.ts";
+import { FactList } from "../ui/description-list.tsx";
+import type { FactRow } from "../ui/description-list.tsx";
+import { Head, Section } from "../ui/page-layout.tsx";
+import { Holidays } from "../overview/holidays.tsx";
+import { KeyList } from "../app/shortcut-list.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { NewPassword } from "../access/password-form.tsx";
+import { me, signOut } from "../app/session.ts";
+import { localZone, theme, zoneChoice } from "../app/preferences.ts";
+import type { Theme, ZoneChoice } from "../app/preferences.ts";
 
 export function Settings() {
   const session = me.value;

@@ -1,17 +1,17 @@
 // Owns: the wall: the overview's sentence, last night and the ribbon, large enough to read across a room. Nobody operates a wall, so when
 // its figures are old, the headline says that in their place.
 
-import { signedOut } from "../api.ts";
-import { moment } from "../instants.ts";
-import { heardAtMs, isWithheld, live, lostSinceMs, nowMs } from "../live.ts";
-import { Head } from "../parts/frame.tsx";
-import { LastNight } from "../parts/lastnight.tsx";
-import { Ribbon, useRibbon } from "../parts/ribbon.tsx";
-import { Time } from "../parts/time.tsx";
-import { verdict } from "../parts/verdict.tsx";
-import { to } from "../router.ts";
-import { me } from "../session.ts";
-import { zone, zoneWord } from "../settings.ts";
+import { signedOut } from "../app/api.ts";
+import { moment } from "../format/timestamps.ts";
+import { heardAtMs, isWithheld, live, lostSinceMs, nowMs } from "../app/live-stats.ts";
+import { Head } from "../ui/page-layout.tsx";
+import { LastNight } from "../overview/last-night.tsx";
+import { Ribbon, useRibbon } from "../overview/activity-chart.tsx";
+import { Time } from "../ui/timestamp.tsx";
+import { verdict } from "../overview/health-headline.tsx";
+import { to } from "../app/router.ts";
+import { me } from "../app/session.ts";
+import { zone, zoneWord } from "../app/preferences.ts";
 import { saidOf, useFailing } from "./overview.tsx";
 
 /** Why the wall can't be believed; undefined while it is live. */

@@ -1,0 +1,50 @@
+// Owns: the name of who is signed in, and what stands behind it: the pages of access and settings, and the way out.
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import { place, to } from "../app/router.ts";
+import { me, signOut } from "../app/session.ts";
+import { confirmLeaving } from "../app/unsaved-changes.ts";
+
+type AccountProps = { readonly pages: readonly { readonly path: readonly string[]; readonly title?: string }[] };
+
+export function Account({ pages }: AccountProps) {
+  const box = useRef<HTMLDetailsElement>(null);
+  const [isOpen, open] = useState(false);
+  const [here = ""] = place.value.parts;
+  useEffect(() => open(false), [place.value]);
+  useEffect(() => {
+    if (!isOpen) return undefined;
+    const outside = ({ target }: Event): void => {
+      if (!(target instanceof Node && box.current?.contains(target) === true)) open(false);
+    };
+    const escape = ({ key }: KeyboardEvent): void => {
+      if (key !== "Escape") return;
+      open(false);
+      box.current?.querySelector("summary")?.focus();
+    };
+    addEventListener("pointerdown", outside);
+    addEventListener("focusin", outside);
+    addEventListener("keydown", escape);
+    return () => {
+      removeEventListener("pointerdown", outside);
+      removeEventListener("focusin", outside);
+      removeEventListener("keydown", escape);
+    };
+  }, [isOpen]);
+  const name = me.value?.name ?? "";
+  return (
+    <details ref={box} class="account" open={isOpen} onToggle={({ currentTarget: { open: now } }) => open(now)}>
+      <summary title={`Logged in as ${name}`}>{name}</summary>
+      <nav aria-label={`Logged in as ${name}`}>
+        {pages.map(({ path, title }) => (
+          <a key={title} href={to(path)} aria-current={here === path[0] ? "page" : undefined}>
+            {title}
+          </a>
+        ))}
+        <button type="button" class="plain" onClick={() => confirmLeaving(() => void signOut())}>
+          Log out
+        </button>
+      </nav>
+    </details>
+  );
+}

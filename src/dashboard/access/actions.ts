@@ -1,0 +1,118 @@
+// Owns: what can be done with users, tokens and secrets: rows like those of actions/actions.ts.
+
+import type { Action, Done } from "../actions/actions.ts";
+import { mayWords } from "./grants.ts";
+import { change } from "../app/api.ts";
+import { grantsIn } from "./permissions.ts";
+import type { AccessToken, Secret, User } from "../app/types.ts";
+
+const user = (name: string): string => `/users/${encodeURIComponent(name)}`;
+
+type MadeCode = { readonly name: string; readonly code: string | null };
+
+/** A link and a command by which somebody signs in for the first time. */
+export function toldCode({ name, code }: MadeCode, origin: string): Done {
+  if (code === null) return { text: `${name} has a new code, but the response that contained it was lost. Create another one.` };
+  return {
+    text: `${name} can log in with this link once, within an hour`,
+    once: {
+      name: "The link",
+      secret: `${origin}/login#${code}`,
+      others: [{ label: "Or in a terminal:", text: `pawl login --server ${origin} --code ${code}` }],
+    },
+  };
+}
+
+const OF_GRANTS =
+  "Roles are viewer, submitter, operator and admin. Enter one per namespace, or use @* for all, like submitter@reports viewer@*";
+
+export function userActions({ name: own, grants }: User): { readonly set: Action; readonly code: Action; readonly remove: Action } {
+  return {
+    set: {
+      name: "set-user",
+      label: "Edit grants",
+      title: "Edit the grants of",
+      permission: "access:admin",
+      asks: [{ name: "grants", label: "Grants", value: grants.join(" "), hint: "submitter@reports", says: mayWords }],
+      about: `${OF_GRANTS}. These replace all of ${own}'s current grants immediately.`,
+      command: (name, typed) => ["pawl", "user", "set", name, ...grantOptions(typed?.["grants"] ?? grants.join(" "))],
+      call: async (name, typed = {}) => {
+        const next = grantsIn(typed["grants"] ?? "");
+        await change(`Updating ${name}`, "PUT", user(name), { grants: next });
+        return { text: `${name} ${mayWords(next.join(" ")).replace(/^M/, "m")}.` };
+      },
+    },
+    code: {
+      name: "user-code",
+      label: "New code",
+      permission: "access:admin",
+      command: (name) => ["pawl", "user", "code", name],
+      call: async (name) => toldCode(await change<MadeCode>(`Creating a code for ${name}`, "POST", `${user(name)}/code`), location.origin),
+    },
+    remove: {
+      name: "delete-user",
+      label: "Delete",
+      permission: "access:admin",
+      warning: "This user and their personal tokens lose access. The jobs they created are kept.",
+      command: (name) => ["pawl", "user", "rm", name],
+      call: async (name) => {
+        await change(`Deleting ${name}`, "DELETE", user(name));
+        return { text: `${name} was deleted.` };
+      },
+    },
+  };
+}
+
+function grantOptions(text: string): readonly string[] {
+  const grants = text.split(/[\s,]+/).filter((grant) => grant !== "");
+  return (grants.length === 0 ? ["none"] : grants).flatMap((grant) => ["--grant", grant]);
+}
+
+/** Everybody may end his own ones. */
+export function removingToken({ owner }: AccessToken, me: string | undefined): Action {
+  return {
+    name: "delete-token",
+    label: "Delete",
+    permission: owner !== null && owner === me ? undefined : "access:admin",
+    warning: "Programs that use it lose access immediately.",
+    command: (name) => ["pawl", "token", "rm", name],
+    call: async (name) => {
+      await change(`Deleting the token ${name}`, "DELETE", `/tokens/${encodeURIComponent(name)}`);
+      return { text: `The token ${name} was deleted.` };
+    },
+  };
+}
+
+/** As it is kept: the end of a last line is not a part of it. */
+export function secretIn(text: string): string {
+  return text.replace(/\r?\n$/, "");
+}
+
+export function secretActions({ namespace }: Pick<Secret, "namespace">): { readonly replace: Action; readonly remove: Action } {
+  return {
+    replace: {
+      name: "set-secret",
+      label: "Replace",
+      permission: "secrets:write",
+      asks: [{ name: "value", label: "New value", note: "It can't be viewed after you save it", isNeeded: true, isHidden: true }],
+      about: "Jobs use the new value from their next attempt.",
+      command: (name) => ["pawl", "secret", "set", name, "--namespace", namespace],
+      call: async (name, typed = {}) => {
+        const value = secretIn(typed["value"] ?? "");
+        await change(`Setting ${name}`, "PUT", `/secrets/${encodeURIComponent(name)}`, { namespace, value });
+        return { text: `${name} has a new value.` };
+      },
+    },
+    remove: {
+      name: "delete-secret",
+      label: "Delete",
+      permission: "secrets:write",
+      warning: "Jobs that use it will fail until it is set again.",
+      command: (name) => ["pawl", "secret", "rm", name, "--namespace", namespace],
+      call: async (name) => {
+        await change(`Deleting ${name}`, "DELETE", `/secrets/${encodeURIComponent(name)}?namespace=${encodeURIComponent(namespace)}`);
+        return { text: `${name} was deleted.` };
+      },
+    },
+  };
+}

@@ -1,0 +1,87 @@
+// Owns: audit records in plain words, and the question that the filters of the page ask. Pure.
+
+import { auditWords } from "../../client/auditwords.ts";
+import { offsetMinutes } from "../format/timestamps.ts";
+import { grantWords, listed } from "./permissions.ts";
+import type { AuditRecord } from "../app/types.ts";
+import { typeable } from "../format/humanize.ts";
+
+export const BOOKS = { access: "access", work: "jobs" } as const;
+export const PAGE = 100;
+
+const grantsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : []);
+const mays = (grants: readonly string[]): string => (grants.length === 0 ? "may not do anything" : listed(grants.map(grantWords)));
+
+/** "changed what carla may do: may look at jobs in reports, before: may do nothing". */
+export function whatWords({ action, target = "", namespace, count = 1, until, change = {} }: AuditRecord): string {
+  const [before, after] = (change["grants"] ?? []).map(grantsOf);
+  if (action === "group.update") return `updated the group ${target}${after === undefined ? "" : `, whose members ${mays(after)}`}`;
+  if (/^(user|token)\.update$/.test(action)) {
+    if (before?.join() === after?.join()) return `changed how ${target} logs in`;
+    return `changed the grants of ${target}; now: ${mays(after ?? [])}; before: ${mays(before ?? [])}`;
+  }
+  const done = `${auditWords[action] ?? action} ${target}`.trim();
+  if (action === "group.create") return `${done}, whose members ${mays(after ?? [])}`;
+  if (action.endsWith(".create") && after !== undefined)
+    return `${done}, who ${mays(after)}`.replace(/^created the token (.*), who /, "created the token $1, which ");
+  // Of people it says only who may read the record.
+  const where = namespace === undefined || /^(user|token)\./.test(action) ? "" : ` in ${namespace}`;
+  return count > 1 ? `${done} to ${until} (${count.toLocaleString("en")} in total)${where}` : `${done}${where}`;
+}
+
+type LinkedWords = {
+  readonly before: string;
+  readonly after: string;
+  readonly path: readonly string[];
+  readonly query: Readonly<Record<string, string>>;
+};
+
+function pathOf(action: string, target: string): readonly string[] | undefined {
+  const [sort = ""] = action.split(".");
+  if (sort === "job" || sort === "alert") return ["jobs", target];
+  if (sort === "execution") return ["executions", target];
+  if (sort === "drain") return ["nodes", target];
+  if (action.endsWith(".delete") && sort !== "queue") return undefined;
+  const page = { user: "people", token: "people", group: "people", secret: "secrets", queue: "queues", member: "cluster" }[sort];
+  return page === undefined ? undefined : [page];
+}
+
+/** A record's words around its target, and the page that shows the target. Undefined if none does, as for "500 jobs" of an import. */
+export function linkedWords(record: AuditRecord): LinkedWords | undefined {
+  const { action, target = "", namespace } = record;
+  const path = target === "" || /^\d+ jobs$/.test(target) ? undefined : pathOf(action, target);
+  // A name can also be a word of the sentence, so a mark finds its place.
+  const [before = "", after] = whatWords({ ...record, target: "\0" }).split("\0");
+  if (path === undefined || after === undefined) return undefined;
+  return { before, after, path, query: path[0] === "secrets" && namespace !== undefined ? { namespace } : {} };
+}
+
+/** "by login, from 10.0.0.9 at node-b" */
+export function wayWords({ via, from, node }: AuditRecord): string {
+  return [via ?? "admin token", from === undefined ? "" : `from ${from}`, node === undefined ? "" : `on ${node}`]
+    .filter((part) => part !== "")
+    .join(" ");
+}
+
+/** What the address asks for; `cursor` for older ones. */
+export function auditQuery(query: URLSearchParams, cursor = query.get("cursor") ?? "", limit = PAGE): URLSearchParams {
+  const asked = new URLSearchParams({ limit: String(limit) });
+  const fields = { book: query.get("book"), principal: query.get("who"), from: query.get("from"), to: query.get("to"), cursor };
+  for (const [name, value] of Object.entries(fields)) if (value !== null && value !== "") asked.set(name, value);
+  return asked;
+}
+
+export function auditCommand(query: URLSearchParams): string {
+  const options = { book: "--book", who: "--by", from: "--from", to: "--to" } as const;
+  const given = Object.entries(options).flatMap(([name, option]) => {
+    const value = query.get(name) ?? "";
+    return value === "" ? [] : [option, value];
+  });
+  return typeable(["pawl", "audit", "ls", ...given]);
+}
+
+/** An instant as a field for day and time has it; "" for none. */
+export function fieldOf(instant: string | null, zone: string): string {
+  const atMs = Date.parse(instant ?? "");
+  return Number.isNaN(atMs) ? "" : new Date(atMs + offsetMinutes(atMs, zone) * 60_000).toISOString().slice(0, 16);
+}

@@ -1,0 +1,94 @@
+// Owns: what somebody may do: judged before a click as the nodes judge it after one (jobs/access.ts), and in plain words. Pure.
+
+import { Rights, grantIn, permissions } from "../../jobs/access.ts";
+import type { Permission } from "../../jobs/access.ts";
+
+export type { Permission };
+/** In which namespaces something is: EVERY where it concerns all of them, undefined where that is not known. */
+export type Spaces = string | readonly string[] | undefined;
+
+export const EVERY = "*";
+/** Of a node of an older version, which knows only the admin. */
+const OF_ADMIN: readonly string[] = ["admin@*"];
+
+export function rightsOf(me: { readonly grants?: readonly string[] } | undefined): Rights {
+  return new Rights(me === undefined ? [] : (me.grants ?? OF_ADMIN));
+}
+
+/** Why somebody may not do what needs a permission there: "Needs jobs:write in reports". */
+export function lacking(rights: Rights, permission: Permission, spaces?: Spaces): string | undefined {
+  const known = [...new Set([spaces ?? []].flat())];
+  if (known.length === 0) return rights.mayAnywhere(permission) ? undefined : `Needs ${permission}`;
+  const missing = known.filter((space) => !rights.may(permission, space));
+  if (missing.length === 0) return undefined;
+  return `Needs ${permission} in ${missing.includes(EVERY) ? "all namespaces" : listed(missing)}`;
+}
+
+/** "a, b and c" */
+export function listed(words: readonly string[]): string {
+  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+}
+
+const ROLES: Readonly<Record<string, string>> = {
+  viewer: "may view jobs and their output",
+  submitter: "may edit and run jobs",
+  operator: "may edit and run jobs, set secrets and mute alerts",
+  admin: "may manage access and do everything with jobs",
+};
+/** What `admin@*` and `operator@*` may do beyond that. */
+const OF_ALL: Readonly<Record<string, string>> = {
+  operator: "may edit and run jobs everywhere, set secrets, pause queues and drain nodes",
+  admin: "may do everything",
+};
+
+const PERMISSIONS: Readonly<Record<Permission, string>> = {
+  "jobs:read": "may view jobs",
+  "jobs:write": "may edit jobs",
+  "jobs:trigger": "may run jobs",
+  "jobs:payload": "may view job payloads",
+  "executions:read": "may view runs",
+  "executions:cancel": "may cancel runs",
+  "executions:verify": "may check whether a run is still valid",
+  "executions:report": "may report a run's progress",
+  "logs:read": "may read job output",
+  "schedules:preview": "may preview schedules",
+  "events:read": "may follow events",
+  "cluster:read": "may view the cluster",
+  "cluster:operate": "may pause the cluster and drain nodes",
+  "cluster:admin": "may add and remove members, and create backups",
+  "metrics:read": "may read metrics",
+  "api:read": "may read the API description",
+  "settings:write": "may edit queues and mute alerts",
+  "secrets:write": "may set secrets",
+  "access:admin": "may manage access",
+  "audit:read": "may read the audit log",
+  "shell:write": "may create jobs that run commands",
+  "worker:run": "may run jobs as a worker",
+};
+
+/** "may change jobs in reports"; what is no grant stays as it is. */
+export function grantWords(text: string): string {
+  const grant = grantIn(text);
+  if (grant === undefined) return text;
+  const { what, namespace } = grant;
+  if (namespace === EVERY && OF_ALL[what] !== undefined) return OF_ALL[what];
+  return `${ROLES[what] ?? PERMISSIONS[what as Permission]} in ${namespace === EVERY ? "all namespaces" : namespace}`;
+}
+
+/** What is typed as grants: "submitter@reports viewer@*". Throws with what is wrong, and what to type instead. */
+export function grantsIn(text: string): readonly string[] {
+  const grants = text.split(/[\s,]+/).filter((each) => each !== "");
+  const wrong = grants.find((each) => grantIn(each) === undefined);
+  if (wrong === undefined) return [...new Set(grants)];
+  const [what = "", namespace] = wrong.split("@");
+  const isKnown = Object.hasOwn(ROLES, what) || (permissions as readonly string[]).includes(what);
+  if (isKnown && namespace === undefined) throw new Error(`${wrong}: add a namespace, like ${what}@reports, or ${what}@* for all`);
+  if (isKnown) throw new Error(`${wrong}: a namespace can contain only a-z, 0-9 and -; use * for all namespaces`);
+  throw new Error(`${wrong}: enter a role and a namespace, like submitter@reports; roles are ${Object.keys(ROLES).join(", ")}`);
+}
+
+/** Why somebody cannot give these, or take them away. */
+export function grantObstacle(rights: Rights, grants: readonly string[]): string | undefined {
+  const beyond = grants.find((each) => !rights.mayGrant(each));
+  return beyond === undefined ? undefined : `You can't grant or revoke ${beyond}: it includes permissions that you don't have`;
+}

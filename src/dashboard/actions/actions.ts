@@ -1,0 +1,401 @@
+// Owns: the table of what can be done from a page. Buttons, dialogs, keys and commands come from it: a new action is one row.
+// (D2) What can't be undone asks for a name first, what needs words asks for them; all else is done at once.
+
+import { change } from "../app/api.ts";
+import { redriveMany, toPutAside, toRedrive } from "../runs/dead-letters.ts";
+import type { Seen } from "../runs/dead-letters.ts";
+import { tookMs } from "../jobs/last-run.ts";
+import { managedText } from "../jobs/drift-notice.ts";
+import type { OfManaged } from "../jobs/drift-notice.ts";
+import { queueChange, queueOptions, settingsOf } from "../cluster/queues.ts";
+import type { Typed } from "../cluster/queues.ts";
+import type { Permission } from "../access/permissions.ts";
+import { to } from "../app/router.ts";
+import type { Execution, ListedJob, Queue } from "../app/types.ts";
+import { duration, typeable } from "../format/humanize.ts";
+
+export type Done = {
+  readonly text: string;
+  readonly link?: { readonly text: string; readonly address: string };
+  readonly once?: OnlyOnce;
+  /** The run that it started, for the page of its job to show. */
+  readonly started?: { readonly jobId: string; readonly executionId: string };
+};
+/** What no answer will tell again, and ways to use it. */
+export type OnlyOnce = {
+  readonly name: string;
+  readonly secret: string;
+  readonly others?: readonly { readonly label: string; readonly text: string }[];
+};
+
+/** A field of the dialog in which an action asks for words. */
+export type Blank = {
+  readonly name: string;
+  readonly label: string;
+  readonly value?: string;
+  readonly hint?: string;
+  readonly note?: string;
+  /** It is not done without. */
+  readonly isNeeded?: boolean;
+  /** Nobody else may read it on the screen. */
+  readonly isHidden?: boolean;
+  /** What it means, as far as it is typed. */
+  readonly says?: (text: string) => string;
+};
+
+export type Action = {
+  readonly name: string;
+  readonly label: string;
+  /** What its dialog says before the name; the label by default. */
+  readonly title?: string;
+  /** As the table of routes names it; needed in the namespace of what it is done to, or in all of them. Undefined where everybody may. */
+  readonly permission: Permission | undefined;
+  readonly isOfAll?: true;
+  readonly key?: string;
+  /** What cannot be undone, in one sentence: then the name is asked for (D2). */
+  readonly warning?: string;
+  /** What is typed first (D2); `about` says what will happen. With an empty list, the dialog only asks whether to go on. */
+  readonly asks?: readonly Blank[];
+  readonly about?: string;
+  readonly command: (id: string, typed?: Typed) => readonly string[];
+  readonly call: (id: string, typed?: Typed) => Promise<Done>;
+  /** Several together, where there is a request for that. Tells how many are done, and returns what was refused, by name. */
+  readonly callMany?: (ids: readonly string[], tell: (done: number) => void) => Promise<readonly string[]>;
+};
+
+const job = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
+
+export function startedRun(jobId: string, executionId: string, text = `Started a run of ${jobId}.`): Done {
+  return { text, link: { text: "View run", address: to(["executions", executionId]) }, started: { jobId, executionId } };
+}
+
+export const jobActions = {
+  trigger: {
+    name: "trigger",
+    label: "Run now",
+    permission: "jobs:trigger",
+    key: "r",
+    command: (id) => ["pawl", "job", "trigger", id],
+    call: async (id) => {
+      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${job(id)}/trigger`);
+      return startedRun(id, started);
+    },
+  },
+  pause: {
+    name: "pause",
+    label: "Pause",
+    permission: "jobs:write",
+    key: "p",
+    command: (id) => ["pawl", "job", "pause", id],
+    call: async (id) => {
+      const done = await change<OfManaged>(`Pausing ${id}`, "POST", `${job(id)}/pause`);
+      return { text: `${id} is paused. It misses its scheduled runs until you resume it.${managedText(done)}` };
+    },
+  },
+  resume: {
+    name: "resume",
+    label: "Resume",
+    permission: "jobs:write",
+    key: "p",
+    command: (id) => ["pawl", "job", "resume", id],
+    call: async (id) => {
+      const done = await change<OfManaged>(`Resuming ${id}`, "POST", `${job(id)}/resume`);
+      return { text: `${id} was resumed and will run when it is due.${managedText(done)}` };
+    },
+  },
+  delete: {
+    name: "delete",
+    label: "Delete",
+    permission: "jobs:write",
+    warning: "The job won't run again, and its queued runs are cancelled. Runs in progress can finish.",
+    command: (id) => ["pawl", "job", "rm", id],
+    call: async (id) => {
+      const done = await change<OfManaged>(`Deleting ${id}`, "DELETE", job(id));
+      return { text: `${id} was deleted.${managedText(done)}` };
+    },
+  },
+} satisfies Record<string, Action>;
+
+const CANCELLING = "A cancelled run isn't retried, and the work it has already done isn't undone.";
+
+export const executionActions = {
+  cancel: {
+    name: "cancel",
+    label: "Cancel run",
+    permission: "executions:cancel",
+    asks: [],
+    about: CANCELLING,
+    command: (id) => ["pawl", "execution", "cancel", id],
+    call: async (id) => {
+      const { status } = await change<{ status: string }>(`Cancelling ${id}`, "POST", `/executions/${encodeURIComponent(id)}/cancel`);
+      return { text: status === "cancelled" ? "The run was cancelled." : "Cancelling the run. Its node has been notified." };
+    },
+  },
+} satisfies Record<string, Action>;
+
+/** Its question says how much work would be lost. */
+export function cancelRun(run: Execution, nowMs: number): Action {
+  const ms = tookMs(run, nowMs);
+  const state = ms === undefined ? "is waiting to start" : `has been running for ${duration(ms)}`;
+  return { ...executionActions.cancel, about: `${run.job_id} ${state}. ${CANCELLING}` };
+}
+
+/** Of what is done to many jobs. */
+export const operationActions = {
+  stop: {
+    name: "stop-operation",
+    label: "Stop",
+    permission: "jobs:trigger",
+    command: (id) => ["pawl", "operation", "cancel", id],
+    call: async (id) => {
+      await change(`Stopping operation ${id}`, "POST", `/operations/${encodeURIComponent(id)}/cancel`);
+      return { text: "The operation was stopped. The changes it already made are kept." };
+    },
+  },
+} satisfies Record<string, Action>;
+
+export const memberActions = {
+  lead: {
+    name: "lead",
+    label: "Make leader",
+    permission: "cluster:operate",
+    isOfAll: true,
+    command: (id) => ["pawl", "cluster", "transfer", id],
+    call: async (id) => {
+      await change(`Transferring leadership to ${id}`, "POST", "/cluster/transfer", { to: id });
+      return { text: `${id} is the leader, or will be shortly.` };
+    },
+  },
+  promote: {
+    name: "promote",
+    label: "Promote to voter",
+    permission: "cluster:admin",
+    isOfAll: true,
+    command: (id) => ["pawl", "cluster", "promote", id],
+    call: async (id) => {
+      await change(`Promoting ${id}`, "POST", `/cluster/members/${encodeURIComponent(id)}/promote`);
+      return { text: `${id} is now a voter.` };
+    },
+  },
+  remove: {
+    name: "remove",
+    label: "Remove",
+    permission: "cluster:admin",
+    isOfAll: true,
+    warning: "The node will no longer be a member, and can't rejoin this cluster with its current data.",
+    command: (id) => ["pawl", "cluster", "remove", id],
+    call: async (id) => {
+      await change(`Removing ${id}`, "DELETE", `/cluster/members/${encodeURIComponent(id)}`);
+      return { text: `${id} was removed, or will be shortly.` };
+    },
+  },
+} satisfies Record<string, Action>;
+
+const why: readonly Blank[] = [
+  { name: "reason", label: "Reason", hint: "the warehouse is down", note: "Shown to anyone who checks why a run is waiting" },
+];
+
+function reasonIn({ reason = "" }: Typed = {}): { readonly option: readonly string[]; readonly body: { readonly reason?: string } } {
+  const text = reason.trim();
+  return text === "" ? { option: [], body: {} } : { option: ["--reason", text], body: { reason: text } };
+}
+
+const queue = (name: string): string => `/queues/${encodeURIComponent(name)}`;
+
+export const queueActions = {
+  pause: {
+    name: "pause-queue",
+    label: "Pause",
+    permission: "settings:write",
+    isOfAll: true,
+    asks: why,
+    about: "No runs start in this queue until you resume it. Runs in progress continue, and new ones wait.",
+    command: (name, typed) => ["pawl", "queue", "pause", name, ...reasonIn(typed).option],
+    call: async (name, typed) => {
+      await change(`Pausing ${name}`, "POST", `${queue(name)}/pause`, reasonIn(typed).body);
+      return { text: `${name} is paused. Its runs will wait.` };
+    },
+  },
+  resume: {
+    name: "resume-queue",
+    label: "Resume",
+    permission: "settings:write",
+    isOfAll: true,
+    command: (name) => ["pawl", "queue", "resume", name],
+    call: async (name) => {
+      await change(`Resuming ${name}`, "POST", `${queue(name)}/resume`);
+      return { text: `${name} was resumed.` };
+    },
+  },
+} satisfies Record<string, Action>;
+
+/** Changes what is set of a queue. */
+export function settingQueue(present: Queue): Action {
+  const { weight = "", most = "", rate = "", burst = "" } = settingsOf(present);
+  return {
+    name: "set-queue",
+    label: "Update",
+    permission: "settings:write",
+    isOfAll: true,
+    asks: [
+      { name: "weight", label: "Weight", value: weight, hint: "1", note: "Its share of starts when other queues have runs waiting too" },
+      { name: "most", label: "Concurrency limit", value: most, hint: "no limit", note: "Maximum number of runs at once" },
+      { name: "rate", label: "Rate limit", value: rate, hint: "no limit", note: "Maximum starts per period, like 100/1m" },
+      { name: "burst", label: "Burst", value: burst, hint: "none", note: "Extra starts allowed at once after an idle period" },
+    ],
+    command: (name, typed = {}) => ["pawl", "queue", "set", name, ...queueOptions(present, typed)],
+    call: async (name, typed = {}) => {
+      const changes = queueChange(present, typed);
+      if (Object.keys(changes).length === 0) return { text: `No changes to ${name}.` };
+      await change(`Updating ${name}`, "PUT", queue(name), changes);
+      return { text: `${name} was updated.` };
+    },
+  };
+}
+
+const node = (id: string): string => `/nodes/${encodeURIComponent(id)}`;
+
+export const nodeActions = {
+  drain: {
+    name: "drain",
+    label: "Drain",
+    permission: "cluster:operate",
+    isOfAll: true,
+    asks: why,
+    about: "The node gets no new runs and hands over leadership. Runs in progress continue. Stop the node once they have finished.",
+    command: (id, typed) => ["pawl", "node", "drain", id, ...reasonIn(typed).option],
+    call: async (id, typed) => {
+      await change(`Draining ${id}`, "POST", `${node(id)}/drain`, reasonIn(typed).body);
+      return { text: `${id} gets no new runs.` };
+    },
+  },
+  resume: {
+    name: "resume-node",
+    label: "Resume",
+    permission: "cluster:operate",
+    isOfAll: true,
+    command: (id) => ["pawl", "node", "resume", id],
+    call: async (id) => {
+      await change(`Resuming ${id}`, "POST", `${node(id)}/resume`);
+      return { text: `${id} is accepting runs again.` };
+    },
+  },
+} satisfies Record<string, Action>;
+
+/** Of the cluster as a whole, whose name they are told. */
+export const clusterActions = {
+  pause: {
+    name: "pause-cluster",
+    label: "Pause everything",
+    title: "Pause everything in",
+    permission: "cluster:operate",
+    isOfAll: true,
+    asks: why,
+    about: "No runs start until you resume the cluster. Runs in progress continue, and new ones wait.",
+    command: (_, typed) => ["pawl", "cluster", "pause", ...reasonIn(typed).option],
+    call: async (_, typed) => {
+      await change("Pausing the cluster", "POST", "/cluster/pause", reasonIn(typed).body);
+      return { text: "The cluster is paused. No runs will start." };
+    },
+  },
+  resume: {
+    name: "resume-cluster",
+    label: "Resume everything",
+    permission: "cluster:operate",
+    isOfAll: true,
+    command: () => ["pawl", "cluster", "resume"],
+    call: async () => {
+      await change("Resuming the cluster", "POST", "/cluster/resume");
+      return { text: "The cluster was resumed." };
+    },
+  },
+} satisfies Record<string, Action>;
+
+const letter = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
+
+/** Decides about failures that somebody has seen. */
+export function letterActions(seen: Seen): { readonly redrive: Action; readonly putAside: Action } {
+  return {
+    redrive: {
+      name: "redrive",
+      label: "Run again",
+      permission: "jobs:trigger",
+      command: (id) => ["pawl", "dead-letter", "redrive", id],
+      call: async (id) => {
+        const path = `${letter(id)}/redrive`;
+        const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id} again`, "POST", path, toRedrive(id, seen));
+        return startedRun(id, started, `${id} is running again. Jobs waiting for it will follow.`);
+      },
+      callMany: (ids, tell) => redriveMany(ids, seen, tell),
+    },
+    putAside: {
+      name: "put-aside",
+      label: "Set aside",
+      permission: "jobs:trigger",
+      asks: [
+        {
+          name: "reason",
+          label: "Reason",
+          hint: "the supplier sent the prices again",
+          note: "Shown on the failed run",
+          isNeeded: true,
+        },
+      ],
+      about: "This marks the failure as handled. The job keeps running on its schedule.",
+      command: (id, typed) => ["pawl", "dead-letter", "aside", id, "--reason", typed?.["reason"]?.trim() || "..."],
+      call: async (id, typed) => {
+        const query = new URLSearchParams({ ...reasonIn(typed).body, ...toPutAside(id, seen) }).toString();
+        await change(`Setting ${id} aside`, "DELETE", `${letter(id)}${query === "" ? "" : `?${query}`}`);
+        return { text: `The failure of ${id} was set aside.` };
+      },
+    },
+  };
+}
+
+const alert = (id: string): string => `/alerts/${encodeURIComponent(id)}`;
+
+export const alertActions = {
+  test: {
+    name: "test-alert",
+    label: "Test",
+    permission: "jobs:trigger",
+    command: (id) => ["pawl", "alert", "test", id],
+    call: async (id) => {
+      const { execution_id: started } = await change<{ execution_id: string }>(`Testing ${id}`, "POST", `${alert(id)}/test`);
+      return {
+        text: `${id} is sending a test message.`,
+        link: { text: "Did it arrive?", address: to(["executions", started]) },
+      };
+    },
+  },
+  mute: {
+    name: "mute-alert",
+    label: "Mute for an hour",
+    permission: "settings:write",
+    command: (id) => ["pawl", "alert", "mute", id, "1h"],
+    call: async (id) => {
+      await change(`Muting ${id}`, "POST", `${alert(id)}/mute`, { for: "PT1H" });
+      return { text: `${id} is muted for an hour. Events during that time are dropped.` };
+    },
+  },
+  unmute: {
+    name: "unmute-alert",
+    label: "Unmute",
+    permission: "settings:write",
+    command: (id) => ["pawl", "alert", "unmute", id],
+    call: async (id) => {
+      await change(`Unmuting ${id}`, "POST", `${alert(id)}/mute`, { for: null });
+      return { text: `${id} is no longer muted.` };
+    },
+  },
+} satisfies Record<string, Action>;
+
+/** What fits a job as it is. One that has ended can do no more. */
+export function actionsOf({ status, schedule, copy_of: parent }: Pick<ListedJob, "status" | "schedule" | "copy_of">): readonly Action[] {
+  if (schedule === null && !["scheduled", "waiting", "paused", "queued", "running"].includes(status)) return [];
+  return [jobActions.trigger, status === "paused" ? jobActions.resume : jobActions.pause, ...(parent ? [] : [jobActions.delete])];
+}
+
+export function commandText(action: Action, id: string, typed?: Typed): string {
+  return typeable(action.command(id, typed));
+}

@@ -1,0 +1,135 @@
+// Owns: operations on many jobs: which one the filters of a list amount to, as a request, as a command and in words. Pure.
+
+import type { Operation } from "../app/types.ts";
+import { count, typeable } from "../format/humanize.ts";
+
+/** What the list of jobs is filtered by; "" where it is not. */
+export type Filters = {
+  readonly search: string;
+  readonly namespace: string;
+  readonly status: string;
+  readonly last: string;
+  readonly type: string;
+  readonly label: string;
+  readonly queue: string;
+  readonly due: string;
+  readonly owner: string;
+};
+export type Selection = {
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly prefix?: string;
+  readonly search?: string;
+  readonly namespace?: string;
+  readonly status?: string;
+  readonly queue?: string;
+  readonly job_type?: string;
+  readonly last_status?: string;
+  readonly owner?: string;
+  readonly start_time?: string;
+};
+export type ManyAction = "pause" | "resume" | "cancel" | "trigger";
+
+const DUE_MS: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
+
+/** The filters under the names of the API. The list and an operation both use this, so that they mean the same jobs. */
+export function namedFilters(filters: Filters, nowMs: number): Readonly<Record<string, string>> {
+  const { search, namespace, status, last, type, label, queue, owner, due } = filters;
+  const dueMs = Object.hasOwn(DUE_MS, due) ? DUE_MS[due] : undefined;
+  const start = dueMs === undefined ? "" : [nowMs, nowMs + dueMs].map((ms) => new Date(ms).toISOString()).join("/");
+  const named = { search, namespace, status, last_status: last, job_type: type, label, queue, owner, start_time: start };
+  return Object.fromEntries(Object.entries(named).filter(([, value]) => value !== ""));
+}
+
+/** Undefined for a label without a value, which only a hand-written address has: an operation can't select by that. */
+export function selectionOf(filters: Filters, nowMs: number): Selection | undefined {
+  const { label, ...others } = namedFilters(filters, nowMs);
+  if (label === undefined) return others;
+  const [, name, value = ""] = /^([^=]+)=(.*)$/s.exec(label) ?? [];
+  return name === undefined ? undefined : { labels: { [name]: value }, ...others };
+}
+
+export function requestOf(action: ManyAction, select: Selection, isDry = false): object {
+  return { action, select, ...(Object.keys(select).length === 0 ? { all: true } : {}), ...(isDry ? { dry_run: true } : {}) };
+}
+
+export function manyCommand(action: ManyAction, select: Selection): string {
+  const { labels = {}, prefix, search, namespace, status, queue, job_type: type, last_status: last, owner, start_time: start } = select;
+  const pairs = Object.entries(labels).flatMap(([name, value]) => ["--select", `${name}=${value}`]);
+  const others = Object.entries({ prefix, search, namespace, status, queue, type, "last-status": last, owner, "next-run": start });
+  const options = [...pairs, ...others.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))];
+  return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...(options.length === 0 ? ["--all"] : options)]);
+}
+
+/** "jobs with team=a, in the queue etl"; "all jobs". */
+export function selectionWords(select: Operation["select"]): string {
+  const { labels, prefix, search, status, queue, job_type: type, namespace, owner } = select as Selection;
+  const { last_status: last, start_time: start } = select as Selection;
+  const [from, to] = start?.split("/").map((at) => at && `${at.slice(0, 16).replace("T", " ")} UTC`) ?? [];
+  const pairs = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
+  const parts = [
+    ...(pairs.length === 0 ? [] : [`with ${pairs.join(" and ")}`]),
+    ...(prefix === undefined ? [] : [`whose ID starts with ${prefix}`]),
+    ...(search === undefined ? [] : [`that contain "${search}"`]),
+    ...(status === undefined ? [] : [`that are ${status}`]),
+    ...(last === undefined ? [] : [`whose last result is ${last}`]),
+    ...(owner === undefined ? [] : [`owned by ${owner}`]),
+    ...(start === undefined ? [] : [`next due${from ? ` from ${from}` : ""}${to ? ` until ${to}` : ""}`]),
+    ...(type === undefined ? [] : [`of type ${type}`]),
+    ...(queue === undefined ? [] : [`in queue ${queue}`]),
+    ...(namespace === undefined ? [] : [`in namespace ${namespace}`]),
+  ];
+  return parts.length === 0 ? "all jobs" : `jobs ${parts.join(", ")}`;
+}
+
+const WORDS: Readonly<Record<Operation["action"], readonly [string, string, string]>> = {
+  pause: ["Pause", "Pausing", "Paused"],
+  resume: ["Resume", "Resuming", "Resumed"],
+  cancel: ["Delete", "Deleting", "Deleted"],
+  trigger: ["Run", "Starting", "Started"],
+  redrive: ["Run again", "Redriving", "Redrove"],
+  backfill: ["Backfill", "Backfilling", "Backfilled"],
+};
+
+/** "Pause", "Pausing". */
+export function actionWords(action: Operation["action"]): readonly [string, string] {
+  const [does, doing] = WORDS[action];
+  return [does, doing];
+}
+
+/** What it is about, how far it is or what came of it, and what was refused and why. */
+export function toldOf(operation: Operation): Readonly<Record<"state" | "text" | "far" | "refused", string>> {
+  const { action, select, status, done, left, refused, refusals, reason, backfill } = operation;
+  const [, doing, did] = WORDS[action];
+  const whom = backfill === undefined ? selectionWords(select) : `past runs of ${backfill.job_id}`;
+  const one = backfill === undefined ? "job" : "run";
+  const number = done === 0 ? `no ${one}s` : count(done, one);
+  const [first] = refusals;
+  const why = first === undefined ? "" : `${refused === 1 ? ":" : ", starting with"} ${first.job_id}: ${first.message}`;
+  const end = reason === null ? "" : `. It ended early: ${reason}`;
+  const isGoing = status === "running";
+  return {
+    state: status === "done" ? (done === 0 && refused > 0 ? "failed" : "completed") : status,
+    text: isGoing ? `${doing} ${whom}` : `${did} ${number}${end}`,
+    far: isGoing ? `${done.toLocaleString("en")} done, ${left.toLocaleString("en")} left to check` : whom.replace(/^jobs /, ""),
+    refused: refused === 0 ? "" : `${refused.toLocaleString("en")} rejected${why}`,
+  };
+}
+
+const SHOWN_MS = 600_000;
+const TOLD_MS = 86_400_000;
+
+/** Those that go on; those that have just ended; and for a day those that did not do all they were asked for. */
+export function worthTelling(operations: readonly Operation[], nowMs: number, hidden: ReadonlySet<string>): readonly Operation[] {
+  return operations.filter((operation) => {
+    const { dry_run: isDry, status, ended_at: end, refused, reason } = operation;
+    if (isDry) return false;
+    if (status === "running" || end === null) return true;
+    const forMs = refused > 0 || reason !== null ? TOLD_MS : SHOWN_MS;
+    return !hidden.has(nameOf(operation)) && nowMs - Date.parse(end) < forMs;
+  });
+}
+
+/** Numbers begin anew in another cluster at the same address. */
+export function nameOf({ operation_id: id, began_at: at }: Operation): string {
+  return `${id}@${at}`;
+}

@@ -1,0 +1,58 @@
+// Owns: the dialog that asks before an action: its title, the command that does the same, a refusal, and the two buttons.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { Command } from "../ui/copy-command.tsx";
+import { confirmLeaving } from "../app/unsaved-changes.ts";
+
+type FormDialogProps = {
+  readonly title: string;
+  readonly children: ComponentChildren;
+  readonly error?: string | undefined;
+  readonly command: string | undefined;
+  readonly label: string;
+  /** Until it is, neither the button nor the Enter key submits. */
+  readonly isReady: boolean;
+  readonly submit: () => Promise<void>;
+  readonly close: () => void;
+};
+
+export function FormDialog({ title, children, error, command, label, isReady, submit, close }: FormDialogProps) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useEffect(() => dialog.current?.showModal(), []);
+  const send = (event: Event): void => {
+    event.preventDefault();
+    if (isReady) void submit();
+  };
+  const cancel = (event: Event): void => {
+    event.preventDefault();
+    confirmLeaving(() => dialog.current?.close(), { within: dialog.current });
+  };
+  // Browsers ignore a prevented cancel on the second Escape in a row, so the key is handled too.
+  const escape = (event: KeyboardEvent): void => {
+    if (event.key === "Escape" && !event.isComposing) cancel(event);
+  };
+  return (
+    <dialog ref={dialog} onClose={close} onCancel={cancel} onKeyDown={escape} aria-labelledby="question">
+      <form onSubmit={send}>
+        <h2 id="question">{title}</h2>
+        {children}
+        {error === undefined ? null : (
+          <p class="failed" role="alert">
+            {error}
+          </p>
+        )}
+        {command === undefined ? null : <Command text={command} />}
+        <div class="acts">
+          <button class="first" aria-disabled={!isReady}>
+            {label}
+          </button>
+          <button type="button" onClick={close}>
+            {/* Beside "Cancel run", a plain "Cancel" would be ambiguous. */}
+            {title.startsWith("Cancel") ? "Go back" : "Cancel"}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,93 @@
+// The actions for one run that differs: running a job with other inputs, skipping a run, and undoing that.
+
+import { startedRun } from "./actions.ts";
+import type { Action } from "./actions.ts";
+import { change } from "../app/api.ts";
+import type { Typed } from "../cluster/queues.ts";
+import type { Job } from "../app/types.ts";
+import { isoWords } from "../format/humanize.ts";
+
+const pathOf = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
+
+export function setOptions(values: readonly (readonly [string, string])[]): readonly string[] {
+  return values.flatMap((pair) => ["--set", pair.join("=")]);
+}
+
+/** Undefined for a job without inputs. `earlier`: the values of a run to repeat. */
+export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inputs"] = {}): Action | undefined {
+  const declared = Object.entries(inputs);
+  if (declared.length === 0) return undefined;
+  const offered = Object.fromEntries(declared.map(([name, usual]) => [name, Object.hasOwn(earlier, name) ? (earlier[name] ?? "") : usual]));
+  // A field that stays empty sets nothing, unless it held a default.
+  const valuesIn = (typed: Typed = offered): (readonly [string, string])[] => {
+    return declared.flatMap(([name, usual]) => (usual === "" && !typed[name] ? [] : [[name, typed[name] ?? ""] as const]));
+  };
+  return {
+    name: "run-with",
+    label: "Run with…",
+    title: "Run",
+    permission: "jobs:trigger",
+    about: "These values apply to this run only.",
+    asks: Object.entries(offered).map(([name, value]) => ({ name, label: name, value })),
+    command: (id, typed) => ["pawl", "job", "trigger", id, ...setOptions(valuesIn(typed))],
+    call: async (id, typed) => {
+      const body = { inputs: Object.fromEntries(valuesIn(typed)) };
+      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${pathOf(id)}/trigger`, body);
+      return startedRun(id, started);
+    },
+  };
+}
+
+/** Without `at`, the next run. */
+export function skipRun(at?: string): Action {
+  const reasonIn = ({ reason = "" }: Typed = {}): string => reason.trim();
+  return {
+    name: `skip ${at ?? "next"}`,
+    label: at === undefined ? "Skip next run" : "Skip",
+    title: at === undefined ? "Skip the next run of" : "Skip this run of",
+    permission: "jobs:write",
+    about: "The run is recorded as skipped. You can undo this until it is due.",
+    asks: [{ name: "reason", label: "Reason", hint: "disk swap", note: "Shown with the job and kept in its history" }],
+    command: (id, typed) => ["pawl", "job", "skip", id, ...atOption(at), ...(reasonIn(typed) === "" ? [] : ["--reason", reasonIn(typed)])],
+    call: async (id, typed) => {
+      await change(`Skipping a run of ${id}`, "POST", `${pathOf(id)}/skip`, { at, reason: reasonIn(typed) });
+      return { text: `${id} will skip that run.` };
+    },
+  };
+}
+
+/** Without `at`, the earliest skip. */
+export function undoSkip(at?: string): Action {
+  return {
+    name: `undo-skip ${at ?? "next"}`,
+    label: "Undo skip",
+    permission: "jobs:write",
+    command: (id) => ["pawl", "job", "skip", id, "--undo", ...atOption(at)],
+    call: async (id) => {
+      await change(`Undoing a skip of ${id}`, "DELETE", `${pathOf(id)}/skip${at === undefined ? "" : `?at=${encodeURIComponent(at)}`}`);
+      return { text: `${id} will run as scheduled.` };
+    },
+  };
+}
+
+function atOption(at: string | undefined): readonly string[] {
+  return at === undefined ? [] : ["--at", at];
+}
+
+/** What follows a job's headline while it has no next run. */
+export function lastWords({ schedule, running, skips, executions_made: made = 0 }: Job): string {
+  const goesOn = schedule?.after_end === true && running > 0 && made < (schedule.max_executions ?? Infinity);
+  if (goesOn) return `It is due again ${isoWords(schedule.every ?? "")} after this run ends.`;
+  return skips === undefined ? "It won't run again." : "Its last run will be skipped.";
+}
+
+/** One line for each input: "month", or "region=eu" with a default. */
+export function inputLines(inputs: Job["inputs"] = {}): readonly string[] {
+  return Object.entries(inputs).map(([name, value]) => (value === "" ? name : `${name}=${value}`));
+}
+
+/** The same read back; undefined while a line is no input. */
+export function inputsOf(text: string): Readonly<Record<string, string>> | undefined {
+  const found = text.split("\n").filter((line) => line.trim() !== "").map((line) => /^\s*([A-Za-z]\w*)\s*(?:=(.*))?$/.exec(line));
+  return found.includes(null) ? undefined : Object.fromEntries(found.map((pair) => [pair?.[1], pair?.[2] ?? ""]));
+}

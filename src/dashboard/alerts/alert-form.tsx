@@ -1,0 +1,104 @@
+// Owns: the form in which an alert is made: whom to tell, of what, and the command that does the same.
+
+import { useState } from "preact/hooks";
+import { alertWarnings } from "../../client/alertforms.ts";
+import { kinds } from "./channels.ts";
+import type { AlertKind } from "./channels.ts";
+import { change, textOf } from "../app/api.ts";
+import { notice, obstacle } from "../actions/run-action.ts";
+import { EVENTS, FIRST, alertCommand, definitionOf, nameFor } from "./describe.ts";
+import type { NewAlert as Typed } from "./describe.ts";
+import { Command } from "../ui/copy-command.tsx";
+import { Text } from "../editor/text-field.tsx";
+import { ErrorText, Section } from "../ui/page-layout.tsx";
+
+type NewAlertProps = { readonly taken: readonly string[]; readonly after: () => void };
+
+export function NewAlert({ taken, after }: NewAlertProps) {
+  const [typed, type] = useState<Typed>(FIRST);
+  const [error, fail] = useState<string>();
+  const [isBusy, busy] = useState(false);
+  const needed = ["jobs:write", "settings:write", ...(typed.kind === "command" ? (["shell:write"] as const) : [])] as const;
+  const why = needed.map((permission) => obstacle({ permission })).find((each) => each !== undefined);
+  const put = (changes: Partial<Typed>): void => type((was) => ({ ...was, ...changes }));
+  const { asks, hint } = kinds[typed.kind];
+  const name = nameFor(typed.kind, taken);
+  const add = async (): Promise<void> => {
+    fail(undefined);
+    try {
+      const { job_id: id } = await change<{ job_id: string }>(
+        "Creating the alert",
+        "POST",
+        "/jobs",
+        definitionOf({ ...typed, id: typed.id.trim() || name }),
+      );
+      notice.value = { text: `${id} was created. Click Test to check that its messages arrive.` };
+      type({ ...FIRST, kind: typed.kind });
+      after();
+    } catch (failure) {
+      fail(textOf(failure));
+    }
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (isBusy || why !== undefined) return;
+    busy(true);
+    void add().finally(() => busy(false));
+  };
+  return (
+    <Section title="Add an alert" id="add">
+      <form onSubmit={submit}>
+        <div class="fields">
+          <label class="field">
+            <span>Notify by</span>
+            <select value={typed.kind} onChange={(event) => put({ kind: event.currentTarget.value as AlertKind })}>
+              {Object.entries(kinds).map(([kind, { label }]) => (
+                <option key={kind} value={kind}>
+                  {label}
+                </option>
+              ))}
+            </select>
+          </label>
+          <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />
+          <Text label="Jobs matching" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
+          <Text label="Alert name" hint={name} value={typed.id} set={(id) => put({ id })} />
+        </div>
+        <Events on={typed.on} put={put} />
+        {typed.on.includes("overdue") ? (
+          <div class="fields">
+            <Text label="Overdue after" hint="30m" value={typed.after} set={(late) => put({ after: late })} />
+          </div>
+        ) : null}
+        <Warnings typed={typed} />
+        <ErrorText error={error} />
+        <div class="acts save">
+          <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
+            {isBusy ? "Adding…" : "Add the alert"}
+          </button>
+        </div>
+        <Command text={alertCommand(typed)} />
+      </form>
+    </Section>
+  );
+}
+
+function Warnings({ typed: { kind, target, on } }: { readonly typed: Typed }) {
+  const warnings = alertWarnings(kind, target.trim(), on);
+  return warnings.length === 0 ? null : <p class="note soft">{warnings.map((warning) => `Warning: ${warning}.`).join(" ")}</p>;
+}
+
+function Events({ on, put }: { readonly on: Typed["on"]; readonly put: (changes: Partial<Typed>) => void }) {
+  const flip = (event: string): void =>
+    put({ on: Object.keys(EVENTS).filter((each) => (each === event ? !on.includes(each) : on.includes(each))) });
+  return (
+    <fieldset class="events">
+      <legend>When a job</legend>
+      {Object.entries(EVENTS).map(([event, words]) => (
+        <label key={event}>
+          <input type="checkbox" checked={on.includes(event)} onChange={() => flip(event)} />{" "}
+          {event === "cluster" ? `or ${words}` : words}
+        </label>
+      ))}
+    </fieldset>
+  );
+}

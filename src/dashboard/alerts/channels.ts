@@ -1,0 +1,17 @@
+// Owns: what an alert can be sent to, in words. What becomes of it is client/alertforms.ts's.
+
+import type { alertForms } from "../../client/alertforms.ts";
+
+export type AlertKind = keyof typeof alertForms;
+
+/** Named as the options of `pawl alert add`. */
+export const kinds: Readonly<Record<AlertKind, { readonly label: string; readonly asks: string; readonly hint: string }>> = {
+  email: { label: "Email", asks: "Email address", hint: "ops@example.com" },
+  slack: { label: "Slack", asks: "Webhook URL", hint: "https://hooks.slack.com/services/…" },
+  teams: { label: "Teams", asks: "Webhook URL", hint: "https://…" },
+  discord: { label: "Discord", asks: "Webhook URL", hint: "https://discord.com/api/webhooks/…" },
+  pagerduty: { label: "PagerDuty", asks: "Integration key", hint: "32 letters and digits" },
+  "pagerduty-eu": { label: "PagerDuty EU", asks: "Integration key", hint: "32 letters and digits" },
+  webhook: { label: "Webhook", asks: "URL", hint: "https://…" },
+  command: { label: "Command", asks: "Command", hint: "bin/notify" },
+};

@@ -1,0 +1,103 @@
+// Owns: alerts in words: whom each tells, of what, and how it is doing; and the definition and the command that make a new one. Pure.
+
+import { alertForms } from "../../client/alertforms.ts";
+import { kinds } from "./channels.ts";
+import type { AlertKind } from "./channels.ts";
+import { isObject, isoOf, lineOf, textIn } from "../editor/draft.ts";
+import type { Alert } from "../app/types.ts";
+import { isoWords, typeable } from "../format/humanize.ts";
+
+export const EVENTS: Readonly<Record<string, string>> = {
+  failed: "fails its last attempt",
+  recovered: "recovers",
+  warned: "completes with a warning",
+  missed: "misses a run",
+  overdue: "is overdue",
+  cluster: "the cluster has a problem",
+};
+
+const HOSTS: readonly (readonly [RegExp, string])[] = [
+  [/(^|\.)slack\.com$/, "Slack"],
+  [/(^|\.)discord(app)?\.com$/, "Discord"],
+  [/(^|\.)pagerduty\.com$/, "PagerDuty"],
+  [/(^|\.)(office|office365|azure|powerplatform)\.com$/, "Teams"],
+];
+
+/** Whom a message goes to, without what is secret in an address. */
+export function whom(type: string, payload: unknown): string {
+  if (type === "email") {
+    const to = isObject(payload) ? payload["to"] : undefined;
+    return Array.isArray(to) ? to.join(", ") : textIn(payload, "to");
+  }
+  if (type === "http") {
+    const url = URL.parse(textIn(payload, "url"));
+    return HOSTS.find(([host]) => host.test(url?.hostname ?? ""))?.[1] ?? url?.host ?? "";
+  }
+  const argv = isObject(payload) && Array.isArray(payload["argv"]) ? payload["argv"].map(String) : [];
+  return lineOf(payload) ?? (textIn(payload, "command") || undefined) ?? (argv.length === 0 ? type : typeable(argv));
+}
+
+/** "etl-* in prod with tier=1". */
+export function matchWords({ job_id: id, namespace, labels = {} }: NonNullable<Alert["match"]>): string {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
+  const parts = [id ?? "any job", namespace === undefined ? "" : `in ${namespace}`, pairs.length === 0 ? "" : `with ${pairs.join(", ")}`];
+  return parts.filter((part) => part !== "").join(" ");
+}
+
+export function eventWords({ on, after }: Pick<Alert, "on" | "after">): string {
+  return on.map((event) => (event === "overdue" && after !== null ? `is ${isoWords(after)} overdue` : (EVENTS[event] ?? event))).join(", ");
+}
+
+export function standingOf({ error, paused, muted_until: muted, pending, told_at: told, late }: Alert): {
+  readonly state: string;
+  readonly word: string;
+} {
+  if (error !== null) return { state: "failed", word: "Not delivered" };
+  if (paused) return { state: "paused", word: "Paused" };
+  if (muted !== null) return { state: "paused", word: "Muted" };
+  if (late !== undefined) return { state: "missed", word: "Delivered late" };
+  if (pending > 0) return { state: "queued", word: `${pending} to send` };
+  return told === null ? { state: "scheduled", word: "Nothing sent yet" } : { state: "completed", word: "Ready" };
+}
+
+/** What is typed to make an alert; "" is nothing. */
+export type NewAlert = {
+  readonly kind: AlertKind;
+  readonly target: string;
+  readonly on: readonly string[];
+  readonly after: string;
+  readonly pattern: string;
+  readonly id: string;
+};
+
+export const FIRST: NewAlert = { kind: "email", target: "", on: ["failed", "recovered"], after: "30m", pattern: "", id: "" };
+
+/** What it is called when nobody gives it a name, as on the command line. */
+export function nameFor(kind: AlertKind, taken: readonly string[]): string {
+  const names = Array.from({ length: taken.length + 1 }, (_, i) => `alert-${kind}${i === 0 ? "" : `-${i + 1}`}`);
+  return names.find((name) => !taken.includes(name)) ?? "";
+}
+
+/** The job that it becomes, or what is missing. */
+export function definitionOf({ kind, target, on, after, pattern, id }: NewAlert): object {
+  if (target.trim() === "") throw new Error(`${kinds[kind].asks} is required`);
+  if (on.length === 0) throw new Error("Choose at least one event");
+  const isOverdue = on.includes("overdue");
+  const iso = isoOf(after);
+  if (isOverdue && iso === undefined) throw new Error("Overdue after: enter a duration, like 30m or 1h 30m");
+  return {
+    ...(id.trim() === "" ? {} : { job_id: id.trim() }),
+    ...alertForms[kind](target.trim()),
+    alert: { on, ...(isOverdue ? { after: iso } : {}), ...(pattern.trim() === "" ? {} : { match: { job_id: pattern.trim() } }) },
+  };
+}
+
+export function alertCommand({ kind, target, on, after, pattern, id }: NewAlert): string {
+  const options = [
+    ...["--on", on.join(",")],
+    ...(on.includes("overdue") ? ["--after", after.replaceAll(" ", "")] : []),
+    ...(pattern.trim() === "" ? [] : ["--match", pattern.trim()]),
+    ...[`--${kind}`, target.trim() || kinds[kind].hint],
+  ];
+  return typeable(["pawl", "alert", "add", ...(id.trim() === "" ? [] : [id.trim()]), ...options]);
+}

@@ -1,0 +1,179 @@
+// The Ctrl-K palette: a combobox that finds anything, with the buttons of the highlighted result below it.
+// Enter only ever opens a page. Actions are the usual buttons, with their rights and questions.
+
+import { render } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { textOf } from "./api.ts";
+import { SEARCH_MAX_CHARS, TYPING_MS } from "../jobs/search.ts";
+import { lookUp, matching, nodesAndQueues } from "./palette-search.ts";
+import type { Destination, Hit } from "./palette-search.ts";
+import { returns } from "./live-stats.ts";
+import { go, to } from "./router.ts";
+import { count } from "../format/humanize.ts";
+import { Act } from "../actions/buttons.tsx";
+import { State } from "../ui/status-badge.tsx";
+
+/** Pages to offer even if the bar doesn't link to them. */
+const UNLISTED: readonly Destination[] = [
+  { name: "New job", address: to(["new"]) },
+  { name: "Nodes", address: to(["nodes"]) },
+  { name: "Wall", address: to(["wall"]) },
+];
+
+/** It has a root of its own because `render` is synchronous: the field has the focus before the next key arrives. */
+export function openPalette(listed: readonly Destination[]): void {
+  const root = document.body.appendChild(document.createElement("div"));
+  const all = [...listed, ...UNLISTED.filter(({ address }) => !listed.some((page) => page.address === address))];
+  const close = (): void => {
+    root.querySelector("dialog")?.close();
+    render(null, root);
+    root.remove();
+  };
+  render(<Palette pages={all.map((page) => ({ ...page, kind: "Page" }))} close={close} />, root);
+}
+
+type Results = { readonly text: string; readonly hits: readonly Hit[]; readonly isDone: boolean; readonly error?: string };
+
+function useResults(text: string, pages: readonly Hit[]): Results & { readonly isStale: boolean } {
+  const [results, show] = useState<Results>({ text: "", hits: [], isDone: true });
+  const others = useRef<Promise<readonly Hit[]>>(undefined);
+  useEffect(() => {
+    if (text === "") return undefined;
+    const stop = new AbortController();
+    const { signal } = stop;
+    const look = (): void => {
+      others.current ??= nodesAndQueues(new AbortController().signal).then((hits) => [...pages, ...hits]);
+      const tell = (hits: readonly Hit[], isDone: boolean): void => void (signal.aborted || show({ text, hits, isDone }));
+      lookUp({ text, others: others.current, signal, tell }).catch((error: unknown) => {
+        if (signal.aborted) return;
+        others.current = undefined;
+        show({ text, hits: matching(pages, text), isDone: true, error: textOf(error) });
+      });
+    };
+    const timer = setTimeout(look, TYPING_MS);
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }, [text]);
+  if (text === "") return { text, hits: pages, isDone: true, isStale: false };
+  if (results.text === text) return { ...results, isStale: false };
+  const earlier = results.hits.filter(({ kind }) => kind !== "Page" && kind !== "List");
+  return { text, hits: matching([...pages, ...earlier], text), isDone: false, isStale: true };
+}
+
+function statusOf({ text, hits, isDone, error }: Results): string {
+  if (error !== undefined) return `The search failed: ${error}`;
+  if (text === "") return "Type any part of a job's ID, description, owner, URL, command or label. Or type a run ID, node or queue.";
+  if (!isDone) return "Searching…";
+  return hits.length === 0 ? "Nothing found." : `${count(hits.filter(({ kind }) => kind !== "List").length, "result")} shown.`;
+}
+
+function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly close: () => void }) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [typed, type] = useState("");
+  const [chosen, choose] = useState<string>();
+  // Enter may come before the results do.
+  const [isEntered, enter] = useState(false);
+  const results = useResults(typed.trim(), pages);
+  const { hits, isStale, isDone } = results;
+  const at = Math.max(0, hits.findIndex(({ address }) => address === chosen));
+  const hit = hits[at];
+  const open = ({ address }: Hit): void => {
+    close();
+    go(address);
+  };
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => document.getElementById(`hit-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);
+  useEffect(() => {
+    if (!isEntered || (isStale && chosen === undefined)) return;
+    // Preact may run an effect in the middle of the next render, where the palette must not be unmounted.
+    if (hit !== undefined) queueMicrotask(() => open(hit));
+    else if (isDone) enter(false);
+  }, [isEntered, isStale, isDone, hit]);
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    const isAgain = event.key === "k" && (event.ctrlKey || event.metaKey);
+    if (event.isComposing || (step === undefined && event.key !== "Enter" && !isAgain)) return;
+    event.preventDefault();
+    if (step !== undefined) choose(hits.at((at + step) % hits.length)?.address);
+    else if (!isAgain) enter(true);
+    else if (!event.repeat) close();
+  };
+  const onInput = (text: string): void => {
+    type(text);
+    choose(undefined);
+    enter(false);
+  };
+  return (
+    <dialog ref={dialog} class="palette" aria-label="Find" onClose={close} onClick={({ target }) => target === dialog.current && close()}>
+      <div class="query">
+        <input
+          type="text" role="combobox" aria-label="Find a job, run, node, queue or page" placeholder="Find a job, run, node, queue or page"
+          aria-autocomplete="list" aria-controls="hits" aria-expanded={hit !== undefined} aria-activedescendant={hit && `hit-${at}`}
+          autocomplete="off" autocapitalize="off" spellcheck={false} enterkeyhint="go" maxLength={SEARCH_MAX_CHARS}
+          onInput={(event) => onInput(event.currentTarget.value)} onKeyDown={onKeyDown}
+        />
+      </div>
+      <ul id="hits" role="listbox" aria-label="Results" tabIndex={-1} hidden={hit === undefined}>
+        {hits.map((each, i) => (
+          <Option key={each.address} hit={each} id={`hit-${i}`} isChosen={i === at} open={open} choose={choose} />
+        ))}
+      </ul>
+      <Buttons hit={isStale ? undefined : hit} close={close} />
+      <p class={results.error === undefined ? "soft" : "failed"} role="status">
+        {statusOf(results)}
+      </p>
+    </dialog>
+  );
+}
+
+type OptionProps = {
+  readonly hit: Hit;
+  readonly id: string;
+  readonly isChosen: boolean;
+  readonly open: (hit: Hit) => void;
+  readonly choose: (address: string) => void;
+};
+
+function Option({ hit, id, isChosen, open, choose }: OptionProps) {
+  const { kind, name, address, detail, state, actions = [] } = hit;
+  // Without arrow keys, the dots highlight a result and don't open it.
+  const highlight = (event: Event): void => {
+    event.stopPropagation();
+    choose(address);
+  };
+  return (
+    <li id={id} role="option" aria-selected={isChosen} onMouseDown={(event) => event.preventDefault()} onClick={() => open(hit)}>
+      <span class="kind">{kind}</span> <b>{name}</b> <span class="detail">{detail}</span>
+      {state === undefined ? null : <State {...state} />}
+      {actions.length === 0 ? null : <span class="choose" title="Show actions" onClick={highlight} />}
+    </li>
+  );
+}
+
+/** Makes the page behind the palette ask the node again. */
+function refresh(): void {
+  returns.value++;
+}
+
+/** Any of them closes the palette, which would otherwise cover the question or the answer. */
+function Buttons({ hit, close }: { readonly hit: Hit | undefined; readonly close: () => void }) {
+  const { name = "", namespace, actions = [] } = hit ?? {};
+  const onClick = ({ target }: Event): void => void (target instanceof HTMLButtonElement && close());
+  return (
+    <div class="acts" role="group" aria-label={actions.length === 0 ? "Actions" : `Actions for ${name}`} onClick={onClick}>
+      {actions.length === 0 ? null : (
+        <span>
+          <kbd>Tab</kbd> <b>{name}</b>
+        </span>
+      )}
+      {actions.map((action) => (
+        <Act key={`${hit?.address} ${action.name}`} action={action} ids={[name]} spaces={namespace} after={refresh} look="small" />
+      ))}
+      <button type="button" class="plain leave">
+        Close
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,104 @@
+// Owns: the keyboard. An element names its key with data-key: a link follows the key alone, and a button needs Alt with it.
+// Only Ctrl-K works while you type in a field, and nothing works while a dialog is open.
+
+import { effect, signal } from "@preact/signals";
+import { go, to } from "./router.ts";
+import { keep, kept, otherZone } from "./preferences.ts";
+import { shortcutOf } from "./shortcuts.ts";
+
+/** Whether shortcuts without a modifier work. WCAG 2.1.4 requires a way to turn them off. */
+export const hasSingleKeys = signal(kept("pawl.single-keys") !== "off");
+
+export const ways: Readonly<Record<string, readonly string[]>> = {
+  o: [],
+  j: ["jobs"],
+  e: ["executions"],
+  d: ["failures"],
+  q: ["queues"],
+  f: ["forecast"],
+  a: ["alerts"],
+  c: ["cluster"],
+  p: ["people"],
+  s: ["settings"],
+};
+
+const WITHIN_MS = 1_500;
+/** A letter that follows a letter without a meaning this quickly is part of a word. */
+const WORD_MS = 1_000;
+let wentMs = 0;
+let typedMs = 0;
+
+function isTyping(target: EventTarget | null): boolean {
+  return target instanceof HTMLElement && target.matches("input:not([type=checkbox]), textarea, select, [contenteditable]");
+}
+
+function move(by: number): void {
+  const rows = [...document.querySelectorAll<HTMLElement>("tbody tr")];
+  const at = rows.findIndex((row) => row.contains(document.activeElement));
+  const next = rows[Math.min(rows.length - 1, Math.max(0, at + by))];
+  next?.querySelector<HTMLElement>("a")?.focus();
+}
+
+/** Never guesses: a key presses something in a row only if that row has the focus, and nothing if it has two meanings. */
+function press(tag: "a" | "button", key: string): boolean {
+  const all = [...document.querySelectorAll<HTMLElement>(`${tag}[data-key="${CSS.escape(key)}"]`)];
+  const inRow = all.filter((each) => each.closest("tr, li")?.contains(document.activeElement) === true);
+  const [only, other] = inRow.length > 0 ? inRow : all.filter((each) => each.closest("tr, li") === null);
+  if (only === undefined || other !== undefined) return false;
+  only.click();
+  return true;
+}
+
+const keys: Readonly<Record<string, () => void>> = {
+  g: () => (wentMs = Date.now()),
+  j: () => move(1),
+  k: () => move(-1),
+  x: () => document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]")?.click(),
+  n: () => go(to(["new"])),
+  "?": () => go(to(["settings"])),
+};
+
+/** Returns whether the key meant something. */
+function single(key: string): boolean {
+  const way = Date.now() - wentMs < WITHIN_MS ? ways[key] : undefined;
+  wentMs = 0;
+  const does = way === undefined ? keys[key] : () => go(to(way));
+  const isInWord = Date.now() - typedMs < WORD_MS;
+  // The space after a word must not press a button that happens to have the focus.
+  if (key === " ") return isInWord;
+  if (!isInWord) {
+    does?.();
+    if (does !== undefined || press("a", key)) return true;
+  }
+  typedMs = Date.now();
+  return false;
+}
+
+/** Both must move the focus before they return, or the next keystroke is lost. */
+type Finders = { readonly findJob: () => void; readonly findAnything: () => void };
+
+function handle(event: KeyboardEvent, { findJob, findAnything }: Finders): boolean {
+  // A browser that fills in a form sends events without a key.
+  const shortcut = event instanceof KeyboardEvent ? shortcutOf(event) : undefined;
+  if (shortcut === undefined || event.defaultPrevented || document.querySelector("dialog[open]") !== null) return false;
+  const { kind, key } = shortcut;
+  // A key that is held down keeps moving, but does nothing else twice.
+  if (event.repeat && !(kind === "single" && "jk".includes(key))) return false;
+  if (kind === "find") findAnything();
+  else if (isTyping(event.target) || (kind === "single" && !hasSingleKeys.value)) return false;
+  else if (kind === "single" && key === "/") findJob();
+  else if (kind === "act" && key === "t") otherZone();
+  else return kind === "single" ? single(key) : press("button", key);
+  return true;
+}
+
+export function listenToKeys(finders: Finders): void {
+  effect(() => {
+    const state = hasSingleKeys.value ? "on" : "off";
+    keep("pawl.single-keys", state);
+    document.documentElement.dataset["keys"] = state;
+  });
+  addEventListener("keydown", (event) => {
+    if (handle(event, finders)) event.preventDefault();
+  });
+}

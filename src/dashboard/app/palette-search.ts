@@ -1,0 +1,119 @@
+// Finds what the palette offers for a text: jobs by the node's search, a run by its id, nodes, queues and pages.
+// Later results are only appended, so that nothing moves under a finger.
+
+import { actionsOf, cancelRun, nodeActions, queueActions, settingQueue } from "../actions/actions.ts";
+import type { Action } from "../actions/actions.ts";
+import { ask, Problem } from "./api.ts";
+import { walk } from "../jobs/search.ts";
+import type { Found } from "../jobs/search.ts";
+import { isOpen, lastRun } from "../jobs/last-run.ts";
+import type { LastRun } from "../jobs/last-run.ts";
+import { nowMs } from "./live-stats.ts";
+import { runWith, skipRun } from "../actions/trigger-skip.ts";
+import { to } from "./router.ts";
+import type { Execution, ListedJob, Queue, WorkerNode } from "./types.ts";
+
+export type Destination = { readonly name: string; readonly address: string };
+export type Hit = Destination & {
+  readonly kind: "Job" | "Run" | "Node" | "Queue" | "Page" | "List";
+  readonly detail?: string;
+  readonly state?: LastRun;
+  readonly namespace?: string;
+  /** They are done to `name`. */
+  readonly actions?: readonly Action[];
+};
+
+const JOBS_MAX = 20;
+const OTHERS_MAX = 12;
+const JOB_ID = /^[\w.:@-]+$/;
+const RUN_ID = /^[a-z0-9]{1,16}-[a-z0-9]{1,11}$/;
+
+function jobHit(job: ListedJob): Hit {
+  const { job_id: name, namespace, description } = job;
+  const usual = actionsOf(job);
+  const canSkip = job.next_run !== null && job.skips === undefined;
+  const oneRun = usual.length === 0 ? [] : [runWith(job) ?? [], canSkip ? skipRun() : []].flat();
+  const detail = [namespace === "default" ? "" : namespace, description].filter(Boolean).join(" · ");
+  const actions = usual.toSpliced(2, 0, ...oneRun);
+  return { kind: "Job", name, address: to(["jobs", name]), detail, state: lastRun(job), namespace, actions };
+}
+
+function runHit(name: string, run: Execution): Hit {
+  const actions = isOpen(run) ? [cancelRun(run, nowMs.peek())] : [];
+  const { job_id: detail, status: state } = run;
+  return { kind: "Run", name, address: to(["executions", name]), detail, state: { state }, actions };
+}
+
+/** What doesn't exist, or what you may not see, is simply not found. */
+async function ifThere<T>(path: string, signal: AbortSignal): Promise<T | undefined> {
+  try {
+    return (await ask<T>(path, { signal })).body;
+  } catch (error) {
+    if (error instanceof Problem && [400, 403, 404, 422].includes(error.status)) return undefined;
+    throw error;
+  }
+}
+
+export async function nodesAndQueues(signal: AbortSignal): Promise<readonly Hit[]> {
+  const [nodes = [], queues = []] = await Promise.all([ifThere<WorkerNode[]>("/nodes", signal), ifThere<Queue[]>("/queues", signal)]);
+  return [
+    ...nodes.map(({ node_id: name, kind, tags, draining }): Hit => {
+      const actions = [draining === null ? nodeActions.drain : nodeActions.resume];
+      return { kind: "Node", name, address: to(["nodes", name]), detail: [kind, ...tags].join(" · "), actions };
+    }),
+    ...queues.map((queue): Hit => {
+      const actions = [queue.paused === null ? queueActions.pause : queueActions.resume, settingQueue(queue)];
+      return { kind: "Queue", name: queue.name, address: to(["jobs"], { queue: queue.name }), actions };
+    }),
+  ];
+}
+
+/** 0 for the whole name, 1 for its beginning, 2 for another part of it, 3 otherwise. */
+function rankOf({ name }: Hit, text: string): number {
+  const at = name.toLowerCase().indexOf(text.toLowerCase());
+  return at < 0 ? 3 : at > 0 ? 2 : name.length > text.length ? 1 : 0;
+}
+
+function ranked(hits: readonly Hit[], text: string): readonly Hit[] {
+  return hits.toSorted((a, b) => rankOf(a, text) - rankOf(b, text));
+}
+
+export function matching(hits: readonly Hit[], text: string): readonly Hit[] {
+  return hits.filter(({ kind, name, detail = "", address }) => {
+    // A page is also found by its address: Runs by "executions", Users by "people".
+    return `${name}\n${kind === "Page" ? address.slice(1) : detail}`.toLowerCase().includes(text.toLowerCase());
+  });
+}
+
+export type Lookup = {
+  readonly text: string;
+  readonly others: Promise<readonly Hit[]>;
+  readonly signal: AbortSignal;
+  /** `isDone`: no more will come. */
+  readonly tell: (hits: readonly Hit[], isDone: boolean) => void;
+};
+
+export async function lookUp({ text, others, signal, tell }: Lookup): Promise<void> {
+  // The search returns jobs in the node's order, so the one with exactly this id may be far down.
+  const [exact = [], run, named] = await Promise.all([
+    JOB_ID.test(text) ? ifThere<ListedJob[]>(`/jobs?job_ids=${encodeURIComponent(text)}&recent=1`, signal) : undefined,
+    RUN_ID.test(text) ? ifThere<Execution>(`/executions/${text}`, signal) : undefined,
+    others,
+  ]);
+  const first = [...exact.map(jobHit), ...(run === undefined ? [] : [runHit(text, run)])];
+  let hits = [...first, ...ranked(matching(named, text), text).slice(0, OTHERS_MAX)];
+  if (hits.length > 0) tell(hits, false);
+  const add = ({ jobs }: Found): void => {
+    const fresh = jobs.slice(0, JOBS_MAX).map(jobHit).filter(({ address }) => !hits.some((hit) => hit.address === address));
+    hits = [...hits, ...ranked(fresh, text)];
+    tell(hits, false);
+  };
+  const query = new URLSearchParams({ search: text, limit: String(JOBS_MAX), recent: "1" });
+  const found = await walk({ query, most: JOBS_MAX, signal, tell: add }).catch((error: unknown): Found => {
+    if (error instanceof Problem && error.status === 403) return { jobs: [], next: undefined };
+    throw error;
+  });
+  add(found);
+  const all: Hit = { kind: "List", name: `All jobs that contain "${text}"`, address: to(["jobs"], { q: text }) };
+  tell(found.jobs.length > 1 || found.next !== undefined ? [...hits, all] : hits, true);
+}

@@ -1,0 +1,63 @@
+// Owns: how a page gets what it shows: asked when it opens and whenever its address changes, and again while it is looked at. What was
+// there stays until there is something newer, also when an answer fails; what was missed is asked for as soon as the node is heard again.
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import { ask, isSilence, sharing, textOf } from "./api.ts";
+import type { Answer } from "./api.ts";
+import { returns } from "./live-stats.ts";
+
+export type Asked<T> = {
+  readonly body: T | undefined;
+  readonly next: string | undefined;
+  readonly etag: string | undefined;
+  readonly error: string | undefined;
+  readonly status: number | undefined;
+  /** Asks again now. */
+  readonly again: () => void;
+};
+
+const EVERY_MS = 5_000;
+/** Of the time between two looks: an answer that others got is still newer than what this page had before. */
+const AGE_SHARE = 0.8;
+
+type Kept<T> = { path: string | undefined; answer?: Answer<T>; error?: string; status?: number };
+
+/** `path` undefined asks nothing; `everyMs` 0 asks once. `keeps`: an answer for the path before stays until there is a new one. */
+export function useAnswer<T>(path: string | undefined, everyMs = EVERY_MS, keeps = false): Asked<T> {
+  const [kept, keep] = useState<Kept<T>>({ path });
+  const again = useRef<() => void>(() => undefined);
+  useEffect(() => {
+    if (path === undefined) return undefined;
+    const stop = new AbortController();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const shared = sharing(Math.floor((AGE_SHARE * everyMs) / 1_000));
+    const once = async (isLookingOn = false): Promise<void> => {
+      clearTimeout(timer);
+      try {
+        if (!document.hidden) {
+          const answer = await ask<T>(path, { signal: stop.signal, ...(isLookingOn ? shared : {}) });
+          keep({ path, answer });
+        }
+      } catch (error) {
+        if (stop.signal.aborted) return;
+        const status = error !== null && typeof error === "object" && "status" in error ? Number(error.status) : undefined;
+        keep((was) => {
+          const there: Kept<T> = keeps || was.path === path ? was : { path };
+          // Of a node that is silent the bar at the top tells, without moving what is there.
+          if (isSilence(error) && there.answer !== undefined) return { ...there, path };
+          return { ...there, path, error: textOf(error), ...(status === undefined ? {} : { status }) };
+        });
+      }
+      if (everyMs > 0 && !stop.signal.aborted) timer = setTimeout(() => void once(true), everyMs);
+    };
+    again.current = () => void once();
+    void once();
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }, [path, everyMs, returns.value]);
+  const own = keeps || kept.path === path ? kept : undefined;
+  const { body, next, etag } = own?.answer ?? {};
+  return { body, next, etag, error: own?.error, status: own?.status, again: () => again.current() };
+}

@@ -1,0 +1,57 @@
+// Owns: the namespaces: how many jobs each has, and how many it may have.
+
+import type { Action } from "../actions/actions.ts";
+import { change } from "../app/api.ts";
+import { useAnswer } from "../app/use-query.ts";
+import type { Namespace } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Section, Waiting } from "../ui/page-layout.tsx";
+
+function limiting({ jobs_max: most }: Namespace): Action {
+  return {
+    name: "set-namespace",
+    label: "Limit",
+    permission: "access:admin",
+    isOfAll: true,
+    asks: [{ name: "jobs", label: "Job limit", value: most === null ? "" : String(most), hint: "no limit" }],
+    about: "Existing jobs are kept. New jobs over the limit are rejected.",
+    command: (name, typed) => ["pawl", "namespace", "set", name, "--jobs", typed?.["jobs"]?.trim() || "none"],
+    call: async (name, typed = {}) => {
+      const text = typed["jobs"]?.trim() ?? "";
+      if (!/^\d*$/.test(text)) throw new Error("Job limit: enter a number, or leave it empty for no limit");
+      const next = text === "" ? null : Number(text);
+      await change(`Limiting ${name}`, "PUT", `/namespaces/${encodeURIComponent(name)}`, { jobs_max: next });
+      return { text: next === null ? `${name} has no job limit.` : `${name} can have up to ${count(next, "job")}.` };
+    },
+  };
+}
+
+export function Namespaces() {
+  const asked = useAnswer<Namespace[]>("/namespaces");
+  return (
+    <Section title="Namespaces" note="Job counts and limits">
+      <Waiting asked={asked} what="Namespaces" />
+      <table class="stack">
+        <Columns ascending="Namespace" names={["Namespace", "Jobs"]} hasActions />
+        <tbody>
+          {asked.body?.map((space) => (
+            <tr key={space.name}>
+              <td class="name">
+                <b>{space.name}</b>
+              </td>
+              <td>
+                {count(space.jobs, "job")}
+                {space.jobs_max === null ? "" : ` of ${space.jobs_max.toLocaleString("en")}`}
+              </td>
+              <td class="fit num">
+                <Act action={limiting(space)} ids={[space.name]} after={asked.again} look="small" />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Section>
+  );
+}

@@ -1,0 +1,9 @@
+// Owns: how a node is, in a word: one that is up may be given nothing new.
+
+import type { WorkerNode } from "../app/types.ts";
+import { State } from "../ui/status-badge.tsx";
+
+export function NodeState({ node: { state, draining } }: { readonly node: WorkerNode }) {
+  if (state === "leaving") return <State state="retrying" word="Leaving" />;
+  return draining !== null && state !== "down" ? <State state="paused" word="Drained" /> : <State state={state} />;
+}

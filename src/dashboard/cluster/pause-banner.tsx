@@ -1,0 +1,39 @@
+// Owns: pauses: who stopped new starts, when and why; and, above all pages, that of the whole cluster. It lies over the page: nothing moves
+// when it comes or goes.
+
+import { clusterActions } from "../actions/actions.ts";
+import { standing } from "../app/live-stats.ts";
+import { me } from "../app/session.ts";
+import type { Halt } from "../app/types.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+export function Halted({ halt: { by, at, reason } }: { readonly halt: Halt }) {
+  return (
+    <>
+      by {by} <Time at={at} worded />
+      {reason === "" ? "" : `: ${reason}`}
+    </>
+  );
+}
+
+export function ClusterPause() {
+  const halt = standing.value?.paused ?? undefined;
+  return (
+    <div class="pauses" role="status">
+      {halt === undefined ? null : (
+        <div class="pause">
+          <p title={halt.reason}>
+            <b>No runs are starting.</b> The cluster was paused <Halted halt={halt} />
+          </p>
+          <Act
+            action={clusterActions.resume}
+            ids={[me.value?.cluster.name ?? ""]}
+            label="Resume"
+            after={() => document.getElementById("main")?.focus()}
+          />
+        </div>
+      )}
+    </div>
+  );
+}

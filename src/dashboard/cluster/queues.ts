@@ -1,0 +1,113 @@
+// Owns: queues in words: what waits there and for what, and what somebody types to change one. Pure.
+// (D5) A change names only what was typed anew, so that it leaves alone what somebody else has set meanwhile.
+
+import { isoOf } from "../editor/draft.ts";
+import type { Queue } from "../app/types.ts";
+import { count, isoWords, spelled } from "../format/humanize.ts";
+
+/** What is typed into the fields of a dialog, by their names. */
+export type Typed = Readonly<Record<string, string>>;
+type Reason = { readonly reason: string; readonly count: number };
+
+const reasons: Readonly<Record<string, string>> = {
+  slot: "for a free slot",
+  self: "for an earlier run of the same job",
+  key: "for runs with the same concurrency key",
+  queue: "for the queue's concurrency limit",
+  rate: "for the queue's rate limit",
+  paused: "for a pause to end",
+  placement: "for a matching node",
+};
+
+export function waitingIn(queues: readonly Queue[]): number | undefined {
+  const known = queues.map(({ waiting }) => waiting).filter((waiting) => waiting !== null);
+  return known.length < queues.length ? undefined : known.reduce((sum, waiting) => sum + waiting, 0);
+}
+
+/** What most wait for comes first. */
+export function reasonsIn(queues: readonly Queue[]): readonly Reason[] {
+  const sums = new Map<string, number>();
+  for (const { waiting_by_reason: own } of queues)
+    for (const [reason, waiting] of Object.entries(own ?? {})) sums.set(reason, (sums.get(reason) ?? 0) + waiting);
+  return [...sums]
+    .map(([reason, sum]) => ({ reason, count: sum }))
+    .filter((each) => each.count > 0)
+    .sort((a, b) => b.count - a.count);
+}
+
+/** "for a free slot", or "10 for a free slot, 2 until a pause ends". */
+export function reasonWords(found: readonly Reason[]): string {
+  const told = found.map(({ reason, count: many }) => [many.toLocaleString("en"), reasons[reason] ?? reason] as const);
+  return told.length === 1 ? (told[0]?.[1] ?? "") : told.map((words) => words.join(" ")).join(", ");
+}
+
+export function rateWords(rate: Queue["rate_limit"]): string {
+  if (rate === null) return "";
+  const burst = rate.burst === 0 ? "" : `, burst ${rate.burst}`;
+  return `${rate.count.toLocaleString("en")} per ${spelled(isoWords(rate.per))}${burst}`;
+}
+
+/** A queue's settings as they are typed, and as the command line takes them: "" is none. */
+export function settingsOf({ weight, max_concurrent: most, rate_limit: rate }: Queue): Typed {
+  return {
+    weight: String(weight),
+    most: most === null ? "" : String(most),
+    rate: rate === null ? "" : `${rate.count}/${typedTime(rate.per)}`,
+    burst: rate === null || rate.burst === 0 ? "" : String(rate.burst),
+  };
+}
+
+/** "1h30m" of PT1H30M. */
+function typedTime(iso: string): string {
+  const short = iso.replace(/[PT]/g, "").toLowerCase();
+  return isoOf(short) === iso ? short : iso;
+}
+
+/** (D5) The change, or what is wrong with it, named by the field. */
+export function queueChange(queue: Queue, typed: Typed): Record<string, unknown> {
+  const was = settingsOf(queue);
+  const anew = (name: string): string | undefined => {
+    const text = (typed[name] ?? "").trim();
+    return text === was[name] ? undefined : text;
+  };
+  const [weight, most, rate, burst] = ["weight", "most", "rate", "burst"].map(anew);
+  const isWithoutRate = (typed["rate"] ?? "").trim() === "";
+  if (isWithoutRate && burst !== undefined && burst !== "") throw new Error("Burst: set a rate limit first");
+  const more = burst === undefined || isWithoutRate ? {} : { burst: numberIn(burst, "Burst") };
+  const changes = {
+    ...(weight === undefined ? {} : { weight: numberIn(weight, "Weight") }),
+    ...(most === undefined ? {} : { max_concurrent: numberIn(most, "Concurrency limit") }),
+    ...(rate === undefined ? (Object.keys(more).length === 0 ? {} : { rate_limit: more }) : { rate_limit: rateIn(rate, more) }),
+  };
+  return changes;
+}
+
+function numberIn(text: string, label: string): number | null {
+  if (text === "") return null;
+  if (/^\d{1,9}$/.test(text)) return Number(text);
+  throw new Error(`${label}: enter a number, or leave it empty`);
+}
+
+function rateIn(text: string, more: object): object | null {
+  if (text === "") return null;
+  const [, starts, time = ""] = /^(\d{1,9})\s*\/\s*(.+)$/.exec(text) ?? [];
+  const per = isoOf(/^[\dPp]/.test(time) ? time : `1${time}`);
+  if (starts === undefined || per === undefined) throw new Error("Rate limit: enter a number and a period, like 100/1m");
+  return { count: Number(starts), per, ...more };
+}
+
+const OPTIONS: Readonly<Record<string, string>> = { weight: "--weight", most: "--max-concurrent", rate: "--rate", burst: "--burst" };
+
+/** What was typed anew, as options of `pawl queue set`. */
+export function queueOptions(queue: Queue, typed: Typed): readonly string[] {
+  const was = settingsOf(queue);
+  const changed = Object.entries(OPTIONS).filter(([name]) => (typed[name] ?? was[name])?.trim() !== was[name]);
+  const shown = changed.length === 0 ? [["weight", "--weight"] as const] : changed;
+  return shown.flatMap(([name, option]) => [option, (typed[name] ?? was[name] ?? "").trim().replace(/\s+/g, "") || "none"]);
+}
+
+/** "2 run at once, of all jobs with the key customer-7". */
+export function limitWords(most: number | undefined, key: string | undefined, overlap: string): string {
+  if (key !== undefined) return `${most ?? 1} across all jobs with the key ${key}`;
+  return most === undefined ? (overlap === "allow" ? "none" : "1") : count(most, "run");
+}

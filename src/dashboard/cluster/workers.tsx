@@ -1,0 +1,110 @@
+// Owns: the part of the cluster page that is about work: whether there is enough to run jobs on, and the workers.
+
+import { nodeActions } from "../actions/actions.ts";
+import { useHeld } from "../app/stable-list.ts";
+import { to } from "../app/router.ts";
+import { byName } from "../ui/row-order.ts";
+import type { WorkerNode } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { Command } from "../ui/copy-command.tsx";
+import { Section } from "../ui/page-layout.tsx";
+import { NodeState } from "./node-status.tsx";
+import { Fresh } from "../runs/run-table.tsx";
+import { Slots } from "./slots.tsx";
+
+const idOf = ({ node_id: id }: WorkerNode): string => id;
+
+export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[]; readonly again: () => void }) {
+  const { rows = [], fresh, gone, show } = useHeld(byName(nodes.filter(({ kind }) => kind === "worker"), idOf), "", idOf);
+  return (
+    <Section title="Workers" note="They run jobs and store no data">
+      <Fresh fresh={fresh} gone={gone.size} show={show} />
+      {rows.length === 0 ? null : <Table nodes={rows} gone={gone} again={again} />}
+      <details class="commands">
+        <summary>Add a worker</summary>
+        <Command text="pawl token add pool --grant worker:run@*" />
+        <Command text={`pawl worker --join ${location.origin} --token-file worker.token`} />
+      </details>
+    </Section>
+  );
+}
+
+/** A worker that calls over HTTP is somebody's own program, and has no version of Pawl. */
+export function versionWords(version: string | null): string {
+  return version === "http" ? "HTTP worker" : (version ?? "unknown");
+}
+
+export function capacity(nodes: readonly WorkerNode[]) {
+  const able = nodes.filter(({ state, draining }) => state === "up" && draining === null);
+  const workers = able.filter(({ kind }) => kind === "worker").length;
+  const members = count(able.length - workers, "member");
+  const busy = nodes.reduce((sum, { running }) => sum + running, 0);
+  const slots = able.reduce((sum, node) => sum + node.slots, 0);
+  if (able.length === 0)
+    return (
+      <>
+        <b class="failed">No node is accepting runs.</b> <span>Nothing can start until one does.</span>
+      </>
+    );
+  const who = workers === 0 ? members : able.length === workers ? count(workers, "worker") : `${members} and ${count(workers, "worker")}`;
+  return (
+    <>
+      {who} {able.length === 1 ? "is" : "are"} accepting runs.{" "}
+      <span>
+        {count(busy, "run")} in progress, {count(slots, "slot")} in total.
+      </span>
+    </>
+  );
+}
+
+type TableProps = { readonly nodes: readonly WorkerNode[]; readonly gone: ReadonlySet<string>; readonly again: () => void };
+
+function Table({ nodes, gone, again }: TableProps) {
+  return (
+    <table class="stack">
+      <Columns ascending="Worker" names={["State", "Worker", "Slots", "Tags", "Job types", "Version"]} hasActions />
+      <tbody>
+        {nodes.map((node) => (
+          <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+type RowProps = { readonly node: WorkerNode; readonly isGone: boolean; readonly again: () => void };
+
+function Row({ node, isGone, again }: RowProps) {
+  const { node_id: id, slots, running, tags, types, version, draining } = node;
+  const runs = types?.join(", ") ?? "";
+  return (
+    <tr class={isGone ? "gone" : ""}>
+      <td class="fit">
+        <NodeState node={node} />
+      </td>
+      <td class="fit">
+        <a class="job" href={to(["nodes", id])}>
+          {id}
+        </a>
+      </td>
+      <td class="fit slot">
+        <Slots busy={running} of={slots} />{" "}
+        <span class="soft">
+          {running} of {slots}
+        </span>
+      </td>
+      <td class="cut" title={tags.join(", ")}>
+        {tags.join(", ")}
+      </td>
+      <td class="cut soft later" title={runs}>
+        {runs}
+      </td>
+      <td class="fit soft later">{versionWords(version)}</td>
+      <td class="fit num">
+        <Act action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,85 @@
+// Owns: a definition, or a change of one, as the options of `pawl job add` and `pawl job update`, or as JSON where it has what they lack.
+
+import { allFields, groupNames, leavesOf } from "../../definition/table.ts";
+import { isObject, lineOf, wordsIn } from "./draft.ts";
+import type { Fields } from "./draft.ts";
+import { typeable } from "../format/humanize.ts";
+
+type Upstreams = readonly { readonly job_id: string; readonly on?: string }[];
+
+const OPTIONS: Readonly<Record<string, string>> = {
+  job_id: "--id",
+  job_type: "--type",
+  schedule_time: "--at",
+  "schedule.when": "--when",
+  "schedule.cron": "--cron",
+  "schedule.timezone": "--tz",
+  "schedule.every": "--every",
+  "schedule.after_end": "--after-end",
+  "schedule.anchor": "--anchor",
+  "schedule.at_boot": "--at-boot",
+  "schedule.start_at": "--start-at",
+  "schedule.end_at": "--end-at",
+  "schedule.jitter": "--jitter",
+  "schedule.max_executions": "--max-executions",
+  "schedule.calendar.name": "--calendar",
+  "schedule.calendar.on_holiday": "--on-holiday",
+  "payload.url": "--url",
+  "payload.method": "--method",
+  "payload.image": "--image",
+  ...Object.fromEntries(leavesOf(allFields).flatMap(({ path, flag, sets }) => (flag && !sets ? [[path, flag.replace(/ .*/, "")]] : []))),
+};
+const NESTED = ["schedule", "payload", ...groupNames];
+const SWITCHES = ["schedule.after_end", "schedule.at_boot"];
+
+/** `words` begin the command: ["pawl", "job", "add"]. */
+export function definitionCommand(words: readonly string[], fields: Fields): string {
+  const options = optionsOf(fields);
+  if (options !== undefined) return typeable([...words, ...options]);
+  return `${typeable(["printf", "%s", JSON.stringify(fields)])} | ${typeable([...words, "--file", "-"])}`;
+}
+
+/** Undefined where an option is missing. */
+function optionsOf({
+  payload: whole,
+  labels,
+  depends_on: upstreams = [],
+  job_type: type,
+  ...others
+}: Fields): readonly string[] | undefined {
+  const { argv, payload } = workOf(type, whole);
+  const isRequest = payload !== undefined;
+  // No option takes all labels away.
+  const pairs = labels === undefined ? [] : isObject(labels) && Object.keys(labels).length > 0 ? Object.entries(labels) : undefined;
+  if (pairs === undefined || (isRequest && !["http", "container", undefined].includes(type as string | undefined))) return undefined;
+  // A command and a URL say by themselves of which type the job is.
+  const hasType = argv !== undefined || isRequest || type === undefined;
+  const named = flat({ ...(hasType ? {} : { job_type: type }), ...others, ...(isRequest ? { payload } : {}) });
+  const options: string[] = [];
+  for (const [name, value] of named) {
+    const option = OPTIONS[name];
+    const isBoolean = SWITCHES.includes(name) || allFields.some(({ path, kind }) => path === name && kind === "boolean");
+    const isSwitch = value === true && isBoolean;
+    if (option === undefined || (typeof value !== "string" && typeof value !== "number" && !isSwitch)) return undefined;
+    options.push(option, ...(isSwitch ? [] : [String(value)]));
+  }
+  for (const [name, value] of pairs) options.push("--label", `${name}=${String(value)}`);
+  for (const { job_id: id, on = "success" } of upstreams as Upstreams) options.push("--after", on === "success" ? id : `${id}:${on}`);
+  return argv === undefined || argv.length === 0 ? options : [...options, "--", ...argv];
+}
+
+/** The words that stand behind the options, and what of the payload is told in options. */
+function workOf(type: unknown, payload: unknown): { readonly argv?: readonly string[]; readonly payload?: unknown } {
+  const line = isObject(payload) && Object.keys(payload).length === 1 ? lineOf(payload) : undefined;
+  if (line !== undefined) return { argv: ["sh", "-c", line] };
+  if (type !== "container" || !isObject(payload)) return { payload };
+  const { command: _, ...others } = payload;
+  return { argv: wordsIn(payload), payload: others };
+}
+
+function flat(fields: Fields): readonly (readonly [string, unknown])[] {
+  return Object.entries(fields).flatMap(([name, value]): (readonly [string, unknown])[] => {
+    if (!NESTED.includes(name) || !isObject(value)) return [[name, value]];
+    return Object.entries(value).map(([part, each]) => [`${name}.${part}`, each]);
+  });
+}

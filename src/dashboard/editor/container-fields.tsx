@@ -1,0 +1,103 @@
+// Owns: the fields of a container job in the form of a definition. What it mounts is told in the JSON below them.
+
+import { isObject, textIn, variablesIn, variablesOf, withField, withNeed, wordsIn, wordsOf } from "./draft.ts";
+import type { Fields } from "./draft.ts";
+import { typeable } from "../format/humanize.ts";
+import { Numeral, Text, useTyped } from "./text-field.tsx";
+import type { Change } from "./text-field.tsx";
+import { Lines } from "./multiline-field.tsx";
+
+type ContainerProps = { readonly fields: Fields; readonly change: Change };
+
+export function Container({ fields, change }: ContainerProps) {
+  const payload = isObject(fields["payload"]) ? fields["payload"] : {};
+  const put = (name: string, value: unknown): void => {
+    const { [name]: _, ...others } = payload;
+    change({ payload: value === undefined ? others : { ...others, [name]: value } });
+  };
+  const need = (name: string): unknown => (isObject(fields["resources"]) ? fields["resources"][name] : undefined) ?? payload[name];
+  const variables = variablesIn(payload);
+  const entrypoint = Array.isArray(payload["entrypoint"]) ? payload["entrypoint"].map(String) : [];
+  const putWords = (name: string) => (words: readonly string[]): void => put(name, words.length === 0 ? undefined : words);
+  return (
+    <>
+      <Text
+        label="Image"
+        field="payload.image"
+        hint="ghcr.io/acme/resize:3"
+        value={textIn(payload, "image")}
+        set={(text) => change({ payload: withField(payload, "image", text.trim()) })}
+      />
+      <Command isEntrypoint words={entrypoint} set={putWords("entrypoint")} />
+      <Command words={wordsIn(payload)} set={putWords("command")} />
+      <Text
+        label="Working directory"
+        field="payload.cwd"
+        hint="the image's default"
+        value={textIn(payload, "cwd")}
+        set={(text) => put("cwd", text.trim() === "" ? undefined : text)}
+      />
+      {variables === undefined ? null : (
+        <Lines
+          label="Environment variables"
+          field="payload.env"
+          hint="MODE=fast"
+          told={variables}
+          read={variablesOf}
+          set={(env) => put("env", Object.keys(env).length === 0 ? undefined : env)}
+          odd="Enter one per line, like MODE=fast"
+        />
+      )}
+      <Numeral
+        label="Memory (MiB)"
+        field="payload.memory_mb"
+        hint="any"
+        value={need("memory_mb")}
+        set={(mib) => change(withNeed(fields, "memory_mb", mib))}
+      />
+      <Numeral
+        label="CPUs"
+        field="payload.cpu"
+        hint="any"
+        value={need("cpu")}
+        set={(cpu) => change(withNeed(fields, "cpu", cpu))}
+        hasParts
+      />
+      <Text
+        label="Registry secret"
+        field="payload.registry"
+        hint="none"
+        value={textIn(payload["registry"], "$secret")}
+        set={(name) => put("registry", name.trim() === "" ? undefined : { $secret: name.trim() })}
+        note="The name of a secret that contains user:password"
+      />
+    </>
+  );
+}
+
+type CommandProps = { readonly words: readonly string[]; readonly set: (words: readonly string[]) => void };
+
+/** No shell takes it apart: this page does. */
+function Command({ words, set, isEntrypoint = false }: CommandProps & { readonly isEntrypoint?: boolean }) {
+  const told = typeable(words);
+  const [text, type] = useTyped(told, String, (typed) => {
+    const read = wordsOf(typed);
+    return read === undefined ? undefined : typeable(read);
+  });
+  const put = (typed: string): void => {
+    type(typed);
+    const read = wordsOf(typed);
+    if (read !== undefined) set(read);
+  };
+  return (
+    <Text
+      label={isEntrypoint ? "Entrypoint" : "Command"}
+      field={isEntrypoint ? "payload.entrypoint" : "payload.command"}
+      hint="the image's default"
+      value={text}
+      set={put}
+      odd={wordsOf(text) === undefined ? "A quotation mark is missing" : undefined}
+      note={isEntrypoint ? "Also replaces the image's default command" : "For pipes and variables: sh -c '...'"}
+    />
+  );
+}

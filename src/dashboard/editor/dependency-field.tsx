@@ -1,0 +1,131 @@
+// Owns: the field in which somebody says after which other jobs a new one runs; what a job runs after never changes later.
+
+import { useEffect, useState } from "preact/hooks";
+import { ask } from "../app/api.ts";
+import { to } from "../app/router.ts";
+import type { Job, ListedJob } from "../app/types.ts";
+import type { Change } from "./text-field.tsx";
+import { Text } from "./text-field.tsx";
+
+export type Upstreams = NonNullable<Job["depends_on"]>;
+type On = NonNullable<Upstreams[number]["on"]>;
+
+export const ENDS: Readonly<Record<On, string>> = { success: "has succeeded", failure: "has failed", completion: "has ended either way" };
+const FOUND_MAX = 20;
+const PAUSE_MS = 150;
+const SEARCHED = /^[\w.:-]{0,128}$/;
+
+/** Jobs whose ids begin with what is typed. */
+function useFound(typed: string): readonly string[] {
+  const [found, find] = useState<readonly string[]>([]);
+  useEffect(() => {
+    if (!SEARCHED.test(typed)) return find([]);
+    const stop = new AbortController();
+    const timer = setTimeout(() => {
+      const path = `/jobs?limit=${FOUND_MAX}${typed === "" ? "" : `&prefix=${encodeURIComponent(typed)}`}`;
+      ask<ListedJob[]>(path, { signal: stop.signal }).then(
+        ({ body }) => find(body.map(({ job_id: id }) => id)),
+        // Without proposals the whole id is typed.
+        () => undefined,
+      );
+    }, PAUSE_MS);
+    return () => {
+      clearTimeout(timer);
+      stop.abort();
+    };
+  }, [typed]);
+  return found;
+}
+
+export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams; readonly change: Change }) {
+  const [typed, type] = useState("");
+  const found = useFound(typed.trim());
+  const named = new Set(upstreams.map(({ job_id: id }) => id));
+  const label = upstreams.length === 0 ? "Runs after" : "And after";
+  const put = (next: Upstreams): void => change({ depends_on: next });
+  const add = (id: string): void => {
+    if (id === "" || named.has(id)) return;
+    put([...upstreams, { job_id: id, on: "success" }]);
+    type("");
+  };
+  // Enter adds what is typed, and submits the form only from an empty field.
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.key !== "Enter" || event.isComposing || typed.trim() === "") return;
+    event.preventDefault();
+    add(typed.trim());
+  };
+  return (
+    <>
+      <ul class="upstreams">
+        {upstreams.map(({ job_id: id, on = "success" }) => (
+          <li key={id}>
+            <b class="job">{id}</b>
+            <select
+              aria-label={`Runs when ${id}`}
+              value={on}
+              onChange={(event) => {
+                const chosen = event.currentTarget.value as On;
+                put(upstreams.map((each) => (each.job_id === id ? { job_id: id, on: chosen } : each)));
+              }}
+            >
+              {Object.entries(ENDS).map(([end, words]) => (
+                <option key={end} value={end}>
+                  {words}
+                </option>
+              ))}
+            </select>
+            <button
+              type="button"
+              class="plain"
+              aria-label={`Remove ${id}`}
+              onClick={() => put(upstreams.filter((each) => each.job_id !== id))}
+            >
+              Remove
+            </button>
+          </li>
+        ))}
+      </ul>
+      {/* What was typed counts when somebody goes on, too. */}
+      <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={onKeyDown}>
+        <Text label={label} field="depends_on" hint="job ID" list="upstreams" value={typed} set={type} />
+        <button type="button" aria-disabled={typed.trim() === ""} onClick={() => add(typed.trim())}>
+          Add
+        </button>
+      </div>
+      <datalist id="upstreams">
+        {found
+          .filter((id) => !named.has(id))
+          .map((id) => (
+            <option key={id} value={id} />
+          ))}
+      </datalist>
+    </>
+  );
+}
+
+const SHOWN = 6;
+
+/** The same to read. */
+export function After({ upstreams }: { readonly upstreams: Upstreams }) {
+  const [isWhole, showAll] = useState(false);
+  const shown = isWhole || upstreams.length <= SHOWN + 1 ? upstreams : upstreams.slice(0, SHOWN);
+  return (
+    <ul class="upstreams">
+      {shown.map(({ job_id: id, on = "success" }) => (
+        <li key={id}>
+          <a class="job" href={to(["jobs", id])} title={id}>
+            {id}
+          </a>
+          <span class="soft">{ENDS[on]}</span>
+        </li>
+      ))}
+      {shown.length === upstreams.length ? null : (
+        <li>
+          <button type="button" class="link soft" onClick={() => showAll(true)}>
+            and {upstreams.length - shown.length} more
+          </button>
+        </li>
+      )}
+    </ul>
+  );
+}

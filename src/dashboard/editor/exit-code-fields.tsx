@@ -1,0 +1,32 @@
+// A job's exit codes or statuses in the form, and in its definition together with how long its output is kept.
+
+import { codeFields } from "../../definition/codes.ts";
+import { textIn } from "./draft.ts";
+import type { Fields } from "./draft.ts";
+import type { Job } from "../app/types.ts";
+import { isoWords } from "../format/humanize.ts";
+import type { FactRow } from "../ui/description-list.tsx";
+import { Text } from "./text-field.tsx";
+import type { Change } from "./text-field.tsx";
+
+const labels = { exit_codes: "Exit codes", status_codes: "HTTP statuses" } as const;
+
+export function Codes({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+  const field = codeFields.find(({ jobTypes }) => jobTypes.includes(textIn(fields, "job_type")));
+  if (field === undefined) return null;
+  const { name, example } = field;
+  const set = (text: string): void => change({ [name]: text.trim() === "" ? undefined : text });
+  return <Text label={labels[name]} field={name} hint={example} value={textIn(fields, name)} set={set} />;
+}
+
+/** The change that removes the codes that a job of this type can't have. */
+export function misfitsOf(jobType: string): Fields {
+  return Object.fromEntries(codeFields.filter(({ jobTypes }) => !jobTypes.includes(jobType)).map(({ name }) => [name, undefined]));
+}
+
+export function endRows(job: Job): readonly FactRow[] {
+  const codes = codeFields.flatMap(({ name }): FactRow[] => {
+    return job[name] === undefined ? [] : [[labels[name], <code key={name}>{job[name]}</code>]];
+  });
+  return job.keep_output === undefined ? codes : [...codes, ["Output is kept for", isoWords(job.keep_output)]];
+}

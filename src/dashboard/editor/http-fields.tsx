@@ -1,0 +1,55 @@
+// The fields of an http job in the form: URL, method, headers and body.
+
+import type { ComponentChildren } from "preact";
+import { headersIn, headersOf, isObject, methodOf, textIn, withField } from "./draft.ts";
+import type { Fields } from "./draft.ts";
+import { Choice } from "./policy-fields.tsx";
+import { Area, Text } from "./text-field.tsx";
+import type { Change } from "./text-field.tsx";
+import { Lines } from "./multiline-field.tsx";
+
+const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
+
+export function Request({ fields, change }: { readonly fields: Fields; readonly change: Change }): ComponentChildren {
+  const payload = isObject(fields["payload"]) ? fields["payload"] : {};
+  const method = methodOf(fields);
+  const stored = payload["body"] ?? "";
+  const body = typeof stored === "string" ? stored : JSON.stringify(stored, null, 2);
+  const put = (name: string) => (text: string): void => change({ payload: withField(payload, name, text) });
+  // Without a method of its own, the job would turn from POST to GET when its body is emptied.
+  const putBody = (text: string): void => change({ payload: withField({ method, ...payload }, "body", text) });
+  const putHeaders = (headers: Fields): void => {
+    const { headers: _, ...others } = payload;
+    change({ payload: Object.keys(headers).length === 0 ? others : { ...others, headers } });
+  };
+  const methods = Object.fromEntries([...METHODS, method].map((each) => [each, each]));
+  return (
+    <>
+      <Text label="URL" field="payload.url" type="url" hint="https://" value={textIn(payload, "url")} set={put("url")} />
+      <Choice label="Method" field="payload.method" value={method} words={methods} set={put("method")} />
+      <Lines
+        label="Headers"
+        field="payload.headers"
+        hint="x-team: billing"
+        told={headersIn(payload)}
+        read={headersOf}
+        set={putHeaders}
+        odd="Enter one per line, like x-team: billing"
+      />
+      {body === "" && ["GET", "HEAD"].includes(method) ? null : (
+        <Area label="Body" field="payload.body" hint='{"month": 11}' value={body} set={putBody} note={bodyNote(body, payload)} />
+      )}
+    </>
+  );
+}
+
+function bodyNote(body: string, payload: Fields): string | undefined {
+  if (body === "" || /^content-type:/im.test(headersIn(payload))) return undefined;
+  if (!/^\s*[[{]/.test(body)) return "Sent as plain text";
+  try {
+    JSON.parse(body);
+    return "Sent as JSON";
+  } catch {
+    return "This isn't valid JSON, so it is sent as plain text";
+  }
+}

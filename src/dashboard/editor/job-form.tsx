@@ -1,0 +1,268 @@
+// Owns: the fields of a definition: what runs, when, and all of it as JSON.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useErrorBoundary, useState } from "preact/hooks";
+import { isJobId, isObject, lineOf, textIn, wordsOf } from "./draft.ts";
+import type { Fields } from "./draft.ts";
+import { place } from "../app/router.ts";
+import { rights } from "../app/session.ts";
+import { localZone } from "../app/preferences.ts";
+import type { Job } from "../app/types.ts";
+import { typeable } from "../format/humanize.ts";
+import { Care, Choice, Sharing } from "./policy-fields.tsx";
+import { misfitsOf } from "./exit-code-fields.tsx";
+import { Container } from "./container-fields.tsx";
+import { Area, Instant, Text, forgetRefusals } from "./text-field.tsx";
+import type { Change } from "./text-field.tsx";
+import { ErrorText, Section } from "../ui/page-layout.tsx";
+import { Lines } from "./multiline-field.tsx";
+import { NextTimes } from "./schedule-preview.tsx";
+import { Request } from "./http-fields.tsx";
+import { Times } from "./schedule-fields.tsx";
+import { After, RunsAfter } from "./dependency-field.tsx";
+import type { Upstreams } from "./dependency-field.tsx";
+import { InputsField } from "../jobs/upcoming-runs.tsx";
+
+type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
+
+/** The button that saves stands outside the form and refers to it by this id, so Enter in a field presses it. */
+export const FORM_ID = "definition";
+
+/** `isChanged`: leaving the page would lose something. */
+export function Form({ fields, set, isNew = false, isChanged }: FormProps & { readonly isChanged: boolean }) {
+  const change: Change = (changes) =>
+    set(Object.fromEntries(Object.entries({ ...fields, ...changes }).filter(([, value]) => value !== undefined)));
+  // Fields keep their own text, so they start afresh after an edit of the JSON.
+  const [jsonEdits, countEdits] = useState(0);
+  const setJson = (next: Fields): void => {
+    countEdits(jsonEdits + 1);
+    set(next);
+  };
+  useEffect(() => forgetRefusals, []);
+  const text = (field: string) => {
+    return { field, value: textIn(fields, field), set: (typed: string) => change({ [field]: typed || undefined }) };
+  };
+  const id = textIn(fields, "job_id");
+  const oddId = id === "" || isJobId(id) ? undefined : "Use up to 128 letters, digits and . _ : - without spaces";
+  return (
+    <form id={FORM_ID} class="editor" data-draft={isChanged ? "" : undefined} onSubmit={(event) => event.preventDefault()}>
+      <Halves key={jsonEdits}>
+        <Section title="What">
+          {isNew ? (
+            <div class="pair">
+              <Text label="ID" hint="generated if empty" odd={oddId} {...text("job_id")} />
+              <Text label="Namespace" hint={ownSpace()} {...text("namespace")} />
+            </div>
+          ) : null}
+          <What fields={fields} change={change} />
+          <InputsField fields={fields} change={change} />
+          <Text label="Description" {...text("description")} set={(description) => change({ description })} />
+          <Text label="Owner" hint="who to contact" {...text("owner")} />
+        </Section>
+        <Section title="When">
+          <When fields={fields} change={change} isNew={isNew} />
+        </Section>
+        <Care fields={fields} change={change} />
+        <Sharing fields={fields} change={change} />
+      </Halves>
+      <details class="commands">
+        <summary>All fields as JSON</summary>
+        <Json fields={fields} set={setJson} />
+      </details>
+    </form>
+  );
+}
+
+/** The JSON can have any shape. If the fields can't show it, the rest of the form must survive. */
+function Halves({ children }: { readonly children: ComponentChildren }) {
+  const [error] = useErrorBoundary();
+  if (error === undefined || error === null) return <div class="halves">{children}</div>;
+  return <ErrorText error="The fields can't show this definition. Correct it under “All fields as JSON”." />;
+}
+
+/** Where a job goes that names no namespace: that is the only one in which somebody may write, or `default`. */
+function ownSpace(): string {
+  const [first = "default", ...others] = rights.value.where("jobs:write") ?? [];
+  return others.length === 0 ? first : "default";
+}
+
+const PAYLOADS: Readonly<Record<string, unknown>> = {
+  http: { method: "GET", url: "" },
+  shell: { argv: ["sh", "-c", ""] },
+  container: { image: "" },
+};
+const TYPES = ["http", "shell", "container", "noop"];
+
+function What({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+  const type = textIn(fields, "job_type");
+  const types = Object.fromEntries([...TYPES, type].map((each) => [each, each]));
+  const turn = (to: string): void => {
+    const hasOutput = to === "shell" || to === "container";
+    change({ job_type: to, payload: PAYLOADS[to], ...misfitsOf(to), ...(!hasOutput && { output_encoding: undefined }) });
+  };
+  return (
+    <>
+      <Choice label="Type" field="job_type" value={type} words={types} set={turn} />
+      {type === "http" ? <Request fields={fields} change={change} /> : null}
+      {type === "container" ? <Container fields={fields} change={change} /> : null}
+      {type === "shell" ? <Shell fields={fields} change={change} /> : null}
+      {type === "shell" || type === "container" ? <Encoding fields={fields} change={change} /> : null}
+    </>
+  );
+}
+
+/** A command is a line for a shell, or a list of words that no shell sees. */
+function Shell({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+  const payload = isObject(fields["payload"]) ? fields["payload"] : {};
+  const { argv, command } = payload;
+  const put = (part: Fields): void => change({ payload: { ...payload, ...part } });
+  const shared = { label: "Command", hint: "bin/close --day yesterday" };
+  // It doesn't change its kind while you type.
+  const [isWords] = useState(Array.isArray(argv) && lineOf(payload) === undefined);
+  if (typeof command === "string")
+    return <Area {...shared} field="payload.command" value={command} set={(text) => put({ command: text })} />;
+  if (!isWords)
+    return <Area {...shared} field="payload.argv" value={lineOf(payload) ?? ""} set={(text) => put({ argv: ["sh", "-c", text] })} />;
+  return (
+    <Lines
+      {...shared}
+      field="payload.argv"
+      told={typeable(Array.isArray(argv) ? argv.map(String) : [])}
+      read={wordsOf}
+      set={(words) => put({ argv: words })}
+      note="It runs without a shell. For pipes and variables: sh -c '...'"
+      odd="A quotation mark is missing"
+    />
+  );
+}
+
+function Encoding({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+  const set = (text: string): void => change({ output_encoding: text || undefined });
+  return <Text label="Output encoding" field="output_encoding" hint="UTF-8" value={textIn(fields, "output_encoding")} set={set} />;
+}
+
+type Schedule = NonNullable<Job["schedule"]>;
+const ways = {
+  words: "In words",
+  cron: "On a cron schedule",
+  every: "At an interval",
+  once: "Once",
+  after: "After other jobs",
+  boot: "When a machine boots",
+  several: "On several schedules",
+} as const;
+type Way = keyof typeof ways;
+
+function wayOf(schedule: Schedule | undefined, upstreams: Upstreams | undefined): Way {
+  if (upstreams !== undefined) return "after";
+  if (schedule === undefined) return "once";
+  if (schedule.when !== undefined) return "words";
+  if (schedule.at_boot) return "boot";
+  if (schedule.any_of !== undefined) return "several";
+  return schedule.every === undefined ? "cron" : "every";
+}
+
+type WhenProps = { readonly fields: Fields; readonly change: Change; readonly isNew: boolean };
+
+function When({ fields, change, isNew }: WhenProps) {
+  const schedule = fields["schedule"] as Schedule | undefined;
+  const upstreams = fields["depends_on"] as Upstreams | undefined;
+  const id = textIn(fields, "job_id");
+  const way = wayOf(schedule, upstreams);
+  const turn = (to: Way): void => {
+    const none = { schedule: undefined, schedule_time: undefined, depends_on: undefined };
+    const timezone = schedule?.timezone ?? localZone;
+    if (to === "words") change({ ...none, schedule: { when: "weekdays at 9:00", timezone } });
+    if (to === "cron") change({ ...none, schedule: { cron: "0 * * * *", timezone } });
+    if (to === "every") change({ ...none, schedule: { every: "PT10M" } });
+    if (to === "once") change({ ...none, schedule_time: new Date(Date.now() + 3_600_000).toISOString() });
+    if (to === "boot") change({ ...none, schedule: { at_boot: true } });
+    if (to === "after") change({ ...none, depends_on: [] });
+  };
+  if (fields["alert"] !== undefined) return <p>This job is an alert. Edit its events under “All fields as JSON”.</p>;
+  if (upstreams !== undefined && !isNew)
+    return (
+      <>
+        <p>It runs after these jobs. You can't change them, but you can copy it to a new job.</p>
+        <After upstreams={upstreams} />
+      </>
+    );
+  return (
+    <>
+      <label class="field">
+        <span>How often</span>
+        <select value={way} onChange={(event) => turn(event.currentTarget.value as Way)}>
+          {Object.entries(ways)
+            .filter(([name]) => (isNew || name !== "after") && (name !== "several" || way === "several"))
+            .map(([name, label]) => (
+              <option key={name} value={name}>
+                {label}
+              </option>
+            ))}
+        </select>
+      </label>
+      {schedule === undefined || way === "boot" ? null : <Times schedule={schedule} change={change} />}
+      {upstreams === undefined ? null : <RunsAfter upstreams={upstreams} change={change} />}
+      {way !== "once" ? null : (
+        <Instant
+          label="At"
+          field="schedule_time"
+          value={textIn(fields, "schedule_time")}
+          set={(instant) => change({ schedule_time: instant })}
+          note="Leave empty to run it immediately"
+        />
+      )}
+      {schedule === undefined || way === "boot" ? null : (
+        <>
+          <h3 class="after">Next runs</h3>
+          <NextTimes schedule={schedule} job={isJobId(id) ? id : place.value.parts[1]} hasWords />
+        </>
+      )}
+    </>
+  );
+}
+
+/** What is typed here counts as soon as it is JSON. */
+function Json({ fields, set }: FormProps) {
+  const told = JSON.stringify(fields, null, 2);
+  const [draft, type] = useState(told);
+  const [error, fail] = useState<string>();
+  const text = error !== undefined || isSameJson(draft, told) ? draft : told;
+  const put = (typed: string): void => {
+    type(typed);
+    try {
+      const value: unknown = JSON.parse(typed);
+      if (typeof value !== "object" || value === null || Array.isArray(value)) throw new SyntaxError("a definition must be an object");
+      fail(undefined);
+      set(value as Fields);
+    } catch (failure) {
+      fail(failure instanceof Error ? failure.message : String(failure));
+    }
+  };
+  return (
+    <label class="field">
+      <span class="unseen">Definition as JSON</span>
+      <textarea
+        rows={Math.min(40, text.split("\n").length + 1)}
+        value={text}
+        spellcheck={false}
+        data-odd={error === undefined ? undefined : "All fields as JSON"}
+        aria-invalid={error !== undefined}
+        onInput={(event) => put(event.currentTarget.value)}
+      />
+      {error === undefined ? null : (
+        <small class="failed" role="alert">
+          Invalid JSON, so this edit isn't applied: {error}
+        </small>
+      )}
+    </label>
+  );
+}
+
+function isSameJson(text: string, told: string): boolean {
+  try {
+    return JSON.stringify(JSON.parse(text), null, 2) === told;
+  } catch {
+    return false;
+  }
+}

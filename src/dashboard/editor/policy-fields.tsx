@@ -1,0 +1,193 @@
+// Owns: the fields of a definition that say what becomes of a run that fails, takes long or is due while another one runs, and labels.
+
+import { useState } from "preact/hooks";
+import { isObject, isoOf, labelsIn, labelsOf, textIn } from "./draft.ts";
+import type { Fields } from "./draft.ts";
+import { isoWords } from "../format/humanize.ts";
+import { Codes } from "./exit-code-fields.tsx";
+import { Field, Numeral, Text, useTyped } from "./text-field.tsx";
+import type { Change } from "./text-field.tsx";
+import { Section } from "../ui/page-layout.tsx";
+
+type CareProps = { readonly fields: Fields; readonly change: Change };
+
+const OVERLAPS = {
+  skip: "skip the new run",
+  queue: "queue the new run",
+  cancel_running: "cancel the previous run",
+  allow: "run both",
+};
+
+export function Care({ fields, change }: CareProps) {
+  const retry = isObject(fields["retry"]) ? fields["retry"] : {};
+  const setRetry = (name: string, value: unknown): void => {
+    const { [name]: _, ...others } = retry;
+    const all = value === undefined ? others : { ...others, [name]: value };
+    change({ retry: Object.keys(all).length === 0 ? undefined : all });
+  };
+  return (
+    <Section title="Retries and timeouts">
+      <div class="fields">
+        <Numeral
+          label="Attempts"
+          hint="3"
+          field="retry.max_attempts"
+          value={retry["max_attempts"]}
+          set={(attempts) => setRetry("max_attempts", attempts)}
+        />
+        <Span
+          label="First retry after"
+          hint="1s"
+          field="retry.initial_delay"
+          value={textIn(retry, "initial_delay")}
+          set={(iso) => setRetry("initial_delay", iso)}
+        />
+        <Span
+          label="Timeout per attempt"
+          hint="1h"
+          field="timeout"
+          value={textIn(fields, "timeout")}
+          set={(iso) => change({ timeout: iso })}
+        />
+        <Span
+          label="Heartbeat timeout"
+          field="heartbeat_timeout"
+          hint="none"
+          value={textIn(fields, "heartbeat_timeout")}
+          set={(iso) => change({ heartbeat_timeout: iso })}
+        />
+        <Choice
+          label="If it is still running when due"
+          field="overlap"
+          value={textIn(fields, "overlap") || (fields["depends_on"] === undefined ? "skip" : "queue")}
+          words={OVERLAPS}
+          set={(overlap) => change({ overlap })}
+        />
+        <Choice
+          label="If the outcome is unknown"
+          value={textIn(fields, "delivery") || "at_least_once"}
+          words={{ at_least_once: "run it again", at_most_once: "never run it twice" }}
+          set={(delivery) => change({ delivery })}
+        />
+        <Codes fields={fields} change={change} />
+        <Span
+          label="Keep output for"
+          field="keep_output"
+          hint="as long as there is room"
+          value={textIn(fields, "keep_output")}
+          set={(iso) => change({ keep_output: iso })}
+        />
+        <Labels fields={fields} change={change} />
+      </div>
+    </Section>
+  );
+}
+
+/** Beside what else it runs, and where. */
+export function Sharing({ fields, change }: CareProps) {
+  const isAtBoot = isObject(fields["schedule"]) && fields["schedule"]["at_boot"] === true;
+  const text = (name: string) => (typed: string) => change({ [name]: typed.trim() === "" ? undefined : typed.trim() });
+  return (
+    <Section title="Limits and placement">
+      <div class="fields">
+        <Numeral
+          label="Concurrency limit"
+          hint="1"
+          field="max_concurrent"
+          value={fields["max_concurrent"]}
+          set={(most) => change({ max_concurrent: most })}
+        />
+        <Text
+          field="concurrency_key"
+          label="Concurrency key"
+          note="Jobs with the same key share the limit"
+          hint="customer-7"
+          value={textIn(fields, "concurrency_key")}
+          set={text("concurrency_key")}
+        />
+        <Text label="Queue" field="queue" hint="the namespace's queue" value={textIn(fields, "queue")} set={text("queue")} />
+        <Tags fields={fields} change={change} />
+        <Choice
+          label="Runs on"
+          field="every_node"
+          value={isAtBoot || fields["every_node"] === true ? "every" : ""}
+          words={{ ...(!isAtBoot && { "": "one matching node" }), every: "every matching node" }}
+          set={(every) => change({ every_node: every === "" ? undefined : true })}
+        />
+        <Choice
+          label="Result"
+          value={fields["keep_result"] === true ? "kept" : ""}
+          words={{ "": "don't keep", kept: "keep for dependent jobs" }}
+          set={(kept) => change({ keep_result: kept !== "" })}
+        />
+      </div>
+    </Section>
+  );
+}
+
+/** Tags are words; "a, b" while they are typed. */
+function Tags({ fields, change }: CareProps) {
+  const placement = isObject(fields["placement"]) ? fields["placement"] : {};
+  const tags = Array.isArray(placement["tags"]) ? placement["tags"].join(", ") : "";
+  const [text, type] = useState(tags);
+  const put = (typed: string): void => {
+    type(typed);
+    const words = typed.split(",").map((word) => word.trim()).filter((word) => word !== "");
+    const isNone = words.length === 0 && placement["mode"] === undefined;
+    change({ placement: isNone ? undefined : { ...placement, tags: words } });
+  };
+  return <Text label="Node tags" field="placement.tags" hint="any node" value={text} set={put} />;
+}
+
+type SpanProps = {
+  readonly label: string;
+  readonly hint: string;
+  readonly value: string;
+  readonly set: (iso: string | undefined) => void;
+  readonly field?: string;
+  readonly note?: string;
+};
+
+/** A duration as people write it. */
+export function Span({ value, set, ...others }: SpanProps) {
+  const [text, type] = useTyped(value === "" ? undefined : value, isoWords, isoOf);
+  const put = (typed: string): void => {
+    type(typed);
+    if (typed.trim() === "") set(undefined);
+    else if (isoOf(typed) !== undefined) set(isoOf(typed));
+  };
+  const isOdd = text.trim() !== "" && isoOf(text) === undefined;
+  return <Text {...others} value={text} set={put} odd={isOdd ? "Enter a duration, like 10m or 1h 30m" : undefined} />;
+}
+
+type ChoiceProps = {
+  readonly label: string;
+  readonly value: string;
+  readonly field?: string;
+  readonly words: Readonly<Record<string, string>>;
+  readonly set: (value: string) => void;
+};
+
+export function Choice({ value, words, set, ...others }: ChoiceProps) {
+  const control = (attributes: object) => (
+    <select {...attributes} value={value} onInput={(event) => set(event.currentTarget.value)}>
+      {Object.entries(words).map(([each, word]) => (
+        <option key={each} value={each}>
+          {word}
+        </option>
+      ))}
+    </select>
+  );
+  return <Field {...others} control={control} />;
+}
+
+function Labels({ fields, change }: CareProps) {
+  const [text, type] = useState(labelsIn(fields["labels"]));
+  const put = (typed: string): void => {
+    type(typed);
+    const labels = labelsOf(typed);
+    if (labels !== undefined) change({ labels: Object.keys(labels).length === 0 && fields["labels"] === undefined ? undefined : labels });
+  };
+  const odd = labelsOf(text) === undefined ? "Enter labels like team=billing" : undefined;
+  return <Text label="Labels" field="labels" hint="team=billing, tier=1" value={text} set={put} odd={odd} />;
+}

@@ -1,0 +1,226 @@
+// Owns: the fields of a schedule that repeats: its cron expression or interval, several of them together, and what goes for all.
+
+import { useState } from "preact/hooks";
+import { useAnswer } from "../app/use-query.ts";
+import { isoOf, isZone } from "./draft.ts";
+import type { Job, ListedCalendar } from "../app/types.ts";
+import { isoWords } from "../format/humanize.ts";
+import { Choice, Span } from "./policy-fields.tsx";
+import { Instant, Numeral, Text, useTyped } from "./text-field.tsx";
+import type { Change } from "./text-field.tsx";
+import { CountedFrom } from "../jobs/upcoming-runs.tsx";
+
+type Schedule = NonNullable<Job["schedule"]>;
+type Rule = NonNullable<Schedule["any_of"]>[number];
+type Part<T> = { readonly schedule: T; readonly set: (schedule: T) => void };
+/** `at`: which of several it is. */
+type RulePart<T> = Part<T> & { readonly at?: number };
+
+/** As the API names it when it refuses one. */
+function namesOf(at: number | undefined): (name: string) => string {
+  return (name) => (at === undefined ? `schedule.${name}` : `schedule.any_of.${at}.${name}`);
+}
+
+export function Times({ schedule, change }: { readonly schedule: Schedule; readonly change: Change }) {
+  const set = (next: Schedule): void => change({ schedule: next });
+  const { any_of: several, cron, every, anchor, timezone, dst, ...forAll } = schedule;
+  const own = { cron, every, anchor, timezone, dst };
+  const first = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined)) as Rule;
+  const more: Rule = { cron: "0 12 * * SAT", timezone: several?.[0]?.timezone ?? timezone ?? "UTC" };
+  const put = (rules: readonly Rule[]): void => set(rules.length === 1 ? { ...rules[0], ...forAll } : { any_of: rules, ...forAll });
+  // What is set is seen; what is emptied stays there.
+  const [isBound] = useState([...BOUNDS, "calendar" as const].some((name) => schedule[name] !== undefined));
+  if (schedule.when !== undefined) return <Phrase schedule={schedule} set={set} />;
+  return (
+    <>
+      {several === undefined ? <RuleFields schedule={schedule} set={set} /> : null}
+      <CountedFrom schedule={schedule} set={set} />
+      {several?.map((rule, at) => (
+        <fieldset key={`${at} of ${several.length}`} class="rule">
+          <legend>Schedule {at + 1}</legend>
+          <RuleFields at={at} schedule={rule} set={(next) => put(several.map((each, place) => (place === at ? next : each)))} />
+          <button type="button" class="after" onClick={() => put(several.filter((_, place) => place !== at))}>
+            Remove
+          </button>
+        </fieldset>
+      ))}
+      <button type="button" class="after" onClick={() => put([...(several ?? [first]), more])}>
+        Add another schedule
+      </button>
+      <details class="commands" open={isBound}>
+        <summary>Window, number of runs, spread, days off</summary>
+        <Bounds schedule={schedule} set={set} />
+      </details>
+    </>
+  );
+}
+
+function Phrase({ schedule, set }: Part<Schedule>) {
+  const { timezone = "", ...zoneless } = schedule;
+  return (
+    <>
+      <Text
+        label="Schedule in words"
+        field="schedule.when"
+        value={schedule.when ?? ""}
+        set={(when) => set({ ...schedule, when })}
+        note="For example: every Monday at noon, every 15 minutes, in 2 hours"
+      />
+      <Text
+        label="Time zone"
+        field="schedule.timezone"
+        list="zones"
+        value={timezone}
+        set={(text) => set(text === "" ? zoneless : { ...zoneless, timezone: text })}
+      />
+      <Zones />
+    </>
+  );
+}
+
+function RuleFields<T extends Rule>(part: RulePart<T>) {
+  return part.schedule.every === undefined ? <Cron {...part} /> : <Every {...part} />;
+}
+
+function Cron<T extends Rule>({ schedule, set, at }: RulePart<T>) {
+  const own = namesOf(at);
+  const { cron = "", timezone = "UTC" } = schedule;
+  return (
+    <>
+      <Text
+        label="Cron expression"
+        field={own("cron")}
+        value={cron}
+        set={(text) => set({ ...schedule, cron: text })}
+        note="minute, hour, day, month, weekday"
+      />
+      <Text label="Time zone" field={own("timezone")} list="zones" value={timezone} set={(text) => set({ ...schedule, timezone: text })} />
+      <Zones />
+    </>
+  );
+}
+
+function Zones() {
+  return (
+    <datalist id="zones">
+      {Intl.supportedValuesOf("timeZone").map((zone) => (
+        <option key={zone} value={zone} />
+      ))}
+    </datalist>
+  );
+}
+
+/** Whole days may be meant in the time of a place; then there is a first day, with the time. */
+function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
+  const own = namesOf(at);
+  const { every = "", timezone, anchor } = schedule;
+  const [text, type] = useTyped(every, isoWords, isoOf);
+  const put = (typed: string): void => {
+    type(typed);
+    const iso = isoOf(typed);
+    if (iso !== undefined) set({ ...schedule, every: iso });
+  };
+  const local = /^P[\dWD]+$/.test(every);
+  const setZone = (zone: string): void => {
+    const { timezone: _, anchor: before = "2026-01-05T09:00", dst: __, ...others } = schedule;
+    // An instant is no local time, and the other way round.
+    if (zone === "") set(others as T);
+    else set({ ...schedule, timezone: zone, anchor: before.endsWith("Z") ? before.slice(0, 16) : before });
+  };
+  return (
+    <>
+      <Text
+        label="Every"
+        field={own("every")}
+        hint="10m, 1h 30m, 2w"
+        value={text}
+        set={put}
+        odd={isoOf(text) === undefined ? "Enter a duration, like 10m or 1h 30m" : undefined}
+      />
+      {local || timezone !== undefined ? (
+        <Text label="In time zone" field={own("timezone")} hint="Europe/Berlin" list="zones" value={timezone ?? ""} set={setZone} />
+      ) : null}
+      {timezone === undefined || !isZone(timezone) ? null : (
+        <Text
+          label="First run, in that time zone"
+          field={own("anchor")}
+          type="datetime-local"
+          value={anchor ?? ""}
+          set={(first) => set({ ...schedule, anchor: first.slice(0, 19) })}
+        />
+      )}
+      <Zones />
+    </>
+  );
+}
+
+const BOUNDS = ["start_at", "end_at", "jitter", "max_executions"] as const;
+const HOLIDAYS = { skip: "skip the run", next: "run on the next working day", previous: "run on the previous working day" };
+
+function Bounds({ schedule, set }: Part<Schedule>) {
+  const put = (name: (typeof BOUNDS)[number], value: string | number | undefined): void => {
+    const { [name]: _, ...others } = schedule;
+    set(value === undefined || value === "" ? others : { ...others, [name]: value });
+  };
+  return (
+    <>
+      {(["start_at", "end_at"] as const).map((name) => (
+        <Instant
+          key={name}
+          label={name === "start_at" ? "Not before" : "Not after"}
+          field={`schedule.${name}`}
+          value={schedule[name] ?? ""}
+          set={(instant) => put(name, instant)}
+        />
+      ))}
+      <Numeral
+        label="Number of runs"
+        hint="no limit"
+        field="schedule.max_executions"
+        value={schedule.max_executions}
+        set={(most) => put("max_executions", most)}
+        note="The job finishes after this many runs"
+      />
+      <Span
+        label="Spread over"
+        hint="5m"
+        field="schedule.jitter"
+        value={schedule.jitter ?? ""}
+        set={(iso) => put("jitter", iso)}
+        note="Delays each job by its own fixed amount, so jobs with the same schedule don't start together"
+      />
+      <DaysOff schedule={schedule} set={set} />
+    </>
+  );
+}
+
+function DaysOff({ schedule, set }: Part<Schedule>) {
+  const { calendar, ...others } = schedule;
+  const { body: calendars = [] } = useAnswer<ListedCalendar[]>("/calendars", 0);
+  return (
+    <>
+      <Text
+        label="Calendar of days off"
+        hint="none"
+        field="schedule.calendar"
+        list="calendars"
+        value={calendar?.name ?? ""}
+        set={(name) => set(name === "" ? others : { ...others, calendar: { ...calendar, name } })}
+        note={calendars.length === 0 ? "No calendars yet. The Settings page shows how to create one" : undefined}
+      />
+      <datalist id="calendars">
+        {calendars.map(({ name }) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+      {calendar === undefined ? null : (
+        <Choice
+          label="If due on a day off"
+          value={calendar.on_holiday ?? "skip"}
+          words={HOLIDAYS}
+          set={(policy) => set({ ...others, calendar: { ...calendar, on_holiday: policy as keyof typeof HOLIDAYS } })}
+        />
+      )}
+    </>
+  );
+}

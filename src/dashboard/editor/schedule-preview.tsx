@@ -1,0 +1,160 @@
+// Owns: when a schedule is due next, with what the next change of clocks does to it. The node computes the times, as it will when they
+// come.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { ask, isSilence } from "../app/api.ts";
+import { clock, date, isZone, moment, nextClockChange } from "../format/timestamps.ts";
+import { nowMs, returns } from "../app/live-stats.ts";
+import type { FieldRefusal } from "./field-errors.ts";
+import { zoneName as chosen } from "../app/preferences.ts";
+import type { Job } from "../app/types.ts";
+import { duration, fromNow } from "../format/humanize.ts";
+import { refusalsIn, showUnplanned } from "./text-field.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+type Schedule = NonNullable<Job["schedule"]>;
+type Result = {
+  readonly text?: string;
+  readonly next?: readonly string[];
+  readonly notes?: readonly string[];
+  readonly error?: { readonly detail: string; readonly field?: string };
+};
+type Times = {
+  readonly key: string;
+  readonly next: readonly string[];
+  readonly around: readonly string[];
+  /** Days off that left some out, and the like. */
+  readonly notes: readonly string[];
+  /** The schedule in words. */
+  readonly text?: string;
+  /** Why there are none. */
+  readonly refusals?: readonly FieldRefusal[];
+};
+
+const SHOWN = 5;
+const AROUND_MS = 86_400_000;
+const PAUSE_MS = 200;
+
+/** `hasWords`: the schedule is told in words, too. */
+/** `job`: whose id decides what stands for an H, and how much later than others it is due. */
+type NextTimesProps = {
+  readonly schedule: Schedule;
+  readonly job: string | undefined;
+  readonly hasWords?: boolean;
+  /** What stands at the end of each time's line. */
+  readonly mark?: (at: string) => ComponentChildren;
+};
+
+export function NextTimes(props: NextTimesProps) {
+  return (
+    <div class="nexttimes">
+      <Told {...props} />
+    </div>
+  );
+}
+
+function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
+  const key = JSON.stringify([schedule, job]);
+  const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
+  // The last times stay on the screen while you type a zone, and formatting them in half a name would throw.
+  const zone = isZone(named) ? named : "UTC";
+  const [times, tell] = useState<Times>();
+  // Asked again when the first of them has come.
+  const isPast = times?.next[0] !== undefined && Date.parse(times.next[0]) < nowMs.value;
+  useEffect(() => {
+    const stop = new AbortController();
+    const timer = setTimeout(() => {
+      timesOf(job === undefined ? schedule : { ...schedule, job_id: job }, zone, stop.signal).then(
+        (found) => tell({ key, ...found }),
+        // What is there stays; of a node that is silent the bar at the top tells.
+        (error: unknown) => stop.signal.aborted || isSilence(error) || tell({ key, ...refusedTimes(error) }),
+      );
+    }, PAUSE_MS);
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }, [key, isPast, returns.value]);
+  const [isAtField, place] = useState(false);
+  useEffect(() => {
+    if (!hasWords) return undefined;
+    place(showUnplanned(times?.refusals ?? []));
+    return () => void showUnplanned([]);
+  }, [times]);
+  if (times === undefined) return <p class="note soft">Loading…</p>;
+  if (times.refusals !== undefined)
+    return (
+      <p class="note failed" role="alert">
+        {isAtField ? "None until you correct the schedule above." : times.refusals.map(({ detail }) => detail).join("; ")}
+      </p>
+    );
+  if (times.next.length === 0) return <p class="note failed">This schedule has no future runs.</p>;
+  const hasSeconds = times.next.some((at) => !at.includes(":00.000"));
+  const shown = chosen.value;
+  const city = zone.replace(/^.*\//, "").replaceAll("_", " ");
+  return (
+    <>
+      {hasWords ? <p class="said-so">{times.text}</p> : null}
+      <ol class={mark === undefined ? "times" : "times marked"}>
+        {times.next.map((at) => (
+          <li key={at}>
+            <Time at={at} seconds={hasSeconds} />
+            <span class="soft">{zone === shown ? "" : `${moment(Date.parse(at), nowMs.value, zone, hasSeconds)} in ${city}`}</span>
+            <span class="soft">{fromNow(Date.parse(at), nowMs.value)}</span>
+            {mark?.(at)}
+          </li>
+        ))}
+      </ol>
+      {times.notes.map((note) => (
+        <p class="note soft" key={note}>
+          {note.charAt(0).toUpperCase() + note.slice(1)}.
+        </p>
+      ))}
+      <ClockChange zone={zone} next={times.next} around={times.around} />
+    </>
+  );
+}
+
+async function timesOf(schedule: Schedule & { readonly job_id?: string }, zone: string, signal: AbortSignal): Promise<Omit<Times, "key">> {
+  const change = nextClockChange(Date.now(), zone);
+  const asked = [
+    { ...schedule, count: SHOWN },
+    ...(change === undefined ? [] : [{ ...schedule, after: new Date(change.atMs - AROUND_MS).toISOString(), count: SHOWN }]),
+  ];
+  const { body } = await ask<{ results: Result[] }>("/schedules/preview", { method: "POST", body: { schedules: asked }, signal });
+  const [first, second] = body.results;
+  const { next = [], notes = [], text, error } = first ?? {};
+  const field = [undefined, "schedule"].includes(error?.field) ? "schedule" : `schedule.${error?.field}`;
+  const refused = error === undefined ? {} : { refusals: [{ field, detail: error.detail }] };
+  return { next, around: second?.next ?? [], notes, ...(text === undefined ? {} : { text }), ...refused };
+}
+
+/** The preview names a field by its place in the request, like schedules.0.cron. */
+function refusedTimes(error: unknown): Omit<Times, "key"> {
+  const own = (text: string): string => text.replace(/^schedules\.\d+/, "schedule");
+  const refusals = refusalsIn(error).map(({ field, detail }) => ({ field: own(field), detail: own(detail) }));
+  return { next: [], around: [], notes: [], refusals };
+}
+
+function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { readonly zone: string }) {
+  const change = nextClockChange(nowMs.value, zone);
+  if (change === undefined) return null;
+  const after = around.find((at) => Date.parse(at) >= change.atMs);
+  const before = [...next, ...around].findLast((at) => Date.parse(at) < change.atMs);
+  const way = change.minutes > 0 ? "forward" : "back";
+  return (
+    <p class="note soft">
+      On {date(change.atMs, zone)}, DST moves the clocks in that time zone {way} by {duration(Math.abs(change.minutes) * 60_000)}.
+      {after === undefined ? "" : ` ${becomes(after, before, zone)}`}
+    </p>
+  );
+}
+
+/** What the change does to the schedule: mostly its time stays there, and is another one in UTC. */
+function becomes(after: string, before: string | undefined, zone: string): string {
+  const [there, utc] = [zone, "UTC"].map((each) => clock(Date.parse(after), each));
+  if (before !== undefined && clock(Date.parse(before), zone) === there && clock(Date.parse(before), "UTC") !== utc)
+    return `The job stays at ${there} in that zone, which will be ${utc} UTC instead of ${clock(Date.parse(before), "UTC")}.`;
+  return `First run after that: ${moment(Date.parse(after), nowMs.value, zone)} in that zone, ${utc} UTC.`;
+}

@@ -1,0 +1,224 @@
+// Owns: a field for a line of text in the form of a definition, and what is wrong with it: told right there, and in the way of saving.
+
+import { signal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { useEffect, useId, useState } from "preact/hooks";
+import { Problem, textOf } from "../app/api.ts";
+import type { Fields } from "./draft.ts";
+import { instantIn, offsetMinutes } from "../format/timestamps.ts";
+import { placeRefusals } from "./field-errors.ts";
+import type { FieldRefusal } from "./field-errors.ts";
+import { zoneName } from "../app/preferences.ts";
+
+/** Puts what was changed into the definition; undefined takes a field out. */
+export type Change = (changes: Fields) => void;
+
+type Texts = ReadonlyMap<string, string>;
+const NONE: Texts = new Map();
+/** What the node has refused, by field, until somebody types there. */
+const refused = signal(NONE);
+/** Why there are no next times, while that is so. */
+const unplanned = signal(NONE);
+
+const fieldsShown = (): readonly HTMLElement[] => [...document.querySelectorAll<HTMLElement>(".editor [data-field]")];
+const labelOf = (field: HTMLElement): string => field.closest("label")?.querySelector("span")?.textContent ?? "";
+
+function onScreen(refusals: readonly FieldRefusal[]): ReturnType<typeof placeRefusals> {
+  return placeRefusals(refusals, new Map(fieldsShown().map((each) => [each.dataset["field"] ?? "", labelOf(each)])));
+}
+
+export function refusalsIn(failure: unknown): readonly FieldRefusal[] {
+  const detail = textOf(failure);
+  if (!(failure instanceof Problem)) return [{ field: "", detail }];
+  if (failure.code === "exists") return [{ field: "job_id", detail: "A job with this ID already exists" }];
+  return failure.errors ?? [{ field: failure.field ?? "", detail }];
+}
+
+/** Shows each refusal at its field and goes to the first. Returns a summary, which includes those that have no field. */
+export function refuse(refusals: readonly FieldRefusal[]): string | undefined {
+  const { placed, others } = onScreen(refusals);
+  refused.value = placed;
+  const wrong = fieldsShown().filter((each) => placed.has(each.dataset["field"] ?? ""));
+  goTo(wrong[0] ?? null);
+  const named = wrong.length === 0 ? [] : [`Not saved. Check ${wrong.map((each) => `“${labelOf(each)}”`).join(", ")}.`];
+  return [...named, ...others].join(" ") || undefined;
+}
+
+/** The same while you type a schedule. Returns whether all of them have a field. */
+export function showUnplanned(refusals: readonly FieldRefusal[]): boolean {
+  const { placed, others } = onScreen(refusals);
+  unplanned.value = placed;
+  return others.length === 0;
+}
+
+export function forgetRefusals(): void {
+  refused.value = NONE;
+}
+
+/** What is typed but can't be read, so that it would be left out; undefined where all can. Goes there. */
+export function unreadable(): string | undefined {
+  const odd = document.querySelector<HTMLElement>(".editor [data-odd]");
+  if (odd === null) return undefined;
+  goTo(odd);
+  return `Not saved. “${odd.dataset["odd"]}” has an invalid value.`;
+}
+
+function goTo(element: HTMLElement | null): void {
+  const details = element?.closest("details");
+  if (details) details.open = true;
+  element?.focus();
+}
+
+/** What is typed stays as it is typed; a value that was changed elsewhere, as in the JSON, is told anew. `read` gives undefined for what it
+ *  can't read. */
+export function useTyped<T>(value: T | undefined, write: (value: T) => string, read: (text: string) => T | undefined) {
+  const told = value === undefined ? "" : write(value);
+  const [text, type] = useState(told);
+  useEffect(() => {
+    if (read(text) !== value) type(told);
+  }, [value]);
+  return [text, type] as const;
+}
+
+type FieldProps = {
+  readonly label: string;
+  /** As the API names it, which may refuse it. */
+  readonly field?: string | undefined;
+  readonly note?: string | undefined;
+  /** Why what is typed can't be read: it does not count, and nothing is saved until it does. */
+  readonly odd?: string | undefined;
+  /** Given for text that counts as unsaved once you have changed it. */
+  readonly text?: string;
+  /** Makes the control from the attributes that it needs. */
+  readonly control: (attributes: object) => ComponentChildren;
+};
+
+/** A control with its label, and below it a note or what is wrong. */
+export function Field({ label, field, note, odd, text, control }: FieldProps) {
+  const id = useId();
+  const [first] = useState(text);
+  // A stored value that the field can't express must not block a change of another field.
+  const [isTouched, touch] = useState(false);
+  const wrong = isTouched ? odd : undefined;
+  const error = wrong ?? (field === undefined ? undefined : (refused.value.get(field) ?? unplanned.value.get(field)));
+  const below = error ?? note;
+  const typed = (): void => {
+    touch(true);
+    if (field !== undefined && refused.value.has(field)) refused.value = new Map([...refused.value].filter(([name]) => name !== field));
+  };
+  return (
+    <label class="field" onInput={typed} onKeyUp={({ key }) => /^\d$/.test(key) && touch(true)}>
+      <span id={`${id}-label`}>{label}</span>
+      {control({
+        "aria-labelledby": `${id}-label`,
+        "aria-describedby": below === undefined ? undefined : id,
+        "aria-invalid": error !== undefined,
+        "data-field": field,
+        "data-odd": wrong === undefined ? undefined : label,
+        "data-draft": isTouched && text !== first && text !== "" ? "" : undefined,
+      })}
+      {below === undefined ? null : (
+        <small id={id} class={error === undefined ? "soft" : "failed"}>
+          {below}
+        </small>
+      )}
+    </label>
+  );
+}
+
+type TextProps = Pick<FieldProps, "label" | "field" | "note" | "odd"> & {
+  readonly value: string;
+  readonly set: (text: string) => void;
+  readonly hint?: string;
+  readonly list?: string;
+  readonly type?: "text" | "url" | "datetime-local";
+  /** Of several lines, like a key in a file, and not to be read on the screen. */
+  readonly isHidden?: boolean;
+};
+
+export function Text({ value, set, hint, list, type = "text", odd, isHidden = false, ...others }: TextProps) {
+  // Of a day without a time a browser tells nothing.
+  const [isHalf, half] = useState(false);
+  const shared = {
+    // Another text for the same time would begin the year anew that is being typed.
+    value: type === "datetime-local" ? value.replace(/^(.{16}):00$/, "$1") : value,
+    placeholder: hint,
+    spellcheck: false,
+    autocomplete: "off",
+    onInput: (event: { readonly currentTarget: { readonly value: string } }) => set(event.currentTarget.value),
+  } as const;
+  const check = ({ currentTarget: it }: { readonly currentTarget: HTMLInputElement }): void => half(it.validity?.badInput);
+  // Enter submits the form without leaving the field.
+  const checks = {
+    onBlur: check,
+    onKeyDown: (event: KeyboardEvent & Parameters<typeof check>[0]): void => void (event.key === "Enter" && check(event)),
+  };
+  const control = (attributes: object): ComponentChildren =>
+    isHidden ? (
+      <textarea {...attributes} {...shared} class="hidden" rows={3} />
+    ) : (
+      <input {...attributes} {...shared} {...checks} type={type} list={list} />
+    );
+  return <Field {...others} text={value} odd={odd ?? (isHalf ? "Enter both a date and a time" : undefined)} control={control} />;
+}
+
+type AreaProps = Pick<TextProps, "label" | "field" | "note" | "odd" | "value" | "set" | "hint">;
+
+/** Text of several lines. */
+export function Area({ value, set, hint, ...others }: AreaProps) {
+  const control = (attributes: object): ComponentChildren => (
+    <textarea
+      {...attributes}
+      rows={Math.min(12, Math.max(2, value.split("\n").length))}
+      value={value}
+      placeholder={hint}
+      spellcheck={false}
+      onInput={(event) => set(event.currentTarget.value)}
+    />
+  );
+  return <Field {...others} text={value} control={control} />;
+}
+
+type InstantProps = Pick<TextProps, "label" | "field" | "note" | "value"> & { readonly set: (instant: string | undefined) => void };
+
+/** An instant, typed in the zone in which the page shows times. */
+export function Instant(props: InstantProps) {
+  return <InstantIn key={zoneName.value} zone={zoneName.value} {...props} />;
+}
+
+function InstantIn({ zone, label, value, set, ...others }: InstantProps & { readonly zone: string }) {
+  const write = (atMs: number): string => new Date(atMs + offsetMinutes(atMs, zone) * 60_000).toISOString().slice(0, 19);
+  const read = (typed: string): number | undefined => (/^[1-9]\d{3}-/.test(typed) ? instantIn(typed, zone) : undefined);
+  const [text, type] = useTyped(Number.isNaN(Date.parse(value)) ? undefined : Date.parse(value), write, read);
+  const put = (typed: string): void => {
+    type(typed);
+    const atMs = read(typed);
+    if (atMs !== undefined) set(new Date(atMs).toISOString());
+    else if (typed === "") set(undefined);
+  };
+  const odd = text !== "" && read(text) === undefined ? "Enter a four-digit year" : undefined;
+  return <Text {...others} label={`${label} (${zone})`} type="datetime-local" value={text} set={put} odd={odd} />;
+}
+
+type NumeralProps = Pick<TextProps, "label" | "hint" | "note" | "field"> & {
+  readonly value: unknown;
+  readonly set: (value: number | undefined) => void;
+  /** Up to three digits behind the point. */
+  readonly hasParts?: boolean;
+};
+
+const wholeOf = (text: string): number | undefined => (/^\s*\d{1,15}\s*$/.test(text) ? Number(text) : undefined);
+
+const partsOf = (text: string): number | undefined => (/^\s*\d{1,9}(\.\d{1,3})?\s*$/.test(text) ? Number(text) : undefined);
+
+/** A number, or none; a whole one where parts make no sense. */
+export function Numeral({ value, set, hasParts = false, ...others }: NumeralProps) {
+  const read = hasParts ? partsOf : wholeOf;
+  const [text, type] = useTyped(typeof value === "number" ? value : undefined, String, read);
+  const put = (typed: string): void => {
+    type(typed);
+    if (typed.trim() === "" || read(typed) !== undefined) set(read(typed));
+  };
+  const isOdd = text.trim() !== "" && read(text) === undefined;
+  return <Text {...others} value={text} set={put} odd={isOdd ? `Enter a ${hasParts ? "number, like 0.5" : "whole number"}` : undefined} />;
+}

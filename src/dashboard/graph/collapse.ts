@@ -1,0 +1,78 @@
+// Owns: which jobs of a graph share a box. Pure.
+// - However many jobs there are, no more boxes are drawn than a person can follow: of those that hang together in the same way the first
+//   stands for all, and so does one for all that are too far away.
+
+import { neighbours, sidesFrom } from "./ranks.ts";
+import type { Side } from "./ranks.ts";
+import type { Graph } from "../app/types.ts";
+
+/** Several jobs in one box: the first gives its name. `isFar`: it stands for all that are farther away. */
+export type Folded = { readonly ids: readonly string[]; readonly rank: number; readonly side: Side; readonly isFar: boolean };
+export type Room = { readonly ranks: number; readonly abreast: number };
+
+const LOUD_APART = 3;
+const weights: Readonly<Record<Side, number>> = { self: 8, before: 2, after: 2, beside: 0 };
+
+export function isLoud({ last_status: last }: Graph["nodes"][number]): boolean {
+  return last === "failed" || last === "unknown";
+}
+
+export function boxesIn(graph: Graph, ranks: ReadonlyMap<string, number>, self: string, room: Room): readonly Folded[] {
+  const own = ranks.get(self) ?? 0;
+  const last = Math.max(...ranks.values());
+  const [first, end] = windowOf(own, last, room.ranks);
+  const sides = sidesFrom(graph, self);
+  const loud = new Set(graph.nodes.filter(isLoud).map(({ job_id: id }) => id));
+  const weigh = (id: string): number => weights[sides.get(id) ?? "beside"] + (loud.has(id) ? 1 : 0);
+  const hanging = hangingOf(graph);
+  const rows = new Map<number, string[]>();
+  for (const id of [...ranks.keys()].sort((a, b) => a.localeCompare(b, "en", { numeric: true }))) {
+    const rank = Math.min(end, Math.max(first, ranks.get(id) ?? 0)) - first;
+    rows.set(rank, [...(rows.get(rank) ?? []), id]);
+  }
+  return [...rows].flatMap(([rank, ids]) => {
+    // Beyond the picture's ends all is one.
+    const isFar = (rank === 0 && first > 0) || (rank === end - first && end < last);
+    const alike = (id: string): string => `${loud.has(id)} ${sides.get(id)} ${hanging(id)}`;
+    const groups = isFar ? [ids] : ids.length <= room.abreast ? ids.map((id) => [id]) : grouped(ids, alike, loud);
+    return fitting(groups, room.abreast, weigh).map((held) => {
+      return { ids: held, rank, side: sides.get(held[0] ?? "") ?? "beside", isFar: isFar && held.length > 1 };
+    });
+  });
+}
+
+/** The ranks that are shown: as many on both sides, or more on one where the other has fewer. */
+function windowOf(own: number, last: number, most: number): readonly [number, number] {
+  const half = Math.floor((most - 1) / 2);
+  const first = Math.max(0, Math.min(own - half, last - most + 1));
+  return [first, Math.min(last, first + most - 1)];
+}
+
+/** What a job runs after and what runs after it, as a text to compare. */
+function hangingOf(graph: Graph): (id: string) => string {
+  const numbers = new Map(graph.nodes.map(({ job_id: id }, i) => [id, i]));
+  const ends = [neighbours(graph, "from"), neighbours(graph, "to")];
+  return (id) =>
+    ends
+      .map((each) =>
+        (each.get(id) ?? [])
+          .map((other) => numbers.get(other) ?? 0)
+          .sort((a, b) => a - b)
+          .join(),
+      )
+      .join(" ");
+}
+
+/** Few that failed are told by name. */
+function grouped(ids: readonly string[], alike: (id: string) => string, loud: ReadonlySet<string>): readonly (readonly string[])[] {
+  return [...Map.groupBy(ids, alike).values()].flatMap((group) => {
+    return group.length <= LOUD_APART && loud.has(group[0] ?? "") ? group.map((id) => [id]) : [group];
+  });
+}
+
+/** What matters most stays apart. */
+function fitting(groups: readonly (readonly string[])[], most: number, weigh: (id: string) => number): readonly (readonly string[])[] {
+  if (groups.length <= most) return groups;
+  const sorted = groups.toSorted((a, b) => weigh(b[0] ?? "") - weigh(a[0] ?? ""));
+  return [...sorted.slice(0, most - 1), sorted.slice(most - 1).flat()];
+}

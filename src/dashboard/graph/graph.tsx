@@ -1,0 +1,202 @@
+// Owns: the jobs before and after one, as a picture to follow and as a list that has them all.
+
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { chainWords, standings, together } from "./job-states.ts";
+import type { Standing } from "./job-states.ts";
+import { estimateOf, isInStep, jobTime, slowestOf } from "./estimates.ts";
+import type { Estimate, JobTime } from "./estimates.ts";
+import { BOX_HIGH, pictureOf } from "./layout.ts";
+import type { Box, Picture } from "./layout.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { sidesFrom } from "./ranks.ts";
+import { to } from "../app/router.ts";
+import { useTimedJobs } from "../runs/fetch-durations.ts";
+import type { Graph } from "../app/types.ts";
+import { isSlow } from "../runs/usual-duration.ts";
+import { count, duration } from "../format/humanize.ts";
+import { ChainTime } from "./estimate-summary.tsx";
+import { Section } from "../ui/page-layout.tsx";
+import { State } from "../ui/status-badge.tsx";
+
+type GraphProps = { readonly graph: Graph; readonly id: string };
+type Of = ReadonlyMap<string, Standing & { readonly time: JobTime | undefined }>;
+
+/** Where nothing is drawn there is no width. */
+const USUAL_PX = 1_190;
+const TIMES_EVERY_MS = 5_000;
+
+export function Chain({ graph, id }: GraphProps) {
+  const box = useRef<HTMLDivElement>(null);
+  const [wide, measure] = useState(0);
+  const [chosen, choose] = useState<readonly string[]>();
+  useLayoutEffect(() => {
+    const look = (): void => measure(box.current?.clientWidth || USUAL_PX);
+    look();
+    addEventListener("resize", look);
+    return () => removeEventListener("resize", look);
+  }, []);
+  // States come and go without moving anything.
+  const shape = `${graph.nodes.map(({ job_id: each }) => each).join()} ${graph.edges.map(({ from, to: end }) => `${from}>${end}`).join()}`;
+  const picture = useMemo(() => (wide === 0 ? undefined : pictureOf(graph, id, wide)), [shape, id, wide]);
+  const jobs = useTimedJobs(graph.nodes.map(({ job_id: each }) => each), TIMES_EVERY_MS);
+  const timed = [...standings(graph)].map(([each, own]) => [each, { ...own, time: jobTime(each, jobs.get(each), nowMs.value) }] as const);
+  const of: Of = new Map(timed);
+  const slowest = slowestOf(timed.flatMap(([, { time }]) => time ?? []));
+  const estimate = useRef<Estimate | undefined>(undefined);
+  if (isInStep(graph, jobs)) estimate.current = estimateOf(graph, id, jobs, nowMs.value);
+  // Of a larger chain only the nearest jobs are known, and the slowest may be another.
+  const isAllKnown = graph.more === 0 && jobs.size >= graph.nodes.length;
+  return (
+    <Section title="Dependencies" note={chainWords(graph, of)}>
+      <ChainTime estimate={estimate.current} slowest={isAllKnown ? slowest : undefined} />
+      <div ref={box} class="chain">
+        {picture === undefined ? null : <Drawn picture={picture} graph={graph} of={of} choose={choose} />}
+      </div>
+      {graph.more === 0 ? null : (
+        <p class="soft">
+          {count(graph.more, "job")} further along the chain {graph.more === 1 ? "is" : "are"} not shown.
+        </p>
+      )}
+      <List graph={graph} id={id} of={of} chosen={chosen} choose={choose} />
+    </Section>
+  );
+}
+
+type Choosing = { readonly choose: (ids: readonly string[] | undefined) => void };
+
+function Drawn({ picture, graph, of, choose }: Choosing & { readonly picture: Picture; readonly graph: Graph; readonly of: Of }) {
+  const { boxes, ways, wide, high, boxWide } = picture;
+  const holders = new Map(boxes.flatMap((each) => each.ids.map((id) => [id, each.ids[0]])));
+  const open = new Map<string, { isOpen: boolean; on: string }>();
+  for (const { from, to: end, met, on } of graph.edges) {
+    const key = `${holders.get(from)} ${holders.get(end)}`;
+    // An end that was used up has made the next one run.
+    const isToCome = !met && ["blocked", "waiting"].includes(of.get(end)?.state ?? "");
+    open.set(key, { isOpen: isToCome || open.get(key)?.isOpen === true, on });
+  }
+  return (
+    <svg width={wide} height={high} viewBox={`0 0 ${wide} ${high}`} role="group" aria-label="Dependency graph">
+      {ways.map(({ key, path, isOnWay, near: [x, y] }) => {
+        const { isOpen = false, on = "" } = open.get(key) ?? {};
+        return (
+          <g key={key} class={`way${isOnWay ? " on" : ""}${isOpen ? " open" : ""}`} aria-hidden="true">
+            <path d={path} />
+            {on === "success" ? null : (
+              <text x={x} y={y - 5}>
+                {on === "failure" ? "fails" : "ends"}
+              </text>
+            )}
+          </g>
+        );
+      })}
+      {boxes.map((each) => (
+        <foreignObject key={each.ids[0]} x={each.x} y={each.y} width={boxWide} height={BOX_HIGH}>
+          <Boxed box={each} of={of} choose={choose} />
+        </foreignObject>
+      ))}
+    </svg>
+  );
+}
+
+function Boxed({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly box: Box; readonly of: Of }) {
+  const [id = ""] = ids;
+  const own = ids.flatMap((each) => of.get(each) ?? []);
+  const standing = ids.length === 1 ? own[0] : together(own);
+  const look = `box ${standing?.state ?? ""}`;
+  // A fold is named after a job that failed, or else after its slowest, and shows that job's time.
+  const hasFailed = standing?.state === "failed" || standing?.state === "unknown";
+  const time = hasFailed ? own[0]?.time : slowestOf(own.flatMap((each) => each.time ?? []));
+  const state = (
+    <span class="timed">
+      {standing === undefined ? null : <State {...standing} />}
+      <Took time={time} />
+    </span>
+  );
+  if (side === "self")
+    return (
+      <p class={look} data-side={side} title={id} aria-current="true">
+        <b>{id}</b>
+        {state}
+      </p>
+    );
+  if (ids.length === 1)
+    return (
+      <a class={look} data-side={side} href={to(["jobs", id])} title={`${id}: ${standing?.word}`}>
+        <b>{id}</b>
+        {state}
+      </a>
+    );
+  const more = (ids.length - (isFar ? 0 : 1)).toLocaleString("en");
+  return (
+    <button type="button" class={`${look} fold`} data-side={side} title="Show them in the list" onClick={() => choose(ids)}>
+      <span class="names">
+        <b>{isFar ? `${more} ${side === "before" ? "earlier" : "later"} jobs` : (time?.id ?? id)}</b>
+        {isFar ? null : <span class="soft">and {more} more</span>}
+      </span>
+      {state}
+    </button>
+  );
+}
+
+function Took({ time }: { readonly time: JobTime | undefined }) {
+  if (time === undefined) return null;
+  const { id, ms, usual } = time;
+  const title = usual && `${id} usually takes ${duration(usual.ms)}`;
+  const isSlower = isSlow(ms, usual);
+  return <span class={isSlower ? "warned" : "soft"} title={title}>{isSlower ? "slow, " : ""}{duration(ms)}</span>;
+}
+
+const HANGS: Readonly<Record<string, string>> = { success: "succeeds", failure: "fails", completion: "ends" };
+const TITLES = { before: "Upstream jobs", after: "Downstream jobs", beside: "Other jobs in the chain" } as const;
+
+type ListProps = Choosing & GraphProps & { readonly of: Of; readonly chosen: readonly string[] | undefined };
+
+/** All of them, for who looks for one, and for who sees no picture. */
+function List({ graph, id, of, chosen, choose }: ListProps) {
+  const [isOpen, open] = useState(false);
+  const list = useRef<HTMLDetailsElement>(null);
+  useEffect(() => {
+    if (chosen === undefined) return;
+    open(true);
+    list.current?.querySelector<HTMLElement>("summary")?.focus();
+  }, [chosen]);
+  const sides = sidesFrom(graph, id);
+  const shown = chosen === undefined ? graph.nodes : graph.nodes.filter(({ job_id: each }) => chosen.includes(each));
+  const direct = new Map(graph.edges.flatMap(({ from, to: end, on }) => (from === id ? [[end, on]] : end === id ? [[from, on]] : [])));
+  return (
+    <details ref={list} class="commands" open={isOpen} onToggle={(event) => open(event.currentTarget.open)}>
+      <summary>{chosen === undefined ? `All ${graph.nodes.length} as a list` : `${chosen[0]} and ${chosen.length - 1} more`}</summary>
+      {chosen === undefined ? null : (
+        <button type="button" class="link soft" onClick={() => choose(undefined)}>
+          Show all {graph.nodes.length}
+        </button>
+      )}
+      {!isOpen
+        ? null
+        : (["before", "after", "beside"] as const).map((side) => {
+            const own = shown.filter(({ job_id: each }) => sides.get(each) === side);
+            return own.length === 0 ? null : (
+              <div key={side}>
+                <h3 class="after">{TITLES[side]}</h3>
+                <ul class="members">
+                  {own.map(({ job_id: each }) => (
+                    <li key={each}>
+                      <a class="job" href={to(["jobs", each])} title={each}>
+                        {each}
+                      </a>
+                      <State {...(of.get(each) ?? { state: "scheduled" })} />
+                      <Took time={of.get(each)?.time} />
+                      {direct.has(each) ? (
+                        <span class="soft">
+                          when {side === "before" ? "it" : id} {HANGS[direct.get(each) ?? ""]}
+                        </span>
+                      ) : null}
+                    </li>
+                  ))}
+                </ul>
+              </div>
+            );
+          })}
+    </details>
+  );
+}

@@ -1,0 +1,74 @@
+// Owns: how each job of a graph is doing, and who waits for one that failed. Pure.
+
+import { isLoud } from "./collapse.ts";
+import type { Graph } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+
+export type Standing = { readonly state: string; readonly word: string };
+type GraphNode = Graph["nodes"][number];
+
+const WORDS: Readonly<Record<string, string>> = { unknown: "Outcome unknown" };
+/** What asks for somebody comes first. */
+const ORDER = ["failed", "unknown", "blocked", "running", "paused", "waiting"];
+
+function capital(word: string): string {
+  return `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
+}
+
+/** Jobs that will not run before somebody has done something about those that failed, each with the one that it waits for itself. */
+export function blockedBy(failed: readonly string[], { edges }: Pick<Graph, "edges">): ReadonlyMap<string, string> {
+  const found = new Map(failed.map((id) => [id, ""]));
+  const open = Map.groupBy(
+    edges.filter(({ met }) => !met),
+    ({ from }) => from,
+  );
+  for (const [id, blocker] of found) {
+    // Who runs when another one fails has done so, and waits for the next time.
+    const waiting = (open.get(id) ?? []).filter(({ on }) => blocker !== "" || on === "success");
+    for (const { to } of waiting) if (!found.has(to)) found.set(to, id);
+  }
+  return found;
+}
+
+function standingOf(node: GraphNode, blocker: string): Standing {
+  const { status, last_status: last, running } = node;
+  if (running > 0) return { state: "running", word: "Running" };
+  if (isLoud(node)) return { state: last ?? status, word: WORDS[last ?? ""] ?? capital(last ?? status) };
+  if (status === "paused") return { state: "paused", word: "Paused" };
+  if (blocker !== "" && status === "waiting") return { state: "blocked", word: `Waiting for ${blocker}` };
+  if (last !== null) return { state: last, word: capital(last) };
+  return status === "scheduled"
+    ? { state: status, word: "Not yet run" }
+    : { state: status, word: status === "waiting" ? "Waiting" : capital(status) };
+}
+
+export function standings(graph: Graph): ReadonlyMap<string, Standing> {
+  const blocked = blockedBy(
+    graph.nodes.filter(isLoud).map(({ job_id: id }) => id),
+    graph,
+  );
+  return new Map(graph.nodes.map((node) => [node.job_id, standingOf(node, blocked.get(node.job_id) ?? "")]));
+}
+
+/** Of several: "3 failed, 12 wait for others", in the state of the worst. */
+export function together(all: readonly Standing[]): Standing {
+  const groups = [...Map.groupBy(all, ({ state }) => state)].sort(([a], [b]) => rankOf(a) - rankOf(b));
+  const [first] = groups;
+  if (first === undefined) return { state: "scheduled", word: "" };
+  if (groups.length === 1 && first[0] !== "blocked") return { state: first[0], word: `All ${(first[1][0]?.word ?? "").toLowerCase()}` };
+  const told = groups.slice(0, 2).map(([state, { length }]) => `${length.toLocaleString("en")} ${state}`);
+  return { state: first[0], word: told.join(", ") };
+}
+
+function rankOf(state: string): number {
+  return (ORDER.indexOf(state) + ORDER.length + 1) % (ORDER.length + 1);
+}
+
+/** Above the picture: what somebody has to do for the chain to go on. */
+export function chainWords(graph: Graph, of: ReadonlyMap<string, Standing>): string {
+  const states = [...of.values()].map(({ state }) => state);
+  const [failed, blocked] = ["failed", "blocked"].map((state) => states.filter((each) => each === state).length);
+  const jobs = count(graph.nodes.length + graph.more, "job");
+  if (!failed) return jobs;
+  return `${jobs}, ${failed} failed${blocked ? ` and ${blocked} blocked` : ""}`;
+}

@@ -1,0 +1,25 @@
+// What sets a job apart in a list, and what a question about many jobs says of those that `pawl apply` manages. Pure.
+
+import type { ListedJob } from "../app/types.ts";
+
+export type JobMark = { readonly word: string; readonly detail: string };
+
+export function marksOf(job: Pick<ListedJob, "copies" | "copy_of" | "managed_by" | "skips">): readonly JobMark[] {
+  const { copies, copy_of: parent, managed_by: manager, skips = [] } = job;
+  const skipped = skips.map(({ by, reason }) => `Skipped by ${by}${reason === "" ? "" : `: ${reason}`}`).join("; ");
+  return [
+    ...(copies === undefined ? [] : [{ word: "every node", detail: copies.text }]),
+    ...(parent === undefined ? [] : [{ word: "copy", detail: `The copy of ${parent} for one node` }]),
+    ...(manager === undefined ? [] : [{ word: "managed", detail: `Managed by pawl apply --name ${manager}` }]),
+    ...(skips.length === 0 ? [] : [{ word: skips.length === 1 ? "skips a run" : `skips ${skips.length} runs`, detail: skipped }]),
+  ];
+}
+
+/** Empty if none is managed. `isPart`: these are only some of the jobs that the question is about. */
+export function managedAmong(jobs: readonly Pick<ListedJob, "managed_by">[], isPart = false): string {
+  const managers = jobs.flatMap(({ managed_by: name }) => name ?? []);
+  if (managers.length === 0) return "";
+  const names = [...new Set(managers)];
+  const who = `${isPart ? "At least " : ""}${managers.length.toLocaleString("en")} of them ${managers.length === 1 ? "is" : "are"}`;
+  return `${who} managed by pawl apply (${names.slice(0, 3).join(", ")}${names.length > 3 ? ", …" : ""}), which may undo this.`;
+}

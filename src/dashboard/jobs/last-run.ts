@@ -1,0 +1,52 @@
+// Owns: what a job's newest run came to, as far as a listed job tells it. Pure.
+
+import type { ListedJob, RecentRun } from "../app/types.ts";
+
+export type LastRun = { readonly state: string; readonly word?: string };
+
+const ENDED = ["completed", "failed", "cancelled", "missed", "skipped", "unknown"];
+
+export function isOpen({ status }: Pick<RecentRun, "status">): boolean {
+  return status === "queued" || status === "running";
+}
+
+export function isBad({ status }: Pick<RecentRun, "status">): boolean {
+  return status === "failed" || status === "unknown";
+}
+
+export function lastRun(job: Pick<ListedJob, "status" | "detail" | "running" | "recent" | "waiting_for" | "warning" | "copies">): LastRun {
+  if (job.status === "paused") return { state: "paused" };
+  if (job.copies !== undefined) {
+    const { completed, total, text } = job.copies;
+    const otherwise = / failed(?:,|$)/.test(text) ? "failed" : "queued";
+    return { state: completed === total && total > 0 ? "completed" : otherwise, word: `${completed} of ${total}` };
+  }
+  if (job.detail !== undefined) return { state: job.detail };
+  // Who waits for others is only worth a word while it has not run, or cannot.
+  if (job.waiting_for !== undefined && isHeldUp(job) && job.recent?.some(({ status }) => status === "running") !== true)
+    return { state: "queued", word: "Waiting" };
+  if (job.running > 0) return { state: "running" };
+  if (job.status === "completed" && job.warning !== undefined) return { state: "warned" };
+  if (ENDED.includes(job.status)) return { state: job.status };
+  const newest = job.recent?.find((run) => !isOpen(run));
+  return newest === undefined ? { state: "scheduled", word: "Not yet run" } : { state: newest.detail ?? newest.status };
+}
+
+/** Whether it waits for something that it should not have to wait for, or has nothing else to tell. */
+export function isHeldUp({ waiting_for: wait, recent = [] }: Pick<ListedJob, "waiting_for" | "recent">): boolean {
+  return wait !== undefined && (wait.reason !== "upstream" || recent.length === 0 || wait.text.includes(", which "));
+}
+
+export function tookMs(
+  { start_time: start, end_time: end }: Pick<ListedJob, "start_time" | "end_time">,
+  nowMs: number,
+): number | undefined {
+  return start === null ? undefined : Math.max(0, (end === null ? nowMs : Date.parse(end)) - Date.parse(start));
+}
+
+/** The runs that went wrong one after the other up to now, newest first. Runs that never began say nothing. */
+export function badRow(recent: readonly RecentRun[]): readonly RecentRun[] {
+  const ended = recent.filter(({ status }) => ["completed", "failed", "unknown", "cancelled"].includes(status));
+  const good = ended.findIndex((run) => !isBad(run));
+  return good < 0 ? ended : ended.slice(0, good);
+}

@@ -1,0 +1,25 @@
+// Says that `pawl apply` manages a job, on the pages where you can change it, and whether it has drifted where that is known.
+
+import type { ComponentChildren } from "preact";
+import type { Differences } from "./timeline-entries.ts";
+import { Changes } from "./diff.tsx";
+
+type ManagedProps = { readonly name: string | undefined; readonly drift?: Differences | undefined };
+
+export function Managed({ name, drift }: ManagedProps): ComponentChildren {
+  if (name === undefined) return null;
+  const hasDrifted = drift !== undefined && drift.changes.length > 0;
+  return (
+    <div class="about" role="note">
+      Managed by <code>pawl apply --name {name}</code>.{" "}
+      {hasDrifted ? (
+        <>
+          <b>It has drifted.</b> The next apply undoes these changes, unless the files change too:
+          <Changes {...drift} />
+        </>
+      ) : (
+        <>{drift && "It matches what was last applied. "}The next apply undoes what you change here, unless the files change too.</>
+      )}
+    </div>
+  );
+}

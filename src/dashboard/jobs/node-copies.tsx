@@ -1,0 +1,89 @@
+// A job that runs on every node: its copy on each of them, and from a copy the way back.
+
+import type { ComponentChildren } from "preact";
+import { tookMs } from "./last-run.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { to } from "../app/router.ts";
+import { useTimedJobs } from "../runs/fetch-durations.ts";
+import type { Job, ListedJob } from "../app/types.ts";
+import { duration } from "../format/humanize.ts";
+import { Empty, Section } from "../ui/page-layout.tsx";
+import { LastLine } from "../runs/last-line.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+type Copies = NonNullable<Job["copies"]>;
+
+const EVERY_MS = 3_000;
+
+/** For statuses that no run has. */
+const looks: Readonly<Record<string, { readonly state: string; readonly word: string }>> = {
+  no_copy: { state: "missed", word: "No copy" },
+  draining: { state: "paused", word: "Draining" },
+  scheduled: { state: "scheduled", word: "Not yet run" },
+};
+
+export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }): ComponentChildren {
+  const jobs = useTimedJobs(nodes.flatMap(({ job_id: id, status }) => (status === "no_copy" ? [] : id)), EVERY_MS);
+  return (
+    <div>
+      <Section title="On each node">
+        {nodes.length === 0 ? (
+          <Empty>No node matches this job yet.</Empty>
+        ) : (
+          <table class="stack">
+            <thead>
+              <tr>
+                <th>Last run</th>
+                <th aria-sort="ascending">Node</th>
+                <th>Copy</th>
+                <th>Started</th>
+                <th class="num">Took</th>
+                <th>Reason</th>
+              </tr>
+            </thead>
+            <tbody>
+              {nodes.map(({ node_id: node, job_id: id, status, reason, warning }) => (
+                <tr key={node}>
+                  <td class="fit">
+                    <State {...(looks[status] ?? { state: warning === undefined ? status : "warned" })} />
+                  </td>
+                  <td class="fit">
+                    <a href={to(["nodes", node])}>{node}</a>
+                  </td>
+                  <td class="name">{status === "no_copy" ? null : <a class="job" href={to(["jobs", id])} title={id}>{id}</a>}</td>
+                  <RunCells job={jobs.get(id)} why={reason ?? warning} />
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        )}
+      </Section>
+    </div>
+  );
+}
+
+function RunCells({ job, why }: { readonly job: ListedJob | undefined; readonly why: string | undefined }): ComponentChildren {
+  const ms = job && tookMs(job, nowMs.value);
+  const text = why ?? job?.error;
+  return (
+    <>
+      <td class="fit">
+        {job?.start_time && <a href={to(["executions", job.execution_id ?? ""])}><Time at={job.start_time} seconds /></a>}
+      </td>
+      <td class="fit num when">{ms === undefined ? "" : duration(ms)}</td>
+      <td class="cut soft" title={text ?? ""}>
+        {text}
+        {job?.end_time && <LastLine id={job.execution_id} error={text} />}
+      </td>
+    </>
+  );
+}
+
+export function CopyOf({ parent }: { readonly parent: string }): ComponentChildren {
+  return (
+    <p class="about">
+      This is one node's copy of <a href={to(["jobs", parent])}>{parent}</a>. Edit or delete it there.
+    </p>
+  );
+}

@@ -1,0 +1,81 @@
+// Comparing two revisions of a job, and the dialog that takes it back to one.
+
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { change, Problem, textOf } from "../app/api.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { notice } from "../actions/run-action.ts";
+import { managedText } from "./drift-notice.ts";
+import type { OfManaged } from "./drift-notice.ts";
+import type { Differences } from "./timeline-entries.ts";
+import type { Job } from "../app/types.ts";
+import { typeable } from "../format/humanize.ts";
+import { Changes } from "./diff.tsx";
+import { FormDialog } from "../actions/confirm-dialog.tsx";
+import { ErrorText } from "../ui/page-layout.tsx";
+import { Managed } from "./managed-banner.tsx";
+
+export const jobPath = ({ job_id: id }: Job): string => `/jobs/${encodeURIComponent(id)}`;
+
+export function Compare({ job, numbers }: { readonly job: Job; readonly numbers: readonly number[] }): ComponentChildren {
+  const [isOpen, open] = useState(false);
+  const [picked, pick] = useState<Readonly<Record<string, number>>>({});
+  const { From: from = numbers[1], To: to = numbers[0] } = picked;
+  const { body, error } = useAnswer<Differences>(isOpen ? `${jobPath(job)}/diff?from=${from}&to=${to}` : undefined, 0);
+  return (
+    <details class="compare" onToggle={(event) => open(event.currentTarget.open)}>
+      <summary>Compare two revisions</summary>
+      <div class="acts">
+        {Object.entries({ From: from, To: to }).map(([label, value]) => (
+          <label key={label}>
+            {label} revision{" "}
+            <select value={value} onChange={(event) => pick({ ...picked, [label]: Number(event.currentTarget.value) })}>
+              {numbers.map((number) => <option key={number} value={number}>{number}</option>)}
+            </select>
+          </label>
+        ))}
+      </div>
+      <ErrorText error={error} />
+      {body?.changes.length === 0 ? <p>These revisions are identical.</p> : body && <Changes {...body} />}
+    </details>
+  );
+}
+
+type RollbackProps = { readonly job: Job; readonly to: number; readonly close: () => void };
+
+/** It is made from the revision that the job had when the dialog opened, so it changes exactly what it shows. */
+export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {
+  const [from] = useState(job.revision);
+  const [isBusy, busy] = useState(false);
+  const [refusal, refuse] = useState<string>();
+  const { body, error, etag = "" } = useAnswer<Differences>(`${jobPath(job)}/diff?from=${from}&to=${to}`, 0);
+  const id = job.job_id;
+  const submit = async (): Promise<void> => {
+    busy(true);
+    try {
+      const condition = { "if-match": etag.replace(/\d+"$/, `${from}"`) };
+      const done = await change<OfManaged>(`Rolling back ${id}`, "POST", `${jobPath(job)}/rollback`, { to }, condition);
+      notice.value = { text: `${id} was rolled back to revision ${to}.${managedText(done)}` };
+      close();
+    } catch (thrown) {
+      const isLate = thrown instanceof Problem && thrown.status === 412;
+      refuse(isLate ? "Someone changed the job in the meantime. Close this dialog and review their change first." : textOf(thrown));
+      busy(false);
+    }
+  };
+  return (
+    <FormDialog
+      title={`Roll ${id} back to revision ${to}?`}
+      error={refusal ?? error}
+      command={typeable(["pawl", "job", "rollback", id, "--to", String(to)])}
+      label="Roll back"
+      isReady={!isBusy && body !== undefined && body.changes.length > 0}
+      submit={submit}
+      close={close}
+    >
+      <p>{body?.changes.length === 0 ? "The job already has these fields." : "This creates a new revision with these changes:"}</p>
+      {body && <Changes {...body} />}
+      <Managed name={job.managed_by} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,129 @@
+// Owns: the list of jobs behind the filters of the address. The node filters and searches. A page of its answer may be short or even
+// empty before the end, so nothing is known to be absent until the last page has arrived.
+
+import { useEffect, useState } from "preact/hooks";
+import { ask, isSilence, sharing, textOf } from "../app/api.ts";
+import { returns } from "../app/live-stats.ts";
+import { namedFilters } from "../actions/bulk-operations.ts";
+import type { Filters } from "../actions/bulk-operations.ts";
+import type { Job, ListedJob } from "../app/types.ts";
+
+export type Found = { readonly jobs: readonly ListedJob[]; readonly next: string | undefined };
+
+const PAGE = 100;
+/** After this many requests the list says that it hasn't reached the end, and offers to go on. */
+const PAGES_MAX = 2_000;
+const RUNS = 24;
+/** The most jobs that the browser holds at once. */
+export const SELECT_MAX = 10_000;
+export const SEARCH_MAX_CHARS = 256;
+const EVERY_MS = 10_000;
+/** Letters come quickly, one after the other. */
+export const TYPING_MS = 120;
+
+type Walk = {
+  readonly query: URLSearchParams;
+  readonly cursor?: string | undefined;
+  readonly most: number;
+  readonly signal?: AbortSignal;
+  /** An answer that others got so many seconds ago will do. */
+  readonly maxAgeS?: number;
+  /** Is given what was found so far, whenever that has grown and the walk goes on. */
+  readonly tell?: ((found: Found) => void) | undefined;
+};
+
+/** Goes on from page to page until there are enough, or no more. */
+export async function walk({ query, cursor, most, signal, maxAgeS = 0, tell }: Walk): Promise<Found> {
+  const jobs: ListedJob[] = [];
+  let next = cursor;
+  for (let page = 0; page < PAGES_MAX && jobs.length < most; page++) {
+    if (next !== undefined) query.set("cursor", next);
+    const answer = await ask<ListedJob[]>(`/jobs?${query.toString()}`, { ...sharing(maxAgeS), ...(signal && { signal }) });
+    jobs.push(...answer.body);
+    next = answer.next;
+    if (next === undefined) break;
+    if (answer.body.length > 0 && jobs.length < most) tell?.({ jobs: [...jobs], next });
+  }
+  return { jobs, next };
+}
+
+function findJobs(filters: Filters, how: Omit<Walk, "query" | "most">): Promise<Found> {
+  const query = new URLSearchParams({ ...namedFilters(filters, Date.now()), limit: String(PAGE), recent: String(RUNS) });
+  return walk({ ...how, query, most: PAGE });
+}
+
+/** The ids of all jobs with the schedule of this one, SELECT_MAX at most: they are due next when it is. */
+export async function idsWithSchedule(id: string): Promise<readonly string[]> {
+  const { schedule, next_run: next } = (await ask<Job>(`/jobs/${encodeURIComponent(id)}`)).body;
+  if (next === null) return [id];
+  const end = new Date(Date.parse(next) + 1_000).toISOString();
+  const { jobs } = await walk({ query: new URLSearchParams({ start_time: `${next}/${end}`, limit: "1000" }), most: SELECT_MAX });
+  const own = JSON.stringify(schedule);
+  return jobs.filter((job) => JSON.stringify(job.schedule) === own).map(({ job_id: each }) => each);
+}
+
+export type Listing = Partial<Found> & {
+  /** Another one when somebody asked for something else or more, or did something: the list may change then. */
+  readonly turn: string;
+  /** The jobs are still those of the previous filters. */
+  readonly isStale: boolean;
+  /** The node is still searching, so more jobs may come. */
+  readonly isLooking: boolean;
+  readonly error: string | undefined;
+  readonly more: () => void;
+  readonly again: () => void;
+};
+type Kept = Found & { readonly key: string; readonly turn: string; readonly isLooking?: boolean };
+/** "Show more" was pressed on this. */
+type Extended = Found & { readonly key: string };
+
+/** The first page is asked again while it is all there is. */
+export function useJobs(filters: Filters): Listing {
+  const key = JSON.stringify(filters);
+  const [found, find] = useState<Kept>();
+  const [error, fail] = useState<string>();
+  const [pulse, again] = useState(0);
+  const [extended, extend] = useState<Extended>();
+  const base = extended?.key === key ? extended : undefined;
+  useEffect(() => {
+    const stop = new AbortController();
+    if (base === undefined) extend(undefined);
+    const show = ({ jobs, next }: Found, isLooking = false): void => {
+      const all = [...(base?.jobs ?? []), ...jobs];
+      const turn = `${key} ${pulse} ${base?.jobs.length} ${isLooking ? all.length : ""}`;
+      if (!stop.signal.aborted) find({ jobs: all, next, key, turn, isLooking });
+    };
+    const look = async (isFirst: boolean): Promise<void> => {
+      try {
+        const tell = isFirst ? (part: Found): void => show(part, true) : undefined;
+        if (isFirst || !document.hidden) {
+          show(await findJobs(filters, { cursor: base?.next, signal: stop.signal, maxAgeS: isFirst ? 0 : 8, tell }));
+          fail(undefined);
+        }
+      } catch (failure) {
+        // Of a node that is silent the bar at the top tells.
+        if (!stop.signal.aborted && !isSilence(failure)) fail(textOf(failure));
+      }
+      if (!stop.signal.aborted && base === undefined) timer = setTimeout(() => void look(false), EVERY_MS);
+    };
+    fail(undefined);
+    let timer = setTimeout(() => void look(true), found === undefined ? 0 : TYPING_MS);
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }, [key, pulse, base, returns.value]);
+  const isStale = found?.key !== key;
+  return {
+    turn: "",
+    ...found,
+    isStale,
+    isLooking: error === undefined && (isStale || found?.isLooking === true),
+    error,
+    more: () => found !== undefined && extend({ ...found }),
+    again: () => {
+      extend(undefined);
+      again((n) => n + 1);
+    },
+  };
+}

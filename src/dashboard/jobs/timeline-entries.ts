@@ -1,0 +1,90 @@
+// A job's story in words: what each revision changed, its runs in between, and which change its failures follow. Pure.
+
+import type { Static } from "typebox";
+import type { revisionsAnswer } from "../../api/revisions/shapes.ts";
+import { isBad, isOpen } from "./last-run.ts";
+import type { Execution } from "../app/types.ts";
+
+export type Revisions = Static<typeof revisionsAnswer>;
+export type Revision = Revisions["revisions"][number];
+export type Differences = Pick<Revision, "changes" | "more">;
+
+/** Runs in a row that ended alike, with no change between them. */
+export type RunRow = { readonly newest: Execution; count: number };
+export type StoryLine = { readonly revision: Revision } | RunRow;
+
+const FIELDS: Readonly<Record<string, string>> = {
+  "payload.url": "URL", "payload.argv": "command", "schedule.every": "interval", "schedule.timezone": "time zone",
+  "schedule_time": "time", "job_type": "type",
+};
+/** These can't make a run fail. */
+const HARMLESS = /^(?:description|owner|labels)(?:\.|$)/;
+
+export function fieldWords(field: string): string {
+  return Object.hasOwn(FIELDS, field) ? (FIELDS[field] as string) : field.replace(/^(?:schedule|payload)\./, "");
+}
+
+/** "the URL", "the URL and the timeout", "5 fields". */
+export function fieldsWords({ changes, more = 0 }: Differences): string {
+  const names = changes.map(({ field }) => `the ${field === "schedule.cron" ? "schedule" : fieldWords(field)}`);
+  return names.length > 2 ? `${names.length + more} fields` : names.join(" and ");
+}
+
+export function authorWords({ by, apply }: Revision): string {
+  if (apply === undefined) return by ?? "someone";
+  const commit = apply.commit === null ? "" : `commit ${apply.commit.replace(/(?<=^.{7})\w+/, "")}`;
+  const about = [commit, by === null ? "" : `run by ${by}`].filter((part) => part !== "").join(", ");
+  return `pawl apply --name ${apply.name}${about === "" ? "" : ` (${about})`}`;
+}
+
+/** A run has the definition of the moment when it became due. A backfilled run's due time says nothing about that. */
+function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
+  return kind === "backfill" ? (start ?? due) : due;
+}
+
+export function runTime({ newest }: RunRow): string {
+  return timeOf(newest);
+}
+
+/** Newest first. All instants of the API have one form, so they compare as text. */
+export function storyLines(revisions: readonly Revision[], runs: readonly Execution[]): StoryLine[] {
+  const left = [...revisions];
+  const lines: StoryLine[] = [];
+  for (const run of runs.toSorted((a, b) => timeOf(b).localeCompare(timeOf(a)))) {
+    // A one-shot may be due before it was created.
+    while (left[0] !== undefined && left[0].action !== "created" && (left[0].at ?? "") >= timeOf(run)) {
+      lines.push({ revision: left.shift() as Revision });
+    }
+    const last = lines.at(-1);
+    const count = run.range_count ?? 1;
+    if (last !== undefined && "newest" in last && last.newest.status === run.status) last.count += count;
+    else lines.push({ newest: run, count });
+  }
+  return [...lines, ...left.map((revision) => ({ revision }))];
+}
+
+/** The newest of these runs that says whether the job works. */
+export function decisive(runs: readonly Execution[]): Execution | undefined {
+  return runs.find((run) => !isOpen(run) && (isBad(run) || run.status === "completed"));
+}
+
+/** The changes since the last good run began that could make a run fail, oldest first. None if some of them are no longer known. */
+export function changesSince(revisions: readonly Revision[], good: Execution): Revision[] {
+  const since = revisions.filter(({ at }) => at === null || at > (good.start_time ?? good.scheduled_at));
+  if (since.some(({ at, truncated }) => truncated === true && at !== null)) return [];
+  return since.filter(({ changes }) => changes.some(({ field }) => !HARMLESS.test(field))).toReversed();
+}
+
+/** Finds the newest decisive run among those that a query selects. */
+export type FindRun = (query: Readonly<Record<string, string>>) => Promise<Execution | undefined>;
+
+/** The changes that a job's failures follow, oldest first. Empty unless it worked right before the first and never since. */
+export async function suspects(revisions: readonly Revision[], newest: Execution, find: FindRun): Promise<Revision[]> {
+  const good = newest.status === "failed" ? await find({ status: "completed" }) : undefined;
+  const changes = good === undefined ? [] : changesSince(revisions, good);
+  const at = changes[0]?.at;
+  if (typeof at !== "string" || newest.scheduled_at <= at) return [];
+  // A run that was due at the very instant of the change still had the old definition.
+  const before = await find({ to: new Date(Date.parse(at) + 1).toISOString() });
+  return before?.execution_id === good?.execution_id ? changes : [];
+}

@@ -1,0 +1,150 @@
+// A job's story on its page: changes and runs on one line of time, and at the top what matters now: drift, and what its failures follow.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { actionsOf } from "../actions/actions.ts";
+import { ask } from "../app/api.ts";
+import { useAnswer } from "../app/use-query.ts";
+import type { Asked } from "../app/use-query.ts";
+import { notice, obstacle } from "../actions/run-action.ts";
+import { to } from "../app/router.ts";
+import { authorWords, decisive, fieldsWords, runTime, storyLines, suspects } from "./timeline-entries.ts";
+import type { Revision, Revisions, RunRow } from "./timeline-entries.ts";
+import type { Execution, Job } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+import { Changes } from "./diff.tsx";
+import { Section, Waiting } from "../ui/page-layout.tsx";
+import { Managed } from "./managed-banner.tsx";
+import { Compare, jobPath, Rollback } from "./rollback.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+type StoryProps = { readonly job: Job; readonly runs: readonly Execution[] | undefined };
+
+const EVERY_MS = 30_000;
+const PAGES_MAX = 5;
+const LINES_SHOWN = 8;
+
+/** A new revision or status is a reason to ask at once. */
+function useRevisions(job: Job, isNeeded: boolean): Asked<Revisions> {
+  const asked = useAnswer<Revisions>(isNeeded ? `${jobPath(job)}/revisions` : undefined, EVERY_MS);
+  useEffect(() => {
+    if (asked.body !== undefined) asked.again();
+  }, [job.revision, job.status]);
+  return asked;
+}
+
+async function findRun(job: Job, query: Readonly<Record<string, string>>): Promise<Execution | undefined> {
+  const params = new URLSearchParams({ ...query, limit: "20" });
+  for (let pages = 0; pages < PAGES_MAX; pages++) {
+    const { body, next } = await ask<Execution[]>(`${jobPath(job)}/executions?${params.toString()}`);
+    const found = decisive(body);
+    if (found !== undefined || next === undefined) return found;
+    params.set("cursor", next);
+  }
+  return undefined;
+}
+
+export function StoryNotes({ job, runs = [] }: StoryProps): ComponentChildren {
+  const newest = decisive(runs);
+  const failed = newest?.status === "failed" && job.revision > 1 ? newest : undefined;
+  const { body } = useRevisions(job, failed !== undefined || job.managed_by !== undefined);
+  const [[first, ...later], suspect] = useState<readonly Revision[]>([]);
+  useEffect(() => {
+    let isWanted = true;
+    const show = (found: readonly Revision[]): void => (isWanted ? suspect(found) : undefined);
+    if (failed === undefined || body === undefined) show([]);
+    else suspects(body.revisions, failed, (query) => findRun(job, query)).then(show, () => show([]));
+    return () => void (isWanted = false);
+  }, [failed?.execution_id, body?.revision]);
+  return (
+    <>
+      {first === undefined || failed === undefined ? null : (
+        <p class="about">
+          <b class="failed">Failing</b> since {authorWords(first)} <a href="#story">changed {fieldsWords(first)}</a>{" "}
+          <Time at={first.at} worded />.{later.length === 0 ? "" : ` It has had ${count(later.length, "more change")} since.`}
+        </p>
+      )}
+      <Managed name={job.managed_by} drift={body?.managed} />
+    </>
+  );
+}
+
+export function Story({ job, runs = [], again }: StoryProps & { readonly again: () => void }): ComponentChildren {
+  const asked = useRevisions(job, true);
+  const [isWhole, showAll] = useState(false);
+  const [target, aim] = useState<number>();
+  const { revisions = [] } = asked.body ?? {};
+  const lines = storyLines(revisions, runs);
+  // A job that fails on and off must not push its last change out of sight.
+  const shown = isWhole ? lines : lines.slice(0, Math.max(LINES_SHOWN, lines.findIndex((line) => "revision" in line) + 1));
+  const numbers = revisions.flatMap(({ revision }) => revision ?? []);
+  const why = obstacle({ permission: "jobs:write" }, job.namespace);
+  const canChange = actionsOf(job).length > 0 && job.copy_of === undefined;
+  // Revisions since the last change of a field are what the job is now.
+  const changedIn = revisions.find(({ changes }) => changes.length > 0)?.revision ?? 0;
+  const button = ({ revision, action, truncated }: Revision): ComponentChildren =>
+    canChange && revision !== null && revision < changedIn && (truncated === true || !/^(?:paused|resumed)$/.test(action)) && (
+      <button
+        type="button"
+        class="small"
+        aria-disabled={why !== undefined}
+        title={why}
+        onClick={() => (why === undefined ? aim(revision) : (notice.value = { text: `Roll back: ${why}.` }))}
+      >
+        Roll back to revision {revision}
+      </button>
+    );
+  const close = (): void => {
+    aim(undefined);
+    again();
+  };
+  return (
+    <Section id="story" title="Story" note={`Changes${runs.length === 0 ? "" : " and latest runs"}, newest first`} more={<span />}>
+      <Waiting asked={asked} what="Revisions" />
+      <ol class="story">
+        {(asked.body === undefined ? [] : shown).map((line) =>
+          "newest" in line
+            ? <RunLine key={line.newest.execution_id ?? runTime(line)} row={line} />
+            : <ChangeLine key={`${line.revision.revision} ${line.revision.at}`} of={line.revision} button={button(line.revision)} />)}
+      </ol>
+      {shown.length === lines.length ? null : (
+        <p class="more">
+          <button type="button" onClick={() => showAll(true)}>Show {lines.length - shown.length} earlier</button>
+        </p>
+      )}
+      {numbers.length > 1 ? <Compare job={job} numbers={numbers} /> : null}
+      {target === undefined ? null : <Rollback job={job} to={target} close={close} />}
+    </Section>
+  );
+}
+
+function RunLine({ row }: { readonly row: RunRow }): ComponentChildren {
+  const { status, execution_id: id, job_id: job } = row.newest;
+  return (
+    <li>
+      <span class="soft"><Time at={runTime(row)} /></span>
+      <div>
+        <a class="bare" href={row.count === 1 && id !== null ? to(["executions", id]) : to(["executions"], { job, status })}>
+          <State state={status} word={`${count(row.count, "run")} ${status}`} />
+        </a>
+      </div>
+    </li>
+  );
+}
+
+function ChangeLine({ of, button }: { readonly of: Revision; readonly button: ComponentChildren }): ComponentChildren {
+  const { revision, at, action, truncated, same_as: sameAs } = of;
+  const isByMany = revision === null && action !== "deleted";
+  return (
+    <li class="change">
+      <span class="soft"><Time at={at} none="earlier" /></span>
+      <div>
+        <b>{authorWords(of)}</b> {action} it{isByMany ? " in a bulk operation" : ""}{" "}
+        {revision === null ? null : <span class="soft">· revision {revision}{sameAs === undefined ? "" : `, same as ${sameAs}`}</span>}
+        {truncated === true ? <p class="soft">Earlier revisions aren't kept.</p> : <Changes {...of} />}
+      </div>
+      {button}
+    </li>
+  );
+}

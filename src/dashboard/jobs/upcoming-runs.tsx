@@ -1,0 +1,97 @@
+// What the pages show of one run that differs: a job's upcoming runs with their skips, and the form's fields for inputs and for an
+// interval that counts from the end.
+
+import type { Fields } from "../editor/draft.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { inputLines, inputsOf, runWith, skipRun, undoSkip } from "../actions/trigger-skip.ts";
+import type { Job } from "../app/types.ts";
+import { fromNow } from "../format/humanize.ts";
+import { Act } from "../actions/buttons.tsx";
+import { Choice } from "../editor/policy-fields.tsx";
+import type { Change } from "../editor/text-field.tsx";
+import { Section } from "../ui/page-layout.tsx";
+import { Lines } from "../editor/multiline-field.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+type JobProps = { readonly job: Job; readonly again: () => void };
+type Schedule = NonNullable<Job["schedule"]>;
+
+/** The buttons beside "Run now". */
+export function OneRunButtons({ job, again }: JobProps) {
+  const withInputs = runWith(job);
+  const isNextSkipped = job.skips?.some(({ at }) => at === null || job.next_run === null || at < job.next_run) === true;
+  const hasNext = job.next_run !== null || (job.schedule?.after_end === true && job.running > 0);
+  const canSkip = hasNext && !isNextSkipped && job.depends_on === undefined && job.alert === undefined;
+  const shared = { ids: [job.job_id], spaces: job.namespace, after: again };
+  return (
+    <>
+      {withInputs === undefined ? null : <Act action={withInputs} {...shared} />}
+      {canSkip ? <Act action={skipRun()} {...shared} /> : null}
+    </>
+  );
+}
+
+/** Beside one of the job's next times. */
+export function SkipMark({ job, at, again }: JobProps & { readonly at: string }) {
+  if (job.skips?.some((skip) => skip.at === at) === true) return <span class="skipped">will be skipped</span>;
+  if (job.next_run === null) return null;
+  return <Act action={skipRun(at)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />;
+}
+
+export function SkippedRuns({ job, again }: JobProps) {
+  if (job.skips === undefined) return null;
+  return (
+    <Section title="Runs that will be skipped">
+      <ol class="times">
+        {job.skips.map(({ at, by, reason }) => (
+          <li key={at}>
+            <Time at={at} seconds none="The next run" />
+            <span class="soft">{`by ${by}${reason === "" ? "" : `: ${reason}`}`}</span>
+            <Act action={undoSkip(at ?? undefined)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />
+          </li>
+        ))}
+      </ol>
+    </Section>
+  );
+}
+
+/** An interval that counts from the end has one known time at most. */
+export function NextAfterEnd({ job: { next_run: next, schedule_text: text, status } }: Pick<JobProps, "job">) {
+  if (next === null) return <p class="note soft">{status === "scheduled" ? `Due again ${text}.` : "None."}</p>;
+  return (
+    <>
+      <ol class="times">
+        <li>
+          <Time at={next} seconds />
+          <span class="soft">{fromNow(Date.parse(next), nowMs.value)}</span>
+        </li>
+      </ol>
+      <p class="note soft">Then {text}.</p>
+    </>
+  );
+}
+
+export function InputsField({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+  const takesNone = fields["alert"] !== undefined || fields["job_type"] === "email";
+  if (takesNone && fields["inputs"] === undefined) return null;
+  return (
+    <Lines
+      label="Inputs"
+      field="inputs"
+      hint="values that you can set for one run, like region=eu"
+      told={inputLines(fields["inputs"] as Job["inputs"]).join("\n")}
+      read={inputsOf}
+      set={(inputs) => change({ inputs: Object.keys(inputs).length === 0 ? undefined : inputs })}
+      odd="Enter one per line: a name, like month, or a name and its default, like region=eu"
+    />
+  );
+}
+
+const COUNTED = { clock: "at fixed times", end: "from the end of each run" };
+
+export function CountedFrom({ schedule, set }: { readonly schedule: Schedule; readonly set: (schedule: Schedule) => void }) {
+  if (schedule.every === undefined) return null;
+  const { after_end: isAfterEnd, anchor: _, timezone: __, dst: ___, ...others } = schedule;
+  const put = (way: string): void => set(way === "end" ? { ...others, after_end: true } : others);
+  return <Choice label="Count the interval" value={isAfterEnd === true ? "end" : "clock"} words={COUNTED} set={put} />;
+}

@@ -1,0 +1,179 @@
+// Owns: the ribbon of the overview: what started on the left of now, what is coming on its right, and what runs across it.
+
+import { useEffect, useState } from "preact/hooks";
+import { ask } from "../app/api.ts";
+import { useAnswer } from "../app/use-query.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { go, to } from "../app/router.ts";
+import { scaleOf, stepsOf, usual } from "../ui/time-scale.ts";
+import type { Scale, SpanName, Step } from "../ui/time-scale.ts";
+import type { Activity, Execution, Forecast } from "../app/types.ts";
+import { count, duration } from "../format/humanize.ts";
+import { barAddress, barsOf, openBarMs } from "./bar-details.tsx";
+import { Bars, Names, Plane, percent, placeOn, spanName } from "../ui/time-axis.tsx";
+import type { Said } from "../ui/time-axis.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+const SPANS: readonly SpanName[] = ["1h", "8h", "24h", "7d"];
+
+type RibbonData = {
+  readonly scale: Scale;
+  readonly chosen: SpanName;
+  readonly steps: readonly Step[];
+  readonly forecast: Forecast | undefined;
+  /** Nothing is known of the time before. Undefined until the node has answered. */
+  readonly since: string | undefined;
+};
+
+export function useRibbon(otherwise: SpanName): RibbonData {
+  const chosen = spanName(otherwise);
+  const scale = scaleOf(chosen, nowMs.value);
+  const from = new Date(scale.fromMs).toISOString();
+  const { body: activity, error } = useAnswer<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
+  const { body: forecast } = useAnswer<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
+  // An answer for a shorter span stays until the next one comes.
+  const since = activity && (activity.from > activity.counted_since ? activity.from : activity.counted_since);
+  return { scale, chosen, steps: stepsOf(scale, activity, forecast), forecast, since: error === undefined ? since : undefined };
+}
+
+/** `opens`: a bar opens the runs behind it. */
+type RibbonProps = RibbonData & { readonly running: readonly Execution[]; readonly said: readonly Said[]; readonly opens?: boolean };
+
+export function Ribbon({ scale, chosen, steps, forecast, running, said, since, opens = false }: RibbonProps) {
+  const knownMs = since === undefined ? nowMs.value : Date.parse(since);
+  const bars = opens ? barsOf(steps, scale) : [];
+  const legend = (
+    <>
+      <span>
+        <i class="k-past" />
+        starts per {duration(scale.stepMs).replace(/^1 min$/, "minute")}
+      </span>
+      <span>
+        <i class="k-next" />
+        upcoming
+      </span>
+      {running.length === 0 ? null : (
+        <span class="wide">
+          <i class="k-run" />
+          running
+        </span>
+      )}
+      <span>
+        <i class="k-bad" />
+        below the line: went wrong
+      </span>
+      {since === undefined || knownMs <= scale.fromMs ? null : (
+        <span>
+          <i class="k-blank" />
+          not counted before <Time at={since} />
+        </span>
+      )}
+      {bars.length === 0 ? null : <a href={barAddress(bars.at(-1))}>Open a bar</a>}
+    </>
+  );
+  return (
+    <Plane label="Past, current and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
+      <Peak scale={scale} forecast={forecast} />
+      <Bars steps={steps} scale={scale} told={toldOf(steps)} knownMs={knownMs}>
+        {bars.map((atMs) => (
+          <rect
+            key={atMs}
+            class={atMs === openBarMs(scale) ? "hit open" : "hit"}
+            x={percent(placeOn(scale, atMs))}
+            width={percent(1 / scale.steps)}
+            height="100%"
+            onClick={() => go(barAddress(atMs))}
+          />
+        ))}
+      </Bars>
+      <Names said={said} scale={scale} />
+      {running.length === 0 ? null : <Lanes running={running} scale={scale} />}
+    </Plane>
+  );
+}
+
+function toldOf(steps: readonly Step[]): string {
+  const sum = (of: (step: Step) => number): number => steps.reduce((total, step) => total + of(step), 0);
+  const started = count(
+    sum((step) => step.up),
+    "run",
+  );
+  const wrong = `${sum((step) => step.bad)} failed, ${sum((step) => step.odd)} unknown or missed`;
+  return `${started} started, ${wrong}; ${sum((step) => step.coming).toLocaleString("en")} upcoming`;
+}
+
+/** The busiest minute that is coming, where there is room beside it. */
+function Peak({ scale, forecast }: { readonly scale: Scale; readonly forecast: Forecast | undefined }) {
+  const busiest = forecast?.busiest[0];
+  if (busiest === undefined || forecast === undefined || busiest.count < 2) return null;
+  const at = placeOn(scale, Date.parse(busiest.at) + scale.stepMs);
+  if (Date.parse(busiest.at) < nowMs.value || at > 0.85) return null;
+  return (
+    <p class="busy" style={{ left: percent(at) }}>
+      {busiest.count.toLocaleString("en")} in a minute, {forecast.slots.toLocaleString("en")} slots
+    </p>
+  );
+}
+
+const LANES = 4;
+
+function Lanes({ running, scale }: { readonly running: readonly Execution[]; readonly scale: Scale }) {
+  const longest = running.toSorted((a, b) => startMs(a) - startMs(b)).slice(0, LANES);
+  const more = running.length - longest.length;
+  return (
+    <ul class="lanes">
+      {longest.map((run) => (
+        <Lane key={run.execution_id} run={run} scale={scale} />
+      ))}
+      {more > 0 ? (
+        <li>
+          <p class="soft">
+            and <a href={to(["executions"], { status: "running" })}>{more} more</a>
+          </p>
+        </li>
+      ) : null}
+    </ul>
+  );
+}
+
+function Lane({ run, scale }: { readonly run: Execution; readonly scale: Scale }) {
+  const usualMs = useUsual(run.job_id);
+  const now = placeOn(scale, nowMs.value);
+  const from = placeOn(scale, startMs(run));
+  const end = usualMs === undefined ? now : placeOn(scale, startMs(run) + usualMs);
+  return (
+    <li>
+      <i class="was" style={{ left: percent(from), width: percent(Math.max(0.002, now - from)) }} />
+      {end > now ? <i class="will" style={{ left: percent(now), width: percent(end - now) }} /> : null}
+      <p>
+        <a class="job" href={to(["executions", run.execution_id ?? ""])}>
+          {run.job_id}
+        </a>{" "}
+        <span class="soft">
+          {duration(Math.max(0, nowMs.value - startMs(run)))}
+          {usualMs === undefined ? null : <span class="wide"> of about {duration(usualMs)}</span>}
+        </span>
+      </p>
+    </li>
+  );
+}
+
+function startMs({ start_time: start, scheduled_at: due }: Execution): number {
+  return Date.parse(start ?? due);
+}
+
+const RUNS = 10;
+
+/** How long the runs of a job usually take; undefined until that is known, and where none was completed. */
+function useUsual(jobId: string): number | undefined {
+  const [ms, tell] = useState<number>();
+  useEffect(() => {
+    const stop = new AbortController();
+    ask<Execution[]>(`/jobs/${encodeURIComponent(jobId)}/executions?status=completed&limit=${RUNS}`, { signal: stop.signal }).then(
+      ({ body }) => tell(usual(body)),
+      () => undefined,
+    );
+    return () => stop.abort();
+  }, [jobId]);
+  return ms;
+}

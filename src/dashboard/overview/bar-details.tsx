@@ -1,0 +1,85 @@
+// Owns: the runs behind one bar of the ribbon. The bar is named in the address, as `at`. What went wrong comes first.
+
+import { useEffect, useState } from "preact/hooks";
+import { textOf } from "../app/api.ts";
+import { iso, runsAround } from "../runs/finished-runs.ts";
+import { clock } from "../format/timestamps.ts";
+import { endedMs } from "./night-totals.ts";
+import { place, to } from "../app/router.ts";
+import type { Scale, Step } from "../ui/time-scale.ts";
+import { zone } from "../app/preferences.ts";
+import type { Execution } from "../app/types.ts";
+import { Empty, Section, Waiting } from "../ui/page-layout.tsx";
+import { Runs } from "../runs/run-table.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+const STATUSES = ["failed", "unknown", "missed", "running", "cancelled", "completed"];
+const SHOWN_MAX = 20;
+const READ_MAX = 300;
+
+/** The overview with this bar open, or with none. */
+export function barAddress(atMs?: number): string {
+  return to([], { ...Object.fromEntries(place.value.query), at: atMs === undefined ? undefined : iso(atMs) });
+}
+
+/** When each bar with runs behind it begins. */
+export function barsOf(steps: readonly Step[], { fromMs, stepMs }: Scale): number[] {
+  return steps.flatMap(({ up, bad, odd }, i) => (up + bad + odd === 0 ? [] : [fromMs + i * stepMs]));
+}
+
+/** When the open bar begins; NaN if none is open. */
+export function openBarMs({ stepMs }: Scale): number {
+  return Math.floor(Date.parse(place.value.query.get("at") ?? "") / stepMs) * stepMs;
+}
+
+type Found = { readonly body?: readonly Execution[]; readonly isWhole?: boolean; readonly error?: string };
+
+async function runsOf(fromMs: number, toMs: number, signal: AbortSignal): Promise<Found> {
+  const found = await Promise.all(STATUSES.map((status) => runsAround(status, { fromMs, toMs }, { most: READ_MAX, maxAgeS: 0, signal })));
+  const isIn = (atMs: number): boolean => atMs >= fromMs && atMs < toMs;
+  const isBehind = (run: Execution): boolean => {
+    return isIn(Date.parse(run.start_time ?? "")) || (run.status !== "completed" && isIn(endedMs(run)));
+  };
+  const body = found.flatMap(({ runs }) => runs).filter(isBehind);
+  return { body: body.slice(0, SHOWN_MAX), isWhole: body.length <= SHOWN_MAX && found.every(({ isWhole }) => isWhole) };
+}
+
+export function Behind({ scale, steps }: { readonly scale: Scale; readonly steps: readonly Step[] }) {
+  const fromMs = openBarMs(scale);
+  const toMs = fromMs + scale.stepMs;
+  const [{ body, isWhole, error }, show] = useState<Found>({});
+  useEffect(() => {
+    const stop = new AbortController();
+    show({});
+    if (fromMs > 0) runsOf(fromMs, toMs, stop.signal).then(show, (why: unknown) => stop.signal.aborted || show({ error: textOf(why) }));
+    return () => stop.abort();
+  }, [fromMs || 0, scale.stepMs]);
+  if (!(fromMs > 0)) return null;
+  const bars = barsOf(steps, scale);
+  const link = (words: string, atMs: number | undefined) => (atMs === undefined ? null : <a href={barAddress(atMs)}>{words}</a>);
+  const more = (
+    <p class="span">
+      {link("Earlier", bars.findLast((atMs) => atMs < fromMs))}
+      {link("Later", bars.find((atMs) => atMs > fromMs))}
+      <a href={barAddress()}>Close</a>
+    </p>
+  );
+  const note = (
+    <>
+      <Time at={iso(fromMs)} /> to {clock(toMs, zone.value)}
+    </>
+  );
+  return (
+    <Section title="Runs in this bar" id="behind" more={more}>
+      <p class="soft">{note}</p>
+      <Waiting asked={{ body, error, status: undefined }} what="Runs" />
+      {body?.length === 0 ? <Empty>No runs found in this period.</Empty> : null}
+      {body?.length ? <Runs held={{ rows: body, fresh: 0, gone: new Set(), show: () => undefined }} by="State" /> : null}
+      {isWhole === false ? (
+        <p class="more">
+          There are more. <a href={to(["executions"], { from: iso(fromMs), to: iso(toMs) })}>View all runs due in this period</a>
+        </p>
+      ) : null}
+    </Section>
+  );
+}

@@ -1,0 +1,83 @@
+// Owns: finding the jobs that need somebody: those whose newest run failed, or ended nobody knows how, and nobody has decided about that.
+// The node looks through its table of jobs a share at a time, so an answer may hold few of them and say where to go on.
+
+import { ask, sharing } from "../app/api.ts";
+import { badRow, isBad } from "../jobs/last-run.ts";
+import type { DeadLetter, ListedJob, Live, RecentRun } from "../app/types.ts";
+
+/** More are told by error. */
+export const JOBS_MAX = 10;
+const PAGES_MAX = 20;
+const RUNS = 24;
+
+export function needing(now: Live | undefined): number {
+  return now?.dead_letters ?? now?.failing ?? 0;
+}
+
+/** With its dead letter, where the cluster keeps them. */
+export type FailingJob = ListedJob & { readonly letter?: DeadLetter | undefined };
+
+/** Newest first; as others got them up to `maxAgeS` seconds ago. Of more than JOBS_MAX only some. */
+export async function findUndecided(signal: AbortSignal, maxAgeS: number): Promise<readonly FailingJob[]> {
+  const sent = { signal, ...sharing(maxAgeS) };
+  const { body: letters } = await ask<DeadLetter[]>(`/dead-letters?limit=${JOBS_MAX}`, sent);
+  if (letters.length === 0) return [];
+  const order = letters.toSorted((a, b) => Date.parse(b.ended_at) - Date.parse(a.ended_at)).map(({ job_id: id }) => id);
+  const jobs = await pagesOf(`/jobs?job_ids=${encodeURIComponent(order.join(","))}&recent=${RUNS}`, order.length, sent);
+  const found = jobs.map((job) => ({ ...job, letter: letters.find(({ job_id: id }) => id === job.job_id) }));
+  return found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
+}
+
+/** The same of a cluster in which a node of an older version is. */
+export async function findFailing(signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
+  const found = await Promise.all(["unknown", "failed"].map((status) => jobsThat(status, signal, maxAgeS)));
+  const endedMs = ({ end_time: end }: ListedJob): number => (end === null ? Date.now() : Date.parse(end));
+  return found
+    .flat()
+    .sort((a, b) => endedMs(b) - endedMs(a))
+    .slice(0, JOBS_MAX);
+}
+
+function jobsThat(status: string, signal: AbortSignal, maxAgeS: number): Promise<ListedJob[]> {
+  return pagesOf(`/jobs?last_status=${status}&recent=${RUNS}&limit=${JOBS_MAX}`, JOBS_MAX, { signal, ...sharing(maxAgeS) });
+}
+
+/** A page may be short before the end. */
+export async function pagesOf(path: string, most: number, sent: Parameters<typeof ask>[1]): Promise<ListedJob[]> {
+  const jobs: ListedJob[] = [];
+  let cursor = "";
+  for (let page = 0; page < PAGES_MAX && jobs.length < most; page++) {
+    const { body, next } = await ask<ListedJob[]>(`${path}${cursor}`, sent);
+    jobs.push(...body);
+    if (next === undefined) break;
+    cursor = `&cursor=${encodeURIComponent(next)}`;
+  }
+  return jobs;
+}
+
+/** The newest run that ended badly, and the first one of those in a row with it. */
+export function troubleOf({ recent = [] }: Pick<ListedJob, "recent">): { readonly newest?: RecentRun; readonly first?: RecentRun } {
+  const newest = recent.find(isBad);
+  const first = badRow(recent).at(-1);
+  return { ...(newest && { newest }), ...(first && { first }) };
+}
+
+/** When it began to go wrong. */
+export function troubleSince(job: FailingJob): string | null {
+  return job.letter?.failing_since ?? troubleOf(job).first?.scheduled_at ?? job.end_time;
+}
+
+/** The newest trouble first. A job that fails once more keeps its place. */
+export function byTrouble(jobs: readonly FailingJob[]): readonly FailingJob[] {
+  const sinceMs = (job: FailingJob): number => Date.parse(troubleSince(job) ?? "") || 0;
+  return jobs.toSorted((a, b) => sinceMs(b) - sinceMs(a));
+}
+
+/** In one line: how often in a row, and why. */
+export function whatHappened({ recent = [], error, retries, letter }: Pick<FailingJob, "recent" | "error" | "retries" | "letter">): string {
+  const row = letter?.failures ?? badRow(recent).length;
+  const isUnknown = recent.find(isBad)?.status === "unknown";
+  const why = error ?? (isUnknown ? "the outcome is unknown" : "no reason given");
+  if (row > 1) return `${row} times in a row${letter === undefined && row >= RUNS ? " or more" : ""}: ${why}`;
+  return retries > 0 ? `${retries + 1} attempts: ${why}` : why;
+}

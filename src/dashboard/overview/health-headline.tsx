@@ -1,0 +1,73 @@
+// Owns: the sentence that answers "is all well?", on the overview and on the wall, and the list of jobs that no node can run.
+
+import type { ComponentChildren } from "preact";
+import { needing } from "./failing-jobs.ts";
+import { ELECTING } from "../app/live-stats.ts";
+import { to } from "../app/router.ts";
+import type { ListedJob, Live } from "../app/types.ts";
+import { heldBack, isLate, isMajority } from "./health.ts";
+import { waitText } from "../format/wait-reason.ts";
+import { count } from "../format/humanize.ts";
+
+/** Failures, and jobs that no node can run. A job that is both counts once, as far as the names are known. */
+export function needingAll(now: Live, failing: readonly ListedJob[] = []): number {
+  const both = now.no_node?.jobs.filter(({ job_id: id }) => failing.some((job) => job.job_id === id)).length ?? 0;
+  return needing(now) + (now.no_node?.count ?? 0) - both;
+}
+
+const said = (first: ComponentChildren, rest: ComponentChildren) => (
+  <>
+    {first}. <span>{rest}</span>
+  </>
+);
+
+const alarm = (address: string, text: string) => (
+  <a class="failed" href={address}>
+    {text}
+  </a>
+);
+
+/** `needs`: the address of the jobs that need somebody. */
+export function verdict(now: Live, failing: readonly ListedJob[] | undefined, needs: string) {
+  const { members, jobs, leader_id: leader } = now;
+  if (leader === ELECTING) return said("A new leader is being elected", "Runs that are due will start shortly.");
+  if (leader === null) {
+    const why = isMajority(members) ? "The cluster has no leader" : "The cluster has no majority";
+    return said(alarm(to(["cluster"]), why), "No runs can start until it has one.");
+  }
+  const needy = needingAll(now, failing);
+  const away = members.all - members.healthy;
+  const held = heldBack(now);
+  const limited = held === 0 ? "" : ` A limit or a pause is holding back ${count(held, "run")}.`;
+  const pace = isLate(now) ? ", but late" : " on time";
+  const rest = (text: string): string => (now.paused ? "The cluster is paused." : `${text}${limited}`);
+  if (needy > 0) {
+    const others = jobs - now.failing - (needy - needing(now));
+    const text = others <= 0 ? "" : `The other ${count(others, "runs", "run")}${pace}.`;
+    return said(alarm(needs, `${count(needy, "job needs", "jobs need")} you`), rest(text));
+  }
+  if (jobs === 0) return said("Nothing is scheduled yet", [<a key="new" href={to(["new"])}>Create your first job</a>, "."]);
+  const absent = `${count(away, "member is", "members are")} down`;
+  if (away > 0) return said(alarm(to(["cluster"]), absent), rest(`The others are running the jobs${pace}.`));
+  if (now.paused) return said("The cluster is paused", "Runs wait until somebody resumes it.");
+  if (isLate(now)) return said("Jobs are starting late", rest("Nothing else needs you."));
+  return said("All is well", rest(`${count(jobs, "job runs", "jobs run")} on time.`));
+}
+
+export function NoNode({ found }: { readonly found: Live["no_node"] }) {
+  if (found === undefined) return null;
+  const more = found.count - found.jobs.length;
+  return (
+    <div class="why">
+      <b>{count(found.count, "job is", "jobs are")} due, but no node can run {found.count === 1 ? "it" : "them"}.</b>
+      <ul>
+        {found.jobs.map((job) => (
+          <li key={job.job_id}>
+            <a href={to(["jobs", job.job_id])}>{job.job_id}</a>: {waitText(job)}.
+          </li>
+        ))}
+        {more > 0 ? <li>And {more.toLocaleString("en")} more.</li> : null}
+      </ul>
+    </div>
+  );
+}

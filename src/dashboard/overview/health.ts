@@ -1,0 +1,25 @@
+// Owns: what the live figures mean: whether runs are late or only held back, and whether a cluster without a leader is choosing one. Pure.
+
+import type { Live } from "../app/types.ts";
+
+const LATE_MS = 1_000;
+
+type Waiting = Pick<Live, "due_waiting" | "late_p99_ms" | "unheld_late_p99_ms" | "waiting_by_reason">;
+
+/** Runs that wait for a limit or a pause that somebody has set. */
+export function heldBack({ waiting_by_reason: reasons }: Waiting): number {
+  return ["self", "key", "queue", "rate", "paused"].reduce((sum, reason) => sum + (reasons?.[reason] ?? 0), 0);
+}
+
+export function latenessMs({ unheld_late_p99_ms: unheld, late_p99_ms: all }: Waiting): number | null {
+  return unheld === undefined ? all : unheld;
+}
+
+export function isLate(now: Waiting): boolean {
+  const waiting = now.waiting_by_reason === undefined ? now.due_waiting : (now.waiting_by_reason?.["slot"] ?? 0);
+  return waiting > 0 || (latenessMs(now) ?? 0) > LATE_MS;
+}
+
+export function isMajority({ healthy, all }: Live["members"]): boolean {
+  return 2 * healthy > all;
+}

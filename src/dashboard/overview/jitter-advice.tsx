@@ -1,0 +1,80 @@
+// Owns: how a minute in which many jobs are due together could be spread, and what to type for that. A schedule is changed job by job: of
+// many that share one all commands are listed when somebody asks for them.
+
+import { useState } from "preact/hooks";
+import { textOf } from "../app/api.ts";
+import { idsWithSchedule } from "../jobs/search.ts";
+import type { Forecast } from "../app/types.ts";
+import { count, isoWords, typeable } from "../format/humanize.ts";
+import { Command, Copy } from "../ui/copy-command.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+type Minute = Forecast["busiest"][number];
+
+function jitterCommand(id: string, jitter: string): string {
+  return typeable(["pawl", "job", "update", id, "--jitter", jitter]);
+}
+
+export function Spreading({ minute: { at, count: due, jobs, spread } }: { readonly minute: Minute }) {
+  if (spread === undefined) return null;
+  const { jitter, count: left, commands } = spread;
+  const found = jobs.map((job) => ({ ...job, command: jitterCommand(job.job_id, jitter) }));
+  return (
+    <div class="spreading">
+      <p>
+        Spreading these jobs over {isoWords(jitter)} would reduce the {count(due, "start")} <Time at={at} worded /> to about{" "}
+        {left.toLocaleString("en")}. Each job gets its own fixed delay:
+      </p>
+      {found
+        .filter(({ command }) => commands.includes(command))
+        .map(({ job_id: id, count: together, command }) =>
+          together < 2 ? <Command key={id} text={command} /> : <Each key={id} id={id} count={together} jitter={jitter} />,
+        )}
+    </div>
+  );
+}
+
+type Listed = { readonly text: string; readonly lines: number };
+
+/** One job stands for all with its schedule. */
+function Each({ id, count: together, jitter }: { readonly id: string; readonly count: number; readonly jitter: string }) {
+  const [listed, list] = useState<Listed>();
+  const [error, fail] = useState<string>();
+  const [isLooking, look] = useState(false);
+  const find = async (): Promise<void> => {
+    look(true);
+    fail(undefined);
+    try {
+      const ids = await idsWithSchedule(id);
+      const lines = ids.map((each) => jitterCommand(each, jitter));
+      list({ text: `${lines.join("\n")}\n`, lines: lines.length });
+    } catch (failure) {
+      fail(textOf(failure));
+    }
+    look(false);
+  };
+  return (
+    <>
+      <p>
+        {id} and {count(together - 1, "job")} with the same schedule each need their own command.{" "}
+        {listed === undefined ? (
+          <button type="button" class="plain link" aria-disabled={isLooking} onClick={() => isLooking || void find()}>
+            {isLooking ? "Loading…" : "List them"}
+          </button>
+        ) : (
+          <Copy text={listed.text} label={`Copy ${count(listed.lines, "command")}`} />
+        )}
+      </p>
+      {error === undefined ? null : (
+        <p class="failed" role="alert">
+          {error}
+        </p>
+      )}
+      {listed === undefined ? null : (
+        <pre class="payload" tabIndex={0} aria-label="Commands">
+          {listed.text}
+        </pre>
+      )}
+    </>
+  );
+}

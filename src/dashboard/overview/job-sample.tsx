@@ -1,0 +1,37 @@
+// Owns: some of the jobs that are due together, and how many more there are.
+
+import { to } from "../app/router.ts";
+import type { Forecast } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+
+type AmongProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number; readonly noun?: string };
+
+/** The minutes in which more is due than in every minute; if there are none, the first one stands for all. */
+export function notable<Minute extends { readonly count: number }>(minutes: readonly Minute[], forecast: Forecast | undefined): Minute[] {
+  // The first and the last minute may be partial.
+  const whole = forecast?.steps.slice(1, -1) ?? [];
+  const spanMs = Date.parse(forecast?.to ?? "") - Date.parse(forecast?.from ?? "");
+  const usual = whole.length > 0 && whole.length + 3 >= spanMs / 60_000 ? Math.min(...whole.map((step) => step.count)) : 0;
+  const above = minutes.filter((minute) => minute.count > usual);
+  return above.length > 0 ? above : minutes.slice(0, 1);
+}
+
+export function Among({ jobs, of, noun = "start" }: AmongProps) {
+  const more = of - jobs.reduce((sum, { followers = 0 }) => sum + 1 + followers, 0);
+  return (
+    <>
+      {jobs.map(({ job_id: id, count: together, followers }, i) => (
+        <span key={id}>
+          {i === 0 ? "" : ", "}
+          <a class="bare" href={to(["jobs", id])}>
+            {id}
+          </a>
+          {followers === undefined ? null : (
+            <span class="soft"> (+{followers.toLocaleString("en")} after {together === 1 ? "it" : "that schedule"})</span>
+          )}
+        </span>
+      ))}
+      {jobs.length > 0 && more > 0 ? <span class="soft"> and {count(more, `more ${noun}`)}</span> : null}
+    </>
+  );
+}

@@ -1,0 +1,104 @@
+// Owns: the sentence about last night, and fetching what it says. night-totals.ts decides what is counted.
+
+import { useEffect, useState } from "preact/hooks";
+import { sharing, textOf } from "../app/api.ts";
+import { iso, runsAround } from "../runs/finished-runs.ts";
+import { needing, pagesOf } from "./failing-jobs.ts";
+import { live, nowMs, returns } from "../app/live-stats.ts";
+import { hasRecovered, jobsWords, nightAt, nightWords, recoveredWords, tallyOf } from "./night-totals.ts";
+import type { NightHours, NightTally } from "./night-totals.ts";
+import { to } from "../app/router.ts";
+import { zone } from "../app/preferences.ts";
+
+const EVERY_MS = 60_000;
+/** The least time between two counts, however often jobs fail or recover. */
+const SOONEST_MS = 10_000;
+const RUNS_MAX = 2_000;
+/** Jobs that are checked for recovery; their ids have to fit into one request. */
+const CHECKED_MAX = 30;
+const NAMED_MAX = 3;
+const OTHERS = { unknown: "had a run with an unknown outcome", missed: "missed a run", warned: "had a warning" };
+
+type Counted = { readonly tallies: Readonly<Record<string, NightTally>>; readonly recovered: readonly string[] };
+
+async function countNight(night: NightHours, signal: AbortSignal, maxAgeS: number): Promise<Counted> {
+  const tallies: Record<string, NightTally> = {};
+  for (const status of ["failed", ...Object.keys(OTHERS)]) {
+    const { runs, isWhole } = await runsAround(status, night, { most: RUNS_MAX, maxAgeS, signal });
+    tallies[status] = tallyOf(runs, night, isWhole);
+  }
+  const ids = tallies["failed"]?.jobs.slice(0, CHECKED_MAX) ?? [];
+  const path = `/jobs?job_ids=${encodeURIComponent(ids.join(","))}&recent=24`;
+  const jobs = await pagesOf(path, ids.length, { signal, ...sharing(maxAgeS) });
+  return { tallies, recovered: jobs.filter(hasRecovered).map(({ job_id: id }) => id) };
+}
+
+/** A text is the reason why it couldn't be counted. */
+function useCounted(night: NightHours): Counted | string | undefined {
+  const [kept, keep] = useState<{ readonly fromMs: number; readonly counted: Counted | string }>();
+  const { fromMs } = night;
+  useEffect(() => {
+    const stop = new AbortController();
+    let [lastMs, failing, isBusy] = [0, 0, false];
+    const look = async (): Promise<void> => {
+      const waitMs = needing(live.peek()) === failing ? EVERY_MS : SOONEST_MS;
+      if (isBusy || document.hidden || Date.now() - lastMs < waitMs) return;
+      isBusy = true;
+      const counted = await countNight(night, stop.signal, lastMs === 0 ? 0 : (0.8 * waitMs) / 1_000).catch(textOf);
+      [lastMs, failing, isBusy] = [Date.now(), typeof counted === "string" ? -1 : needing(live.peek()), false];
+      if (!stop.signal.aborted) keep({ fromMs, counted });
+    };
+    void look();
+    const timer = setInterval(() => void look(), 1_000);
+    return () => {
+      stop.abort();
+      clearInterval(timer);
+    };
+  }, [fromMs, returns.value]);
+  return kept?.fromMs === fromMs ? kept.counted : undefined;
+}
+
+const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+export function LastNight() {
+  const night = nightAt(nowMs.value, zone.value);
+  const counted = useCounted(night);
+  const when = nightWords(night, nowMs.value);
+  const label = <b>{nowMs.value < night.toMs ? "Tonight: " : "Last night: "}</b>;
+  const failed = typeof counted === "object" ? counted.tallies["failed"] : undefined;
+  if (typeof counted !== "object" || failed === undefined)
+    return (
+      <p class="night">
+        {label}
+        {counted === undefined ? "Counting…" : `The runs couldn't be counted: ${counted as string}.`}
+      </p>
+    );
+  const { tallies, recovered } = counted;
+  const link = (status: string, tally: NightTally, what: string) => (
+    <a class={status} href={to(["executions"], { status, from: iso(tally.dueFromMs), to: iso(night.toMs) })}>
+      {capital(jobsWords(tally))} {what}
+    </a>
+  );
+  const all = failed.jobs.length;
+  const isWhole = Object.values(tallies).every((tally) => tally.isWhole);
+  return (
+    <p class="night">
+      {label}
+      {all > 0 ? link("failed", failed, "failed") : failed.isWhole ? "No job failed" : "No failure was found"} {when}
+      {all > 0 ? recoveredWords(recovered.length, all, failed.isWhole && all <= CHECKED_MAX) : ""}
+      {recovered.slice(0, NAMED_MAX).map((id, i) => (
+        <span key={id} class="recovered">
+          {i === 0 ? " (" : ", "}
+          <a href={to(["jobs", id])}>{id}</a>
+          {i === recovered.length - 1 ? ")" : i === NAMED_MAX - 1 ? ", …)" : ""}
+        </span>
+      ))}
+      .
+      {Object.entries(OTHERS).map(([status, what]) => {
+        const tally = tallies[status];
+        return tally === undefined || tally.jobs.length === 0 ? null : <span key={status}> {link(status, tally, what)}.</span>;
+      })}
+      {isWhole ? "" : " There were too many runs to count them all."}
+    </p>
+  );
+}

@@ -1,0 +1,56 @@
+// Owns: "last night": which hours that is in the viewer's zone, and what the runs of those hours add up to. Pure.
+
+import { instantIn, offsetMinutes } from "../format/timestamps.ts";
+import { isBad } from "../jobs/last-run.ts";
+import type { Execution, ListedJob } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const EVENING = "18:00";
+const MORNING = "08:00";
+
+export type NightHours = { readonly fromMs: number; readonly toMs: number };
+
+/** The night that began last; it may not be over yet. Both ends are wall-clock times, so daylight saving time changes its length. */
+export function nightAt(nowMs: number, zone: string): NightHours {
+  const localMs = nowMs + offsetMinutes(nowMs, zone) * 60_000;
+  const eveningMs = localMs - 18 * HOUR_MS;
+  const at = (dayMs: number, time: string): number => instantIn(`${new Date(dayMs).toISOString().slice(0, 11)}${time}`, zone) ?? nowMs;
+  return { fromMs: at(eveningMs, EVENING), toMs: at(eveningMs + DAY_MS, MORNING) };
+}
+
+export function nightWords({ toMs }: NightHours, nowMs: number): string {
+  return nowMs < toMs ? `since ${EVENING}` : `between ${EVENING} and ${MORNING}`;
+}
+
+export type EndedRun = Pick<Execution, "job_id" | "scheduled_at" | "end_time">;
+
+export function endedMs({ end_time: end, scheduled_at: due }: EndedRun): number {
+  return Date.parse(end ?? due);
+}
+
+/** The jobs with a run of one status. `dueFromMs`: the earliest due time of these runs. `isWhole`: false if there were too many runs. */
+export type NightTally = { readonly jobs: readonly string[]; readonly dueFromMs: number; readonly isWhole: boolean };
+
+export function tallyOf(runs: readonly EndedRun[], { fromMs, toMs }: NightHours, isWhole: boolean): NightTally {
+  const within = runs.filter((run) => endedMs(run) >= fromMs && endedMs(run) < toMs);
+  const dueFromMs = Math.min(fromMs, ...within.map((run) => Date.parse(run.scheduled_at)));
+  return { jobs: [...new Set(within.map((run) => run.job_id))], dueFromMs, isWhole };
+}
+
+/** Whether the last run that came to a result succeeded. */
+export function hasRecovered({ recent = [] }: Pick<ListedJob, "recent">): boolean {
+  return recent.find((run) => run.status === "completed" || isBad(run))?.status === "completed";
+}
+
+export function jobsWords({ jobs, isWhole }: NightTally): string {
+  return `${isWhole ? "" : "at least "}${count(jobs.length, "job")}`;
+}
+
+/** `isWhole`: false if some jobs that failed weren't looked at. */
+export function recoveredWords(recovered: number, failed: number, isWhole: boolean): string {
+  if (!isWhole) return recovered === 0 ? "" : `, at least ${count(recovered, "has", "have")} recovered`;
+  if (failed === 1) return recovered === 1 ? " and has recovered" : " and hasn't recovered";
+  return `, ${recovered === 0 ? "none has" : recovered === failed ? "all have" : count(recovered, "has", "have")} recovered`;
+}

@@ -1,0 +1,98 @@
+// Owns: what somebody needs to know of a failure to decide about it: what was tried, what it wrote, with which payload, since when it fails
+// and who waits for it.
+
+import type { ComponentChildren } from "preact";
+import { useAnswer } from "../app/use-query.ts";
+import { blockedBy } from "../graph/job-states.ts";
+import { to } from "../app/router.ts";
+import type { DeadLetter, Execution, Graph, Job } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+import { Among } from "../overview/job-sample.tsx";
+import { Attempts } from "./attempts.tsx";
+import { FactList } from "../ui/description-list.tsx";
+import type { FactRow } from "../ui/description-list.tsx";
+import { LastLine } from "./last-line.tsx";
+import { LinkToRun, Outputs } from "./output.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+const NAMED = 5;
+
+export function Letter({ letter }: { readonly letter: DeadLetter }) {
+  const { job_id: id, execution_id: execution, error } = letter;
+  const job = `/jobs/${encodeURIComponent(id)}`;
+  const run = useAnswer<Execution>(execution === null ? undefined : `/executions/${encodeURIComponent(execution)}`, 0);
+  const definition = useAnswer<Job>(job, 0);
+  const good = useAnswer<Execution[]>(`${job}/executions?status=completed&limit=1`, 0);
+  const graph = useAnswer<Graph>(`${job}/graph`, 0);
+  const { body: ended } = run;
+  const payload = definition.body?.payload;
+  const rows: readonly FactRow[] = [
+    ["Failing since", since(letter)],
+    ["Last success", good.body === undefined ? (good.error ?? "…") : <Time at={good.body[0]?.end_time} none="none on record" />],
+    ["Due", <Time at={letter.scheduled_at} seconds />],
+    ["Next run", definition.body === undefined ? "…" : <Time at={definition.body.next_run} none="none" />],
+    ["Blocked jobs", graph.body === undefined ? (graph.error ?? "…") : <Waiting graph={graph.body} id={id} />],
+  ];
+  return (
+    <div class="two letter">
+      <div>
+        <p class="why">
+          <code>
+            {error === "" ? "No reason given" : error}
+            <LastLine id={execution} error={error} attempt={letter.attempts} />
+          </code>
+        </p>
+        {letter.status === "unknown" ? (
+          <p>
+            <b>Check whether the work was done.</b> The node was lost during this run. If the work wasn't done, run it again. If it was,
+            set it aside.
+          </p>
+        ) : null}
+        {ended === undefined ? (
+          <p class="soft">{run.error ?? (execution === null ? "It is unknown whether it ran." : "Loading…")}</p>
+        ) : (
+          <>
+            <Attempts run={ended} />
+            <Outputs key={execution} run={ended} />
+            <p class="more">
+              <LinkToRun run={ended} text="View run" />
+            </p>
+          </>
+        )}
+      </div>
+      <div>
+        <FactList rows={rows} />
+        <h3 class="after">Payload</h3>
+        <pre tabIndex={0} aria-label={`Payload of ${id}`} class="payload">
+          {definition.body === undefined ? (definition.error ?? "…") : payload === null ? "none" : JSON.stringify(payload, null, 2)}
+        </pre>
+        <a class="soft" href={to(["jobs", id])}>
+          View job
+        </a>
+      </div>
+    </div>
+  );
+}
+
+function since({ failures, failing_since: at }: DeadLetter): ComponentChildren {
+  return (
+    <>
+      <Time at={at} />
+      {failures > 1 ? `, ${failures.toLocaleString("en")} times in a row` : ""}
+    </>
+  );
+}
+
+/** All that come after it, those that run directly after it first. */
+function Waiting({ graph, id }: { readonly graph: Graph; readonly id: string }) {
+  const found = new Set(blockedBy([id], graph).keys());
+  found.delete(id);
+  if (found.size === 0) return <>none</>;
+  const named = [...found].slice(0, NAMED).map((each) => ({ job_id: each, count: 1 }));
+  return (
+    <>
+      {found.size > NAMED ? `${count(found.size, "job")}: ` : ""}
+      <Among jobs={named} of={found.size} />
+    </>
+  );
+}

@@ -1,0 +1,42 @@
+// What to say about a run beyond its status: the last line that it wrote, and what a skipped run was skipped for. Pure.
+
+import { isOpen } from "../jobs/last-run.ts";
+import type { Execution } from "../app/types.ts";
+
+export type OutputPiece = { readonly attempt: number; readonly stream: string; readonly text: string };
+
+const LINE_MAX_CHARS = 200;
+/** Terminal colours, control characters, and marks that turn the direction of reading. */
+const UNPRINTABLE = /\p{Cc}\[[\d;?]*[A-Za-z]|[\p{Cc}\p{Bidi_Control}]/gu;
+
+/** Of one attempt, by default the last that wrote something. Programs complain on stderr, so it goes first. */
+export function lastLineOf(pieces: readonly OutputPiece[], attempt = Math.max(...pieces.map((piece) => piece.attempt))): string {
+  const [error, other] = ["stderr", "stdout"].map((stream) => {
+    const text = pieces.flatMap((piece) => (piece.attempt === attempt && piece.stream === stream ? piece.text : [])).join("");
+    return text.split(/[\r\n]/).map(printable).findLast((line) => line !== "");
+  });
+  const line = error ?? other ?? "";
+  return line.length > LINE_MAX_CHARS ? `${line.slice(0, LINE_MAX_CHARS)}…` : line;
+}
+
+function printable(line: string): string {
+  return line.replaceAll("\t", " ").replace(UNPRINTABLE, "").trim();
+}
+
+/** Backfills and redrives are for a time in the past, so they aren't late. */
+export function isForPast({ kind }: Pick<Execution, "kind">): boolean {
+  return kind === "backfill" || kind === "redrive";
+}
+
+/** The earlier run, among `runs`, that a run was skipped for, if that one hadn't even started then. */
+export function unstartedBefore(skipped: Execution, runs: readonly Execution[]): Execution | undefined {
+  if (skipped.reason !== "overlap") return undefined;
+  const dueMs = Date.parse(skipped.scheduled_at);
+  const unfinished = runs.filter((run) => {
+    const isEarlier = run.job_id === skipped.job_id && run.execution_id !== null && Date.parse(run.scheduled_at) < dueMs;
+    return isEarlier && (isOpen(run) || Date.parse(run.end_time ?? "") > dueMs);
+  });
+  const hadStarted = ({ attempt, start_time: start }: Execution): boolean =>
+    start === null ? attempt > 0 : attempt > 1 || Date.parse(start) <= dueMs;
+  return unfinished.some(hadStarted) ? undefined : unfinished[0];
+}

@@ -1,0 +1,60 @@
+// Owns: failures by error: how often each, since when, and at which jobs.
+
+import type { ComponentChildren } from "preact";
+import { useAnswer } from "../app/use-query.ts";
+import { partOf } from "./dead-letters.ts";
+import { to } from "../app/router.ts";
+import type { DeadErrors, DeadLetter } from "../app/types.ts";
+import { Among } from "../overview/job-sample.tsx";
+import { Columns } from "../ui/table-header.tsx";
+import { LastLine, wantsLine } from "./last-line.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+const NAMED_MAX = 3;
+/** Only so many groups show last lines, which bounds the requests. */
+const GROUPS_MAX = 4;
+const LETTER_EVERY_MS = 30_000;
+
+/** Jobs with the same exit code may have failed for different reasons, so in a group each line names its job. */
+function Example({ id, isAlone }: { readonly id: string; readonly isAlone: boolean }): ComponentChildren {
+  // Of all ids that begin with this one, it is the first itself.
+  const letter = useAnswer<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`, LETTER_EVERY_MS).body?.[0];
+  if (letter?.job_id !== id) return null;
+  const lead = (
+    <>
+      <br />
+      <span class="soft">{id}</span>
+    </>
+  );
+  return <LastLine id={letter.execution_id} error={letter.error} attempt={letter.attempts} lead={isAlone ? null : lead} />;
+}
+
+export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
+  const withLines = errors.map(({ error }) => error).filter(wantsLine).slice(0, GROUPS_MAX);
+  return (
+    <table class="stack errors">
+      <Columns descending="Jobs" names={["Jobs", "Error", "Latest", "Including"]} numbers={["Jobs"]} />
+      <tbody>
+        {errors.map(({ error, count, newest_at: newest, jobs }) => (
+          <tr key={error}>
+            <td class="fit">
+              <b class="failed">{count.toLocaleString("en")}</b>
+            </td>
+            <td class="cut" title={error}>
+              <a class="bare" href={to(["failures"], { error: partOf(error) })}>
+                {error === "" ? "No reason given" : error}
+              </a>
+              {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
+            </td>
+            <td class="fit when">
+              <Time at={newest} relative />
+            </td>
+            <td class="cut soft some">
+              <Among jobs={jobs.slice(0, NAMED_MAX).map((id) => ({ job_id: id, count: 1 }))} of={count} noun="job" />
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}

@@ -1,0 +1,80 @@
+// The last line that a failed command wrote, to stand after its "exit code 1".
+// Output is fetched only for what is on the screen, two at a time, and up to 200 lines are remembered.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { Problem, ask } from "../app/api.ts";
+import { lastLineOf } from "./describe.ts";
+import type { OutputPiece } from "./describe.ts";
+import { me, rights } from "../app/session.ts";
+
+const KEPT_MAX = 200;
+const kept = new Map<string, string>();
+/** Each request waits for the one before it in its lane. */
+const lanes: Promise<unknown>[] = [Promise.resolve(), Promise.resolve()];
+
+type LastLineProps = {
+  /** Of an execution that has ended. */
+  readonly id: string | null | undefined;
+  readonly error: string | null | undefined;
+  /** Its last attempt, where that is known. */
+  readonly attempt?: number;
+  /** Stands before the colon, if there is a line. */
+  readonly lead?: ComponentChildren;
+};
+
+/** Other errors speak for themselves, and the last line of an HTTP response says little. */
+export function wantsLine(error: string | null | undefined): boolean {
+  return /^exit code \d+$/.test(error ?? "") && rights.value.mayAnywhere("logs:read");
+}
+
+export function LastLine({ id, error, attempt, lead }: LastLineProps): ComponentChildren {
+  return id && wantsLine(error) ? <Line key={id} id={id} attempt={attempt} lead={lead} /> : null;
+}
+
+type LineProps = { readonly id: string; readonly attempt: number | undefined; readonly lead: ComponentChildren };
+
+function Line({ id, attempt, lead }: LineProps): ComponentChildren {
+  // The next user of this tab may not be allowed to read it.
+  const key = `${me.value?.name} ${id} ${attempt}`;
+  const [line, show] = useState(kept.get(key));
+  const span = useRef<HTMLSpanElement>(null);
+  useEffect(() => {
+    const around = span.current?.parentElement;
+    if (line !== undefined || !around) return undefined;
+    let isSeen = false;
+    let isQueued = false;
+    const take = async (): Promise<void> => {
+      if (isSeen) show(kept.get(key) ?? (await fetchLine(key, id, attempt)));
+      isQueued = false;
+    };
+    const observer = new IntersectionObserver((entries) => {
+      isSeen = entries.at(-1)?.isIntersecting === true;
+      if (!isSeen || isQueued) return;
+      isQueued = true;
+      lanes.push((lanes.shift() ?? Promise.resolve()).then(take));
+    });
+    observer.observe(around);
+    return () => {
+      isSeen = false;
+      observer.disconnect();
+    };
+  }, [key, id, attempt, line]);
+  return (
+    <span ref={span} title={line}>
+      {line ? lead : null}
+      {line ? `: ${line}` : ""}
+    </span>
+  );
+}
+
+/** Undefined if the output can't be read now: the error then stands alone, as it does without output. */
+async function fetchLine(key: string, id: string, attempt: number | undefined): Promise<string | undefined> {
+  const line = await ask<OutputPiece[]>(`/executions/${encodeURIComponent(id)}/logs`).then(
+    ({ body }) => lastLineOf(body, attempt),
+    (error: unknown) => (error instanceof Problem && error.status === 404 ? "" : undefined),
+  );
+  if (line !== undefined) kept.set(key, line);
+  if (kept.size > KEPT_MAX) kept.delete(kept.keys().next().value ?? "");
+  return line;
+}

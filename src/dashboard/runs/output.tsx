@@ -1,0 +1,158 @@
+// Owns: what an execution wrote, by attempt, while it writes. The node tells all that it keeps from the beginning, also after a broken
+// connection.
+
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { ask } from "../app/api.ts";
+import { to } from "../app/router.ts";
+import type { Execution } from "../app/types.ts";
+import { Empty } from "../ui/page-layout.tsx";
+
+type Piece = { readonly attempt: number; readonly stream: string; readonly text: string };
+type Output = { readonly pieces: readonly Piece[]; readonly isWhole: boolean; readonly isCut: boolean };
+
+const CHARS_MAX = 1_000_000;
+const AGAIN_MS = 3_000;
+/** Colours for terminals. */
+const COLOURS = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, "g");
+
+/** Pieces of one stream that follow each other are one; the oldest go when there are too many. */
+function added({ pieces, isWhole, isCut }: Output, { attempt, stream, text }: Piece): Output {
+  const last = pieces.at(-1);
+  const isSame = last !== undefined && last.attempt === attempt && last.stream === stream;
+  const all = isSame ? [...pieces.slice(0, -1), { ...last, text: last.text + text }] : [...pieces, { attempt, stream, text }];
+  let chars = all.reduce((sum, piece) => sum + piece.text.length, 0);
+  let first = 0;
+  while (chars > CHARS_MAX && first < all.length - 1) chars -= all[first++]?.text.length ?? 0;
+  return { pieces: all.slice(first), isWhole, isCut: isCut || first > 0 };
+}
+
+const NOTHING: Output = { pieces: [], isWhole: false, isCut: false };
+
+/** Followed to its end, also when that has been: then all is told at once. Without event streams what there is is read once. */
+function useOutput(id: string): Output {
+  const [output, tell] = useState(NOTHING);
+  const isFollowed = typeof EventSource !== "undefined";
+  useEffect(() => {
+    if (isFollowed) return undefined;
+    const stop = new AbortController();
+    ask<readonly Piece[]>(`/executions/${encodeURIComponent(id)}/logs`, { signal: stop.signal }).then(
+      ({ body }) => tell({ pieces: body.filter(({ text }) => text !== ""), isWhole: true, isCut: false }),
+      // Nothing is kept of it.
+      () => stop.signal.aborted || tell({ ...NOTHING, isWhole: true }),
+    );
+    return () => stop.abort();
+  }, [id, isFollowed]);
+  useEffect(() => {
+    if (!isFollowed) return undefined;
+    let stream: EventSource;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const open = (): void => {
+      let isFirst = true;
+      stream = new EventSource(`/api/v1/executions/${encodeURIComponent(id)}/logs?follow=true`);
+      stream.addEventListener("open", () => (isFirst = true));
+      stream.addEventListener("output", (event) => {
+        const piece = JSON.parse((event as MessageEvent<string>).data) as Piece;
+        const isAgain = isFirst;
+        isFirst = false;
+        tell((was) => added(isAgain ? NOTHING : was, piece));
+      });
+      stream.addEventListener("end", () => {
+        stream.close();
+        tell((was) => ({ ...was, isWhole: true }));
+      });
+      // The browser tries again by itself after a broken connection, but not after a refusal.
+      stream.addEventListener("error", () => {
+        if (stream.readyState === EventSource.CLOSED) timer = setTimeout(open, AGAIN_MS);
+      });
+    };
+    open();
+    return () => {
+      clearTimeout(timer);
+      stream?.close();
+    };
+  }, [id, isFollowed]);
+  return output;
+}
+
+/** Use it with the execution's id as key. */
+export function Outputs({ run }: { readonly run: Execution }) {
+  const id = run.execution_id ?? "";
+  const { pieces, isWhole, isCut } = useOutput(id);
+  const [chosen, choose] = useState<number>();
+  const written = new Set(pieces.map(({ attempt }) => attempt));
+  const attempts = Array.from({ length: Math.max(run.attempt, ...written, 0) }, (_, i) => i + 1).reverse();
+  const shown = chosen ?? Math.max(...written, isWhole ? 0 : run.attempt);
+  const own = pieces.filter(({ attempt }) => attempt === shown);
+  return (
+    <div class="output">
+      <p class="span">
+        {attempts.length < 2 || pieces.length === 0
+          ? "Output"
+          : attempts.map((attempt) => (
+              <button
+                key={attempt}
+                type="button"
+                class="link"
+                aria-current={attempt === shown ? "true" : undefined}
+                onClick={() => choose(attempt)}
+              >
+                Attempt {attempt}
+              </button>
+            ))}
+        {pieces.length === 0 ? null : (
+          <a class="end" href={`/api/v1/executions/${encodeURIComponent(id)}/logs`} download={`${id}.txt`}>
+            Download
+          </a>
+        )}
+      </p>
+      {isCut ? <p class="soft">Earlier output is no longer shown.</p> : null}
+      {own.length === 0 ? (
+        <Empty>{isWhole ? "No output. The run wrote nothing, or its node has restarted since." : "No output yet."}</Empty>
+      ) : (
+        <Text key={shown} pieces={own} attempt={shown} />
+      )}
+    </div>
+  );
+}
+
+const END_PX = 24;
+
+/** Stays at the end for as long as somebody is there. */
+function Text({ pieces, attempt }: { readonly pieces: readonly Piece[]; readonly attempt: number }) {
+  const box = useRef<HTMLPreElement>(null);
+  const [isAtEnd, stay] = useState(true);
+  const goToEnd = (): void => {
+    if (box.current !== null) box.current.scrollTop = box.current.scrollHeight;
+  };
+  useLayoutEffect(() => {
+    if (isAtEnd) goToEnd();
+  }, [pieces, isAtEnd]);
+  const look = ({ currentTarget: { scrollHeight, scrollTop, clientHeight } }: { readonly currentTarget: HTMLPreElement }): void =>
+    stay(scrollHeight - scrollTop - clientHeight < END_PX);
+  return (
+    <>
+      <pre ref={box} tabIndex={0} aria-label={`Output of attempt ${attempt}`} onScroll={look}>
+        {pieces.map(({ stream, text }, i) => (
+          <span key={i} class={stream === "stderr" ? "failed" : ""}>
+            {text.replace(COLOURS, "")}
+          </span>
+        ))}
+      </pre>
+      {isAtEnd ? null : (
+        <p>
+          <button type="button" class="link" onClick={() => stay(true)}>
+            Jump to the end
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+export function LinkToRun({ run, text }: { readonly run: Execution; readonly text: string }) {
+  return (
+    <a class="soft" href={to(["executions", run.execution_id ?? ""])}>
+      {text}
+    </a>
+  );
+}

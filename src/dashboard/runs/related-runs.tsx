@@ -1,0 +1,122 @@
+// Owns: what an execution follows and gave back: the runs before it, the failure that it makes good, the events that it tells, its result,
+// and why it was put aside.
+
+import type { ComponentChildren } from "preact";
+import { to } from "../app/router.ts";
+import type { Execution } from "../app/types.ts";
+import { Columns } from "../ui/table-header.tsx";
+import { Section } from "../ui/page-layout.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+export function Followed({ run }: { readonly run: Execution }) {
+  const { upstream = [], news, result, checkpoint, checkpoint_at: savedAt } = run;
+  return (
+    <>
+      {upstream.length === 0 ? null : <Before upstream={upstream} />}
+      {news === undefined ? null : <News news={news} />}
+      {result === undefined ? null : (
+        <Section title="Result">
+          <Json value={result} label="Result" />
+        </Section>
+      )}
+      {savedAt === undefined ? null : (
+        <Section title="Checkpoint">
+          <p class="about">
+            Saved <Time at={savedAt} seconds />. The next attempt resumes from here.
+          </p>
+          <Json value={checkpoint} label="Checkpoint" />
+        </Section>
+      )}
+    </>
+  );
+}
+
+/** A text is told as it is: commands write one. */
+function Json({ value, label }: { readonly value: unknown; readonly label: string }) {
+  return (
+    <pre tabIndex={0} aria-label={label} class="payload">
+      {typeof value === "string" ? value : JSON.stringify(value, null, 2)}
+    </pre>
+  );
+}
+
+function Before({ upstream }: { readonly upstream: NonNullable<Execution["upstream"]> }) {
+  return (
+    <Section title="Upstream runs">
+      <table class="stack">
+        <Columns names={["State", "Job", "Run", "Result"]} />
+        <tbody>
+          {upstream.map(({ job_id: job, execution_id: id, status, result }) => {
+            const told = result === undefined ? "" : JSON.stringify(result);
+            return (
+              <tr key={job}>
+                <td class="fit">
+                  <State state={status} />
+                </td>
+                <td class="name">
+                  <a class="job" href={to(["jobs", job])} title={job}>
+                    {job}
+                  </a>
+                </td>
+                <td class="fit">{id === null ? "no longer known" : <LinkTo id={id} />}</td>
+                <td class="cut" title={told}>
+                  <code>{told}</code>
+                </td>
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+    </Section>
+  );
+}
+
+function LinkTo({ id }: { readonly id: string }) {
+  return (
+    <a href={to(["executions", id])}>
+      <code>{id}</code>
+    </a>
+  );
+}
+
+function News({ news: { events, more } }: { readonly news: NonNullable<Execution["news"]> }) {
+  return (
+    <Section title="Events reported">
+      <ul class="times">
+        {events.map(({ event, at, job_id: job, execution_id: id, text }, i) => (
+          <li key={i}>
+            <Time at={at} seconds />
+            <span>
+              {job === undefined ? event : <a href={id === undefined ? to(["jobs", job]) : to(["executions", id])}>{job}</a>}
+              {job === undefined ? "" : ` ${event}`}
+              {text === "" ? "" : `: ${text}`}
+            </span>
+          </li>
+        ))}
+      </ul>
+      {more === 0 ? null : <p class="soft">And {more.toLocaleString("en")} more.</p>}
+    </Section>
+  );
+}
+
+type Rows = readonly (readonly [string, ComponentChildren])[];
+
+/** For the list of what happened. */
+export function decisions({ redrive_of: failed, for_run: first, put_aside: aside }: Execution): Rows {
+  return [
+    ...(failed === undefined ? [] : [["Redrive of", <LinkTo id={failed} />] as const]),
+    ...(first === undefined ? [] : [["For run", <LinkTo id={first} />] as const]),
+    ...(aside === undefined
+      ? []
+      : [
+          [
+            "Set aside",
+            <>
+              by {aside.by} <Time at={aside.at} worded />
+              {aside.reason === "" ? "" : `: ${aside.reason}`}
+            </>,
+          ] as const,
+        ]),
+  ];
+}

@@ -1,0 +1,134 @@
+// Owns: executions as a table. Those that came after the table was opened wait behind a button, so that nothing moves under the pointer;
+// figures of those that are shown change in place.
+
+import type { Held } from "../app/stable-list.ts";
+import { isOpen, tookMs } from "../jobs/last-run.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { to } from "../app/router.ts";
+import { isForPast, unstartedBefore } from "./describe.ts";
+import type { Execution } from "../app/types.ts";
+import type { TimedRun } from "./usual-duration.ts";
+import { waitText } from "../format/wait-reason.ts";
+import { duration, whyOf } from "../format/humanize.ts";
+import { LastLine } from "./last-line.tsx";
+import { Slower } from "./slow-badge.tsx";
+import { State } from "../ui/status-badge.tsx";
+import { Time } from "../ui/timestamp.tsx";
+
+export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
+
+/** What waits so that nothing moves under the pointer. */
+export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; readonly gone?: number; readonly show: () => void }) {
+  if (fresh + gone === 0) return null;
+  return (
+    <p class="fresh">
+      <button type="button" onClick={show}>
+        {fresh > 0 ? `${fresh} new` : ""}
+        {fresh > 0 && gone > 0 ? ", " : ""}
+        {gone > 0 ? `${gone} out of date` : ""}
+      </button>
+    </p>
+  );
+}
+
+type RunsProps = {
+  readonly held: Held<Execution>;
+  /** The column by which the caller has sorted the rows. */
+  readonly by: "Ended" | "Due" | "State";
+  readonly ofJob?: boolean;
+  /** How many rows to show. */
+  readonly most?: number;
+  readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
+};
+
+export function Runs({ held: { rows = [], fresh, gone, show }, by, ofJob = false, most = Infinity, timesOf }: RunsProps) {
+  // Older ones fall off the end of a list; only of live ones it matters that they are no longer so.
+  const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
+  const shared = { rows, ofJob, hasEnd: by === "Ended" };
+  return (
+    <>
+      <Fresh fresh={fresh} gone={stale.length} show={show} />
+      <table class="stack runs">
+        <thead>
+          <tr>
+            <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
+            {ofJob ? null : <th>Job</th>}
+            <th aria-sort={by === "Due" ? "descending" : undefined}>Due</th>
+            {shared.hasEnd ? <th aria-sort="descending">Ended</th> : null}
+            <th class="num minor">Late</th>
+            <th class="num">Took</th>
+            <th class="num minor">Attempts</th>
+            <th class="minor">Node</th>
+            <th>Reason</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, most).map((run) => (
+            <Row key={runId(run)} {...shared} run={run} times={timesOf?.(run.job_id)} isGone={stale.includes(run)} />
+          ))}
+        </tbody>
+      </table>
+    </>
+  );
+}
+
+const KINDS = { trigger: "started manually", backfill: "backfill", redrive: "redriven after a failure" } as const;
+
+function whyIn(run: Execution, rows: readonly Execution[]): string {
+  const { waiting_for: wait, kind } = run;
+  if (wait !== undefined) return waitText(wait);
+  const before = unstartedBefore(run, rows);
+  if (before === undefined) return whyOf(run) || (kind === undefined ? "" : KINDS[kind]);
+  return `an earlier run was still waiting to start${before.waiting_for === undefined ? "" : `. ${waitText(before.waiting_for)}`}`;
+}
+
+type RowProps = {
+  readonly run: Execution;
+  readonly rows: readonly Execution[];
+  readonly times: readonly TimedRun[] | undefined;
+  readonly ofJob: boolean;
+  readonly hasEnd: boolean;
+  readonly isGone: boolean;
+};
+
+function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
+  const { execution_id: id, job_id: job, range_count: many = 1 } = run;
+  const why = whyIn(run, rows);
+  const took = tookMs(run, nowMs.value);
+  const lateMs = run.attempt > 1 || isForPast(run) ? null : run.lateness_ms;
+  const due = <Time at={run.scheduled_at} seconds />;
+  return (
+    <tr class={isGone ? "gone" : ""}>
+      <td class="fit">
+        <State state={run.detail ?? run.status} />
+      </td>
+      {ofJob ? null : (
+        <td class="name">
+          <a class="job" href={to(["jobs", job])} title={job}>
+            {job}
+          </a>
+        </td>
+      )}
+      <td class="fit">
+        {id === null ? (
+          due
+        ) : (
+          <a class="bare" href={to(["executions", id])}>
+            {due}
+          </a>
+        )}
+        {many > 1 ? `, ${many.toLocaleString("en")} times` : ""}
+      </td>
+      {hasEnd ? <td class="fit soft later">{isOpen(run) ? "not yet" : <Time at={run.end_time ?? run.scheduled_at} seconds />}</td> : null}
+      <td class="fit num soft later minor">{lateMs === null ? "" : duration(lateMs)}</td>
+      <td class="fit num when">{took === undefined ? "" : duration(took)}</td>
+      <td class="fit num later minor">{run.attempt || ""}</td>
+      <td class="fit later minor">{run.node_id}</td>
+      <td class="cut soft" title={why}>
+        {isGone ? null : <Slower run={run} times={times} />}
+        {why}
+        {isOpen(run) ? null : <LastLine id={id} error={why} attempt={run.attempt} />}
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,23 @@
+// "Slower than usual" beside a run, also while it still runs.
+
+import type { ComponentChildren } from "preact";
+import { tookMs } from "../jobs/last-run.ts";
+import { nowMs } from "../app/live-stats.ts";
+import type { Execution } from "../app/types.ts";
+import { isSlow, usualOf } from "./usual-duration.ts";
+import type { TimedRun } from "./usual-duration.ts";
+import { duration } from "../format/humanize.ts";
+import { State } from "../ui/status-badge.tsx";
+
+type SlowerProps = { readonly run: Execution; readonly times: readonly TimedRun[] | undefined };
+
+export function Slower({ run, times }: SlowerProps): ComponentChildren {
+  const usual = usualOf(times, run.execution_id);
+  // A lost run ends when its node is given up, which says nothing about its speed.
+  if (usual === undefined || run.status === "unknown" || !isSlow(tookMs(run, nowMs.value), usual)) return null;
+  return (
+    <span class="slower">
+      <State state="warned" word={`Slower than usual (${duration(usual.ms)})`} />{" "}
+    </span>
+  );
+}

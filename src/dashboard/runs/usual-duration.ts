@@ -1,0 +1,28 @@
+// How long a job usually takes, and whether a run is slower than that. Pure.
+// A run's duration is always that of its last attempt, from start to end on the node that ran it (`tookMs` in jobs/last-run.ts).
+
+import type { RecentRun } from "../app/types.ts";
+
+export type TimedRun = Pick<RecentRun, "execution_id" | "status" | "took_ms">;
+/** `slowMs`: a run that takes longer is slower than usual. It is infinite while there are too few runs to tell. */
+export type Usual = { readonly ms: number; readonly slowMs: number };
+
+/** How many of a job's latest runs count. */
+export const USUAL_RUNS = 24;
+/** Smaller differences are noise, such as a process that was slow to start. */
+export const SLOWER_BY_MS = 1_000;
+const RUNS_FOR_MEDIAN = 3;
+const RUNS_FOR_SLOW = 5;
+
+/** The median of the completed runs other than `except`. Quartiles measure their spread, so a few outliers change nothing. */
+export function usualOf(runs: readonly TimedRun[] = [], except?: string | null): Usual | undefined {
+  const times = runs.flatMap(({ execution_id: id, status, took_ms: ms }) => (status === "completed" && id !== except ? (ms ?? []) : []));
+  if (times.length < RUNS_FOR_MEDIAN) return undefined;
+  times.sort((a, b) => a - b);
+  const [low = 0, ms = 0, high = 0] = [0.25, 0.5, 0.75].map((share) => times[Math.round(share * (times.length - 1))]);
+  return { ms, slowMs: times.length < RUNS_FOR_SLOW ? Infinity : Math.max(1.5 * ms, ms + SLOWER_BY_MS, high + 3 * (high - low)) };
+}
+
+export function isSlow(tookMs: number | undefined, usual: Usual | undefined): boolean {
+  return (tookMs ?? 0) > (usual?.slowMs ?? Infinity);
+}

@@ -1,0 +1,84 @@
+// Owns: what all pages have in common: the headline that answers the page's question, sections, and what stands where nothing is to be
+// shown.
+
+import type { ComponentChildren } from "preact";
+import { useEffect } from "preact/hooks";
+import type { Asked } from "../app/use-query.ts";
+
+type Children = { readonly children?: ComponentChildren };
+
+export function Head({
+  title,
+  trail,
+  children,
+  below,
+}: Children & { readonly title: string; readonly trail?: ComponentChildren; readonly below?: ComponentChildren }) {
+  useEffect(() => {
+    document.title = `${title} · Pawl`;
+  }, [title]);
+  return (
+    <div class="head">
+      {trail === undefined ? null : <p class="trail">{trail}</p>}
+      <h1 id="title">{children}</h1>
+      {below}
+    </div>
+  );
+}
+
+export function Section({
+  title,
+  note,
+  more,
+  children,
+  id,
+}: Children & {
+  readonly title: string;
+  readonly note?: ComponentChildren;
+  readonly more?: ComponentChildren;
+  readonly id?: string;
+}) {
+  return (
+    <section id={id}>
+      <header>
+        <h2>{title}</h2>
+        {note === undefined ? null : <p class="soft wide">{note}</p>}
+        {more}
+      </header>
+      {children}
+    </section>
+  );
+}
+
+/** Why there is nothing to show, or that it is on its way. */
+export function Waiting({ asked, what }: { readonly asked: Pick<Asked<unknown>, "error" | "body" | "status">; readonly what: string }) {
+  // What somebody may not see is no failure.
+  if (asked.status === 403)
+    return (
+      <Empty>
+        {what}: not shown, because {asked.error}.
+      </Empty>
+    );
+  if (asked.error !== undefined)
+    return (
+      <p class="note failed" role="alert">
+        {what}: {asked.error}
+      </p>
+    );
+  return asked.body === undefined ? (
+    <p class="note soft" aria-busy="true">
+      Loading…
+    </p>
+  ) : null;
+}
+
+export function Empty({ children }: Children) {
+  return <p class="note soft">{children}</p>;
+}
+
+export function ErrorText({ error }: { readonly error: string | undefined }) {
+  return error === undefined ? null : (
+    <p class="why" role="alert">
+      {error}
+    </p>
+  );
+}

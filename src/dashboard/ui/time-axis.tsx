@@ -1,0 +1,200 @@
+// Owns: a plane of time: its hours, now on it, and the bars along its line. What stands on it is the business of those who use it.
+// Positions are set by script on elements, or are SVG attributes: the content policy forbids style attributes in markup.
+
+import { signal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { clock, date, offsetMinutes } from "../format/timestamps.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { place, to } from "../app/router.ts";
+import { spans, ticksOf, inLines } from "./time-scale.ts";
+import type { Scale, SpanName, Step } from "./time-scale.ts";
+import { zone } from "../app/preferences.ts";
+
+const WIDE = 1000;
+const LINE = 86;
+const DAY_MS = 86_400_000;
+/** The flag at now takes so much of the plane, and the text of an hour so much. */
+const FLAG = 0.08;
+const HOUR = 0.045;
+/** On a plane narrower than this, they take a larger share. */
+const ROOMY_PX = 1200;
+/** How far from the left now stands on a narrow screen. */
+const SEEN = 0.36;
+
+/** The width of the plane that is shown, which may be more than that of the screen. */
+const planePx = signal(WIDE);
+
+export function spanName(otherwise: SpanName): SpanName {
+  const chosen = place.value.query.get("span");
+  return chosen !== null && Object.hasOwn(spans, chosen) ? (chosen as SpanName) : otherwise;
+}
+
+function Spans({ names, chosen }: { readonly names: readonly SpanName[]; readonly chosen: SpanName }) {
+  const { parts, query } = place.value;
+  return (
+    <p class="span" role="group" aria-label="Time range">
+      {names.map((name) => (
+        <a key={name} href={to(parts, { ...Object.fromEntries(query), span: name })} aria-current={name === chosen ? "true" : undefined}>
+          {spans[name].label}
+        </a>
+      ))}
+    </p>
+  );
+}
+
+/** Where an instant lies, from 0 to 1; what is outside lies at the edge. */
+export function placeOn({ fromMs, toMs }: Scale, atMs: number): number {
+  return Math.min(1, Math.max(0, (atMs - fromMs) / (toMs - fromMs)));
+}
+
+export const percent = (part: number): string => `${(100 * part).toFixed(2)}%`;
+
+type PlaneProps = {
+  readonly label: string;
+  readonly scale: Scale;
+  readonly names: readonly SpanName[];
+  readonly chosen: SpanName;
+  readonly legend: ComponentChildren;
+  readonly children: ComponentChildren;
+};
+
+export function Plane({ label, scale, names, chosen, legend, children }: PlaneProps) {
+  const now = placeOn(scale, nowMs.value);
+  const offsetMs = offsetMinutes(nowMs.value, zone.value) * 60_000;
+  const view = useRef<HTMLDivElement>(null);
+  const latest = useRef(now);
+  latest.current = now;
+  // Where the plane is wider than the screen, now is seen first.
+  useLayoutEffect(() => {
+    const { current } = view;
+    if (current === null) return undefined;
+    let shownPx: number | undefined;
+    const showNow = (): void => {
+      // A phone changes its height while you scroll, and that must not move the plane.
+      if (current.clientWidth === shownPx) return;
+      shownPx = current.clientWidth;
+      planePx.value = current.scrollWidth || WIDE;
+      current.scrollLeft = latest.current * current.scrollWidth - SEEN * shownPx;
+    };
+    showNow();
+    addEventListener("resize", showNow);
+    return () => removeEventListener("resize", showNow);
+  }, [chosen]);
+  const crowding = Math.max(1, ROOMY_PX / planePx.value);
+  const hasRoom = (at: number): boolean => at + HOUR * crowding < now || (at > now + FLAG * crowding && at < 1 - HOUR * crowding);
+  return (
+    <figure class="ribbon">
+      <header>
+        <p class="key">{legend}</p>
+        <Spans names={names} chosen={chosen} />
+      </header>
+      <div ref={view} class="window" tabIndex={0} role="group" aria-label={label}>
+        <div class="plane" style={{ "--now": now.toFixed(4) }}>
+          <div class="hours" aria-hidden="true">
+            {ticksOf(scale, offsetMs).map((tickMs) => (
+              <span key={tickMs} style={{ left: percent(placeOn(scale, tickMs)) }}>
+                {hasRoom(placeOn(scale, tickMs)) ? (scale.tickMs >= DAY_MS ? date : clock)(tickMs, zone.value) : ""}
+              </span>
+            ))}
+          </div>
+          {children}
+          <div class="now">
+            <b>{clock(nowMs.value, zone.value, true)}</b>
+          </div>
+        </div>
+      </div>
+    </figure>
+  );
+}
+
+type BarsProps = {
+  readonly steps: readonly Step[];
+  readonly scale: Scale;
+  /** The same for who cannot see it. */
+  readonly told: string;
+  /** The time before is hatched, since an empty space would mean that nothing went wrong. */
+  readonly knownMs?: number;
+  readonly children?: ComponentChildren;
+};
+
+export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
+  const now = placeOn(scale, nowMs.value);
+  const most = Math.max(1, ...steps.map((step) => step.up + step.coming));
+  const wide = WIDE / steps.length;
+  const height = (n: number): number => (n === 0 ? 0 : Math.max(2, (66 * n) / most));
+  return (
+    <svg class="time" viewBox={`0 0 ${WIDE} 116`} height="116" preserveAspectRatio="none" role="img" aria-label={told}>
+      {knownMs <= scale.fromMs ? null : (
+        <>
+          <pattern id="hatch" width="8" height="8" patternUnits="userSpaceOnUse">
+            <path d="M0 8L8 0" />
+          </pattern>
+          <rect class="blank" y="20" width={percent(placeOn(scale, knownMs))} height="96" />
+        </>
+      )}
+      {steps.map(({ up, bad, odd, coming }, i) => {
+        const x = i * wide + wide * 0.1;
+        const width = wide * 0.8;
+        const below = Math.max(6, Math.min(16, 6 + bad + odd));
+        return (
+          <g key={i}>
+            {coming === 0 ? null : (
+              <rect class="next" x={x} width={width} y={LINE - height(up + coming)} height={height(up + coming)} />
+            )}
+            {up === 0 ? null : <rect class="past" x={x} width={width} y={LINE - height(up)} height={height(up)} />}
+            {bad === 0 ? null : <rect class="bad" x={x} width={width} y={LINE + 12} height={below} />}
+            {odd === 0 ? null : (
+              <rect class="odd" x={x + (bad === 0 ? 0 : width / 2)} width={bad === 0 ? width : width / 2} y={LINE + 12} height={below} />
+            )}
+          </g>
+        );
+      })}
+      <path class="rack ahead" d={teeth(now * WIDE, WIDE, wide)} />
+      <path class="rack" d={teeth(0, now * WIDE, wide)} />
+      {children}
+    </svg>
+  );
+}
+
+/** The line of time: a tooth for each step, as on a ratchet. */
+function teeth(from: number, until: number, wide: number): string {
+  const points = [`M${from.toFixed(1)} 96V94`];
+  for (let x = Math.ceil(from / wide) * wide; x + wide <= until + 0.01; x += wide)
+    points.push(`L${x.toFixed(1)} 94L${(x + wide).toFixed(1)} 87V94`);
+  return `${points.join("")}L${until.toFixed(1)} 94V96z`;
+}
+
+export type Said = { readonly atMs: number; readonly state: string; readonly text: string; readonly address: string };
+
+const LETTER_PX = 8.5;
+/** On the wall, letters grow with the plane: each takes about this much of it. */
+const WALL_LETTER = 0.0088;
+const LINES = 3;
+
+/** Names what hangs below the line; the first ones win where room is short. */
+export function Names({ said, scale }: { readonly said: readonly Said[]; readonly scale: Scale }) {
+  const now = placeOn(scale, nowMs.value);
+  const seen = said.filter(({ atMs }) => atMs >= scale.fromMs && atMs < scale.toMs);
+  const letter = Math.max(LETTER_PX / planePx.value, place.value.parts[0] === "wall" ? WALL_LETTER : 0);
+  const placed = seen.map((each) => {
+    const wide = letter * each.text.length + 0.01;
+    const step = Math.floor((each.atMs - scale.fromMs) / scale.stepMs);
+    // Texts end before now, so that nothing is written across its line.
+    return { ...each, wide, from: Math.max(0, Math.min((step + 0.1) / scale.steps, now - wide)) };
+  });
+  const lines = inLines(placed, LINES);
+  return (
+    <>
+      {(lines.length === 0 ? [[]] : lines).map((line, i) => (
+        <div key={i} class="said">
+          {line.map(({ from, state, text, address }) => (
+            <a key={address} class={state} href={address} style={{ left: percent(from) }}>
+              {text}
+            </a>
+          ))}
+        </div>
+      ))}
+    </>
+  );
+}

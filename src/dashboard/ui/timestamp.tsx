@@ -1,0 +1,27 @@
+// Owns: every instant on a page: in the chosen zone, with the full instant in its title.
+
+import { atMoment, moment } from "../format/timestamps.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { zone } from "../app/preferences.ts";
+import { fromNow } from "../format/humanize.ts";
+
+type TimeProps = {
+  readonly at: string | null | undefined;
+  readonly relative?: boolean;
+  readonly seconds?: boolean;
+  /** As in a sentence: "at 10:42". */
+  readonly worded?: boolean;
+  readonly none?: string;
+};
+
+export function Time({ at, relative = false, seconds = false, worded = false, none = "" }: TimeProps) {
+  if (at === null || at === undefined) return <>{none}</>;
+  const atMs = Date.parse(at);
+  const absolute = worded ? atMoment(atMs, nowMs.value, zone.value) : moment(atMs, nowMs.value, zone.value, seconds);
+  const beside = fromNow(atMs, nowMs.value);
+  return (
+    <time dateTime={at} title={`${at}, ${relative ? absolute : beside}`}>
+      {relative ? beside : absolute}
+    </time>
+  );
+}
