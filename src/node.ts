@@ -10,7 +10,7 @@ import type { Worker } from "node:worker_threads";
 import { pino } from "pino";
 import type { Logger } from "pino";
 import type { Backend } from "./api/backend.ts";
-import type { Door } from "./api/door.ts";
+import type { Door } from "./api/http/startup-server.ts";
 import { embeddedTransport } from "./api/embedded.ts";
 import { createApi } from "./api/server.ts";
 import type { Api } from "./api/server.ts";

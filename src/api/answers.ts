@@ -8,9 +8,9 @@ import { bulkActions } from "../jobs/tables/operations.ts";
 import { waitReasons } from "../jobs/views.ts";
 import { nodeStates } from "../jobs/views/nodes.ts";
 import { codes as causeCodes } from "./why/codes.ts";
-import { shapeOf, shownShapes } from "./fieldshapes.ts";
+import { shapeOf, shownShapes } from "./job-input/field-schemas.ts";
 import { alert, dependsOn, schedule } from "./schemas.ts";
-import { copyShapes } from "./copyshapes.ts";
+import { copyShapes } from "./responses/every-node-schemas.ts";
 
 const text = Type.String();
 const count = Type.Integer({ minimum: 0 });

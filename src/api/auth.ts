@@ -1,5 +1,5 @@
 // Owns: the admin's tokens, with which settings the face may listen, and what a browser may not do for another site. Who else may come in,
-// and what each may do, is access/callers.ts's.
+// and what each may do, is access/authentication.ts's.
 // (A6) There is no way to run without a token, and no way to listen beyond this machine without TLS.
 // (A7) Tokens are compared in constant time, each in a field of the size of the longest, so that neither content nor length of the right
 //      one shows in the answer's time.

@@ -19,19 +19,19 @@ import type { ChangeOrigin } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 import * as answers from "./answers.ts";
-import type { Requester } from "./access/callers.ts";
+import type { Requester } from "./access/authentication.ts";
 import type { Backend, BulkReply } from "./backend.ts";
 import type { BodyStream } from "./bodystream.ts";
 import { BulkWindow } from "./bulkwindow.ts";
 import { chunkHash, readChunk, resultsOf } from "./bulkchunk.ts";
 import type { ReadChunk } from "./bulkchunk.ts";
 import { lineIds, timeOrderedIds } from "./jobid.ts";
-import { withoutNewest } from "./newerlines.ts";
+import { withoutNewest } from "./job-input/version-check.ts";
 import { NDJSON, PREFIX, listRoute } from "./registry.ts";
 import type { Route } from "./registry.ts";
 import { bulkQuery, newJob } from "./schemas.ts";
 import type { BulkQuery } from "./schemas.ts";
-import { withKnownSecrets } from "./secrets.ts";
+import { withKnownSecrets } from "./routes/secrets.ts";
 
 export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   const window = new BulkWindow(system);

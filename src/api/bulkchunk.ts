@@ -9,15 +9,15 @@ import type { ErrorCode } from "../base/errors.ts";
 import type { Chunk } from "../client/ndjson.ts";
 import { Bulk, BulkWriter } from "../jobs/bulk.ts";
 import { limits } from "../limits.ts";
-import type { Requester } from "./access/callers.ts";
-import { checkMayMake, placed, scoped } from "./access/newjobs.ts";
+import type { Requester } from "./access/authentication.ts";
+import { checkMayMake, placed, scoped } from "./access/new-jobs.ts";
 import type { Backend, BulkReply } from "./backend.ts";
-import { submissionOf } from "./givenback.ts";
+import { submissionOf } from "./job-input/round-trip.ts";
 import { parseText } from "./json.ts";
 import { checkedJobBody, jobSpecOf } from "./parse.ts";
 import { newJob } from "./schemas.ts";
 import { bodyCheck } from "./validation.ts";
-import { shownRefusal } from "./storedrefusals.ts";
+import { shownRefusal } from "./responses/stored-errors.ts";
 
 /** A line that was refused; the field is told where it is known. */
 type Refusal = { readonly code: ErrorCode; readonly message: string; readonly field?: string | undefined };

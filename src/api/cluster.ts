@@ -3,10 +3,10 @@
 //      as this node sees it: with 200 when that shows what was asked for, with 202 while it is on its way.
 
 import { Readable } from "node:stream";
-import { need } from "./access/callers.ts";
+import { need } from "./access/authentication.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
-import { changed } from "./changed.ts";
+import { changed } from "./responses/change-result.ts";
 import { presentCluster, presentNode } from "./present.ts";
 import { HttpRefusal } from "./problem.ts";
 import { PREFIX, route } from "./registry.ts";

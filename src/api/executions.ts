@@ -2,11 +2,11 @@
 
 import { PawlError } from "../base/errors.ts";
 import * as answers from "./answers.ts";
-import type { Requester } from "./access/callers.ts";
+import type { Requester } from "./access/authentication.ts";
 import type { Consistency } from "../jobs/views.ts";
 import type { Backend, OutputPart } from "./backend.ts";
-import { changed } from "./changed.ts";
-import type { FollowedOutputs } from "./followoutput.ts";
+import { changed } from "./responses/change-result.ts";
+import type { FollowedOutputs } from "./routes/follow-output.ts";
 import { presentExecution } from "./present.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Call, Result, Route } from "./registry.ts";

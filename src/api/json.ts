@@ -8,8 +8,8 @@ import { hash } from "node:crypto";
 import { utf8Text } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { mistakeIn } from "./jsonmistake.ts";
-import { refuseRepeatedKeys } from "./jsonrepeats.ts";
+import { mistakeIn } from "./http/json-syntax-errors.ts";
+import { refuseRepeatedKeys } from "./http/json-duplicate-keys.ts";
 
 const QUOTE = 0x22;
 const COLON = 0x3a;

@@ -14,14 +14,14 @@ import type { FieldValues } from "../definition/table.ts";
 import { usualOverlap } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
 import { isEncoding } from "../worker/decoding.ts";
-import { changedNeeds, containerNeeds } from "./containerneeds.ts";
-import { afterOf, alertOf, checkUnchanged } from "./following.ts";
-import type { WholeChange } from "./mergechange.ts";
-import { checkFuture, scheduleSpecOf } from "./times.ts";
+import { changedNeeds, containerNeeds } from "./job-input/container-resources.ts";
+import { afterOf, alertOf, checkUnchanged } from "./job-input/dependencies.ts";
+import type { WholeChange } from "./job-input/merge-patch.ts";
+import { checkFuture, scheduleSpecOf } from "./job-input/schedule.ts";
 import type { AlertBody, DependsOnBody, NewJobBody, ScheduleBody } from "./schemas.ts";
-import { checkInputs } from "./inputs.ts";
-import { bootSpecOf, everyNodeOf } from "./everynode.ts";
-import { withoutPhrase } from "./phrases.ts";
+import { checkInputs } from "./job-input/inputs.ts";
+import { bootSpecOf, everyNodeOf } from "./job-input/every-node.ts";
+import { withoutPhrase } from "./job-input/phrases.ts";
 import { InputError } from "./problem.ts";
 
 /** What checking a definition needs to know of this cluster. */

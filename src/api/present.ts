@@ -13,16 +13,16 @@ import type {
 import { presentUpstreamRun } from "../worker/upstream.ts";
 import type { AwaitedRunView, GraphView, UpstreamView } from "../jobs/views/chainviews.ts";
 import { runsOf } from "../jobs/views/runrows.ts";
-import { presentFollowing } from "./following.ts";
+import { presentFollowing } from "./job-input/dependencies.ts";
 import { limits } from "../limits.ts";
-import type { Mergeable } from "./mergechange.ts";
+import type { Mergeable } from "./job-input/merge-patch.ts";
 import type { ScheduleBody } from "./schemas.ts";
 import { changedWhenSaved } from "../schedule/resaved.ts";
 import { scheduleInWords } from "../schedule/words.ts";
-import { presentTimes } from "./times.ts";
+import { presentTimes } from "./job-input/schedule.ts";
 import { newsForm } from "../worker/news.ts";
 import type { SkipView } from "../jobs/onerun.ts";
-import { presentEveryNode } from "./everynode.ts";
+import { presentEveryNode } from "./job-input/every-node.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -16,15 +16,15 @@ import { scheduleInWords } from "../schedule/words.ts";
 import type { System } from "../system.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
-import { daysOf, withDaysOf } from "./calendardays.ts";
-import type { DaysByName } from "./calendardays.ts";
-import { withoutPhrase } from "./phrases.ts";
+import { daysOf, withDaysOf } from "./job-input/calendar-days.ts";
+import type { DaysByName } from "./job-input/calendar-days.ts";
+import { withoutPhrase } from "./job-input/phrases.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Result, Route } from "./registry.ts";
 import { noQuery, preview } from "./schemas.ts";
 import type { PreviewBody, PreviewItem } from "./schemas.ts";
-import { scheduleSpecOf } from "./times.ts";
-import { afterEndNote } from "./afterend.ts";
+import { scheduleSpecOf } from "./job-input/schedule.ts";
+import { afterEndNote } from "./job-input/after-end.ts";
 
 const COUNT_DEFAULT = 5;
 

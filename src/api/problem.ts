@@ -7,7 +7,7 @@
 import { BugError, PawlError } from "../base/errors.ts";
 import type { ErrorCode, Outcome } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { shownRefusal } from "./storedrefusals.ts";
+import { shownRefusal } from "./responses/stored-errors.ts";
 
 /** Status and title of every code; codes are part of the API, titles are for people. */
 export const problems: Readonly<Record<ErrorCode, { readonly status: number; readonly title: string }>> = {

@@ -12,14 +12,14 @@ import { PawlError } from "../base/errors.ts";
 import type { ChangeOrigin } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import type { Permission } from "../jobs/access.ts";
-import type { Requester } from "./access/callers.ts";
+import type { Requester } from "./access/authentication.ts";
 import { problem } from "./answers.ts";
 import { canonicalHash } from "./json.ts";
 import type { BodyStream } from "./bodystream.ts";
 import { unsupported } from "./problem.ts";
 import { isSecretName } from "../worker/secrets/references.ts";
-import { isPrincipalName } from "./access/forms.ts";
-import { isGroupName } from "./company/forms.ts";
+import { isPrincipalName } from "./access/schemas.ts";
+import { isGroupName } from "./oidc/schemas.ts";
 import { isJobId, isMemberId, isNamespace, isQueueName } from "./schemas.ts";
 import { bodyValidator, validator } from "./validation.ts";
 import type { Validator } from "./validation.ts";
@@ -102,7 +102,7 @@ type RouteBase = {
   readonly contentType?: string | undefined;
   /** For people and their browsers: not in the description of the API. */
   readonly isPage?: true;
-  /** What it answers depends on the URL alone, so that those who allow it get one answer together (sharedanswers.ts). */
+  /** What it answers depends on the URL alone, so that those who allow it get one answer together (http/response-cache.ts). */
   readonly isShared?: true;
   /** It may wait long, and needs to know when its caller hangs up. */
   readonly isLongPoll?: true;

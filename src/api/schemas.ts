@@ -9,7 +9,7 @@ import { alertEvents, countingEnds } from "../definition/spec.ts";
 import { bulkActions } from "../jobs/tables/operations.ts";
 import { limits } from "../limits.ts";
 import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
-import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./fieldshapes.ts";
+import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./job-input/field-schemas.ts";
 
 const JOB_ID_CHARS = "[A-Za-z0-9._:-]{1,128}";
 const JOB_ID = `^(?!\\.{1,2}$)${JOB_ID_CHARS}$`;

@@ -17,46 +17,46 @@ import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { accessTo, discreet } from "./access/access.ts";
 import type { Access } from "./access/access.ts";
-import { recorded } from "./access/orders.ts";
+import { recorded } from "./access/audited-actions.ts";
 import { checkListening, checkToken } from "./auth.ts";
 import type { Backend } from "./backend.ts";
-import { starting } from "./door.ts";
+import { starting } from "./http/startup-server.ts";
 import { BodyStream } from "./bodystream.ts";
 import { bulkRoutes } from "./bulk.ts";
 import { clusterRoutes } from "./cluster.ts";
-import { calendarRoutes } from "./calendars.ts";
-import { clusterKeyRoutes } from "./clusterkey.ts";
+import { calendarRoutes } from "./routes/calendars.ts";
+import { clusterKeyRoutes } from "./routes/cluster-key.ts";
 import { boundConnections, decideUpgrades } from "../net/connections.ts";
 import type { Connections } from "../net/connections.ts";
 import { dashboardRoutes } from "./dashboard.ts";
-import { ApiDocument } from "./document.ts";
+import { ApiDocument } from "./http/openapi-loader.ts";
 import { eventStreams } from "./events.ts";
 import { executionRoutes } from "./executions.ts";
-import { alertRoutes } from "./alerts.ts";
-import { applyRoutes } from "./applying/routes.ts";
-import { deadLetterRoutes } from "./deadletters.ts";
+import { alertRoutes } from "./routes/alerts.ts";
+import { applyRoutes } from "./apply/routes.ts";
+import { deadLetterRoutes } from "./routes/dead-letters.ts";
 import { jobRoutes } from "./jobs.ts";
-import { FollowedOutputs } from "./followoutput.ts";
-import { insight } from "./insight.ts";
+import { FollowedOutputs } from "./routes/follow-output.ts";
+import { insight } from "./routes/stats.ts";
 import { parseBody } from "./json.ts";
-import { linger } from "./lingering.ts";
-import { occurrenceRoutes } from "./occurrences.ts";
-import { progressRoutes } from "./progress.ts";
+import { linger } from "./http/lingering-close.ts";
+import { occurrenceRoutes } from "./routes/occurrences.ts";
+import { progressRoutes } from "./routes/progress.ts";
 import { revisionRoutes } from "./revisions/routes.ts";
 import { whyRoutes } from "./why/routes.ts";
-import { backfillRoutes, operationRoutes } from "./operations.ts";
+import { backfillRoutes, operationRoutes } from "./routes/operations.ts";
 import { previewRoutes } from "./preview.ts";
 import { HttpRefusal, problemOf } from "./problem.ts";
-import { haltRoutes } from "./halts.ts";
-import { namespaceRoutes } from "./namespaces.ts";
-import { queueRoutes } from "./queues.ts";
-import { secretRoutes } from "./secrets.ts";
+import { haltRoutes } from "./routes/pause-drain.ts";
+import { namespaceRoutes } from "./routes/namespaces.ts";
+import { queueRoutes } from "./routes/queues.ts";
+import { secretRoutes } from "./routes/secrets.ts";
 import { NDJSON, methodsOf, mount, requireForm, routeOf } from "./registry.ts";
 import type { Route } from "./registry.ts";
-import { SharedAnswers } from "./sharedanswers.ts";
-import { takeRoutes } from "./take/route.ts";
-import { workerRoutes } from "./workers.ts";
-import { WorkerSockets } from "./workersockets.ts";
+import { SharedAnswers } from "./http/response-cache.ts";
+import { takeRoutes } from "./workers/take-route.ts";
+import { workerRoutes } from "./routes/workers.ts";
+import { WorkerSockets } from "./workers/websockets.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;
@@ -116,7 +116,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...progressRoutes(backend, system),
     ...deadLetterRoutes(backend),
     ...alertRoutes(backend, system),
-    ...(backend.inbox === undefined ? [] : (await import("./inbox.ts")).inboxRoutes(backend.inbox)),
+    ...(backend.inbox === undefined ? [] : (await import("./routes/inbox.ts")).inboxRoutes(backend.inbox)),
     ...occurrenceRoutes(backend),
     ...whyRoutes(backend, system),
     ...revisionRoutes(backend, system),

@@ -1,13 +1,13 @@
-// Owns: the check of a value against its schema. The schemas are in schemas.ts, what is said of what does not fit in mismatch.ts.
+// Owns: the check of a value against its schema. The schemas are in schemas.ts, what is said of what does not fit in http/schema-errors.ts.
 
 import { Compile } from "typebox/compile";
 import { Value } from "typebox/value";
 import type { Static, TSchema } from "typebox";
 import { PawlError } from "../base/errors.ts";
-import { mismatches } from "./mismatch.ts";
+import { mismatches } from "./http/schema-errors.ts";
 import { InputError } from "./problem.ts";
 import { laterFields, otherWays } from "./schemas.ts";
-import { respelled } from "./spelling.ts";
+import { respelled } from "./http/coercion.ts";
 
 export type Validator = (value: unknown) => { value: unknown } | { error: PawlError };
 

@@ -2,7 +2,7 @@
 // The command line talks to Pawl only, never to the provider.
 
 import { spawn } from "node:child_process";
-import { listenForLogin } from "../api/company/loopback.ts";
+import { listenForLogin } from "../api/oidc/loopback.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import type { Client, LoggedIn } from "../client/index.ts";
 import { limits } from "../limits.ts";

@@ -2,7 +2,7 @@
 // in their own; src/cli/main.ts hands in the real ones.
 
 import type { Client } from "../client/index.ts";
-import type { Door } from "../api/door.ts";
+import type { Door } from "../api/http/startup-server.ts";
 import type { Place } from "./connection.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Io, Output } from "./output.ts";

@@ -2,7 +2,7 @@
 // for any disk error. But this cause can be watched: the process waits for space, and starts the node again from what is on disk.
 // (F1) Nothing of the failed node is used again.
 
-import type { Door } from "../api/door.ts";
+import type { Door } from "../api/http/startup-server.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { shortageOf, unlimitedSpace } from "../base/freespace.ts";
 import type { FreeSpace } from "../base/freespace.ts";

@@ -5,7 +5,7 @@
 
 import { readFileSync } from "node:fs";
 import { parseText } from "../api/json.ts";
-import { completed } from "../api/mergechange.ts";
+import { completed } from "../api/job-input/merge-patch.ts";
 import type { JobChangeBody } from "../api/schemas.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { textOfFile } from "../base/textfile.ts";

@@ -1,6 +1,6 @@
 // Owns: the entry of the program: hands the process to src/cli/program.ts and ends with its exit code.
 
-import type { Door } from "../api/door.ts";
+import type { Door } from "../api/http/startup-server.ts";
 import { scriptArguments } from "../base/packed.ts";
 import { limits } from "../limits.ts";
 import { exitCodes } from "./exitcodes.ts";

@@ -6,7 +6,7 @@
 
 import { dirname } from "node:path";
 import type { Command } from "commander";
-import type { Door } from "../api/door.ts";
+import type { Door } from "../api/http/startup-server.ts";
 import { freeSpaceOf } from "../base/freespace.ts";
 import { loadAlsoFrom, startThread } from "../base/packed.ts";
 import { limits } from "../limits.ts";

@@ -2,7 +2,7 @@
 
 import { Readable } from "node:stream";
 import type { TSchema } from "typebox";
-import { admin } from "../api/access/callers.ts";
+import { admin } from "../api/access/authentication.ts";
 import { BodyStream } from "../api/bodystream.ts";
 import { problemOf } from "../api/problem.ts";
 import { callOf } from "../api/registry.ts";

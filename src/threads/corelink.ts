@@ -9,7 +9,7 @@ import { randomBytes } from "node:crypto";
 import type { EventEmitter } from "node:events";
 import type { Worker } from "node:worker_threads";
 import type { Logger } from "pino";
-import { starting } from "../api/door.ts";
+import { starting } from "../api/http/startup-server.ts";
 import type { Backend, BulkReply, OutputPart } from "../api/backend.ts";
 import { PawlError } from "../base/errors.ts";
 import { CoreWatch } from "../cluster/figures/corewatch.ts";

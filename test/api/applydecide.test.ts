@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decide } from "../../src/api/applying/decide.ts";
-import type { ItemDecision } from "../../src/api/applying/decide.ts";
-import { fieldChanges } from "../../src/api/applying/fieldchanges.ts";
-import { jobFields, wantedOf } from "../../src/api/applying/wanted.ts";
-import type { WantedItem } from "../../src/api/applying/wanted.ts";
-import type { Requester } from "../../src/api/access/callers.ts";
+import { decide } from "../../src/api/apply/decide.ts";
+import type { ItemDecision } from "../../src/api/apply/decide.ts";
+import { fieldChanges } from "../../src/api/apply/field-diff.ts";
+import { jobFields, wantedOf } from "../../src/api/apply/desired-state.ts";
+import type { WantedItem } from "../../src/api/apply/desired-state.ts";
+import type { Requester } from "../../src/api/access/authentication.ts";
 import { patched } from "../../src/definition/spec.ts";
 import type { JobPatch, JobSpec } from "../../src/definition/spec.ts";
 import { classText } from "../../src/definition/stored.ts";

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { fastify } from "fastify";
 import { BugError, PawlError } from "../../src/base/errors.ts";
 import { isLoopback } from "../../src/base/address.ts";
-import { admin, need, nobody } from "../../src/api/access/callers.ts";
+import { admin, need, nobody } from "../../src/api/access/authentication.ts";
 import { adminTokens, checkListening, checkToken, refuseCrossSite } from "../../src/api/auth.ts";
 import { Rights } from "../../src/jobs/access.ts";
 import { mount, route } from "../../src/api/registry.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { openDoor } from "../../src/api/door.ts";
+import { openDoor } from "../../src/api/http/startup-server.ts";
 import { freePorts } from "../support/processes.ts";
 
 test("it lives, it starts, and it makes room", async () => {

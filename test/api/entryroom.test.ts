@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { admin } from "../../src/api/access/callers.ts";
+import { admin } from "../../src/api/access/authentication.ts";
 import { readChunk } from "../../src/api/bulkchunk.ts";
 import { jobSpecOf } from "../../src/api/parse.ts";
 import type { NewJobBody } from "../../src/api/schemas.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { outputSince } from "../../src/api/outputsince.ts";
+import { outputSince } from "../../src/api/responses/output-delta.ts";
 import type { ExecutionView } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";

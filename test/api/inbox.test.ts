@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { Value } from "typebox/value";
-import { listedMails, wholeMail } from "../../src/api/inbox.ts";
+import { listedMails, wholeMail } from "../../src/api/routes/inbox.ts";
 import type { System } from "../../src/system.ts";
 import { Inbox } from "../../src/worker/email/inbox.ts";
 import { folder, ranWith, stillSystem } from "../cli/helpers.ts";

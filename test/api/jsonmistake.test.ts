@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "../support/fc.ts";
-import { mistakeIn } from "../../src/api/jsonmistake.ts";
+import { mistakeIn } from "../../src/api/http/json-syntax-errors.ts";
 
 test("the place is named, and what to write there", () => {
   const cases: readonly (readonly [string, string])[] = [

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Value } from "typebox/value";
 import fc from "../support/fc.ts";
-import { mismatches } from "../../src/api/mismatch.ts";
+import { mismatches } from "../../src/api/http/schema-errors.ts";
 import { jobChange, jobsQuery, newJob, newMember, preview } from "../../src/api/schemas.ts";
 import { limits } from "../../src/limits.ts";
 import { nearest } from "../../src/base/nearest.ts";

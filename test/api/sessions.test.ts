@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LightMyRequestResponse } from "fastify";
-import { Logins } from "../../src/api/access/logins.ts";
+import { Logins } from "../../src/api/access/login-tokens.ts";
 import { Signers } from "../../src/api/access/signers.ts";
 import { createApi } from "../../src/api/server.ts";
 import type { Api } from "../../src/api/server.ts";

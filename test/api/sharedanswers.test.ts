@@ -5,10 +5,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import Type from "typebox";
 import { PawlError } from "../../src/base/errors.ts";
-import { admin } from "../../src/api/access/callers.ts";
+import { admin } from "../../src/api/access/authentication.ts";
 import { limits } from "../../src/limits.ts";
 import { route } from "../../src/api/registry.ts";
-import { SharedAnswers } from "../../src/api/sharedanswers.ts";
+import { SharedAnswers } from "../../src/api/http/response-cache.ts";
 import { face, TOKEN } from "./harness.ts";
 
 const URL = "/api/v1/nodes";

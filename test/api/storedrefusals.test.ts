@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { REWORDINGS, shownRefusal } from "../../src/api/storedrefusals.ts";
+import { REWORDINGS, shownRefusal } from "../../src/api/responses/stored-errors.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { ask, face } from "./harness.ts";
 

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseBody } from "../../src/api/json.ts";
-import { mendCall } from "../../src/api/take/mend.ts";
-import type { TakeBody } from "../../src/api/take/shapes.ts";
-import { callFrom } from "../../src/api/take/wire.ts";
+import { mendCall } from "../../src/api/workers/sanitize.ts";
+import type { TakeBody } from "../../src/api/workers/take-schemas.ts";
+import { callFrom } from "../../src/api/workers/take-wire.ts";
 
 function bodyWith(fields: string, instance = "12345678"): TakeBody {
   const text = `{"instance":"${instance}","types":["t"],"results":[{"token":"64",${fields}},{"token":"128","result":[1e300,7]}]}`;

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mergedChange } from "../../src/api/mergechange.ts";
-import { isWhole } from "../../src/api/wholechange.ts";
+import { mergedChange } from "../../src/api/job-input/merge-patch.ts";
+import { isWhole } from "../../src/api/job-input/complete-patch.ts";
 import { limits } from "../../src/limits.ts";
 import fc from "../support/fc.ts";
 import { ask, face } from "./harness.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mergedChange } from "../../src/api/mergechange.ts";
+import { mergedChange } from "../../src/api/job-input/merge-patch.ts";
 import { jobPatchOf, jobSpecOf } from "../../src/api/parse.ts";
 import type { JobChangeBody, NewJobBody } from "../../src/api/schemas.ts";
 import { typedValues } from "../../src/cli/fieldflags.ts";

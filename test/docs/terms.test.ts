@@ -35,7 +35,7 @@ function allTexts(): ProgramText[] {
   const pages = [...manualPages(), ...["docs/benchmarks.md", "CHANGELOG.md", "cluster.example.toml"].map(pageAt)];
   assert.deepEqual(pages.filter(({ text }) => text === "").map(({ path }) => path), [], "these pages are empty");
   const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
-  // What apply stores can't change; src/api/storedrefusals.ts rewords it.
+  // What apply stores can't change; src/api/responses/stored-errors.ts rewords it.
   const stored = ["src/jobs/apply/applycalendars.ts"];
   return [...programTexts().filter(({ path }) => !stored.includes(path)), ...lines];
 }

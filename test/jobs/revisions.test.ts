@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keptRevisions, specOfRevision, storyOf } from "../../src/api/revisions/story.ts";
+import { keptRevisions, specOfRevision, storyOf } from "../../src/api/revisions/history.ts";
 import { utf8Bytes, utf8Text } from "../../src/base/bytes.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes } from "../../src/definition/stored.ts";

@@ -58,22 +58,22 @@ export const access: readonly Mutant[] = [
     put: "if (first !== undefined && more < 0) this.write(",
   }),
   mutant("H19d", "a session outlives the login that it was made from", sessions, {
-    file: "src/api/access/logins.ts",
+    file: "src/api/access/login-tokens.ts",
     find: " || ended.id === parentId",
     put: "",
   }),
   mutant("H19d", "a session expires later than the credential that it was made from", sessions, {
-    file: "src/api/access/logins.ts",
+    file: "src/api/access/login-tokens.ts",
     find: "validMs, expiresAtMs)",
     put: "validMs)",
   }),
   mutant("H19d", "a session of the old admin token is signed with the new one", sessions, {
-    file: "src/api/access/logins.ts",
+    file: "src/api/access/login-tokens.ts",
     find: "this.signers.withKeyId(keyId) ?? ",
     put: "",
   }),
   mutant("H19d", "the admin's logout brings back the sessions that an earlier one had ended", sessions, {
-    file: "src/api/signin.ts",
+    file: "src/api/routes/sign-in.ts",
     find: "{ ...present, ...withoutLogin",
     put: "{ ...withoutLogin",
   }),

@@ -21,24 +21,24 @@ export const company: readonly Mutant[] = [
     file: "src/jobs/versions.ts", find: '{ version: 3, field: "company login" }', put: '{ version: 2, field: "company login" }',
   }),
   mutant("H19f", "a company account takes over the user of the same name", logins, {
-    file: "src/api/company/accounts.ts", find: "({ company }) => company?.subject === subject", put: "({ name }) => name === person.name",
+    file: "src/api/oidc/accounts.ts", find: "({ company }) => company?.subject === subject", put: "({ name }) => name === person.name",
   }),
   mutant("H19d", "a company login outlasts session_max", logins, {
-    file: "src/api/company/flows.ts", find: "sessions.begin(user, bounded)", put: "sessions.begin(user)",
+    file: "src/api/oidc/flows.ts", find: "sessions.begin(user, bounded)", put: "sessions.begin(user)",
   }),
   mutant("H19d", "a company user makes a token that outlives their account", logins, {
-    file: "src/api/access/tokenroutes.ts", find: "throw outlivesAccount();", put: "outlivesAccount();",
+    file: "src/api/access/token-routes.ts", find: "throw outlivesAccount();", put: "outlivesAccount();",
   }),
   mutant("H19f", "an ID token's signature isn't checked", logins, {
-    file: "src/api/company/provider.ts", find: "oidc.enableNonRepudiationChecks, ", put: "",
+    file: "src/api/oidc/provider.ts", find: "oidc.enableNonRepudiationChecks, ", put: "",
   }),
   mutant("H19f", "the answer to somebody else's login reaches the provider", logins, {
-    file: "src/api/company/provider.ts", find: "expectedState: state", put: "expectedState: oidc.skipStateCheck",
+    file: "src/api/oidc/provider.ts", find: "expectedState: state", put: "expectedState: oidc.skipStateCheck",
   }),
   mutant("H19d", "a pending login never expires", logins, {
-    file: "src/api/company/pending.ts", find: " && pending.expiresAtMs > nowMs", put: "",
+    file: "src/api/oidc/pending-logins.ts", find: " && pending.expiresAtMs > nowMs", put: "",
   }),
   mutant("H19f", "a login redirects to another site", logins, {
-    file: "src/api/company/flows.ts", find: 'OWN_PATH.test(back) ? back : "/"', put: "back",
+    file: "src/api/oidc/flows.ts", find: 'OWN_PATH.test(back) ? back : "/"', put: "back",
   }),
 ];

@@ -45,7 +45,7 @@ export const jobs: readonly Mutant[] = [
     put: "  return job;",
   }),
   mutant("H11a", "a retried change is refused because the job has changed since", apiUpdate, {
-    file: "src/api/updatejob.ts",
+    file: "src/api/routes/update-job.ts",
     find: "  if (origin.key === undefined) throw refusal;",
     put: "  if (origin.key !== undefined) throw refusal;",
   }),

@@ -43,7 +43,7 @@ export const revisions: readonly Mutant[] = [
     put: "",
   }),
   mutant("H23f", "a viewer sees how a payload changed", kept, {
-    file: "src/api/revisions/story.ts",
+    file: "src/api/revisions/history.ts",
     find: "const others = seesPayload ? all :",
     put: "const others = all.length > 0 ? all :",
   }),

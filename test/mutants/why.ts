@@ -14,12 +14,12 @@ export const reasons: readonly Mutant[] = [
     put: "rangeToMs !== 0 || scheduledAtMs !== 0",
   }),
   mutant("H23b", "a pause that is over is forgotten", table, {
-    file: "src/api/why/before.ts",
+    file: "src/api/why/past-state.ts",
     find: "    paused = true;\n    resume = turn;\n",
     put: "",
   }),
   mutant("H23b", "a past time is judged by the current schedule", table, {
-    file: "src/api/why/before.ts",
+    file: "src/api/why/past-state.ts",
     find: "    if (turn.schedule !== undefined) schedule = turn.schedule;\n",
     put: "",
   }),
@@ -34,12 +34,12 @@ export const reasons: readonly Mutant[] = [
     put: "undefined",
   }),
   mutant("H23c", "a bulk pause isn't reported", steps, {
-    file: "src/api/why/before.ts",
+    file: "src/api/why/past-state.ts",
     find: "[...turns, ...byMany.filter(({ atMs }) => atMs >= sinceMs)]",
     put: "[...turns]",
   }),
   mutant("H23c", "an operation that changed nothing counts as a change", steps, {
-    file: "src/api/why/before.ts",
+    file: "src/api/why/past-state.ts",
     find: "    if (withOthers !== undefined && paused === isPause) return false;\n",
     put: "",
   }),

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wholePast } from "../../src/api/why/before.ts";
+import { wholePast } from "../../src/api/why/past-state.ts";
 import { causeAt } from "../../src/api/why/cause.ts";
 import { Clock } from "../../src/api/why/moment.ts";
 import { dueTimes } from "../../src/cluster/answers/duetimes.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ScheduleBody } from "../../src/api/schemas.ts";
-import { scheduleSpecOf } from "../../src/api/times.ts";
+import { scheduleSpecOf } from "../../src/api/job-input/schedule.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { readPhrase } from "../../src/schedule/phrase.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";

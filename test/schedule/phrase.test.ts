@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { presentTimes, scheduleSpecOf } from "../../src/api/times.ts";
+import { presentTimes, scheduleSpecOf } from "../../src/api/job-input/schedule.ts";
 import type { ScheduleBody } from "../../src/api/schemas.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { scheduleWords } from "../../src/dashboard/format/humanize.ts";

@@ -1,7 +1,7 @@
 // Owns: that whoever asks later why a due time did or did not run is told its cause (H23). What became of each, the oracle has told as it
 // happened; of what was due while a job was paused, before it was made and after it was deleted it knows by plain arithmetic.
 
-import { wholePast } from "../../src/api/why/before.ts";
+import { wholePast } from "../../src/api/why/past-state.ts";
 import { causeAt, soughtIn } from "../../src/api/why/cause.ts";
 import type { Cause, Facts } from "../../src/api/why/facts.ts";
 import { Clock } from "../../src/api/why/moment.ts";

@@ -1,5 +1,5 @@
 // Owns: simulated connections of workers that are no members: in order each way, slow, stalled, broken, or cut so that neither end hears of
-// it. The worker's end looks as a WebSocket does to worker/remote/line.ts; the other end does what api/workersockets.ts does.
+// it. The worker's end looks as a WebSocket does to worker/remote/line.ts; the other end does what api/workers/websockets.ts does.
 
 import { EventEmitter } from "node:events";
 import { WebSocket } from "ws";

@@ -1,6 +1,6 @@
 // I30: each revision that a job keeps is exactly what the job was then, and it keeps as many as it should, but no more (H23e).
 
-import { keptRevisions, specOfRevision } from "../../src/api/revisions/story.ts";
+import { keptRevisions, specOfRevision } from "../../src/api/revisions/history.ts";
 import { specText } from "../../src/definition/stored.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";

@@ -8,18 +8,18 @@ import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
 import type { DueTimes, ScheduleSpec } from "../../schedule/schedule.ts";
-import { howItWas, presentOf } from "./before.ts";
-import type { Then } from "./before.ts";
+import { howItWas, presentOf } from "./past-state.ts";
+import type { Then } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
-import { dueIn, lastBefore } from "./duetimes.ts";
+import { dueIn, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
-import { nearlyDue } from "./nearlydue.ts";
-import { ofRun, ofWait } from "./ofrun.ts";
+import { nearlyDue } from "./nearly-due.ts";
+import { ofRun, ofWait } from "./run-outcome.ts";
 import { ofUnrecorded } from "./unrecorded.ts";
 import { ofEnded, ofUsedUp } from "./window.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
-import { ofAfterEnd, ofSkipAhead, onlyAt } from "./onerun.ts";
+import { ofAfterEnd, ofSkipAhead, onlyAt } from "./skips.ts";
 
 /** Where to look for what became of it: at the due time itself where that is known, so that a run by hand beside it is not taken for it. */
 export function soughtIn(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment): { readonly fromMs: number; readonly toMs: number } {

@@ -1,6 +1,6 @@
 // Owns: what is said of a due time that has passed without a record, though the job was there, and not paused as far as is known.
 
-import type { Then } from "./before.ts";
+import type { Then } from "./past-state.ts";
 import type { Cause, Facts } from "./facts.ts";
 
 export function ofUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isKnown }: Then, dueAtMs: number): Cause {

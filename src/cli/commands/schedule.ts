@@ -4,8 +4,8 @@
 
 import { Option } from "commander";
 import type { Command } from "commander";
-import { withoutPhrase } from "../../api/phrases.ts";
-import { scheduleSpecOf } from "../../api/times.ts";
+import { withoutPhrase } from "../../api/job-input/phrases.ts";
+import { scheduleSpecOf } from "../../api/job-input/schedule.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
 import type { Schedule } from "../../client/index.ts";

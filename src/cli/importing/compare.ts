@@ -1,8 +1,8 @@
 // Owns: whether a job that somebody brings is the one that exists: both as definitions with every default filled in, field by field.
 
 import { isDeepStrictEqual } from "node:util";
-import { placed, scoped } from "../../api/access/newjobs.ts";
-import { submissionOf } from "../../api/givenback.ts";
+import { placed, scoped } from "../../api/access/new-jobs.ts";
+import { submissionOf } from "../../api/job-input/round-trip.ts";
 import { parseText } from "../../api/json.ts";
 import { checkedJobBody, jobSpecOf } from "../../api/parse.ts";
 import { presentJob } from "../../api/present.ts";

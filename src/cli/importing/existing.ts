@@ -3,7 +3,7 @@
 // - Without --update nothing that exists is changed.
 // (E2) Of a job that several lines name the last one wins, as if they had been sent one by one.
 
-import { checkNotWidened } from "../../api/access/newjobs.ts";
+import { checkNotWidened } from "../../api/access/new-jobs.ts";
 import { atOnce } from "../../base/atonce.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Job, NewJob, RefusedLine } from "../../client/index.ts";

@@ -3,7 +3,7 @@
 import { hashText } from "../../base/checksum.ts";
 import { parseInstant } from "../../base/time.ts";
 import { parseText } from "../../api/json.ts";
-import { scheduleSpecOf } from "../../api/times.ts";
+import { scheduleSpecOf } from "../../api/job-input/schedule.ts";
 import type { NewJob } from "../../client/index.ts";
 import { daysOffNote } from "../../schedule/previewnotes.ts";
 import { scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";

@@ -1,8 +1,8 @@
 // Owns: the answers of the API as the pages see them: the types of the route table itself, so that a changed answer breaks the build.
 
 import type { Static } from "typebox";
-import type * as company from "../../api/company/forms.ts";
-import type * as forms from "../../api/access/forms.ts";
+import type * as company from "../../api/oidc/schemas.ts";
+import type * as forms from "../../api/access/schemas.ts";
 import type * as answers from "../../api/answers.ts";
 
 export type Job = Static<typeof answers.job>;

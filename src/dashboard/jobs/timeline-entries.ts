@@ -1,7 +1,7 @@
 // A job's story in words: what each revision changed, its runs in between, and which change its failures follow. Pure.
 
 import type { Static } from "typebox";
-import type { revisionsAnswer } from "../../api/revisions/shapes.ts";
+import type { revisionsAnswer } from "../../api/revisions/schemas.ts";
 import { isBad, isOpen } from "./last-run.ts";
 import type { Execution } from "../app/types.ts";
 

@@ -1,7 +1,7 @@
 // Owns: the inbox of `pawl dev`: the list of caught mails, and one mail. Only nodes with an inbox have these pages.
 
 import type { Static } from "typebox";
-import type { listedMails, wholeMail } from "../../api/inbox.ts";
+import type { listedMails, wholeMail } from "../../api/routes/inbox.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { FactList } from "../ui/description-list.tsx";

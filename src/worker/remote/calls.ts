@@ -1,4 +1,4 @@
-// What a member's main thread (api/take/) and its core (cluster/httpworkers.ts) tell each other about the calls of HTTP workers.
+// What a member's main thread (api/workers/) and its core (cluster/httpworkers.ts) tell each other about the calls of HTTP workers.
 // Tokens are counters here, not the decimal texts that workers see.
 
 import type { AttachFields } from "../../jobs/attach.ts";

@@ -1,4 +1,4 @@
-// Owns: what the connections of workers need of the node behind them, as api/workersockets.ts is handed it.
+// Owns: what the connections of workers need of the node behind them, as api/workers/websockets.ts is handed it.
 
 import type { SavedProgress } from "../../jobs/about.ts";
 import type { Investigate } from "../briefing.ts";

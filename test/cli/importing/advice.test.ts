@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { scheduleSpecOf } from "../../../src/api/times.ts";
+import { scheduleSpecOf } from "../../../src/api/job-input/schedule.ts";
 import { ranWith } from "../helpers.ts";
 import { onlyReason, read } from "./translated.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { scheduleSpecOf } from "../../../src/api/times.ts";
+import { scheduleSpecOf } from "../../../src/api/job-input/schedule.ts";
 import { readAnacrontab } from "../../../src/cli/importing/anacrontab.ts";
 import { reasonIn } from "../../../src/cli/importing/cronfields.ts";
 import { readCrontab } from "../../../src/cli/importing/crontab.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { scheduleSpecOf } from "../../../src/api/times.ts";
+import { scheduleSpecOf } from "../../../src/api/job-input/schedule.ts";
 import type { Brought } from "../../../src/cli/importing/brought.ts";
 import { readDocuments } from "../../../src/cli/importing/documents.ts";
 import type { Schedule } from "../../../src/client/index.ts";

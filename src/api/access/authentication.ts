@@ -1,0 +1,163 @@
+// Owns: who sent a request: the admin by his token, a user by a login, a program by a token of its own. What each may do is
+// jobs/access.ts's.
+// - Unknown, revoked and expired credentials get the same answer.
+// - A token that is given counts alone: a cookie beside it is not looked at.
+// (W3) Until a node has once caught up it may lack who was let in while it was away: the unknown are told to come again, not to go.
+
+import type { IncomingHttpHeaders } from "node:http";
+import { PawlError } from "../../base/errors.ts";
+import { Rights, everything } from "../../jobs/access.ts";
+import type { Permission } from "../../jobs/access.ts";
+import type { System } from "../../system.ts";
+import { adminTokens, bearerOf } from "../auth.ts";
+import type { Backend } from "../backend.ts";
+import { HttpRefusal } from "../problem.ts";
+import { Sessions } from "../http/session-cookie.ts";
+import type { Session } from "../http/session-cookie.ts";
+import { fits, tokenIdIn } from "./credentials.ts";
+import { Logins, adminLogoutsIn, countsFor } from "./login-tokens.ts";
+import type { Login } from "./login-tokens.ts";
+import { People } from "./principals.ts";
+import type { KnownPrincipal } from "./principals.ts";
+import type { Refusals } from "./auth-failures.ts";
+import { Signers } from "./signers.ts";
+
+export type Requester = {
+  readonly name: string;
+  /** 0 for the admin. */
+  readonly number: number;
+  /** "token ci", "login"; absent for the admin's token. */
+  readonly via?: string | undefined;
+  readonly rights: Rights;
+  /** The same text for the same rights; "" for the admin. */
+  readonly scope: string;
+  readonly rate?: number | undefined;
+  /** When the credential ends by itself. */
+  readonly expiresAtMs?: number | undefined;
+  /** By a cookie, which a browser sends by itself. */
+  readonly isBrowser: boolean;
+  readonly login?: Login | undefined;
+};
+
+export type Credential = Pick<IncomingHttpHeaders, "authorization" | "cookie">;
+export type NamedSession = Session & { readonly name: string };
+
+export const admin: Requester = { name: "admin", number: 0, rights: everything, scope: "", isBrowser: false };
+
+/** Of routes that need no credential. What it would ask of the core is refused there. */
+export const nobody: Requester = { name: "", number: -1, rights: new Rights([]), scope: "-", isBrowser: false };
+
+export type CallersOptions = {
+  readonly backend: Backend;
+  readonly tokens: () => readonly string[];
+  readonly hasTls: boolean;
+  readonly system: System;
+  readonly refusals: Refusals;
+};
+
+export class Callers {
+  readonly people: People;
+  readonly sessions: Sessions;
+  /** Of the logins of users. */
+  readonly signers: Signers;
+  private readonly adminSigners: Signers;
+  private readonly adminPositionOf: (token: string) => number;
+  private readonly options: CallersOptions;
+
+  constructor(options: CallersOptions) {
+    this.options = options;
+    this.people = new People(options.backend);
+    const { backend, hasTls, system, tokens } = options;
+    const signersOf = (keys: () => readonly string[]): Signers => new Signers(() => keys().map((key) => key + backend.loginState().epoch));
+    // Right after the start of a new cluster it has no key yet.
+    this.signers = signersOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]);
+    const logins = new Logins(this.signers, system);
+    this.adminSigners = signersOf(tokens);
+    this.sessions = new Sessions(this.adminSigners, logins, hasTls, system);
+    this.adminPositionOf = adminTokens(tokens);
+  }
+
+  /** Undefined when nothing good was sent. */
+  find({ authorization, cookie }: Credential): Requester | undefined {
+    const token = bearerOf(authorization);
+    if (authorization === undefined) return this.ofCookie(cookie);
+    return token === undefined ? undefined : this.ofToken(token);
+  }
+
+  /** Throws unauthorized, or unavailable (W3). */
+  of(headers: IncomingHttpHeaders, address: string): Requester {
+    const caller = this.find(headers);
+    if (caller !== undefined) return caller;
+    const { authorization, cookie } = headers;
+    const token = bearerOf(authorization);
+    if (authorization === undefined && cookie === undefined) throw unknown("send the header Authorization: Bearer <token>");
+    const isOfSomebody = token?.startsWith("pawl_") ?? authorization === undefined;
+    if (isOfSomebody) this.needCaughtUp();
+    if (authorization !== undefined) this.options.refusals.count("token", address);
+    if (authorization === undefined) throw unknown("send the header Authorization: Bearer <token>");
+    throw unknown("this token is unknown, expired or revoked");
+  }
+
+  /** Throws unavailable (W3). */
+  needCaughtUp(): void {
+    const { ready, wasReady = ready } = this.options.backend.health();
+    if (!wasReady) throw new PawlError("unavailable", "this node hasn't caught up yet, so it can't check credentials");
+  }
+
+  isAdmin(token: string): boolean {
+    return this.adminPositionOf(token) >= 0;
+  }
+
+  /** A browser session that has this credential's name and rights, and ends with it. Undefined when the credential is not good. */
+  sessionFrom(credential: Credential): NamedSession | undefined {
+    const caller = this.find(credential);
+    if (caller === undefined) return undefined;
+    const { name, number, login, expiresAtMs } = caller;
+    const holder = this.people.of(number)?.row ?? { number, ...adminLogoutsIn(this.options.backend.loginState()) };
+    // A browser can only share its own session: else it could renew itself for ever.
+    if (caller.isBrowser) return { name, ...this.sessions.begin(holder, login) };
+    const keyId = login?.keyId ?? this.adminSigners.all()[this.adminPositionOf(bearerOf(credential.authorization) ?? "")]?.keyId;
+    return { name, ...this.sessions.begin(holder, { parentId: login?.id, keyId, expiresAtMs }) };
+  }
+
+  private ofToken(token: string): Requester | undefined {
+    if (this.isAdmin(token)) return admin;
+    const login = this.sessions.logins.read("terminal", token);
+    if (login !== undefined) return this.ofLogin(login, false);
+    const id = tokenIdIn(token);
+    const row = id === undefined ? undefined : this.people.withId(id);
+    if (!fits(token, row?.hash) || row === undefined || (row.expiresAtMs ?? Infinity) <= this.options.system.wallMs()) return undefined;
+    const known = this.people.of(row.number);
+    return known && { ...callerOf(known), expiresAtMs: row.expiresAtMs, isBrowser: false };
+  }
+
+  private ofCookie(cookie: string | undefined): Requester | undefined {
+    return this.sessions.of(cookie).map((login) => this.ofLogin(login, true)).find((caller) => caller !== undefined);
+  }
+
+  private ofLogin(login: Login, isBrowser: boolean): Requester | undefined {
+    const own = { expiresAtMs: login.expiresAtMs, isBrowser, login };
+    const known = this.people.of(login.number);
+    if (known?.row.kind !== "user" && !isBrowser) return undefined;
+    if (known !== undefined) return countsFor(known.row, login) ? { ...callerOf(known), ...own } : undefined;
+    // The cluster's key makes nobody the admin.
+    const isAdmin = login.number === 0 && this.adminSigners.withKeyId(login.keyId) !== undefined;
+    return isAdmin && countsFor(adminLogoutsIn(this.options.backend.loginState()), login) ? { ...admin, ...own } : undefined;
+  }
+}
+
+function callerOf({ row, owner, rights, scope }: KnownPrincipal): Pick<Requester, "name" | "number" | "via" | "rights" | "scope" | "rate"> {
+  const via = row.kind === "user" ? "login" : `token ${row.name}`;
+  return { name: (owner ?? row).name, number: row.number, via, rights, scope, rate: row.rate };
+}
+
+function unknown(why: string): HttpRefusal {
+  return new HttpRefusal(401, "unauthorized", "Authentication required", why, { "www-authenticate": 'Bearer realm="pawl"' });
+}
+
+/** Throws forbidden when somebody lacks a permission: in all namespaces with "*", anywhere at all with undefined. */
+export function need({ name, rights }: Requester, permission: Permission, namespace: string | undefined): void {
+  if (namespace === undefined ? rights.mayAnywhere(permission) : rights.may(permission, namespace)) return;
+  const where = namespace === undefined ? "" : namespace === "*" ? " for all namespaces" : ` in ${namespace}`;
+  throw new PawlError("forbidden", `${name} lacks ${permission}${where}`);
+}

@@ -1,0 +1,134 @@
+// Owns: how somebody logs in: a user by name and password, or by a code that is good once and a new password; the admin by his token;
+// anybody by a code of `pawl dashboard`. What a login is afterwards is login-tokens.ts's.
+// (I1) Wrong names, wrong passwords and used codes get the same answer, after the same work.
+// (I2) A code is used up by the entry that sets the password: of two who have it one gets in.
+
+import { PawlError } from "../../base/errors.ts";
+import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
+import type { ChangeOrigin } from "../../jobs/views.ts";
+import type { System } from "../../system.ts";
+import { HttpRefusal } from "../problem.ts";
+import type { BackOff } from "./login-backoff.ts";
+import type { Callers, NamedSession } from "./authentication.ts";
+import { fits, isCode } from "./credentials.ts";
+import type { LoginBody } from "./schemas.ts";
+import type { Passwords } from "./passwords.ts";
+import type { LoginRefusal, Refusals } from "./auth-failures.ts";
+import { change, fieldsOf, fresh, vouched } from "./principal-changes.ts";
+import type { PrincipalRows } from "./principal-changes.ts";
+import type { SignInCodes } from "./sign-in-codes.ts";
+
+export type LoginParts = {
+  readonly rows: PrincipalRows;
+  readonly callers: Callers;
+  readonly codes: SignInCodes;
+  readonly passwords: Passwords;
+  readonly backOff: BackOff;
+  readonly refusals: Refusals;
+  readonly system: System;
+};
+
+const WRONG: Readonly<Record<Exclude<LoginRefusal, "too_many"> | "link", string>> = {
+  token: "this isn't the admin token",
+  code: "this code was already used or has expired; an admin can create a new one with `pawl user code`",
+  link: "this link was already used or has expired; run `pawl dashboard` for a new one",
+  password: "wrong name or password",
+};
+
+export class LogIn {
+  private readonly parts: LoginParts;
+
+  constructor(parts: LoginParts) {
+    this.parts = parts;
+  }
+
+  /** The user, or the browser session that a token or a link has opened. Throws unauthorized. */
+  async by({ name, password, code, token }: LoginBody, origin: ChangeOrigin): Promise<Principal | NamedSession> {
+    const address = origin.from ?? "";
+    const { callers, codes } = this.parts;
+    if (token !== undefined && code === undefined && name === undefined) {
+      const session = callers.isAdmin(token) ? callers.sessionFrom({ authorization: `Bearer ${token}` }) : undefined;
+      return session ?? this.wrong("token", address);
+    }
+    if (code !== undefined && token === undefined && name === undefined) {
+      const credential = password === undefined ? codes.take(code) : undefined;
+      return (credential && callers.sessionFrom(credential)) ?? this.byCode(code, password, origin, address);
+    }
+    if (name !== undefined && password !== undefined && code === undefined && token === undefined) {
+      return this.byPassword(name.trim().toLowerCase(), password, address);
+    }
+    throw new PawlError("invalid", "a name and password, a code, or the admin token is required");
+  }
+
+  /** Sets another password; all logins end, and the answer is who may log in anew. */
+  async changePassword(name: string, present: string, next: string, origin: ChangeOrigin): Promise<Principal> {
+    await this.byPassword(name, present, origin.from ?? "");
+    return this.setPassword(name, next, origin, "new_password", () => undefined);
+  }
+
+  private async byPassword(name: string, password: string, address: string): Promise<Principal> {
+    const { rows: { people }, passwords } = this.parts;
+    const right = this.begin(name, address);
+    const row = people.named(name);
+    // What was hashed is what is looked at: he may be gone by then, and have another password.
+    const isRight = await passwords.isRight(password, row?.password);
+    const present = people.named(name);
+    if (!isRight || present?.kind !== "user" || present.password !== row?.password) return this.wrong("password", address);
+    right();
+    return present;
+  }
+
+  private async byCode(code: string, password: string | undefined, origin: ChangeOrigin, address: string): Promise<Principal> {
+    const right = this.begin(undefined, address);
+    if (!isCode(code)) return this.wrong("code", address, WRONG.link);
+    // It may have been made at another node a moment ago.
+    await fresh(this.parts.rows.backend);
+    const row = this.withCode(code);
+    if (row === undefined) return this.wrong("code", address);
+    right();
+    if (password === undefined) {
+      throw new PawlError("unprocessable", `password: choose one for ${row.name}`, { field: "password" });
+    }
+    return this.setPassword(row.name, password, origin, "password", (present) => {
+      if (this.withCode(code)?.number !== present.number) this.wrong("code", address);
+    });
+  }
+
+  private withCode(code: string): Principal | undefined {
+    const nowMs = this.parts.system.wallMs();
+    const { epoch } = this.parts.rows.backend.loginState();
+    let found: Principal | undefined;
+    for (const row of this.parts.rows.people.all()) {
+      if (row.kind === "user" && row.code !== undefined && row.code.expiresAtMs > nowMs && fits(code + epoch, row.code.hash)) found = row;
+    }
+    return found;
+  }
+
+  /** (I2) */
+  private async setPassword(
+    name: string, password: string, origin: ChangeOrigin, field: string, check: (row: Principal) => void,
+  ): Promise<Principal> {
+    const { rows, passwords } = this.parts;
+    const kept = await passwords.keep(password, name, field);
+    const next = (row: Principal): PrincipalFields => {
+      check(row);
+      return { ...fieldsOf(row), code: undefined, endedLogins: undefined, password: kept, loginsFrom: (row.loginsFrom ?? 0) + 1 };
+    };
+    await change(rows, name, next, vouched(name, origin, field === "password" ? "code" : "login"));
+    return rows.people.named(name) ?? this.wrong("code", origin.from ?? "");
+  }
+
+  private begin(name: string | undefined, address: string): () => void {
+    try {
+      return this.parts.backOff.begin(name, address);
+    } catch (error) {
+      this.parts.refusals.count("too_many", address);
+      throw error;
+    }
+  }
+
+  private wrong(why: Exclude<LoginRefusal, "too_many">, address: string, told = WRONG[why]): never {
+    this.parts.refusals.count(why, address);
+    throw new HttpRefusal(401, "unauthorized", "Not logged in", told);
+  }
+}

@@ -1,0 +1,38 @@
+// Owns: how many requests a second somebody may send to this node, where that is set of him. Who has not used his share may send a little
+// more at once.
+
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import { HttpRefusal, problems } from "../problem.ts";
+import type { Requester } from "./authentication.ts";
+
+const SECOND_MS = 1_000;
+
+export class Rates {
+  private readonly system: Pick<System, "monotonicMs">;
+  /** By a principal's number, or by address: when all of the share is there again. */
+  private readonly fullAtMs = new Map<number | string, number>();
+
+  constructor(system: Pick<System, "monotonicMs">) {
+    this.system = system;
+  }
+
+  /** Throws overloaded when a request comes too early. */
+  take({ name, number, rate }: Pick<Requester, "name" | "rate"> & { readonly number: number | string }): void {
+    if (rate === undefined) return;
+    const nowMs = this.system.monotonicMs();
+    const costMs = SECOND_MS / rate;
+    const fullAtMs = Math.max(nowMs, this.fullAtMs.get(number) ?? 0) + costMs;
+    const waitMs = fullAtMs - nowMs - Math.max(costMs, limits.rateBurstSeconds * SECOND_MS);
+    if (waitMs > 0) {
+      const after = String(Math.ceil(waitMs / SECOND_MS));
+      const why = `${name} is limited to ${rate} requests per second on each node`;
+      throw new HttpRefusal(429, "overloaded", problems.overloaded.title, why, { "retry-after": after });
+    }
+    this.fullAtMs.delete(number);
+    this.fullAtMs.set(number, fullAtMs);
+    // Who asked longest ago has all of his share again.
+    const oldest = this.fullAtMs.keys().next().value;
+    if (this.fullAtMs.size > limits.principalsMax && oldest !== undefined) this.fullAtMs.delete(oldest);
+  }
+}

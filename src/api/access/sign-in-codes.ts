@@ -1,0 +1,48 @@
+// Owns: the codes of `pawl dashboard`. A code stands for the credential that made it, once, for a bounded time, at this node.
+// That credential is checked again when the code is used, so a code ends with it.
+
+import { randomBytes } from "node:crypto";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import { HttpRefusal, problems } from "../problem.ts";
+import type { Credential, Requester } from "./authentication.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** A used code stays for its hour, without the credential, so that it is still counted. */
+type Code = { readonly maker: string; readonly madeAtMs: number; readonly expiresAtMs: number; credential: Credential | undefined };
+
+export class SignInCodes {
+  private readonly system: Pick<System, "wallMs">;
+  /** The oldest first. */
+  private readonly codes = new Map<string, Code>();
+
+  constructor(system: Pick<System, "wallMs">) {
+    this.system = system;
+  }
+
+  /** Throws overloaded when the caller has made too many. */
+  make({ name, number }: Requester, credential: Credential, validMs: number): { readonly code: string; readonly expiresAtMs: number } {
+    const nowMs = this.system.wallMs();
+    const recent = [...this.codes.values()].filter(({ maker, madeAtMs }) => maker === name && madeAtMs > nowMs - HOUR_MS);
+    if (number !== 0 && recent.length >= limits.signInCodesPerHourMax) {
+      const why = `${name} has created ${recent.length} dashboard links in the last hour, which is the limit; try again later`;
+      throw new HttpRefusal(429, "overloaded", problems.overloaded.title, why);
+    }
+    for (const [code, { expiresAtMs }] of this.codes) {
+      if (this.codes.size >= limits.signInCodesMax || expiresAtMs <= nowMs - HOUR_MS) this.codes.delete(code);
+    }
+    const made = { code: randomBytes(24).toString("base64url"), expiresAtMs: nowMs + validMs };
+    this.codes.set(made.code, { maker: name, madeAtMs: nowMs, expiresAtMs: made.expiresAtMs, credential });
+    return made;
+  }
+
+  /** Uses the code up. Undefined when it is unknown, used or expired. */
+  take(code: string): Credential | undefined {
+    const found = this.codes.get(code);
+    if (found === undefined) return undefined;
+    const { credential, expiresAtMs } = found;
+    found.credential = undefined;
+    return expiresAtMs > this.system.wallMs() ? credential : undefined;
+  }
+}

@@ -1,0 +1,177 @@
+// Owns: the routes of users: who there is, what each may do, and codes by which one sets a new password.
+// (U1) Who may grant rights in some namespaces only sees who has rights there, and those rights alone. He changes nobody who has others:
+//      with a new password he would have them, too.
+
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import { grantIn } from "../../jobs/access.ts";
+import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import type { Json } from "../present.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { noQuery, readQuery } from "../schemas.ts";
+import type { Requester } from "./authentication.ts";
+import { newCode } from "./credentials.ts";
+import * as forms from "./schemas.ts";
+import { change, fieldsOf, fresh, make, unknownName } from "./principal-changes.ts";
+import type { PrincipalRows } from "./principal-changes.ts";
+
+const own = { permission: "access:admin", reach: "list", query: noQuery } as const;
+const written = { ...own, change: true, audit: "command" } as const;
+
+export function userRoutes(rows: PrincipalRows, system: System): readonly Route[] {
+  const path = `${PREFIX}/users`;
+  const one = `${path}/{user}`;
+  return [
+    route({
+      ...own, method: "GET", path, change: false, summary: "Lists users and their grants, by name", answers: { 200: forms.users },
+      query: readQuery,
+      handle: async ({ caller, query }) => {
+        const headers = await fresh(rows.backend, query.consistency);
+        const users = [...rows.people.all()].filter((row) => row.kind === "user" && sees(caller, row));
+        return { body: users.sort(byName).map((row) => presentUser(row, caller)), headers };
+      },
+    }),
+    route({
+      ...own, method: "GET", path: one, change: false, summary: "Returns a user", answers: { 200: forms.user }, query: readQuery,
+      handle: async ({ caller, param, query }) => {
+        const headers = await fresh(rows.backend, query.consistency);
+        return { body: presentUser(seen(rows, caller, param("user")), caller), headers };
+      },
+    }),
+    route({
+      ...written, method: "POST", path, body: forms.newUser, answers: { 201: forms.userCode },
+      summary: "Creates a user, and returns a one-time code for setting their password",
+      handle: async ({ body: { name, grants = [], rate }, origin }) => {
+        checkGrants(grants);
+        const { code, hash } = newCode(rows.backend.loginState().epoch);
+        const expiresAtMs = system.wallMs() + limits.userCodeMs;
+        await make(rows, { kind: "user", name, grants, ...(rate && { rate }), code: { hash, expiresAtMs } }, origin);
+        return { status: 201, body: toldCode(rows, name, code, hash) };
+      },
+    }),
+    route({
+      ...written, method: "PUT", path: one, body: forms.userChange, answers: { 200: forms.user },
+      summary: "Updates a user. The given grants replace all existing ones",
+      handle: async ({ body: { grants, rate }, param, origin, caller }) => {
+        checkGrants(grants ?? []);
+        const name = param("user");
+        const granted = (row: Principal): PrincipalFields => {
+          const fields = fieldsOf(changeable(user(row), caller));
+          return grants === undefined ? fields : { ...local(fields, "their grants come from their groups (`pawl access map`)"), grants };
+        };
+        await change(rows, name, (row) => withRate(granted(row), rate), origin);
+        return { body: presentUser(seen(rows, caller, name), caller) };
+      },
+    }),
+    route({
+      ...written, method: "DELETE", path: one, summary: "Deletes a user and revokes their tokens and logins",
+      answers: { 200: forms.deleted },
+      handle: async ({ param, origin, caller }) => {
+        const name = param("user");
+        await change(rows, name, (row) => void changeable(user(row), caller), origin);
+        return { body: { status: "deleted", name } };
+      },
+    }),
+    ...loginsOf(rows, system, one),
+  ];
+}
+
+/** What somebody else does to a user's logins. */
+function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Route[] {
+  return [
+    route({
+      ...written, method: "POST", path: `${one}/code`, answers: { 201: forms.userCode },
+      summary: "Creates a one-time code with which the user sets a new password",
+      handle: async ({ param, origin, caller }) => {
+        const name = param("user");
+        const { code, hash } = newCode(rows.backend.loginState().epoch);
+        const made = { hash, expiresAtMs: system.wallMs() + limits.userCodeMs };
+        const coded = (row: Principal): PrincipalFields => {
+          return { ...local(fieldsOf(changeable(user(row), caller)), "they can't have a password in Pawl"), code: made };
+        };
+        await change(rows, name, coded, origin);
+        return { status: 201, body: toldCode(rows, name, code, hash) };
+      },
+    }),
+    route({
+      ...written, method: "POST", path: `${one}/logout`, answers: { 200: forms.user },
+      summary: "Logs a user out everywhere, such as after a lost laptop. The password stays",
+      handle: async ({ param, origin, caller }) => {
+        const name = param("user");
+        const loggedOut = (row: Principal): PrincipalFields => {
+          return { ...fieldsOf(changeable(user(row), caller)), loginsFrom: (row.loginsFrom ?? 0) + 1, endedLogins: undefined };
+        };
+        await change(rows, name, loggedOut, origin);
+        return { body: presentUser(seen(rows, caller, name), caller) };
+      },
+    }),
+  ];
+}
+
+/** A password or a grant of their own would outlive a person's company account. */
+function local(fields: PrincipalFields, why: string): PrincipalFields {
+  if (fields.company === undefined) return fields;
+  throw new PawlError("unprocessable", `${fields.name} logs in with a company account, so ${why}`);
+}
+
+/** Null takes it back, undefined leaves it. */
+function withRate(fields: PrincipalFields, rate: number | null | undefined): PrincipalFields {
+  return rate === undefined ? fields : { ...fields, rate: rate ?? undefined };
+}
+
+/** Under a key that was used before the first answer counts, and its code is known to whoever got that. */
+function toldCode({ people }: PrincipalRows, name: string, code: string, hash: string): Json {
+  const kept = people.named(name)?.code;
+  return { name, code: kept?.hash === hash ? code : null, expires_at: formatInstant(kept?.expiresAtMs ?? 0) };
+}
+
+export function checkGrants(grants: readonly string[]): void {
+  const wrong = grants.findIndex((text) => grantIn(text) === undefined);
+  if (wrong < 0) return;
+  const field = `grants.${wrong}`;
+  const how = "write role@namespace, like submitter@reports or viewer@*; roles are viewer, submitter, operator and admin";
+  throw new PawlError("unprocessable", `${field}: ${JSON.stringify(grants[wrong])} is not a valid grant; ${how}`, { field });
+}
+
+export function byName(a: Principal, b: Principal): number {
+  return a.name < b.name ? -1 : 1;
+}
+
+/** (U1) */
+export function grantsSeen({ rights }: Requester, { grants }: Pick<Principal, "grants">): readonly string[] {
+  return grants.filter((text) => rights.may("access:admin", grantIn(text)?.namespace ?? "*"));
+}
+
+export function sees(caller: Requester, row: Principal): boolean {
+  return caller.rights.may("access:admin", "*") || grantsSeen(caller, row).length > 0;
+}
+
+/** Users and tokens share their names, and a token has no password. */
+function user(row: Principal): Principal {
+  if (row.kind === "user") return row;
+  throw unknownName(row.name);
+}
+
+function seen({ people }: PrincipalRows, caller: Requester, name: string): Principal {
+  const row = people.named(name);
+  if (row?.kind === "user" && sees(caller, row)) return row;
+  throw unknownName(name);
+}
+
+/** (U1) */
+export function changeable(row: Principal, caller: Requester): Principal {
+  if (!sees(caller, row)) throw unknownName(row.name);
+  if (row.grants.every((grant) => caller.rights.mayGrant(grant))) return row;
+  throw new PawlError("forbidden", `${row.name} has grants that ${caller.name} can't give; ask an admin of all namespaces`);
+}
+
+function presentUser(row: Principal, caller: Requester): Json {
+  return {
+    name: row.name, grants: grantsSeen(caller, row), rate: row.rate ?? null, made_at: formatInstant(row.madeAtMs), made_by: row.madeBy,
+    has_password: row.password !== undefined, code_expires_at: row.code === undefined ? null : formatInstant(row.code.expiresAtMs),
+    ...(row.company && { company: true }),
+  };
+}

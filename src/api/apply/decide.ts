@@ -1,0 +1,200 @@
+// Decides what an apply does about one item: what the plan shows, and the steps that carry it out. Pure.
+// Planning and carrying out both ask here, so a step does what its plan said as long as the item's fingerprint is the same.
+
+import { isDeepStrictEqual } from "node:util";
+import { PawlError } from "../../base/errors.ts";
+import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem } from "../../client/apply.ts";
+import { isTimed, keyIn } from "../../definition/spec.ts";
+import type { JobPatch, JobSpec, WhenSpec } from "../../definition/spec.ts";
+import { allFields, policyFields, propertyFields } from "../../definition/table.ts";
+import type { Field, FieldValues } from "../../definition/table.ts";
+import { EVERYWHERE } from "../../jobs/managed.ts";
+import type { ApplyStep, ItemStanding, JobStanding } from "../../jobs/managed.ts";
+import type { CalendarFields } from "../../jobs/tables/calendars.ts";
+import { settingNames } from "../../jobs/tables/settings.ts";
+import type { StepChange } from "../../jobs/views.ts";
+import { checkNotWidened } from "../access/new-jobs.ts";
+import { checkFuture } from "../job-input/schedule.ts";
+import { fieldChanges } from "./field-diff.ts";
+import { checkStorable, freedBy, lossesOf } from "./replacement.ts";
+import { jobFields, settingFields, specIn } from "./desired-state.ts";
+import type { WantedItem } from "./desired-state.ts";
+
+export type ItemCase = {
+  readonly set: string;
+  readonly item: ApplyItem & Pick<ApplyStepItem, "atomic">;
+  /** Undefined if the item is to be removed. */
+  readonly wanted: WantedItem | undefined;
+  readonly standing: ItemStanding;
+  readonly mayAdopt: boolean;
+  readonly nowMs: number;
+};
+
+export type ItemDecision = {
+  readonly plan: Omit<PlannedItem, "fingerprint">;
+  readonly namespace: string;
+  /** In order. Each raises a job's revision by one. */
+  readonly changes: readonly StepChange[];
+  readonly row: Exclude<ApplyStep["row"], "keep">;
+};
+
+export const DUE_FIELD = /^(?:schedule|schedule_time|depends_on|alert)(?:\.|$)/;
+const fixedNames: readonly string[] = allFields.filter(({ fixed, name }) => fixed && name !== "paused").map(({ name }) => name);
+
+/** Undefined if there is nothing to do or to say. Throws what keeps the item from being applied. */
+export function decide(given: ItemCase): ItemDecision | undefined {
+  const { set, item, wanted, standing: { row, text, isManaged }, mayAdopt } = given;
+  if (wanted === undefined) return row?.set === set ? removal(given, row.namespace) : undefined;
+  if (row !== undefined && row.set !== set) {
+    throw new PawlError("exists", `it is managed by \`pawl apply --name ${row.set}\`; prune it there first, or rename it here`);
+  }
+  const isForeign = text !== undefined && !isManaged;
+  if (isForeign && !mayAdopt) throw new PawlError("exists", `this ${item.kind} exists, but no apply manages it; adopt it, or rename it`);
+  const decision = wanted.spec === undefined ? ofSetting(given, wanted) : ofJob(given, wanted, wanted.spec);
+  if (!isForeign) return decision;
+  const { plan, ...rest } = decision ?? recorded(wanted);
+  return { ...rest, plan: { ...plan, action: rest.changes.length === 0 ? "adopt" : plan.action, adopted: true } };
+}
+
+function recorded({ spec }: WantedItem): ItemDecision {
+  return { plan: { action: "record" }, namespace: spec?.namespace ?? EVERYWHERE, changes: [], row: "write" };
+}
+
+function removal({ item, standing }: ItemCase, namespace: string): ItemDecision {
+  const { row, text, isManaged, fingerprint, job } = standing;
+  const gone = { namespace, row: "drop" } as const;
+  if (text === undefined || !isManaged) {
+    const note = text === undefined ? "it was already deleted" : `another ${item.kind} now has its name, and is kept`;
+    return { ...gone, plan: { action: "remove", note }, changes: [] };
+  }
+  const fields = (stored: string): FieldValues => (job === undefined ? settingFields(item.kind, stored) : jobFields(specIn(stored)));
+  const hasDrift = row !== undefined && row.text !== text && fieldChanges(fields(text), fields(row.text), undefined).length > 0;
+  const plan = { action: "remove", ...(hasDrift && { drift: "changed" as const }), ...(job && tiesOf(specIn(text), job)) } as const;
+  return { ...gone, plan, changes: fingerprint === "" ? [] : [changeTo(item, undefined)] };
+}
+
+function tiesOf(present: JobSpec, job: JobStanding): Partial<PlannedItem> {
+  const [{ schedule }, { followers, isFollower }] = [present, job];
+  const after = schedule.kind === "after" && { after: schedule.upstreams.map(({ jobId }) => jobId), is_follower: isFollower };
+  return { ...after, ...(followers > 0 && { followers }), ...freedBy(present, job) };
+}
+
+/** Deletes any item, or sets one that is no job. Runs of a deleted job end by themselves. */
+function changeTo({ kind, name }: ApplyItem, text: string | undefined): StepChange {
+  if (kind === "job") return { kind: "cancel", jobId: name, running: "leave" };
+  const value = text === undefined ? undefined : (JSON.parse(text) as object);
+  if (kind === "calendar") return { kind, name, value: value as CalendarFields | undefined };
+  return { kind: "set", name: settingNames[kind](name), value, what: kind === "queue" ? "queue" : "jobs" };
+}
+
+function driftIn(changes: readonly FieldChange[]): Partial<PlannedItem> {
+  return changes.some(({ drift }) => drift) ? { drift: "changed" } : {};
+}
+
+function ofSetting({ item, standing: { row, text } }: ItemCase, wanted: WantedItem): ItemDecision | undefined {
+  const set = { namespace: EVERYWHERE, changes: [changeTo(item, wanted.text)], row: "write" } as const;
+  if (text === undefined) return { ...set, plan: { action: "create", ...(row && { drift: "deleted" }) } };
+  const applied = row && settingFields(item.kind, row.text);
+  const changes = fieldChanges(settingFields(item.kind, text), settingFields(item.kind, wanted.text), applied);
+  if (changes.length > 0) return { ...set, plan: { action: "update", changes, ...driftIn(changes) } };
+  return row?.text === wanted.text ? undefined : recorded(wanted);
+}
+
+function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision | undefined {
+  const { item, standing: { row, text, isManaged, job }, nowMs } = given;
+  if (text === undefined || job === undefined) return creation(given, wanted, spec);
+  const present = specIn(text);
+  checkNamespace(item, present, spec);
+  if (present.schedule.kind === "alert" && spec.schedule.kind === "alert") {
+    checkNotWidened(present.namespace, present.schedule.match.namespace, spec.schedule.match.namespace);
+  }
+  const applied = !isManaged || row === undefined ? undefined : row.text === text ? present : specIn(row.text);
+  const drifted = applied === undefined || applied === present ? undefined : jobFields(applied);
+  const changes = text === wanted.text ? [] : fieldChanges(jobFields(present), jobFields(spec), drifted);
+  const isRetimed = changes.some(({ field }) => DUE_FIELD.test(field));
+  // A one-shot that was moved by hand and then ran has done its work.
+  const hasRun = job.hasEnded && (!isRetimed || (spec.schedule.kind === "at" && isDeepStrictEqual(applied?.schedule, spec.schedule)));
+  if (hasRun && item.replace !== true) return ofEnded(row?.text === wanted.text, wanted, changes);
+  const reason = job.hasEnded && !hasRun ? "it has finished, and its schedule changed" : whyReplaced(present, spec, changes, job);
+  const isReplaced = reason !== undefined || item.replace === true;
+  if ((isRetimed || isReplaced) && isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
+  // A parent's count is each node's own, and a node that has had enough runs just ends.
+  const isCounted = isReplaced || (isRetimed && spec.class.everyNode !== true);
+  checkStorable(spec, wanted.text, isCounted ? (job.arranged?.runCount ?? 0) : 0);
+  const paused = wanted.paused ?? (applied?.paused === true ? false : job.isPaused);
+  if (isReplaced) {
+    const note = [reason, pastNote(spec, nowMs)].filter((part) => part !== undefined).join("; ");
+    const facts = { ...driftIn(changes), ...(note !== "" && { note }), ...tiesOf(present, job), ...lossesOf(present, spec, job) };
+    const replaced = { plan: { action: "replace", changes, ...facts }, namespace: spec.namespace } as const;
+    if (item.atomic) return { ...replaced, changes: [{ kind: "replace", jobId: item.name, spec: { ...spec, paused } }], row: "renew" };
+    return { ...replaced, changes: given.standing.fingerprint === "" ? [] : [changeTo(item, undefined)], row: "reserve" };
+  }
+  const update = changes.length === 0 ? [] : [{ kind: "update", jobId: item.name, patch: patchOf(present, spec, isRetimed) } as const];
+  if (paused !== job.isPaused) {
+    changes.push({ field: "paused", from: job.isPaused, to: paused, ...(applied?.paused === paused && { drift: true }) });
+  }
+  if (changes.length === 0) return row?.text === wanted.text ? undefined : recorded(wanted);
+  const toggle = paused === job.isPaused ? [] : [{ kind: paused ? "pause" : "resume", jobId: item.name } as const];
+  const note = isRetimed && !paused ? pastNote(spec, nowMs) : undefined;
+  // It can run on every node only once the jobs after it are gone.
+  const ties = spec.class.everyNode === true && job.followers > 0 && { followers: job.followers };
+  const plan = { action: "update", changes, ...driftIn(changes), ...(note !== undefined && { note }), ...ties } as const;
+  // A job that is paused in the end or was at the start never runs half changed.
+  return { plan, namespace: spec.namespace, changes: paused ? [...toggle, ...update] : [...update, ...toggle], row: "write" };
+}
+
+/** The default namespace depends on who applies. Going by it, an administrator would take a team's jobs away from the team. */
+function checkNamespace({ definition }: ApplyItem, { namespace }: JobSpec, wanted: JobSpec): void {
+  if (namespace === wanted.namespace || (definition as FieldValues)["namespace"] !== undefined) return;
+  const ways = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;
+  throw new PawlError("unprocessable", `namespace: the job is in ${namespace}, but its entry names none; ${ways}`, { field: "namespace" });
+}
+
+function ofEnded(isRecorded: boolean, wanted: WantedItem, changes: FieldChange[]): ItemDecision | undefined {
+  if (changes.every(({ drift }) => drift) && isRecorded) return undefined;
+  if (changes.length === 0) return recorded(wanted);
+  const note = "it has finished, so these changes wait until you give it a new time";
+  return { ...recorded(wanted), plan: { action: "none", note, changes } };
+}
+
+function creation({ item, standing: { row }, nowMs }: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision {
+  if (isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
+  checkStorable(spec, wanted.text, 0);
+  const paused = wanted.paused ?? row?.wasPaused === true;
+  const note = paused ? undefined : pastNote(spec, nowMs);
+  const isDeleted = row !== undefined && row.uid !== 0;
+  const plan = { action: "create", ...(isDeleted && { drift: "deleted" as const }), ...(note !== undefined && { note }) } as const;
+  return { plan, namespace: spec.namespace, changes: [{ kind: "create", jobId: item.name, spec: { ...spec, paused } }], row: "write" };
+}
+
+function pastNote({ schedule }: JobSpec, nowMs: number): string | undefined {
+  return schedule.kind === "at" && schedule.atMs <= nowMs ? "its time has passed, so it runs immediately" : undefined;
+}
+
+/** Why the cluster can't change the job in place, if it can't. */
+function whyReplaced(present: JobSpec, { schedule }: JobSpec, changes: readonly FieldChange[], job: JobStanding): string | undefined {
+  const sortOf = (when: WhenSpec): string => (when.kind === "after" ? "depends_on" : when.kind === "alert" ? "an alert" : "a schedule");
+  if (sortOf(present.schedule) !== sortOf(schedule)) return `${sortOf(schedule)} can't replace ${sortOf(present.schedule)}`;
+  const names = changes.map(({ field }) => field.split(".", 1)[0] ?? "");
+  const fixed = names.find((name) => name === "depends_on" || fixedNames.includes(name));
+  if (fixed !== undefined) return `${fixed} can't change in place`;
+  const isTooEarly = schedule.kind === "at" && names.includes("schedule_time") && schedule.atMs <= job.lastScheduledAtMs;
+  return isTooEarly ? "its new time is before its last run" : undefined;
+}
+
+/** Names only what differs: a new schedule moves the next due time, and a new command takes `shell:write`. */
+export function patchOf(present: JobSpec, wanted: JobSpec, isRetimed: boolean): JobPatch {
+  const differing = (fields: readonly Field[], from: FieldValues, to: FieldValues): FieldValues => {
+    const changed = fields.filter(({ key, fixed }) => !fixed && !isDeepStrictEqual(from[key], to[key]));
+    return Object.fromEntries(changed.map(({ key, omitted }) => [key, to[key] ?? omitted]));
+  };
+  const policies = differing(policyFields, present.class, wanted.class);
+  const { jobType, concurrencyKey } = wanted.class;
+  const key = policies["concurrencyKey"] ? { concurrencyKey: concurrencyKey?.slice(keyIn(wanted.namespace, "").length) } : {};
+  return {
+    ...differing(propertyFields, present, wanted),
+    class: { ...policies, ...key, ...(jobType !== present.class.jobType && { jobType }) },
+    ...(isRetimed && { schedule: wanted.schedule }),
+    ...(!isDeepStrictEqual(present.payload, wanted.payload) && { payload: wanted.payload }),
+  };
+}

@@ -1,0 +1,248 @@
+// The routes behind `pawl apply`. What becomes of an item is decided in decide.ts; the state checks each step again (H25).
+// Steps use no Idempotency-Key: one that was done already finds nothing left to do.
+
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant, parseInstant } from "../../base/time.ts";
+import { applyFeatures } from "../../client/apply.ts";
+import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../client/apply.ts";
+import { runsPrograms } from "../../jobs/access.ts";
+import { EVERYWHERE, sourceDigest } from "../../jobs/managed.ts";
+import type { ClassRoom, ItemLook, ItemStanding, SetRow } from "../../jobs/managed.ts";
+import type { ChangeOrigin } from "../../jobs/views.ts";
+import { secretNamesIn } from "../../jobs/views/abouts.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import { need } from "../access/authentication.ts";
+import type { Requester } from "../access/authentication.ts";
+import { checkMayMake } from "../access/new-jobs.ts";
+import type { Backend } from "../backend.ts";
+import { read } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { noQuery } from "../schemas.ts";
+import { checkSecrets } from "../routes/secrets.ts";
+import { decide } from "./decide.ts";
+import type { ItemDecision } from "./decide.ts";
+import { roomUse, rowsNeeded } from "./replacement.ts";
+import { appliedAnswer, appliedQuery, beginAnswer, beginBody, planAnswer, planBody, stepsAnswer, stepsBody } from "./schemas.ts";
+import { checkName, wantedOf } from "./desired-state.ts";
+import type { WantedItem } from "./desired-state.ts";
+import { shownRefusal } from "../responses/stored-errors.ts";
+
+export function applyRoutes(backend: Backend, system: System): readonly Route[] {
+  const path = `${PREFIX}/apply/{apply_name}`;
+  return [
+    route({
+      method: "GET", path, permission: "jobs:read", reach: "list", change: false,
+      summary: "Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0",
+      query: appliedQuery, answers: { 200: appliedAnswer },
+      handle: async ({ param, query, origin, caller }) => {
+        const name = param("apply_name");
+        const asked = { kind: "managed_set", set: name, limit: limits.applyPageMax, cursor: query.cursor } as const;
+        const { answer: { row, stateVersion, items, cursor = null }, headers } = await read(backend, origin, asked, query.consistency);
+        const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
+        const features = stateVersion < 4 ? [] : [...applyFeatures];
+        const body = { name, version: row?.version ?? 0, features, last_apply: lastApply(row, caller), items: listed, cursor };
+        return { body, headers };
+      },
+    }),
+    route({
+      method: "POST", path: `${path}/plan`, permission: "jobs:read", reach: "list", change: false,
+      summary: "Compares items with the cluster, and lists those that differ or can't be applied. Changes nothing",
+      body: planBody, query: noQuery, answers: { 200: planAnswer },
+      handle: async ({ param, body: { items, adopt = false }, caller }) => {
+        const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
+        return { body: { results: await resultsOf(asking, await examine(asking, items)) } };
+      },
+    }),
+    route({
+      method: "POST", path: `${path}/begin`, permission: "jobs:write", reach: "any", change: true, audit: "command",
+      summary: "Begins an apply and stops the one before it. Refused as superseded if the name has changed since `planned_on`",
+      body: beginBody, query: noQuery, answers: { 200: beginAnswer },
+      handle: async ({ param, body: { planned_on: plannedOn, commit: given }, origin }) => {
+        const details = { ...(given?.dirty === true && { isDirty: true as const }), repository: given?.repository };
+        const commit = given && { id: given.id, atMs: parseInstant(given.committed_at, "commit.committed_at"), ...details };
+        const { index } = await backend.change({ kind: "manage_begin", begin: { set: param("apply_name"), plannedOn, commit } }, origin);
+        return { body: { apply_id: index } };
+      },
+    }),
+    route({
+      method: "POST", path: `${path}/steps`, permission: "jobs:write", reach: "any", change: true, audit: "command",
+      summary: "Carries out planned items, in any order, and lists those that failed",
+      body: stepsBody, query: noQuery, answers: { 200: stepsAnswer },
+      handle: async ({ param, body: { apply_id: apply, items, adopt = false }, origin, caller }) => {
+        // The door lets a request with an Idempotency-Key pass unchecked.
+        need(caller, "jobs:write", undefined);
+        const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
+        const keyless = { ...origin, key: undefined, bodyHash: undefined };
+        const errors = await Promise.all((await examine(asking, items)).map(async (each) => {
+          const error = "error" in each ? each.error : await refusalOf(carryOut(asking, each, apply, keyless));
+          return error === undefined ? [] : [{ at: each.at, error: shown(error) }];
+        }));
+        return { body: { failed: errors.flat() } };
+      },
+    }),
+  ];
+}
+
+/** As in a job's revisions, names are for those who may read the audit log. */
+function lastApply(row: SetRow | undefined, { rights, name }: Requester): AppliedName["last_apply"] {
+  if (row === undefined) return null;
+  const { id, atMs = 0, isDirty, repository } = row.commit ?? {};
+  const details = { ...(isDirty && { dirty: true }), ...(repository !== undefined && { repository }) };
+  const commit = id === undefined ? null : { id, committed_at: formatInstant(atMs), ...details };
+  const spaces = row.counts.length === 0 ? [EVERYWHERE] : row.counts.map(([namespace]) => namespace);
+  const seesName = row.by === name || spaces.every((namespace) => rights.may("audit:read", namespace));
+  return { id: row.apply, at: formatInstant(row.atMs), by: seesName ? row.by : "", commit };
+}
+
+type Asking = {
+  readonly backend: Backend;
+  readonly caller: Requester;
+  readonly set: string;
+  readonly mayAdopt: boolean;
+  readonly nowMs: number;
+};
+type ReadItem<Item> = { readonly at: number; readonly item: Item; readonly wanted: WantedItem | undefined };
+type Decided<Item> = ReadItem<Item> & { readonly standing: ItemStanding; readonly decision: ItemDecision };
+type Examined<Item> = Decided<Item> | { readonly at: number; readonly error: PawlError };
+
+/** The items that need something, or that can't be applied. */
+async function examine<Item extends ApplyItem>(asking: Asking, items: readonly Item[]): Promise<Examined<Item>[]> {
+  const { backend, caller, set, mayAdopt, nowMs } = asking;
+  const examined: Examined<Item>[] = [];
+  const readable: ReadItem<Item>[] = [];
+  for (const [at, item] of items.entries()) {
+    try {
+      checkName(item);
+      readable.push({ at, item, wanted: item.definition === undefined ? undefined : wantedOf(item, backend, caller) });
+    } catch (error) {
+      examined.push({ at, error: asRefusal(error) });
+    }
+  }
+  const looks = await looksOf(asking, readable);
+  const secrets = new Map<string, Promise<void>>();
+  for (const [place, { at, item, wanted }] of readable.entries()) {
+    const standing = looks[place] as ItemLook;
+    if (standing === "same") continue;
+    try {
+      if (standing === "hidden") throw hidden(item);
+      const decision = decide({ set, item, wanted, standing, mayAdopt, nowMs });
+      if (decision === undefined) continue;
+      const check = decision.changes.length > 0 ? secretCheck(asking, wanted, secrets) : undefined;
+      if (check !== undefined) await check;
+      examined.push({ at, item, wanted, standing, decision });
+    } catch (error) {
+      if (!(error instanceof PawlError) || !aboutOneItem.includes(error.code)) throw error;
+      examined.push({ at, error });
+    }
+  }
+  return examined;
+}
+
+const aboutOneItem: readonly string[] = ["exists", "forbidden", "invalid", "unprocessable"];
+
+function hidden({ kind }: ApplyItem): PawlError {
+  const job = "a job with this id exists; to compare it, you need jobs:read and jobs:payload in its namespace";
+  return new PawlError("forbidden", kind === "job" ? job : `to manage a ${kind}, you need jobs:read in all namespaces`);
+}
+
+/** One confirmed read is enough: this node's later answers are at least as new. */
+async function looksOf({ backend, caller, set }: Asking, readable: readonly ReadItem<ApplyItem>[]): Promise<ItemLook[]> {
+  // Equal texts don't prove that a job is paused: an operation on many jobs resumes them without writing their definitions.
+  const items = readable.map(({ item: { kind, name, replace }, wanted }) => {
+    return { kind, id: name, text: replace === true || wanted === undefined || wanted.paused === true ? "" : wanted.text };
+  });
+  const looks: ItemLook[] = [];
+  while (looks.length < items.length) {
+    const asked = { kind: "managed_items", set, items: items.slice(looks.length) } as const;
+    looks.push(...(await read(backend, caller, asked, looks.length === 0 ? "linearizable" : "stale")).answer.looks);
+  }
+  return looks;
+}
+
+/** Jobs mostly refer to the same few secrets, so each combination is looked up once. */
+function secretCheck(
+  { backend, caller }: Asking, wanted: WantedItem | undefined, known: Map<string, Promise<void>>,
+): Promise<void> | undefined {
+  const spec = wanted?.text.includes('"$secret"') === true ? wanted.spec : undefined;
+  if (spec === undefined) return undefined;
+  const key = JSON.stringify([spec.namespace, spec.class.jobType, ...secretNamesIn(spec.payload)]);
+  if (!known.has(key)) known.set(key, checkSecrets(backend, caller.rights, spec, spec.payload));
+  return known.get(key);
+}
+
+/** With the room that each new job needs. Only those who may create it learn how full its namespace is. */
+async function resultsOf({ backend, caller, set }: Asking, examined: readonly Examined<ApplyItem>[]): Promise<PlanResult[]> {
+  const results = examined.map((each) => resultOf(each, caller));
+  const growing = examined.flatMap((each, at) => {
+    const [plan, spec] = [results[at]?.plan, "error" in each ? undefined : each.wanted?.spec];
+    if (plan === undefined || spec === undefined || plan.denied !== undefined) return [];
+    const isConverted = plan.action === "update" && plan.every_node === true && plan.changes?.some(({ field }) => field === "every_node");
+    return plan.action === "create" || plan.action === "replace" || isConverted === true ? [{ plan, spec }] : [];
+  });
+  if (growing.length === 0) return results;
+  const classes = [...new Set(growing.map(({ spec }) => spec.class))];
+  const { answer } = await read(backend, caller, { kind: "managed_room", set, classes }, "stale");
+  const { everyNodeJobs, ...cluster } = answer.cluster;
+  const rooms = new Map(classes.map((each, at) => [each, answer.classes[at] as ClassRoom]));
+  for (const { plan, spec } of growing) {
+    const { jobs, jobsMax, copies } = rooms.get(spec.class) as ClassRoom;
+    const room = { namespace_jobs: jobs, namespace_jobs_max: jobsMax, ...cluster, every_node_jobs: everyNodeJobs };
+    plan.needs = { ...roomUse(spec, rowsNeeded(spec, copies) - Number(plan.action === "update")), room };
+  }
+  return results;
+}
+
+function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult {
+  if ("error" in examined) return { at: examined.at, error: shown(examined.error) };
+  const { at, wanted, standing: { fingerprint }, decision } = examined;
+  const plan: PlannedItem = { ...decision.plan, fingerprint };
+  if (wanted?.spec?.class.everyNode === true) plan.every_node = true;
+  try {
+    checkAllowed(examined, caller);
+  } catch (error) {
+    plan.denied = asRefusal(error).message;
+  }
+  return { at, plan };
+}
+
+/** The leader judges each step. This only keeps an apply from stopping halfway, above all between the halves of a replacement. */
+function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, changes } }: Decided<ApplyItem>, caller: Requester): void {
+  need(caller, kind === "job" ? "jobs:write" : kind === "namespace" ? "access:admin" : "settings:write", namespace);
+  if (wanted?.spec === undefined) return;
+  if (plan.frees !== undefined) need(caller, "jobs:write", plan.frees.namespace);
+  if (plan.action === "create" || plan.action === "replace") return checkMayMake(caller, wanted.spec);
+  const isNewCommand = changes.some((change) => change.kind === "update" && ("payload" in change.patch || change.patch.class?.jobType));
+  if (isNewCommand && runsPrograms(wanted.spec.class.jobType)) need(caller, "shell:write", namespace);
+}
+
+async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: number, origin: ChangeOrigin): Promise<void> {
+  const { item, wanted, standing, decision: { plan, namespace, changes, row } } = decided;
+  // The first half of a replacement was done before.
+  if (plan.action === "none" || (item.replace === true && item.atomic !== true && plan.action === "create")) return;
+  if (item.fingerprint !== standing.fingerprint || (item.replace === true) !== (plan.action === "replace")) {
+    throw new PawlError("conflict", `${item.kind} ${item.name} changed after the plan; plan again`);
+  }
+  const step = { set: asking.set, apply, kind: item.kind, id: item.name, namespace, adopts: plan.adopted === true };
+  const source = sourceDigest(JSON.stringify(item.definition ?? null));
+  const [uid, revision] = standing.fingerprint.split(".");
+  for (let at = 0; at < Math.max(1, changes.length); at++) {
+    const from = at === 0 ? standing.fingerprint : `${uid}.${Number(revision) + at}`;
+    const own = { ...step, from, source, text: wanted?.text ?? "", row: at < changes.length - 1 ? "keep" : row } as const;
+    await asking.backend.change({ kind: "manage_step", step: own, change: changes[at] }, origin);
+  }
+}
+
+function asRefusal(error: unknown): PawlError {
+  if (error instanceof PawlError) return error;
+  throw error;
+}
+
+function refusalOf(work: Promise<void>): Promise<PawlError | undefined> {
+  return work.then(() => undefined, asRefusal);
+}
+
+function shown({ code, message, outcome }: PawlError): ItemError {
+  return { code, message: shownRefusal(message), outcome };
+}

@@ -1,0 +1,57 @@
+// Finds a key that one JSON object sets to different values. JSON.parse keeps the last value without a word.
+
+import { PawlError } from "../../base/errors.ts";
+
+/** An open object or list: its latest key, where that key's value starts, and the earlier values as they were written. */
+type Container = { key?: string; from: number; values?: Map<string, string> };
+
+const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}[\],]/g;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const SHOWN_CHARS = 80;
+
+/** `value` is what `text` was parsed to. */
+export function refuseRepeatedKeys(text: string, value: unknown): void {
+  if (keysAtMost(text) <= keysIn(value)) return;
+  const open: Container[] = [];
+  for (const { 0: token, 1: quoted, 2: colon, index } of text.matchAll(TOKEN)) {
+    const inner = open.at(-1) as Container;
+    if (token === "{" || token === "[") open.push({ from: 0 });
+    else if (quoted === undefined) {
+      endValue(inner, text, index);
+      if (token !== ",") open.pop();
+    } else if (colon !== undefined) {
+      inner.key = JSON.parse(quoted) as string;
+      inner.from = index + token.length;
+    }
+  }
+}
+
+function endValue(container: Container, text: string, end: number): void {
+  const { key, from } = container;
+  if (key === undefined) return;
+  const written = text.slice(from, end).trim();
+  container.values ??= new Map();
+  if ((container.values.get(key) ?? written) !== written) {
+    throw new PawlError("invalid", `the key ${JSON.stringify(key.slice(0, SHOWN_CHARS))} is set twice; remove one of them`);
+  }
+  container.values.set(key, written);
+}
+
+/** Counts the colons that follow white space or an unescaped quote, which is cheap enough for every request. */
+function keysAtMost(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf(":"); at >= 0; at = text.indexOf(":", at + 1)) {
+    if (text.charCodeAt(at - 1) > QUOTE) continue;
+    if (text.charCodeAt(at - 2) !== BACKSLASH || text.charCodeAt(at - 3) === BACKSLASH) count++;
+  }
+  return count;
+}
+
+function keysIn(value: unknown): number {
+  if (typeof value !== "object" || value === null) return 0;
+  let count = 0;
+  if (Array.isArray(value)) for (const item of value) count += keysIn(item);
+  else for (const name in value) count += 1 + keysIn((value as Readonly<Record<string, unknown>>)[name]);
+  return count;
+}

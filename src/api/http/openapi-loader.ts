@@ -1,0 +1,41 @@
+// Owns: making the OpenAPI document when somebody first asks for it: what describes routes is loaded only then, and looks at them in a
+// server that serves nobody. What is made of its text is openapi.ts.
+
+import { fastify } from "fastify";
+import type { Member } from "../backend.ts";
+import { describedFor } from "./openapi.ts";
+import { mount } from "../registry.ts";
+import type { Asker, Route } from "../registry.ts";
+
+export class ApiDocument {
+  private readonly about: Member;
+  private readonly asker: Asker;
+  private described: Promise<object> | undefined;
+
+  constructor(about: Member, asker: Asker) {
+    this.about = about;
+    this.asker = asker;
+  }
+
+  /** `url`: where the caller reached this API. */
+  async for(routes: readonly Route[], url: string): Promise<object> {
+    return describedFor(await (this.described ??= this.describe(routes)), routes, url);
+  }
+
+  private async describe(routes: readonly Route[]): Promise<object> {
+    const { default: swagger } = await import("@fastify/swagger");
+    const { clusterName, version } = this.about;
+    const app = fastify();
+    await app.register(swagger, {
+      openapi: {
+        openapi: "3.1.0",
+        info: { title: "Pawl", version, description: `HTTP API of the cluster ${clusterName}` },
+        components: { securitySchemes: { token: { type: "http", scheme: "bearer" } } },
+        security: [{ token: [] }],
+      },
+    });
+    mount(app, routes, this.asker);
+    await app.ready();
+    return app.swagger();
+  }
+}

@@ -1,0 +1,151 @@
+// Owns: the OpenAPI document as a generator of clients wants it, made of what the route table gives: schemas with the names of the manual
+// instead of the same shape again and again, headers, and where the API is.
+
+import type { TSchema } from "typebox";
+import { payloadForms } from "../../worker/payloadforms.ts";
+import * as answers from "../answers.ts";
+import { PREFIX } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import * as schemas from "../schemas.ts";
+import { takeAnswer, takeRequest } from "../workers/take-schemas.ts";
+
+type Json = { readonly [name: string]: unknown };
+
+const memberList = answers.cluster.properties.members;
+
+/** The larger ones first where one holds another. */
+const named: Readonly<Record<string, TSchema>> = {
+  NewJob: schemas.newJob,
+  JobChange: schemas.jobChange,
+  Job: answers.job,
+  JobSummary: answers.jobs.items,
+  Execution: answers.execution,
+  Cluster: answers.cluster,
+  Member: memberList.items,
+  NewMember: schemas.newMember,
+  Node: answers.nodes.items,
+  Queue: answers.queue,
+  QueueChange: schemas.queueChange,
+  Output: answers.outputs.items,
+  Problem: answers.problem,
+  SchedulePreview: schemas.preview,
+  SchedulePreviews: answers.previews,
+  Schedule: schemas.schedule,
+  Retry: schemas.newJob.properties.retry,
+  Misfire: schemas.newJob.properties.misfire,
+  Placement: schemas.newJob.properties.placement,
+  Resources: schemas.newJob.properties.resources,
+  DependsOn: schemas.dependsOn,
+  Alert: schemas.alert,
+  DeadLetter: answers.deadLetters.items,
+  AlertState: answers.alerts.items,
+  JobGraph: answers.graph,
+  TakeRequest: takeRequest,
+  TakeAnswer: takeAnswer,
+  TakenAttempt: takeAnswer.properties.attempts.items,
+};
+
+/** What a payload is depends on the type of the job: "HttpPayload" for http. */
+const payloadName = (type: string): string => `${type.slice(0, 1).toUpperCase()}${type.slice(1)}Payload`;
+const payloads = Object.fromEntries(Object.entries(payloadForms).map(([type, form]) => [payloadName(type), form]));
+const payload = {
+  description: "Depends on job_type. A plugin defines its own payload",
+  anyOf: [...Object.keys(payloads).map((name) => ({ $ref: `#/components/schemas/${name}` })), {}],
+};
+
+const instantly = { schema: { type: "integer" }, description: "With consistency=stale: the maximum age of the data" };
+const next = { schema: { type: "string" }, description: 'The next page as <URL>; rel="next". Absent on the last page' };
+const key = "Makes a change safe to retry: it is applied once, and the first response is replayed for about a day";
+const age = "max-age=5 accepts a shared response up to five seconds old. Useful for polling";
+const seen = "The id of the last event received. The stream resumes after it";
+
+/** `document`: as @fastify/swagger makes it of the routes. `url`: where the caller reached this API. */
+export function describedFor(document: object, routes: readonly Route[], url: string): object {
+  const names = new Map(Object.entries(named).map(([name, schema]) => [textOf(plain(schema)), name]));
+  const shared = Object.entries(named).map(([name, schema]) => [name, withPayload(inner(plain(schema), names) as Json)]);
+  const { paths, components, ...rest } = plain(document) as { paths: Record<string, Record<string, Json>>; components: Json };
+  const described = Object.entries(paths).map(([path, methods]) => [
+    path,
+    Object.fromEntries(Object.entries(methods).map(([method, operation]) => {
+      const route = routes.find((each) => each.path === path && each.method.toLowerCase() === method);
+      return [method, withHeaders(withNames(operation, names) as Json, route)];
+    })),
+  ]);
+  return {
+    ...rest,
+    servers: [{ url }],
+    paths: Object.fromEntries(described),
+    components: { ...components, schemas: { ...Object.fromEntries(shared), ...payloads } },
+  };
+}
+
+function withPayload(schema: Json): Json {
+  const properties = schema["properties"] as Json | undefined;
+  return properties?.["payload"] === undefined ? schema : { ...schema, properties: { ...properties, payload } };
+}
+
+/** As JSON has it, in the words that generators know. */
+function plain(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(plain);
+  if (typeof value !== "object" || value === null) return value;
+  const { patternProperties, ...fields } = value as Json;
+  const out = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, plain(field)]));
+  if ("const" in out) {
+    out["enum"] = [out["const"]];
+    delete out["const"];
+  }
+  // Maps, in the words that generators know.
+  if (typeof patternProperties === "object" && patternProperties !== null) {
+    out["additionalProperties"] = plain(Object.values(patternProperties)[0]);
+  }
+  return out;
+}
+
+/** The same text for the same schema, in whatever order its keywords are. */
+function textOf(value: unknown): string {
+  return JSON.stringify(value, (_, part: unknown) => {
+    if (typeof part !== "object" || part === null || Array.isArray(part)) return part;
+    return Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)));
+  });
+}
+
+function withNames(value: unknown, names: ReadonlyMap<string, string>): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  const name = names.get(textOf(value));
+  return name === undefined ? inner(value, names) : { $ref: `#/components/schemas/${name}` };
+}
+
+function inner(value: unknown, names: ReadonlyMap<string, string>): unknown {
+  if (Array.isArray(value)) return value.map((each) => withNames(each, names));
+  return Object.fromEntries(Object.entries(value as Json).map(([field, each]) => [field, withNames(each, names)]));
+}
+
+const JOB = `${PREFIX}/jobs/{job_id}`;
+const made = "The ETag or revision that the change is based on. Returns 412 if the job has changed since";
+const version = { description: "The version of the definition, for If-Match", schema: { type: "string" } };
+
+function withHeaders(operation: Json, route: Route | undefined): Json {
+  if (route === undefined) return operation;
+  const schema = { type: "string" };
+  const header = (name: string, description: string): Json => ({ in: "header", name, required: false, schema, description });
+  const asked = [
+    ...(route.change ? [header("Idempotency-Key", key)] : []),
+    ...(route.path === JOB && route.method === "PUT" ? [header("If-Match", made)] : []),
+    ...(route.isShared === true ? [header("Cache-Control", age)] : []),
+    ...(route.contentType === "text/event-stream" ? [header("Last-Event-ID", seen)] : []),
+  ];
+  const query = route.query.properties;
+  const told = {
+    ...("cursor" in query && route.method === "GET" ? { Link: next } : {}),
+    ...(route.path === JOB && route.method === "GET" ? { ETag: version } : {}),
+    ...("consistency" in query ? { "Pawl-Staleness-Ms": instantly } : {}),
+  };
+  const responses = operation["responses"] as Readonly<Record<string, Json>>;
+  const answered = Object.entries(responses).map(([status, answer]) => {
+    return [status, status.startsWith("2") && Object.keys(told).length > 0 ? { ...answer, headers: told } : answer];
+  });
+  const parameters = [...((operation["parameters"] as unknown[] | undefined) ?? []), ...asked];
+  const isOptional = route.revised?.(undefined) !== undefined;
+  const body = isOptional ? { requestBody: { ...(operation["requestBody"] as Json), required: false } } : {};
+  return { ...operation, ...body, ...(parameters.length === 0 ? {} : { parameters }), responses: Object.fromEntries(answered) };
+}

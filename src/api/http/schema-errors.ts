@@ -1,0 +1,186 @@
+// Owns: what is wrong with a value that does not fit its schema, in Pawl's own words: each wrong field once, and beside a misspelt name
+// the right one. Whether a value fits is decided by validation.ts.
+// (A14) It is worked out field by field, up to a bound: a body with thousands of wrong fields costs no more than one with twenty.
+
+import type { TSchema } from "typebox";
+import { Value } from "typebox/value";
+import { nearest } from "../../base/nearest.ts";
+import { limits } from "../../limits.ts";
+import type { FieldError } from "../problem.ts";
+
+/** The parts of JSON Schema that schemas.ts uses. */
+type Form = {
+  /** One, or the ones that it may have. */
+  readonly type?: string | readonly string[];
+  readonly description?: string;
+  readonly properties?: Readonly<Record<string, Form>>;
+  readonly patternProperties?: Readonly<Record<string, Form>>;
+  readonly required?: readonly string[];
+  readonly additionalProperties?: unknown;
+  readonly maxProperties?: number;
+  readonly propertyNames?: { readonly maxLength?: number };
+  readonly items?: Form;
+  readonly minItems?: number;
+  readonly maxItems?: number;
+  readonly enum?: readonly unknown[];
+  readonly anyOf?: readonly Form[];
+  readonly minLength?: number;
+  readonly maxLength?: number;
+  readonly minimum?: number;
+  readonly maximum?: number;
+};
+type Fields = Readonly<Record<string, unknown>>;
+type Place = { readonly path: string; readonly root: Form };
+type Found = Generator<FieldError, void, undefined>;
+
+/** How others call a field. */
+const otherNames: Readonly<Record<string, string>> = {
+  id: "job_id", name: "job_id", type: "job_type", kind: "job_type",
+  tz: "timezone", time_zone: "timezone", interval: "every", run_at: "schedule_time",
+  url: "payload.url", method: "payload.method", headers: "payload.headers", body: "payload.body",
+  command: "payload.command", argv: "payload.argv", env: "payload.env", cwd: "payload.cwd",
+  retries: "max_attempts", attempts: "max_attempts", tries: "max_attempts", max_retries: "max_attempts",
+};
+
+const SHOWN_CHARS = 40;
+
+/** The fields that do not fit, as many as are shown and one more (A14); `what` is what the value itself is called. */
+export function mismatches(schema: TSchema, value: unknown, what: string): FieldError[] {
+  const root = schema as Form;
+  const errors: FieldError[] = [];
+  for (const { field, detail } of mismatch(root, value, { path: "", root })) {
+    errors.push({ field, detail: field === "" ? `${what}: ${detail}` : detail });
+    if (errors.length > limits.fieldErrorsShown) break;
+  }
+  return errors.length > 0 ? errors : [{ field: "", detail: `${what} doesn't match the schema in GET /openapi.json` }];
+}
+
+function* mismatch(form: Form, value: unknown, place: Place): Found {
+  const { path } = place;
+  if (form.anyOf !== undefined) yield* ofSeveral(form.anyOf, value, place);
+  else if (form.enum !== undefined) yield* wordMismatch(form.enum, value, path);
+  else if (form.type === undefined) return;
+  else if (!isOfType(form.type, value)) yield wrongKind(form, value, path);
+  else if (typeof value === "string") yield* textMismatch(form, value, path);
+  else if (typeof value === "number") yield* numberMismatch(form, value, path);
+  else if (Array.isArray(value)) yield* listMismatch(form, value, place);
+  else if (isRecord(value)) yield* objectMismatch(form, value, place);
+}
+
+/** Of several forms the one of the value's own type, else the first. */
+function* ofSeveral(forms: readonly Form[], value: unknown, place: Place): Found {
+  if (forms.some((form) => mismatch(form, value, place).next().done)) return;
+  const own = forms.find(({ type }) => type !== undefined && isOfType(type, value)) ?? forms[0];
+  if (own !== undefined) yield* mismatch(own, value, place);
+}
+
+function* objectMismatch(form: Form, value: Fields, place: Place): Found {
+  const { properties = {}, patternProperties = {}, required = [], maxProperties = Number.POSITIVE_INFINITY } = form;
+  const patterns = Object.entries(patternProperties);
+  const names = Object.keys(value);
+  for (const name of required) if (!Object.hasOwn(value, name)) yield told(joined(place.path, name), "is required");
+  if (names.length > maxProperties) yield told(place.path, `has ${names.length} entries; the limit is ${maxProperties}`);
+  const { maxLength: nameMax = Number.POSITIVE_INFINITY } = form.propertyNames ?? {};
+  for (const name of names) {
+    if (name.length > nameMax) yield told(place.path, `the name ${shown(name)} is longer than ${nameMax} characters`);
+    const path = joined(place.path, name);
+    const ofPattern = patterns.find(([pattern]) => new RegExp(pattern, "u").test(name))?.[1];
+    const own = Object.hasOwn(properties, name) ? properties[name] : ofPattern;
+    if (own !== undefined) yield* mismatch(own, value[name], { path, root: place.root });
+    else if (patterns.length > 0) yield told(path, `is not a valid name; use 1 to ${limits.labelKeyMaxChars} letters, digits, . _ / or -`);
+    else if (form.additionalProperties === false) yield told(path, `unknown field${meant(name, form, place)}`);
+  }
+}
+
+/** "; did you mean priority?": a field beside it, else one that others call so, else one that is elsewhere in the whole. */
+function meant(name: string, { properties = {} }: Form, { path, root }: Place): string {
+  const near = nearest(name, Object.keys(properties));
+  const known = near === undefined ? elsewhere(name, placesIn(root, "")) : joined(path, near);
+  return known === undefined ? "" : `; did you mean ${known}?`;
+}
+
+function elsewhere(name: string, places: readonly string[]): string | undefined {
+  const other = otherNames[name.toLowerCase()] ?? name;
+  if (other.startsWith("payload.") && places.includes("payload")) return other;
+  const last = (place: string): string => place.slice(place.lastIndexOf(".") + 1);
+  const near = nearest(other, places.map(last));
+  return places.find((place) => last(place) === near);
+}
+
+/** "schedule.cron": the places of all named fields. */
+function placesIn({ properties = {} }: Form, path: string): string[] {
+  return Object.entries(properties).flatMap(([name, form]) => [joined(path, name), ...placesIn(form, joined(path, name))]);
+}
+
+function* listMismatch(form: Form, value: readonly unknown[], { path, root }: Place): Found {
+  const { items = {}, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = form;
+  if (value.length < minItems) yield told(path, `needs at least ${minItems} ${minItems === 1 ? "entry" : "entries"}`);
+  if (value.length > maxItems) {
+    const advice = path === "depends_on" ? ". Split them into groups, add a job after each group, and depend on those jobs" : "";
+    yield told(path, `has ${value.length} entries; the limit is ${maxItems}${advice}`);
+  }
+  for (const [at, item] of value.entries()) yield* mismatch(items, item, { path: joined(path, String(at)), root });
+}
+
+function* textMismatch(form: Form, value: string, path: string): Found {
+  // Only the library counts characters as the check did.
+  const fits: boolean = Value.Check(form as TSchema, value);
+  if (fits) return;
+  const { minLength = 0, maxLength = Number.POSITIVE_INFINITY, description = "another format" } = form;
+  if (value.length < minLength) yield told(path, "is empty");
+  else if (value.length > maxLength) yield told(path, `has ${value.length} characters; the limit is ${maxLength}`);
+  else yield told(path, `expected ${description}, got ${shown(value)}`);
+}
+
+function* numberMismatch(form: Form, value: number, path: string): Found {
+  const { minimum = Number.NEGATIVE_INFINITY, maximum = Number.POSITIVE_INFINITY } = form;
+  if (value >= minimum && value <= maximum) return;
+  yield told(path, `expected ${Number.isFinite(maximum) ? `${minimum} to ${maximum}` : `${minimum} or more`}, got ${value}`);
+}
+
+function* wordMismatch(words: readonly unknown[], value: unknown, path: string): Found {
+  if (words.includes(value)) return;
+  const texts = words.map(String);
+  const near = typeof value === "string" ? nearest(value, texts) : undefined;
+  yield told(path, `must be one of ${texts.join(", ")}, not ${shown(value)}${near === undefined ? "" : `; did you mean ${near}?`}`);
+}
+
+const kinds: Readonly<Record<string, string>> = {
+  object: "an object", array: "a list", string: "a string", number: "a number", integer: "a whole number", boolean: "true or false",
+};
+
+function wrongKind({ type = [], description, properties }: Form, value: unknown, path: string): FieldError {
+  const [kind = "", ...others] = [type].flat();
+  const first = Object.keys(properties ?? {})[0];
+  const like = kind === "object" && first !== undefined ? ` like {${JSON.stringify(first)}: ...}` : "";
+  const hint = kind === "string" && description !== undefined ? ` (${description})` : like;
+  const also = others.map((other) => ` or ${kinds[other] ?? other}`).join("");
+  return told(path, `expected ${kinds[kind] ?? kind}${hint}${also}, got ${shown(value)}`);
+}
+
+function shown(value: unknown): string {
+  if (Array.isArray(value)) return "a list";
+  if (isRecord(value)) return "an object";
+  const text = value === undefined ? "nothing" : JSON.stringify(value);
+  return text.length <= SHOWN_CHARS ? text : `${text.slice(0, SHOWN_CHARS)}...`;
+}
+
+function isOfType(type: string | readonly string[], value: unknown): boolean {
+  if (typeof type !== "string") return type.some((each) => isOfType(each, value));
+  if (type === "object") return isRecord(value);
+  if (type === "array") return Array.isArray(value);
+  if (type === "integer") return Number.isInteger(value);
+  return type === "null" ? value === null : typeof value === type;
+}
+
+function isRecord(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function joined(path: string, name: string): string {
+  return path === "" ? name : `${path}.${name}`;
+}
+
+function told(field: string, detail: string): FieldError {
+  return { field, detail: field === "" ? detail : `${field}: ${detail}` };
+}

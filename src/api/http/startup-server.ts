@@ -1,0 +1,42 @@
+// Owns: what a node answers while the rest of it is being loaded: that it lives, and that it starts. server.ts takes its place.
+// - It gives way to every real reason why a node cannot start: where it cannot listen it is not there, and the API will say why.
+
+import { createServer } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { PawlError } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import { realSystem } from "../../system.ts";
+import { linger } from "./lingering-close.ts";
+import { problemOf } from "../problem.ts";
+
+export type Door = { close(): void };
+
+export function starting(node: string): PawlError {
+  return new PawlError("unavailable", `${node} is starting and still loading its data; try again in a moment, or use another node`);
+}
+
+/** Without TLS alone: certificates are read with the rest. */
+export async function openDoor(
+  node: string, listen: { readonly host: string; readonly port: number }, refusal = starting(node),
+): Promise<Door> {
+  const server = createServer({ maxHeaderSize: limits.headersMaxBytes }, (request, response) => {
+    linger(request, realSystem);
+    answer(refusal, request, response);
+  });
+  server.maxConnections = limits.connectionsMax;
+  server.timeout = limits.doorSilentMs;
+  await new Promise<void>((resolve) => {
+    server.once("error", () => resolve());
+    server.listen({ ...listen, exclusive: true }, () => resolve());
+  });
+  // Requests that were taken are answered; whoever says nothing is let go after a while.
+  return { close: () => void server.close() };
+}
+
+function answer(refusal: PawlError, { method = "", url }: IncomingMessage, response: ServerResponse): void {
+  const isAlive = ["GET", "HEAD"].includes(method) && url?.split("?", 1)[0] === "/livez";
+  const { problem } = problemOf(refusal, !["GET", "HEAD"].includes(method));
+  const type = isAlive ? "application/json" : "application/problem+json";
+  response.writeHead(isAlive ? 200 : problem.status, { "content-type": type, "cache-control": "no-store", connection: "close" });
+  response.end(JSON.stringify(isAlive ? { status: "ok" } : problem));
+}

@@ -1,0 +1,34 @@
+// Owns: how often one thing may be done by callers of this node: what comes too soon after the last time is refused.
+
+import { PawlError } from "../../base/errors.ts";
+import type { System } from "../../system.ts";
+
+export class Throttle {
+  private readonly system: System;
+  private readonly everyMs: number;
+  private readonly most: number;
+  /** When it was done last, oldest first. */
+  private readonly doneAtMs = new Map<string, number>();
+
+  constructor(system: System, everyMs: number, most: number) {
+    this.system = system;
+    this.everyMs = everyMs;
+    this.most = most;
+  }
+
+  /** Throws overloaded. `what`: for the text of the refusal. */
+  take(id: string, what: string): void {
+    const { doneAtMs, everyMs } = this;
+    const nowMs = this.system.monotonicMs();
+    const sinceMs = nowMs - (doneAtMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    if (sinceMs < everyMs) {
+      throw new PawlError("overloaded", `${what} is accepted once every ${everyMs / 1_000} s; this came after ${Math.floor(sinceMs)} ms`);
+    }
+    doneAtMs.delete(id);
+    doneAtMs.set(id, nowMs);
+    for (const [oldest, atMs] of doneAtMs) {
+      if (nowMs - atMs < everyMs && doneAtMs.size <= this.most) return;
+      doneAtMs.delete(oldest);
+    }
+  }
+}

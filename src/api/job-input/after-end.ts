@@ -1,0 +1,24 @@
+// What a request may combine with `after_end`, and what a preview says about such a schedule.
+
+import { PawlError } from "../../base/errors.ts";
+import type { RuleSpec } from "../../definition/spec.ts";
+import type { ScheduleBody } from "../schemas.ts";
+
+const NEED_FIXED_TIMES = ["anchor", "timezone", "dst", "jitter", "calendar"] as const;
+
+export const afterEndNote = "these are the earliest times: each run delays the next one by as long as it takes";
+
+export function checkAfterEnd(body: ScheduleBody): void {
+  if (body.after_end !== true) return;
+  if (body.every === undefined) throw refused("after_end", "only an interval can count from the end of a run");
+  const other = NEED_FIXED_TIMES.find((name) => body[name] !== undefined);
+  if (other !== undefined) throw refused(other, "needs fixed times, so it can't be combined with after_end");
+}
+
+export function countedFromEnd(rule: RuleSpec, { after_end: isAfterEnd }: ScheduleBody): RuleSpec {
+  return isAfterEnd === true && rule.kind === "every" ? { ...rule, afterEnd: true } : rule;
+}
+
+function refused(name: string, why: string): PawlError {
+  return new PawlError("invalid", `schedule.${name}: ${why}`, { field: `schedule.${name}` });
+}

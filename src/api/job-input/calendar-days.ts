@@ -1,0 +1,42 @@
+// Owns: the days of calendars for who tells due times that are to come: schedules as they are stored only name one.
+
+import type { CalendarUse, WhenSpec } from "../../definition/spec.ts";
+import { limits } from "../../limits.ts";
+import { namedCalendarDays } from "../../schedule/holidays.ts";
+import type { CalendarDays } from "../../schedule/holidays.ts";
+import type { Backend } from "../backend.ts";
+import { read } from "../reading.ts";
+
+export type DaysByName = ReadonlyMap<string, CalendarDays>;
+
+/** Of those that there are. */
+export async function daysOf(backend: Backend, names: Iterable<string>): Promise<DaysByName> {
+  const found = new Map<string, CalendarDays>();
+  for (const name of [...new Set(names)].slice(0, limits.calendarsMax)) {
+    const [calendar] = (await read(backend, "itself", { kind: "calendars", name }, "stale")).answer.calendars;
+    if (calendar === undefined) continue;
+    const { dates, weekend, atMs: sinceMs } = calendar;
+    found.set(name, { ...namedCalendarDays(dates, weekend), sinceMs });
+  }
+  return found;
+}
+
+export function withDaysOf<T extends WhenSpec>(schedule: T, days: DaysByName): T {
+  const use = useIn(schedule);
+  return use === undefined ? schedule : { ...schedule, calendar: { ...use, days: days.get(use.name) } };
+}
+
+/** The schedule with the days of its calendar, if it names one. */
+export async function calendared<T extends WhenSpec>(backend: Backend, schedule: T): Promise<T> {
+  const [withDays] = await calendaredAll(backend, [schedule]);
+  return withDays ?? schedule;
+}
+
+export async function calendaredAll<T extends WhenSpec>(backend: Backend, schedules: readonly T[]): Promise<T[]> {
+  const days = await daysOf(backend, schedules.flatMap((schedule) => useIn(schedule)?.name ?? []));
+  return schedules.map((schedule) => withDaysOf(schedule, days));
+}
+
+function useIn(schedule: WhenSpec): CalendarUse | undefined {
+  return schedule.kind === "any" ? schedule.calendar : undefined;
+}

@@ -1,0 +1,47 @@
+// Owns: what a container job needs of a node. Its payload may say it as memory_mb and cpu, the job as resources: it is one and the same, by
+// which nodes are chosen and the container is bound.
+
+import { PawlError } from "../../base/errors.ts";
+import type { JobSpec } from "../../definition/spec.ts";
+import type { WholeChange } from "./merge-patch.ts";
+
+type ResourcesBody = NonNullable<WholeChange["resources"]>;
+
+const names = ["cpu", "memory_mb"] as const;
+
+/**
+ * The resources of a job with what its payload says; undefined where that is nothing, or the job is of another type. Throws unprocessable
+ * where both say different things. What is no number is for the check of the payload to refuse.
+ */
+export function containerNeeds(jobType: string, payload: unknown, resources: ResourcesBody = {}): ResourcesBody | undefined {
+  if (jobType !== "container") return undefined;
+  const said = saidIn(payload);
+  for (const name of names) {
+    const [own, other] = [said[name], resources[name]];
+    if (own === undefined || other === undefined || own === other) continue;
+    const field = `resources.${name}`;
+    const text = `${field}: is ${other}, but payload.${name} is ${own}; set only one, or use the same value for both`;
+    throw new PawlError("unprocessable", text, { field });
+  }
+  return Object.keys(said).length === 0 ? undefined : { ...resources, ...said };
+}
+
+function saidIn(payload: unknown): ResourcesBody {
+  if (typeof payload !== "object" || payload === null) return {};
+  const fields = payload as Readonly<Record<string, unknown>>;
+  return Object.fromEntries(names.flatMap((name) => (typeof fields[name] === "number" ? [[name, fields[name]]] : [])));
+}
+
+/** Of a changed job; undefined where that stays as it is. What only its payload said goes with that. */
+export function changedNeeds(change: WholeChange, present: JobSpec | undefined): WholeChange["resources"] {
+  const { job_type: jobType = present?.class.jobType, payload, resources } = change;
+  if (jobType !== "container" || (payload === undefined && resources === undefined)) return resources;
+  if (resources !== undefined) return containerNeeds(jobType, payload ?? present?.payload, resources) ?? resources;
+  const { cpuMilli = 0, memoryMib = 0 } = present?.class.resources ?? {};
+  const before = present?.class.jobType === "container" ? saidIn(present.payload) : {};
+  const kept = {
+    ...(cpuMilli > 0 && before.cpu === undefined && { cpu: cpuMilli / 1_000 }),
+    ...(memoryMib > 0 && before.memory_mb === undefined && { memory_mb: memoryMib }),
+  };
+  return containerNeeds(jobType, payload, kept) ?? (Object.keys(before).length === 0 ? undefined : kept);
+}

@@ -1,0 +1,65 @@
+// Owns: `depends_on` and `alert` of a job as JSON, both ways, and the rules over more than one field in them. What becomes of them is
+// src/jobs/apply/linking.ts's business, which also knows whether the jobs exist.
+
+import { PawlError } from "../../base/errors.ts";
+import { formatDuration, parseDuration } from "../../base/time.ts";
+import type { AfterSpec, AlertSpec, WhenSpec } from "../../definition/spec.ts";
+import { limits } from "../../limits.ts";
+import type { AlertBody, DependsOnBody } from "../schemas.ts";
+
+export function afterOf(upstreams: DependsOnBody): AfterSpec {
+  const seen = new Set<string>();
+  for (const [at, { job_id: jobId }] of upstreams.entries()) {
+    if (seen.has(jobId)) throw refused(`depends_on.${at}.job_id`, `${jobId} is listed twice`);
+    seen.add(jobId);
+  }
+  return { kind: "after", upstreams: upstreams.map(({ job_id: jobId, on = "success" }) => ({ jobId, on })) };
+}
+
+export function alertOf({ on, after, match = {}, at_most_every: every }: AlertBody): AlertSpec {
+  const isOverdue = on.includes("overdue");
+  if (isOverdue && after === undefined) throw refused("alert.after", "an overdue alert needs to know how late a run can be, like PT30M");
+  if (!isOverdue && after !== undefined) throw refused("alert.after", "only applies to an alert on overdue");
+  const { job_id: jobId, ...rest } = match;
+  return {
+    kind: "alert",
+    on: [...new Set(on)],
+    ...(after === undefined ? {} : { overdueMs: spanOf(after, "alert.after", limits.overdueMinMs) }),
+    match: { ...rest, ...(jobId === undefined ? {} : { jobId }) },
+    everyMs: every === undefined ? limits.alertEveryDefaultMs : spanOf(every, "alert.at_most_every", limits.alertEveryMinMs),
+  };
+}
+
+function spanOf(text: string, field: string, minMs: number): number {
+  const ms = parseDuration(text, field);
+  if (ms >= minMs && ms <= limits.timeoutMaxMs) return ms;
+  throw refused(field, `must be between ${formatDuration(minMs)} and ${formatDuration(limits.timeoutMaxMs)}`);
+}
+
+/** As a caller would write them; undefined for a job that time makes due. */
+export function presentFollowing(when: WhenSpec): { depends_on?: DependsOnBody; alert?: AlertBody } {
+  if (when.kind === "after") return { depends_on: when.upstreams.map(({ jobId, on }) => ({ job_id: jobId, on })) };
+  return when.kind === "alert" ? { alert: presentAlert(when) } : {};
+}
+
+function presentAlert({ on, overdueMs, match: { jobId, namespace, labels }, everyMs }: AlertSpec): AlertBody {
+  const match = {
+    ...(namespace === undefined ? {} : { namespace }),
+    ...(jobId === undefined ? {} : { job_id: jobId }),
+    ...(labels === undefined ? {} : { labels: { ...labels } }),
+  };
+  const after = overdueMs === undefined ? {} : { after: formatDuration(overdueMs) };
+  return { on: [...on], ...after, match, at_most_every: formatDuration(everyMs) };
+}
+
+/** Refuses another `depends_on` than the job has: so nobody comes to run after itself. */
+export function checkUnchanged(upstreams: DependsOnBody | null, present: WhenSpec | undefined): void {
+  const textOf = (each: AfterSpec): string => each.upstreams.map(({ jobId, on }) => `${jobId}:${on}`).sort().join(" ");
+  const was = present?.kind === "after" ? textOf(present) : "";
+  if ((upstreams === null ? "" : textOf(afterOf(upstreams))) === was) return;
+  throw refused("depends_on", "a job's upstream jobs can't be changed; delete the job and create it again");
+}
+
+function refused(field: string, why: string): PawlError {
+  return new PawlError("unprocessable", `${field}: ${why}`, { field });
+}

@@ -1,0 +1,51 @@
+// The API's side of jobs that run on every node: what can't be combined with that, what can't be done to a copy, and how both are shown.
+
+import { PawlError } from "../../base/errors.ts";
+import { splitCopyId } from "../../definition/copies.ts";
+import type { BootSpec, WhenSpec } from "../../definition/spec.ts";
+import type { JobView } from "../../jobs/views.ts";
+import type { ScheduleBody } from "../schemas.ts";
+
+export function bootSpecOf(body: ScheduleBody): BootSpec {
+  const [other] = Object.entries(body).find(([name, value]) => name !== "at_boot" && value !== undefined) ?? [];
+  if (other === undefined) return { kind: "boot" };
+  const field = `schedule.${other}`;
+  throw new PawlError("invalid", `${field}: a job that runs at boot can't have other times; remove this`, { field });
+}
+
+/** Whether a job with this schedule runs on every node. `asked`: what the request says; `present`: what the job has. */
+export function everyNodeOf(when: WhenSpec | undefined, asked: boolean | null | undefined, present?: boolean): boolean | undefined {
+  const isAsked = asked === null ? false : asked;
+  if (when?.kind === "boot") {
+    if (isAsked === false) throw refusal("a job that runs at boot runs on every node that its placement allows; restrict the placement");
+    return true;
+  }
+  if ((isAsked ?? present) !== true) return isAsked;
+  if (when?.kind === "after") throw refusal("a job that runs after other jobs can't run on every node");
+  if (when?.kind === "alert") throw refusal("an alert is sent once, so it can't run on every node");
+  return isAsked;
+}
+
+function refusal(why: string): PawlError {
+  return new PawlError("unprocessable", `every_node: ${why}`, { field: "every_node" });
+}
+
+/** Copies follow their parent, which would undo the change. */
+export function refuseCopy(jobId: string, verb: "change" | "delete"): void {
+  const copy = splitCopyId(jobId);
+  if (copy === undefined) return;
+  const way = `${verb} ${copy.parentId} instead, or pause this copy`;
+  throw new PawlError("unprocessable", `${jobId} is the copy of ${copy.parentId} for ${copy.node}; ${way}`, { field: "job_id" });
+}
+
+/** For a job whose class runs on every node. These replace what its fields say. */
+export function presentEveryNode({ jobId, copies }: JobView): Readonly<Record<string, unknown>> {
+  const copy = splitCopyId(jobId);
+  if (copy !== undefined) return { every_node: undefined, copy_of: copy.parentId };
+  if (copies === undefined) return {};
+  const { total, completed, text, nodes } = copies;
+  const each = nodes?.map(({ nodeId, jobId: id, status, reason, warning }) => {
+    return { node_id: nodeId, job_id: id, status, ...(reason && { reason }), ...(warning && { warning }) };
+  });
+  return { copies: { total, completed, text, ...(each && { nodes: each }) } };
+}

@@ -1,0 +1,72 @@
+// The JSON Schema of a job's fields, for requests and for answers, made from the rows of definition/fields.ts.
+
+import Type from "typebox";
+import type { TOptional, TSchema, TUnsafe } from "typebox";
+import type { FieldKind } from "../../definition/row.ts";
+import { inputFields, shownFields } from "../../definition/table.ts";
+import type { ChangeableFields, Field, NewFields, ShownFields } from "../../definition/table.ts";
+import { limits } from "../../limits.ts";
+
+type Shapes<T> = {
+  [Name in keyof T]-?: undefined extends T[Name] ? TOptional<TUnsafe<Exclude<T[Name], undefined>>> : TUnsafe<T[Name]>;
+};
+
+export const LABEL_KEY_CHARS = `[A-Za-z0-9._/-]{1,${limits.labelKeyMaxChars}}`;
+const closed = { additionalProperties: false } as const;
+const text = Type.String();
+const tag = Type.String({ minLength: 1, maxLength: limits.tagMaxChars });
+
+export const duration = Type.String({ maxLength: 64, description: "a duration like 30s, 1h30m or PT30S" });
+
+export function labelsUpTo(maxProperties: number): TUnsafe<Readonly<Record<string, string>>> {
+  const value = Type.String({ maxLength: limits.labelValueMaxChars });
+  return Type.Unsafe(Type.Record(Type.String({ pattern: `^${LABEL_KEY_CHARS}$` }), value, { ...closed, maxProperties }));
+}
+
+const inputValues = Type.Record(text, Type.String({ maxLength: limits.inputValueMaxChars }), {
+  maxProperties: limits.inputsMax, propertyNames: { maxLength: limits.inputNameMaxChars },
+  description: "Strings by name. In a job, these are the defaults, and an empty string means no default",
+});
+
+type Shaper = (field: Field) => TSchema;
+const integer: Shaper = ({ schema }) => Type.Integer(schema);
+const number: Shaper = ({ schema }) => Type.Number(schema);
+const count: Shaper = () => Type.Integer({ minimum: 0 });
+
+/** Of each kind: its shape in a request, and in an answer. Answers have no bounds, since a later release may widen them. */
+const shapers: Readonly<Record<FieldKind, readonly [Shaper, Shaper]>> = {
+  word: [({ words = [] }) => Type.Enum([...words]), () => text],
+  text: [({ schema }) => Type.String(schema), () => text],
+  boolean: [({ schema }) => Type.Boolean(schema), () => Type.Boolean()],
+  integer: [integer, count],
+  mebibytes: [integer, count],
+  number: [number, () => Type.Number()],
+  processors: [number, () => Type.Number()],
+  duration: [() => duration, () => text],
+  tags: [() => Type.Array(tag, { maxItems: limits.tagsMax }), () => Type.Array(text)],
+  labels: [() => labelsUpTo(limits.labelsMax), () => Type.Record(text, text)],
+  inputs: [() => inputValues, () => Type.Record(text, text)],
+  group: [({ parts }) => Type.Object(inputsOf(parts), closed), ({ parts }) => Type.Object(outputsOf(parts))],
+};
+
+const inputOf: Shaper = (field) => shapers[field.kind][0](field);
+
+function inputsOf(fields: readonly Field[]): Record<string, TSchema> {
+  return Object.fromEntries(fields.map((field) => [field.name, Type.Optional(inputOf(field))]));
+}
+
+function outputsOf(fields: readonly Field[]): Record<string, TSchema> {
+  return Object.fromEntries(fields.map((field) => {
+    const shape = field.optional && field.kind === "group" ? inputOf(field) : shapers[field.kind][1](field);
+    return [field.name, field.optional ? Type.Optional(shape) : shape];
+  }));
+}
+
+export const newShapes = inputsOf(inputFields) as Shapes<NewFields>;
+export const changeableShapes = inputsOf(inputFields.filter(({ fixed }) => !fixed)) as Shapes<ChangeableFields>;
+export const shownShapes = outputsOf(shownFields) as Shapes<ShownFields>;
+
+/** For other requests that name the same thing, such as a queue. */
+export function shapeOf<Name extends keyof NewFields>(name: Name): TUnsafe<NonNullable<NewFields[Name]>> {
+  return Type.Unsafe(inputOf(inputFields.find((field) => field.name === name) as Field));
+}

@@ -1,0 +1,176 @@
+// Owns: the schedule of a job between the words of the API and its spec. Cron texts and zones are read by src/schedule; what makes a job
+// due besides time is dependencies.ts's.
+// - What is told of a schedule is taken back as the same one: also the numbers that stand where an H was written.
+
+import { hashText } from "../../base/checksum.ts";
+import { PawlError } from "../../base/errors.ts";
+import { formatDuration, formatInstant, parseDuration, parseInstant, parseLocalTime } from "../../base/time.ts";
+import type { AnySpec, RuleSpec, ScheduleSpec } from "../../definition/spec.ts";
+import { limits } from "../../limits.ts";
+import { compileSchedule, parseCron, scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
+import { localOf, localText } from "../../schedule/zone.ts";
+import { instantInZone, instantOrAdvice } from "./local-times.ts";
+import { boundNames } from "./merge-patch.ts";
+import { withoutPhrase } from "./phrases.ts";
+import type { RuleBody, ScheduleBody } from "../schemas.ts";
+import { checkAfterEnd, countedFromEnd } from "./after-end.ts";
+
+const DAY_MS = 86_400_000;
+
+/** Throws invalid or unprocessable with a field that starts with "schedule". `jobId`: of the job that is to have it, where there is one. */
+export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
+  const body = withoutPhrase(given, { nowMs });
+  const kinds = (["cron", "every", "at", "any_of"] as const).filter((name) => body[name] !== undefined);
+  if (kinds.length !== 1) throw refused("schedule", "needs exactly one of cron, every, at or any_of");
+  checkAfterEnd(body);
+  const idHash = jobId === undefined ? undefined : hashText(jobId);
+  if (body.at !== undefined) return onceOf(body, body.at);
+  const { any_of: several } = body;
+  const of = several === undefined ? [countedFromEnd(ruleOf(anchored(body, body), idHash), body)] : severalOf(body, several, idHash);
+  const spec = withBounds(of, body);
+  const schedule = compileSchedule(spec);
+  if (spec.kind === "any") checkWindow(spec, schedule.nextAfter((spec.startMs ?? 0) - 1));
+  return spec;
+}
+
+/** Throws where a schedule has no time left. */
+export function checkFuture(spec: ScheduleSpec, jobId: string, nowMs: number): void {
+  if (spec.kind === "at" || scheduleOfJob(spec, hashText(jobId)).nextAfter(nowMs) !== undefined) return;
+  const endMs = spec.kind === "any" ? spec.endMs : undefined;
+  if (endMs === undefined) throw refused("schedule", "this schedule has no future runs", "unprocessable");
+  const ended = `no runs are left, because the schedule ends at ${localText(endMs, timezoneOf(spec))}; set a later end, or remove it`;
+  throw refused("schedule.end_at", ended, "unprocessable");
+}
+
+function onceOf(body: ScheduleBody, at: string): ScheduleSpec {
+  const names = ["dst", "anchor", ...boundNames] as const;
+  const first = names.find((name) => body[name] !== undefined);
+  if (first === "anchor") throw refused("schedule.anchor", "only applies to an interval");
+  if (first === "dst") throw refused("schedule.dst", "only applies to a schedule that repeats at a local time");
+  if (first !== undefined) throw refused(`schedule.${first}`, "doesn't apply to a one-off job; set the time itself", "unprocessable");
+  return { kind: "at", atMs: instantInZone(at, "schedule.at", body.timezone) };
+}
+
+function severalOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: number | undefined): RuleSpec[] {
+  const most = limits.schedulesPerJobMax;
+  if (rules.length > most) {
+    const way = "move the rest to a second job";
+    throw refused("schedule.any_of", `has ${rules.length} schedules, and the limit is ${most}; ${way}`, "unprocessable");
+  }
+  const outside = (["timezone", "dst", "anchor"] as const).find((name) => body[name] !== undefined);
+  if (outside !== undefined) throw refused(`schedule.${outside}`, "must be set on each schedule in any_of instead");
+  return rules.map((rule, at) => {
+    try {
+      const kinds = Number(rule.cron !== undefined) + Number(rule.every !== undefined);
+      if (kinds !== 1) throw refused("schedule", "needs either cron or every");
+      return ruleOf(anchored(rule, body), idHash);
+    } catch (error) {
+      if (!(error instanceof PawlError) || error.field === undefined) throw error;
+      const place = (text: string): string => text.replace(/^schedule\b/, `schedule.any_of.${at}`);
+      throw new PawlError(error.code, place(error.message), { field: place(error.field), cause: error });
+    }
+  });
+}
+
+/** An interval without an anchor is first due at its start. */
+function anchored(rule: RuleBody, { start_at: start, after_end: isAfterEnd }: ScheduleBody): RuleBody {
+  if (start === undefined || rule.every === undefined || rule.anchor !== undefined || isAfterEnd === true) return rule;
+  const startMs = instantInZone(start, "schedule.start_at", rule.timezone);
+  const isOnTime = rule.timezone === undefined && startMs % parseDuration(rule.every, "schedule.every") === 0;
+  return isOnTime ? rule : { ...rule, anchor: formatInstant(startMs) };
+}
+
+function ruleOf({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: number | undefined): RuleSpec {
+  const { gap = "run_at_gap_end", overlap = "first" } = dst ?? {};
+  if (cron !== undefined) {
+    if (anchor !== undefined) throw refused("schedule.anchor", "only applies to an interval");
+    return parseCron(cron, timezone, gap, overlap, idHash);
+  }
+  const everyMs = parseDuration(every, "schedule.every");
+  if (timezone === undefined) {
+    if (dst !== undefined) throw refused("schedule.dst", "only applies to a schedule with a time zone");
+    // Not the time of the request: a definition that is applied again and again must not move its own due times ahead.
+    const rule = { kind: "every", everyMs, anchorMs: anchor === undefined ? 0 : parseInstant(anchor, "schedule.anchor") } as const;
+    compileSchedule(rule);
+    return rule;
+  }
+  if (everyMs === 0 || everyMs % DAY_MS !== 0) {
+    const why = `with a time zone, an interval must be whole days or weeks, like P2W, not ${every}; to count hours, remove timezone`;
+    const from = anchor === undefined ? "" : ` and use the anchor ${formatInstant(instantInZone(anchor, "schedule.anchor", timezone))}`;
+    throw refused("schedule.timezone", why + from);
+  }
+  if (anchor === undefined) {
+    throw refused("schedule.anchor", "needs the first day and the local time to run at, like 2026-01-05T09:00");
+  }
+  const anchorMs = parseLocalTime(anchor) ?? localOf(instantOrAdvice(anchor, "schedule.anchor"), timezone);
+  const rule = { kind: "days", everyDays: everyMs / DAY_MS, anchorMs, timezone, gap, overlap } as const;
+  compileSchedule(rule);
+  return rule;
+}
+
+/** One schedule without anything around it stays what it is. */
+function withBounds(of: readonly RuleSpec[], body: ScheduleBody): ScheduleSpec {
+  const { start_at: start, end_at: end, jitter, max_executions: runsMax, calendar, timezone } = body;
+  const [first] = of;
+  if (of.length === 1 && first !== undefined && boundNames.every((name) => body[name] === undefined)) return first;
+  return {
+    kind: "any",
+    of,
+    ...(start === undefined ? {} : { startMs: instantInZone(start, "schedule.start_at", timezone) }),
+    ...(end === undefined ? {} : { endMs: instantInZone(end, "schedule.end_at", timezone) }),
+    ...(jitter === undefined ? {} : { jitterMs: jitterOf(jitter) }),
+    ...(runsMax === undefined ? {} : { runsMax }),
+    ...(calendar === undefined ? {} : { calendar: { name: calendar.name, onHoliday: calendar.on_holiday ?? "skip" } }),
+  };
+}
+
+function jitterOf(text: string): number {
+  const jitterMs = parseDuration(text, "schedule.jitter");
+  const { jitterMinMs: least, jitterMaxMs: most } = limits;
+  if (jitterMs >= least && jitterMs <= most) return jitterMs;
+  const range = `between ${formatDuration(least)} and ${formatDuration(most)}`;
+  throw refused("schedule.jitter", `must be ${range}, not ${text}; omit it for no jitter`, "unprocessable");
+}
+
+/** `firstMs`: the first due time from the start of the window on, if there is one. */
+function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
+  const { startMs, endMs } = spec;
+  if (endMs === undefined || firstMs !== undefined) return;
+  const zone = timezoneOf(spec);
+  const [from, to] = [localText(startMs ?? 0, zone), localText(endMs, zone)];
+  if (startMs !== undefined && endMs < startMs) {
+    throw refused("schedule.end_at", `the schedule ends at ${to}, before it starts at ${from}; set a later end`, "unprocessable");
+  }
+  const nextMs = compileSchedule({ ...spec, endMs: undefined }).nextAfter(endMs);
+  const next = nextMs === undefined ? "" : `; the first run after that would be ${localText(nextMs, zone)}`;
+  throw refused("schedule.end_at", `no run is scheduled between ${from} and ${to}${next}`, "unprocessable");
+}
+
+/** The schedule as a caller would write it. */
+export function presentTimes(spec: Exclude<ScheduleSpec, { kind: "at" }>): ScheduleBody {
+  if (spec.kind !== "any") return presentRule(spec);
+  const { of, startMs, endMs, jitterMs, runsMax, calendar } = spec;
+  const [first] = of;
+  return {
+    ...(of.length === 1 && first !== undefined ? presentRule(first) : { any_of: of.map(presentRule) }),
+    ...(startMs === undefined ? {} : { start_at: formatInstant(startMs) }),
+    ...(endMs === undefined ? {} : { end_at: formatInstant(endMs) }),
+    ...(jitterMs === undefined ? {} : { jitter: formatDuration(jitterMs) }),
+    ...(runsMax === undefined ? {} : { max_executions: runsMax }),
+    ...(calendar === undefined ? {} : { calendar: { name: calendar.name, on_holiday: calendar.onHoliday } }),
+  };
+}
+
+function presentRule(rule: RuleSpec): RuleBody & Pick<ScheduleBody, "after_end"> {
+  if (rule.kind === "every" && rule.afterEnd) return { every: formatDuration(rule.everyMs), after_end: true };
+  if (rule.kind === "every") return { every: formatDuration(rule.everyMs), anchor: formatInstant(rule.anchorMs) };
+  const { timezone, gap, overlap } = rule;
+  const zoned = { timezone, dst: { gap, overlap } };
+  if (rule.kind === "cron") return { cron: rule.expression, ...zoned };
+  const anchor = formatInstant(rule.anchorMs).replace(/(?::00)?\.000Z$/, "");
+  return { every: formatDuration(rule.everyDays * DAY_MS), anchor, ...zoned };
+}
+
+function refused(field: string, why: string, code: "invalid" | "unprocessable" = "invalid"): PawlError {
+  return new PawlError(code, `${field}: ${why}`, { field });
+}

@@ -1,0 +1,29 @@
+// Owns: what becomes of a chunk while some members run an older Pawl: lines that use what only newer ones know are refused, each with its
+// reason, and the others are taken. What needs which version is src/jobs/versions.ts's.
+
+import { Bulk, BulkWriter } from "../../jobs/bulk.ts";
+import { neededBy, upgradePending } from "../../jobs/versions.ts";
+import type { ReadChunk } from "../bulkchunk.ts";
+
+/** The chunk without the lines that need the newest version of all; undefined when none needs any. */
+export function withoutNewest(read: ReadChunk): ReadChunk | undefined {
+  if (read.batch === undefined) return undefined;
+  const bulk = new Bulk(read.batch);
+  const changes = read.places.map((_, at) => ({ kind: "create", jobId: bulk.jobId(at), spec: bulk.spec(at) }) as const);
+  const versions = changes.map((change) => neededBy(change)?.version ?? 0);
+  const newest = versions.reduce((most, version) => Math.max(most, version), 0);
+  if (newest === 0) return undefined;
+  const writer = new BulkWriter();
+  const refusals = new Map(read.refusals);
+  const places: number[] = [];
+  for (const [at, change] of changes.entries()) {
+    const place = read.places[at] as number;
+    const refusal = versions[at] === newest ? upgradePending(newest - 1, change) : undefined;
+    if (refusal !== undefined) refusals.set(place, refusal);
+    else {
+      writer.add(change.jobId, change.spec);
+      places.push(place);
+    }
+  }
+  return { ...read, refusals, places, batch: places.length === 0 ? undefined : writer.take() };
+}

@@ -1,0 +1,76 @@
+// Turns a person whom the provider has confirmed into a user. A user is found by issuer and subject, never by name, so nobody can take
+// over an account by choosing a name. The row lists the mapped groups only, and is written only when they change.
+
+import { PawlError } from "../../base/errors.ts";
+import { groupGrantsIn, rowNameOfGroup } from "../../jobs/companygroups.ts";
+import type { Principal } from "../../jobs/tables/principals.ts";
+import type { ChangeOrigin } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import { hashOf } from "../access/credentials.ts";
+import { isPrincipalName } from "../access/schemas.ts";
+import { fieldsOf, fresh, vouched } from "../access/principal-changes.ts";
+import type { PrincipalRows } from "../access/principal-changes.ts";
+import type { CompanyPerson } from "./provider.ts";
+
+const GROUPS_SHOWN = 10;
+
+/** Throws forbidden if the person may not log in. A user who has lost all groups loses their grants first. */
+export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin: ChangeOrigin, groupsClaim: string): Promise<Principal> {
+  const { backend, people } = rows;
+  // This says nothing about which groups they are in, so their grants stay.
+  if (person.hasTooManyGroups) {
+    const how = "An admin should have it send only the groups that are assigned to Pawl's application";
+    throw new PawlError("forbidden", `${person.name} is in too many groups, so the provider sent none. ${how}`);
+  }
+  const subject = hashOf(JSON.stringify([person.issuer, person.subject]));
+  for (let left: number = limits.changeMergesMax; left > 0; left--) {
+    await fresh(backend);
+    const row = [...people.all()].find(({ company }) => company?.subject === subject);
+    const groups = [...new Set(person.groups)].filter((group) => people.named(rowNameOfGroup(group)) !== undefined).sort();
+    if (JSON.stringify(groups) === JSON.stringify(row?.company?.groups ?? [])) {
+      if (row === undefined || groups.length === 0) throw noAccess(person, groupsClaim);
+      return row;
+    }
+    if (groups.length > limits.companyGroupsMax) {
+      throw new PawlError("forbidden", `${person.name} is in ${groups.length} mapped groups; the limit is ${limits.companyGroupsMax}`);
+    }
+    if (row === undefined) needRoom(rows);
+    const present = row === undefined ? { kind: "user", name: freeName(rows, person) } as const : fieldsOf(row);
+    const value = { ...present, grants: groupGrantsIn(people.all())(groups), company: { subject, groups } };
+    const change = { kind: "principal", name: value.name, number: row?.number ?? 0, from: row?.index ?? 0, value } as const;
+    await backend.change(change, vouched(value.name, origin, "company login")).catch((error: unknown) => {
+      // Another login of the same person was faster.
+      if (!(error instanceof PawlError) || (error.code !== "conflict" && error.code !== "exists")) throw error;
+    });
+  }
+  throw new PawlError("conflict", `the user ${person.name} keeps changing; try again`);
+}
+
+function needRoom({ people }: PrincipalRows): void {
+  if ([...people.all()].filter(({ company }) => company !== undefined).length < limits.companyUsersMax) return;
+  const how = "An admin can remove users who have left with `pawl user rm`";
+  throw new PawlError("forbidden", `Pawl already has ${limits.companyUsersMax} company users, which is the limit. ${how}`);
+}
+
+function freeName({ people }: PrincipalRows, { name }: CompanyPerson): string {
+  const other = "set login.name_claim to another claim, such as email";
+  if (!isPrincipalName(name)) throw new PawlError("forbidden", `"${name}" can't be a user's name in Pawl. An admin can ${other}`);
+  const taken = people.named(name);
+  if (taken === undefined) return name;
+  const holder = taken.company === undefined ? `a local ${taken.kind}` : "another company account";
+  const how = `An admin can remove it with \`pawl ${taken.kind} rm ${name}\`, or ${other}`;
+  throw new PawlError("forbidden", `the name ${name} already belongs to ${holder}. ${how}`);
+}
+
+function noAccess({ name, groups, hasDomain }: CompanyPerson, groupsClaim: string): PawlError {
+  if (groups === undefined) {
+    const how = hasDomain
+      ? 'Google sends no groups. An admin can set login.groups_claim to "hd" and map your domain, or to "email" and map each address'
+      : "An admin should check login.groups_claim, login.scopes, and which groups the provider sends to Pawl";
+    return new PawlError("forbidden", `${name} has no access, because the provider sent no "${groupsClaim}" claim. ${how}`);
+  }
+  const shown = groups.slice(0, GROUPS_SHOWN).map((group) => JSON.stringify(group.slice(0, limits.groupNameMaxChars))).join(", ");
+  const more = groups.length > GROUPS_SHOWN ? ` and ${groups.length - GROUPS_SHOWN} more` : "";
+  const how = "Ask an admin to run `pawl access map GROUP --grant ROLE@NAMESPACE`";
+  return new PawlError("forbidden", `${name} isn't in any group that has access to Pawl. Your groups: ${shown || "none"}${more}. ${how}`);
+}

@@ -1,0 +1,84 @@
+// The routes that map the groups of a company login to grants. As with users, an admin of some namespaces sees only the grants there,
+// and can't change a group that has others.
+
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import { groupOfRow, rowNameOfGroup } from "../../jobs/companygroups.ts";
+import type { Principal } from "../../jobs/tables/principals.ts";
+import type { Requester } from "../access/authentication.ts";
+import { deleted } from "../access/schemas.ts";
+import { fresh, merged } from "../access/principal-changes.ts";
+import type { PrincipalRows } from "../access/principal-changes.ts";
+import { byName, checkGrants, grantsSeen, sees } from "../access/user-routes.ts";
+import type { Json } from "../present.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { noQuery, readQuery } from "../schemas.ts";
+import * as forms from "./schemas.ts";
+
+export function groupRoutes(rows: PrincipalRows): readonly Route[] {
+  const { backend, people } = rows;
+  const path = `${PREFIX}/groups`;
+  const shared = { permission: "access:admin", reach: "list" } as const;
+  const written = { ...shared, path: `${path}/{group}`, query: noQuery, change: true, audit: "command" } as const;
+  const seen = (group: string, caller: Requester): Principal => {
+    const row = people.named(rowNameOfGroup(group));
+    if (row !== undefined && sees(caller, row)) return row;
+    throw new PawlError("not_found", `the group ${group} isn't mapped`, { field: "group" });
+  };
+  return [
+    route({
+      ...shared, method: "GET", path, change: false, query: readQuery, answers: { 200: forms.groups },
+      summary: "Lists the groups of the company login that have grants",
+      handle: async ({ caller, query }) => {
+        const headers = await fresh(backend, query.consistency);
+        const groups = [...people.all()].filter((row) => row.kind === "group" && sees(caller, row));
+        return { body: groups.sort(byName).map(presenter(rows, caller)), headers };
+      },
+    }),
+    route({
+      ...written, method: "PUT", body: forms.mapping, answers: { 200: forms.group },
+      summary: "Sets the grants of a group of the company login, replacing the ones it had",
+      handle: async ({ body: { grants }, param, origin, caller }) => {
+        checkGrants(grants);
+        const group = param("group");
+        const value = { kind: "group", name: rowNameOfGroup(group), grants } as const;
+        await merged(backend, origin, () => {
+          const row = people.named(value.name);
+          if (row !== undefined) checkChangeable(row, caller);
+          return { kind: "principal", name: group, number: row?.number ?? 0, from: row?.index ?? 0, value };
+        });
+        return { body: presenter(rows, caller)(seen(group, caller)) };
+      },
+    }),
+    route({
+      ...written, method: "DELETE", answers: { 200: deleted },
+      summary: "Removes a group's grants, also from members who are logged in",
+      handle: async ({ param, origin, caller }) => {
+        const group = param("group");
+        await merged(backend, origin, () => {
+          const row = seen(group, caller);
+          checkChangeable(row, caller);
+          return { kind: "principal", name: group, number: row.number, from: row.index, value: undefined };
+        });
+        return { body: { status: "deleted", name: group } };
+      },
+    }),
+  ];
+}
+
+/** The leader checks this too, but its refusal would name a grant that the caller may not see. */
+function checkChangeable(row: Principal, { name, rights }: Requester): void {
+  if (row.grants.every((grant) => rights.mayGrant(grant))) return;
+  throw new PawlError("forbidden", `the group ${groupOfRow(row)} has grants that ${name} can't give; ask an admin of all namespaces`);
+}
+
+function presenter({ people }: PrincipalRows, caller: Requester): (row: Principal) => Json {
+  const counts = new Map<string, number>();
+  for (const { company } of people.all()) for (const group of company?.groups ?? []) counts.set(group, (counts.get(group) ?? 0) + 1);
+  return (row) => {
+    const group = groupOfRow(row);
+    const made = { made_at: formatInstant(row.madeAtMs), made_by: row.madeBy };
+    return { group, grants: grantsSeen(caller, row), users: counts.get(group) ?? 0, ...made };
+  };
+}

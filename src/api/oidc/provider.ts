@@ -1,0 +1,138 @@
+// Speaks OpenID Connect to the company's provider. Its tokens never leave this file, and neither do the library's errors, which hold them.
+// Metadata and keys are fetched anew for each step, so rotated keys work at once and a browser is never sent to a provider that is down.
+
+import * as oidc from "openid-client";
+import { COMPANY_RETURN_PATH } from "../../base/companylogin.ts";
+import type { CompanySettings } from "../../base/companylogin.ts";
+import { PawlError } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import { groupsIn, hasTooManyGroups, nameIn, userNameOf } from "./claims.ts";
+import { NotLoggedIn, discoveryFailure, refusalOf } from "./errors.ts";
+import type { UsedClient } from "./errors.ts";
+import { ProviderBusy, transportTo } from "./transport.ts";
+
+/** `groups` is undefined if the provider sent no such claim. */
+export type CompanyPerson = {
+  readonly issuer: string; readonly subject: string; readonly name: string; readonly groups: readonly string[] | undefined;
+  /** The provider left the groups out because of their number. */
+  readonly hasTooManyGroups: boolean;
+  /** Google's `hd` claim: the domain of a Workspace account. */
+  readonly hasDomain: boolean;
+};
+type OidcClient = UsedClient & { readonly clientId: string };
+type Secrets = { readonly verifier: string; readonly state: string; readonly nonce: string };
+type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers;
+
+export class Provider {
+  private readonly settings: CompanySettings;
+  private readonly system: System;
+  private readonly fetchUntil: (signal: AbortSignal) => oidc.CustomFetch;
+  private readonly returnUrl: string;
+  private readonly webClient: OidcClient;
+  private readonly deviceClient: OidcClient;
+  private running = 0;
+
+  constructor(settings: CompanySettings, system: System) {
+    this.settings = settings;
+    this.system = system;
+    this.fetchUntil = transportTo(settings);
+    this.returnUrl = settings.dashboardUrl + COMPANY_RETURN_PATH;
+    const { clientId, clientSecret, deviceClient } = settings;
+    this.webClient = { kind: "web", clientId, clientSecret };
+    this.deviceClient = deviceClient === undefined ? { ...this.webClient, kind: "device" } : { ...deviceClient, kind: "own_device" };
+  }
+
+  authorizationUrl({ verifier, state, nonce }: Secrets, isSilent: boolean): Promise<string> {
+    return this.step(this.webClient, async (config) => {
+      const asked = { ...(await this.request(config, verifier)), redirect_uri: this.returnUrl, state, nonce };
+      return oidc.buildAuthorizationUrl(config, isSilent ? { ...asked, prompt: "none" } : asked).href;
+    });
+  }
+
+  redeem(answer: string, { verifier, state, nonce }: Secrets): Promise<CompanyPerson> {
+    const url = Object.assign(new URL(this.returnUrl), { search: answer });
+    const checks = { pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce };
+    return this.step(this.webClient, async (config) => this.personOf(config, await oidc.authorizationCodeGrant(config, url, checks)));
+  }
+
+  beginDevice(verifier: string): Promise<oidc.DeviceAuthorizationResponse> {
+    return this.step(this.deviceClient, async (config) => {
+      if (config.serverMetadata().device_authorization_endpoint === undefined) {
+        throw new PawlError("unprocessable", "your company's provider doesn't offer login by code (the device authorization grant)");
+      }
+      return oidc.initiateDeviceAuthorization(config, await this.request(config, verifier));
+    });
+  }
+
+  pollDevice(deviceCode: string, verifier: string): Promise<CompanyPerson | "pending" | "slow_down"> {
+    return this.step(this.deviceClient, async (config) => {
+      let tokens: Tokens;
+      try {
+        const asked = { device_code: deviceCode, code_verifier: verifier };
+        tokens = await oidc.genericGrantRequest(config, "urn:ietf:params:oauth:grant-type:device_code", asked);
+      } catch (error) {
+        const code = error instanceof oidc.ResponseBodyError ? error.error : undefined;
+        if (code === "authorization_pending") return "pending";
+        // Auth0 sends slow_down with status 429, and any other 429 asks for the same.
+        if (code === "slow_down" || (error instanceof Error && error.cause instanceof ProviderBusy)) return "slow_down";
+        throw error;
+      }
+      return this.personOf(config, tokens);
+    });
+  }
+
+  private async request(config: oidc.Configuration, verifier: string): Promise<Record<string, string>> {
+    const offered = config.serverMetadata().scopes_supported ?? [];
+    const scopes = this.settings.scopes ?? ["profile", "email", ...offered.filter((scope) => scope === "groups")];
+    const scope = [...new Set(["openid", ...scopes])].join(" ");
+    return { scope, code_challenge: await oidc.calculatePKCECodeChallenge(verifier), code_challenge_method: "S256" };
+  }
+
+  private async personOf(config: oidc.Configuration, tokens: Tokens): Promise<CompanyPerson> {
+    const { settings } = this;
+    const own = tokens.claims();
+    if (own === undefined) throw new NotLoggedIn("your company's provider sent no ID token");
+    const isComplete = groupsIn(own, settings) !== undefined && nameIn(own, settings) !== undefined;
+    const asksMore = !isComplete && config.serverMetadata().userinfo_endpoint !== undefined;
+    const more = asksMore ? await oidc.fetchUserInfo(config, tokens.access_token, own.sub) : {};
+    const name = nameIn(own, settings) ?? nameIn(more, settings) ?? userNameOf(own.sub);
+    const groups = groupsIn(own, settings) ?? groupsIn(more, settings);
+    return {
+      issuer: own.iss, subject: own.sub, name, groups, hasTooManyGroups: groups === undefined && hasTooManyGroups(own, settings),
+      hasDomain: typeof own["hd"] === "string",
+    };
+  }
+
+  /** Anybody can start a step, so both their number and their time are bounded. */
+  private async step<T>(client: OidcClient, run: (config: oidc.Configuration) => Promise<T>): Promise<T> {
+    if (this.running >= limits.companyStepsMax) throw new PawlError("overloaded", "too many company logins are in progress; try again");
+    this.running++;
+    const deadline = new AbortController();
+    const timer = this.system.after(limits.companyProviderMs, () => deadline.abort());
+    try {
+      return await run(await this.discover(client, deadline.signal));
+    } catch (error) {
+      throw refusalOf(error, client);
+    } finally {
+      timer.cancel();
+      this.running--;
+    }
+  }
+
+  private discover({ clientId, clientSecret }: OidcClient, signal: AbortSignal): Promise<oidc.Configuration> {
+    const url = new URL(this.settings.issuer);
+    const authenticate: oidc.ClientAuth = (server, ...rest) => {
+      if (clientSecret === undefined) return oidc.None()(server, ...rest);
+      const takesPost = server.token_endpoint_auth_methods_supported?.includes("client_secret_post") === true;
+      return (takesPost ? oidc.ClientSecretPost : oidc.ClientSecretBasic)(clientSecret)(server, ...rest);
+    };
+    // The settings allow http: on loopback only.
+    const execute = [oidc.enableNonRepudiationChecks, ...(url.protocol === "http:" ? [oidc.allowInsecureRequests] : [])];
+    const metadata = { [oidc.clockTolerance]: limits.companyClockSkewMs / 1_000 };
+    return oidc.discovery(url, clientId, metadata, authenticate, { execute, [oidc.customFetch]: this.fetchUntil(signal) }).catch(
+      (error: unknown) => {
+        throw discoveryFailure(error);
+      });
+  }
+}

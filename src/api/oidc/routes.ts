@@ -1,0 +1,55 @@
+// The routes of company login, and its metric. Everything behind them is loaded at the first login (flows.ts).
+
+import type { CompanySettings } from "../../base/companylogin.ts";
+import { PawlError } from "../../base/errors.ts";
+import { Exposition } from "../../base/exposition.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { noQuery } from "../schemas.ts";
+import { checkSite } from "../routes/sign-in.ts";
+import type { CompanyOutcome, CompanyParts, Flows } from "./flows.ts";
+import * as forms from "./schemas.ts";
+
+export type CompanyLogin = { readonly routes: readonly Route[]; metrics(): string };
+
+export function companyMetrics(counts: Readonly<Record<string, number>>): string {
+  const about = "Company logins at this node, by outcome: ok, refused, no_access or provider_error.";
+  return new Exposition().labelled("pawl_company_logins_total", "counter", about, "outcome", Object.entries(counts)).text;
+}
+
+export function companyLogin(settings: CompanySettings | undefined, parts: CompanyParts): CompanyLogin {
+  const counts: Record<CompanyOutcome, number> = { ok: 0, refused: 0, no_access: 0, provider_error: 0 };
+  let loaded: Promise<Flows> | undefined;
+  const flows = (): Promise<Flows> => {
+    if (settings === undefined) throw new PawlError("not_found", "company login isn't set up on this node: it has no login.issuer setting");
+    return (loaded ??= import("./flows.ts").then(({ Flows }) => new Flows(settings, parts, counts)));
+  };
+  const path = `${PREFIX}/auth/company`;
+  const open = { permission: "public", reach: "any", change: false, query: noQuery } as const;
+  return {
+    metrics: () => companyMetrics(counts),
+    routes: [
+      route({
+        ...open, method: "GET", path, answers: { 200: forms.offer }, summary: "Returns whether this node offers company login",
+        handle: () => ({ body: { enabled: settings !== undefined, dashboard_url: settings?.dashboardUrl } }),
+      }),
+      route({
+        ...open, method: "POST", path: `${path}/begin`, body: forms.begin, answers: { 200: forms.begun },
+        summary: "Begins a company login, and returns the provider's page to open",
+        handle: async (call) => {
+          checkSite(call);
+          return (await flows()).begin(call);
+        },
+      }),
+      route({
+        ...open, method: "POST", path: `${path}/finish`, body: forms.finish, isSecret: true,
+        answers: { 200: forms.finished, 202: forms.waiting },
+        summary: "Finishes a company login, at any member. The dashboard gets a cookie, the command line a token",
+        handle: async (call) => {
+          checkSite(call);
+          return (await flows()).finish(call);
+        },
+      }),
+    ],
+  };
+}

@@ -1,0 +1,54 @@
+// Owns: a change on its way to the core and how its reply looks, and what is said of a job that has ended and takes no change any more.
+
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { Change, ChangeOrigin, ChangeReply, JobView } from "../../jobs/views.ts";
+import type { Backend } from "../backend.ts";
+import { read } from "../reading.ts";
+import type { Result } from "../registry.ts";
+
+/** Sends a change and shows its reply as a status word and the ids it is about. */
+export async function changed(backend: Backend, change: Change, origin: ChangeOrigin): Promise<Result> {
+  const reply = await backend.change(change, origin);
+  return { body: replyBody(reply, change), headers: { "pawl-applied-index": String(reply.index) } };
+}
+
+function replyBody(reply: ChangeReply, change: Change): Readonly<Record<string, string>> {
+  if (change.kind === "save") return { status: reply.status, execution_id: change.executionId };
+  if (change.kind === "cancel_execution") return { status: reply.status, execution_id: reply.executionId ?? change.executionId };
+  const hasMade = (change.kind === "trigger" || change.kind === "redrive") && reply.executionId !== undefined;
+  const jobId = reply.jobId ?? ("jobId" in change ? change.jobId : undefined);
+  return {
+    status: reply.status,
+    ...(jobId === undefined ? {} : { job_id: jobId }),
+    ...(hasMade ? { execution_id: reply.executionId } : {}),
+    ...(reply.managedBy === undefined ? {} : { managed_by: reply.managedBy }),
+  };
+}
+
+/** As `changed`, for what only a job that is there can take: of one that has ended it is said that it has, and how to run it again. */
+export async function changedJob(backend: Backend, change: Change & { readonly jobId: string }, origin: ChangeOrigin): Promise<Result> {
+  try {
+    return await changed(backend, change, origin);
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    const { jobId } = change;
+    const job = await read(backend, origin, { kind: "job", jobId }).then(({ answer }) => answer.job, () => undefined);
+    throw notThere(jobId, job);
+  }
+}
+
+export function isNotFound(error: unknown): error is PawlError {
+  return error instanceof PawlError && error.code === "not_found" && error.outcome === "rejected";
+}
+
+/** What is said of a job that takes no change, since there is none or it has ended. */
+export function notThere(jobId: string, job: JobView | undefined): PawlError {
+  if (job?.endedAtMs === undefined) return new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
+  const at = formatInstant(job.endedAtMs);
+  const text =
+    job.status === "cancelled"
+      ? `${jobId} was cancelled or deleted; to run it again, submit it again`
+      : `${jobId} already finished (${job.status}) at ${at}; to run it again, delete and resubmit it, or submit it with another id`;
+  return new PawlError("not_found", text, { field: "job_id" });
+}

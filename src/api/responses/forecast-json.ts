@@ -1,0 +1,78 @@
+// Owns: a forecast as the bytes of its JSON. A week has ten thousand steps: as objects they held the loop for several milliseconds, so each
+// is written where it belongs, and a day of them in a turn.
+
+import { formatInstant } from "../../base/time.ts";
+import type { ForecastView } from "../../jobs/views.ts";
+import type { System } from "../../system.ts";
+import { spreadingOf } from "./jitter-advice.ts";
+
+const MINUTE_MS = 60_000;
+const TURN_STEPS = 1_440;
+const DIGITS_MAX = 16;
+const ZERO = 48;
+
+const COUNT = ',"count":';
+const AT = ',{"at":"';
+const BEHIND_MINUTES = ":00.000Z";
+
+export async function writeForecast(forecast: ForecastView, toMs: number, system: Pick<System, "soon">): Promise<Buffer> {
+  const { fromMs, counts, isWhole, asOfMs, busiest, slots } = forecast;
+  const endMs = Math.min(toMs, fromMs + counts.length * MINUTE_MS);
+  const head = { from: formatInstant(fromMs), to: formatInstant(endMs), as_of: formatInstant(asOfMs), whole: isWhole, slots };
+  const told = busiest.map((minute) => {
+    const { atMs, count, jobs } = minute;
+    const spread = spreadingOf(minute, counts, (atMs - fromMs) / MINUTE_MS);
+    return {
+      at: formatInstant(atMs),
+      count: Math.round(count),
+      jobs: jobs.map(({ jobId, count: together, followers }) => ({ job_id: jobId, count: together, followers })),
+      ...(spread && { spread }),
+    };
+  });
+  const steps = new Steps(counts.length);
+  for (let from = 0; from < counts.length; from += TURN_STEPS) {
+    if (from > 0) await new Promise<void>((resolve) => void system.soon(resolve));
+    const end = Math.min(from + TURN_STEPS, counts.length);
+    for (let at = from; at < end; at++) steps.add(fromMs + at * MINUTE_MS, Math.round(counts[at] as number));
+  }
+  const before = Buffer.from(`${JSON.stringify(head).slice(0, -1)},"steps":[`);
+  return Buffer.concat([before, steps.bytes, Buffer.from(`],"busiest":${JSON.stringify(told)}}`)]);
+}
+
+/** Steps in ascending order; those of 0 are left out. */
+class Steps {
+  private readonly room: Buffer;
+  /** A step up to its count, as the last one had it. */
+  private readonly step = Buffer.from(`${AT}${formatInstant(0)}"${COUNT}`);
+  private readonly minuteAt = this.step.length - COUNT.length - 1 - BEHIND_MINUTES.length - 2;
+  private hour = Number.NaN;
+  private end = 0;
+
+  constructor(count: number) {
+    this.room = Buffer.allocUnsafe(count * (this.step.length + DIGITS_MAX + 1));
+  }
+
+  /** Without the comma before the first. */
+  get bytes(): Buffer {
+    return this.room.subarray(Math.min(1, this.end), this.end);
+  }
+
+  add(atMs: number, count: number): void {
+    if (count === 0) return;
+    const { room, step, minuteAt } = this;
+    const minutes = Math.floor(atMs / MINUTE_MS);
+    const hour = Math.floor(minutes / 60);
+    if (hour !== this.hour) step.write(formatInstant(atMs), AT.length, "latin1");
+    this.hour = hour;
+    const minute = minutes - hour * 60;
+    step[minuteAt] = ZERO + Math.floor(minute / 10);
+    step[minuteAt + 1] = ZERO + (minute % 10);
+    room.set(step, this.end);
+    this.end += step.length;
+    let digits = 1;
+    for (let rest = count; rest >= 10; rest = Math.floor(rest / 10)) digits++;
+    for (let at = this.end + digits - 1, rest = count; at >= this.end; at--, rest = Math.floor(rest / 10)) room[at] = ZERO + (rest % 10);
+    this.end += digits;
+    room[this.end++] = "}".charCodeAt(0);
+  }
+}

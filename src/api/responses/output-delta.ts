@@ -1,0 +1,25 @@
+// Owns: what is new in a stream of output since it was looked at last. What is kept of a stream is its beginning and its end, with a line
+// between them that says how many bytes were left out (src/worker/outputs.ts).
+// - A character whose last bytes are still to come is told when they are there.
+
+import type { OutputPart } from "../backend.ts";
+
+const LEFT_OUT = /\n\[\.\.\. (\d+) bytes left out \.\.\.\]\n/;
+
+/** `toldBytes`: how far the stream was told. `isWhole`: nothing more will come. */
+export function outputSince(
+  { text, truncated }: Pick<OutputPart, "text" | "truncated">, toldBytes: number, isWhole: boolean,
+): { readonly text: string; readonly writtenBytes: number } {
+  const whole = isWhole ? text : text.replace(/\uFFFD{1,3}$/, "");
+  const cut = truncated ? LEFT_OUT.exec(whole) : null;
+  const head = Buffer.from(cut === null ? whole : whole.slice(0, cut.index));
+  const tail = Buffer.from(cut === null ? "" : whole.slice(cut.index + cut[0].length));
+  const writtenBytes = head.length + Number(cut?.[1] ?? 0) + tail.length;
+  const newBytes = writtenBytes - toldBytes;
+  if (newBytes <= 0) return { text: "", writtenBytes: toldBytes };
+  if (newBytes <= tail.length) return { text: tail.subarray(tail.length - newBytes).toString(), writtenBytes };
+  const begin = head.subarray(toldBytes);
+  const leftOut = newBytes - begin.length - tail.length;
+  const gap = leftOut === 0 ? "" : `\n[... ${leftOut} bytes left out ...]\n`;
+  return { text: begin.toString() + gap + tail.toString(), writtenBytes };
+}

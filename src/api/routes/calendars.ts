@@ -1,0 +1,130 @@
+// Owns: the routes of calendars: which days are days off. What they do to schedules is src/schedule/holidays.ts's.
+
+import { nearest } from "../../base/nearest.ts";
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { Answer, ChangeOrigin, Consistency } from "../../jobs/views.ts";
+import type { CalendarDate, CalendarFields } from "../../jobs/tables/calendars.ts";
+import { limits } from "../../limits.ts";
+import { weekdayNames } from "../../schedule/holidays.ts";
+import type { System } from "../../system.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import type { Json } from "../present.ts";
+import { read } from "../reading.ts";
+import type { Reader } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { newCalendar, noQuery, readQuery } from "../schemas.ts";
+import type { NewCalendarBody } from "../schemas.ts";
+
+const LOOK_EVERY_MS = 50;
+
+type CalendarView = Extract<Answer, { kind: "calendars" }>["calendars"][number];
+
+export function calendarRoutes(backend: Backend, system: System): readonly Route[] {
+  const path = `${PREFIX}/calendars`;
+  const one = `${path}/{calendar}`;
+  return [
+    route({
+      method: "GET", path, permission: "schedules:preview", reach: "any", change: false,
+      summary: "Lists calendars by name, each with its next holidays",
+      query: readQuery, answers: { 200: answers.calendars },
+      handle: async ({ query, origin }) => {
+        const { answer, headers } = await read(backend, origin, { kind: "calendars" }, query.consistency);
+        return { body: answer.calendars.map(presentInList), headers };
+      },
+    }),
+    route({
+      method: "GET", path: one, permission: "schedules:preview", reach: "any", change: false, summary: "Returns a calendar and its dates",
+      query: readQuery, answers: { 200: answers.calendar },
+      handle: async ({ param, query, origin }) => {
+        const name = param("calendar");
+        const { answer, headers } = await read(backend, origin, { kind: "calendars", name }, query.consistency);
+        return { body: presentCalendar(answer.calendars[0] ?? (await unknown(backend, name, origin))), headers };
+      },
+    }),
+    route({
+      method: "PUT", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      summary: "Creates a calendar or replaces its days off. Jobs that use it are rescheduled",
+      body: newCalendar, query: noQuery, answers: { 200: answers.calendar },
+      handle: async ({ param, body, origin }) => {
+        const name = param("calendar");
+        await change(backend, name, fieldsOf(body), origin);
+        return { body: presentCalendar(await refreshed(backend, name, origin, system)) };
+      },
+    }),
+    route({
+      method: "DELETE", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      summary: "Deletes a calendar that no job uses",
+      query: noQuery, answers: { 200: answers.calendarDeleted },
+      handle: async ({ param, origin }) => {
+        const name = param("calendar");
+        await change(backend, name, undefined, origin);
+        return { body: { status: "deleted", calendar: name } };
+      },
+    }),
+  ];
+}
+
+async function change(backend: Backend, name: string, value: CalendarFields | undefined, origin: ChangeOrigin): Promise<void> {
+  await backend.change({ kind: "calendar", name, value }, origin);
+}
+
+/** Dates in their order; names of one date stand together. */
+export function fieldsOf({ dates = [], weekend = [] }: NewCalendarBody): CalendarFields {
+  const named = new Map<string, string[]>();
+  for (const [at, { date, name = "" }] of dates.entries()) {
+    checkDate(date, `dates[${at}].date`);
+    const names = named.get(date) ?? [];
+    if (name !== "" && !names.includes(name)) names.push(name);
+    named.set(date, names);
+  }
+  const sorted = [...named].sort(([a], [b]) => (a < b ? -1 : 1));
+  const days = sorted.map(([date, names]): CalendarDate => (names.length === 0 ? { date } : { date, name: names.join(", ") }));
+  return { dates: days, weekend: weekdayNames.filter((day) => weekend.includes(day)) };
+}
+
+function checkDate(date: string, field: string): void {
+  const time = Date.parse(`${date}T00:00:00Z`);
+  if (!Number.isNaN(time) && new Date(time).toISOString().startsWith(date)) return;
+  throw new PawlError("invalid", `${field}: ${date} is not a valid date; use a date like 2026-12-25`, { field });
+}
+
+async function known(backend: Backend, name: string, reader: Reader, consistency?: Consistency): Promise<CalendarView> {
+  const [calendar] = (await read(backend, reader, { kind: "calendars", name }, consistency)).answer.calendars;
+  return calendar ?? unknown(backend, name, reader);
+}
+
+async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
+  const { answer } = await read(backend, reader, { kind: "calendars" }, "stale");
+  const near = nearest(name, answer.calendars.map((each) => each.name));
+  const way = near === undefined ? `create it with \`pawl calendar import ${name} FILE.ics\`` : `did you mean ${near}?`;
+  throw new PawlError("not_found", `there is no calendar ${name}; ${way}`, { field: "calendar" });
+}
+
+/** As it is once the due times of its jobs have followed, or after a while: with the jobs that it has left none. */
+async function refreshed(backend: Backend, name: string, reader: Reader, system: System): Promise<CalendarView> {
+  const untilMs = system.monotonicMs() + limits.refreshToldMs;
+  let calendar = await known(backend, name, reader);
+  while (calendar.isRefreshing && system.monotonicMs() < untilMs) {
+    await new Promise<void>((resolve) => void system.after(LOOK_EVERY_MS, resolve));
+    // This node has the change by now; others may have taken the calendar away.
+    calendar = await known(backend, name, reader, "stale");
+  }
+  return calendar;
+}
+
+function neverDue({ stopped, stoppedCount }: CalendarView): { readonly never_due?: Json } {
+  return stoppedCount === 0 ? {} : { never_due: { count: stoppedCount, job_ids: stopped.map(({ jobId }) => jobId) } };
+}
+
+function presentCalendar(calendar: CalendarView): Json {
+  const { name, weekend, dates, atMs, by } = calendar;
+  return { name, weekend, dates, updated_at: formatInstant(atMs), updated_by: by, ...neverDue(calendar) };
+}
+
+function presentInList(calendar: CalendarView): Json {
+  const { name, weekend, dates, days, atMs, by } = calendar;
+  return { name, weekend, days, next: dates, updated_at: formatInstant(atMs), updated_by: by, ...neverDue(calendar) };
+}

@@ -1,0 +1,53 @@
+// Owns: the route that replaces the cluster's key. How the members agree on one is src/cluster/members/clusterkey.ts's.
+// (K1) Keys before the new one are forgotten only when every secret that can be read is encrypted with it. What was cut short is finished
+//      by asking again.
+
+import { PawlError } from "../../base/errors.ts";
+import type { ChangeOrigin, SecretView } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import { read } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { noQuery } from "../schemas.ts";
+
+export function clusterKeyRoutes(backend: Backend): readonly Route[] {
+  return [
+    route({
+      method: "POST", path: `${PREFIX}/cluster/key`, permission: "cluster:admin", reach: "cluster", change: true, audit: "cluster.key",
+      summary: "Rotates the cluster key and re-encrypts all secrets. Every member must be reachable",
+      query: noQuery, answers: { 200: answers.keyReplaced },
+      handle: async ({ origin }) => {
+        await backend.cluster.renewKey("replace");
+        const secrets = await reencryptAll(backend, { ...origin, key: undefined, bodyHash: undefined });
+        await backend.cluster.renewKey("drop_earlier");
+        return { body: { status: "replaced", secrets } };
+      },
+    }),
+  ];
+}
+
+async function reencryptAll(backend: Backend, origin: ChangeOrigin): Promise<number> {
+  let count = 0;
+  let cursor: string | undefined;
+  do {
+    const { answer } = await read(backend, origin, { kind: "secrets", limit: limits.pageMax, cursor });
+    for (const each of answer.page.items) if (await reencrypt(backend, each, origin)) count++;
+    ({ cursor } = answer.page);
+  } while (cursor !== undefined);
+  return count;
+}
+
+async function reencrypt(backend: Backend, { namespace, name, sealed: from }: SecretView, origin: ChangeOrigin): Promise<boolean> {
+  const sealed = backend.reencrypted(namespace, name, from);
+  if (sealed === undefined) return false;
+  try {
+    await backend.change({ kind: "secret", namespace, name, sealed, from }, origin);
+    return true;
+  } catch (error) {
+    // Whoever has set it meanwhile has used the new key, or the next look finds it.
+    if (error instanceof PawlError && error.code === "conflict") return false;
+    throw error;
+  }
+}

@@ -1,0 +1,141 @@
+// Owns: the routes of dead letters: jobs whose newest execution failed for good, what is needed to decide about them, and the decision.
+// (D1) Of many that are redriven in one request each is decided once, also when the request comes again under its key. So when the cluster
+//      takes no changes the request fails as a whole: those that are left are not tried, and it can be sent again.
+
+import { atOnce } from "../../base/atonce.ts";
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { Change, ChangeOrigin, DeadLetterQuery, DeadLetterView, FailureView } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import { changed, changedJob } from "../responses/change-result.ts";
+import type { Json } from "../present.ts";
+import { nextLink, pageLimit, pagesSummary, read } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Result, Route } from "../registry.ts";
+import { asideQuery, deadLettersQuery, errorsQuery, noQuery, redrive, redrives } from "../schemas.ts";
+import type { DeadLettersQuery, RedrivesBody } from "../schemas.ts";
+import { shownRefusal } from "../responses/stored-errors.ts";
+
+export function deadLetterRoutes(backend: Backend): readonly Route[] {
+  return [...listRoutes(backend), ...decisionRoutes(backend)];
+}
+
+function listRoutes(backend: Backend): readonly Route[] {
+  const path = `${PREFIX}/dead-letters`;
+  return [
+    route({
+      method: "GET", path, permission: "executions:read", reach: "list", change: false, isShared: true,
+      summary: `Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. ${pagesSummary}`,
+      query: deadLettersQuery, answers: { 200: answers.deadLetters },
+      handle: async ({ query, url, origin }) => {
+        const asked = { kind: "dead_letters", filter: filterOf(query), limit: pageLimit(query.limit), cursor: query.cursor } as const;
+        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const { items, cursor } = answer.page;
+        return { body: items.map(presentLetter), headers: { ...headers, "pawl-total": String(answer.count), ...nextLink(url, cursor) } };
+      },
+    }),
+    route({
+      method: "GET", path: `${path}/errors`, permission: "executions:read", reach: "list", change: false, isShared: true,
+      summary: "Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together",
+      query: errorsQuery, answers: { 200: answers.errors },
+      handle: async ({ query, origin }) => {
+        const { answer, headers } = await read(backend, origin, { kind: "failures", filter: filterOf(query) }, query.consistency);
+        return { body: { count: answer.count, errors: answer.failures.map(presentError) }, headers };
+      },
+    }),
+  ];
+}
+
+function decisionRoutes(backend: Backend): readonly Route[] {
+  const path = `${PREFIX}/dead-letters`;
+  const one = { method: "POST", permission: "jobs:trigger", reach: "job", change: true, audit: "command", query: noQuery } as const;
+  return [
+    route({
+      ...one, path: `${path}/redrive`, summary: "Redrives many dead letters, each at most once, and lists those that were refused",
+      body: redrives, answers: { 200: answers.allRedriven },
+      handle: ({ body, origin }) => redriveAll(backend, body, origin),
+    }),
+    route({
+      ...one, path: `${path}/{job_id}/redrive`, answers: { 200: answers.redriven },
+      summary: "Redrives a job whose last execution failed. With an execution id, only if that is still the last one",
+      body: redrive, revised: (body) => body ?? {},
+      handle: ({ param, body, origin }) => {
+        return changedJob(backend, { kind: "redrive", jobId: param("job_id"), executionId: body.execution_id }, origin);
+      },
+    }),
+    route({
+      ...one, path: `${PREFIX}/executions/{execution_id}/redrive`, answers: { 200: answers.redriven },
+      summary: "Redrives a failed execution, if it is its job's latest",
+      handle: async ({ param, origin }) => {
+        const executionId = param("execution_id");
+        const { answer } = await read(backend, origin, { kind: "execution", executionId });
+        const jobId = answer.execution?.jobId;
+        if (jobId !== undefined) return changed(backend, { kind: "redrive", jobId, executionId }, origin);
+        throw new PawlError("not_found", `there is no execution ${executionId}`, { field: "execution_id" });
+      },
+    }),
+    route({
+      method: "DELETE", path: `${path}/{job_id}`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
+      summary: "Sets a dead letter aside without running it again. The job itself continues",
+      query: asideQuery, answers: { 200: answers.putAside },
+      handle: ({ param, query: { reason = "", execution_id: executionId }, origin }) => {
+        return changedJob(backend, { kind: "put_aside", jobId: param("job_id"), executionId, reason }, origin);
+      },
+    }),
+  ];
+}
+
+function filterOf({ namespace, error, prefix }: DeadLettersQuery): DeadLetterQuery {
+  return { namespace, error, prefix };
+}
+
+function presentLetter(letter: DeadLetterView): Json {
+  const { jobId, executionId, jobType, namespace, status, error, attempts, scheduledAtMs, endedAtMs, failures, sinceMs } = letter;
+  return {
+    job_id: jobId, execution_id: executionId === "" ? null : executionId, job_type: jobType, namespace, status, error, attempts,
+    scheduled_at: formatInstant(scheduledAtMs), ended_at: formatInstant(endedAtMs), failures, failing_since: formatInstant(sinceMs),
+  };
+}
+
+function presentError({ error, count, newestAtMs, jobs }: FailureView): Json {
+  return { error, count, newest_at: formatInstant(newestAtMs), jobs };
+}
+
+type Named = RedrivesBody["jobs"][number];
+type Refused = { readonly job_id: string; readonly code: string; readonly message: string };
+
+/** (D1) */
+async function redriveAll(backend: Backend, { jobs }: RedrivesBody, origin: ChangeOrigin): Promise<Result> {
+  const left = new Map(jobs.map((job) => [`${job.job_id}/${job.execution_id ?? ""}`, job]));
+  const refused: Refused[] = [];
+  let redriven = 0;
+  let broken: PawlError | undefined;
+  await atOnce(left, limits.redrivesAtOnce, async ([name, job]) => {
+    if (broken !== undefined) return;
+    const error = await redriveOne(backend, job, { ...origin, key: origin.key && `${origin.key}#${name}` });
+    if (error === undefined) redriven++;
+    else if (ofOne.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: shownRefusal(error.message) });
+    else if (broken === undefined || error.outcome === "unknown") broken = error;
+  });
+  if (broken !== undefined) {
+    const { code, message, outcome } = broken;
+    throw new PawlError(code, message, { outcome: redriven > 0 ? "unknown" : outcome, cause: broken });
+  }
+  return { body: { redriven, refused } };
+}
+
+/** Refusals that say nothing of the others. */
+const ofOne: ReadonlySet<string> = new Set(["not_found", "conflict", "superseded", "gone", "unprocessable", "key_reused"]);
+
+async function redriveOne(backend: Backend, job: Named, origin: ChangeOrigin): Promise<PawlError | undefined> {
+  const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id };
+  try {
+    await backend.change(change, origin);
+    return undefined;
+  } catch (error) {
+    if (error instanceof PawlError) return error;
+    throw error;
+  }
+}

@@ -1,0 +1,43 @@
+// Owns: the routes of namespaces: which there are, how many jobs each has, and how many it may have. A namespace is there while a job is in
+// it, or something is set of it.
+
+import type { NamespaceView } from "../../jobs/tables/groups.ts";
+import { settingNames } from "../../jobs/tables/settings.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import type { Json } from "../present.ts";
+import { read } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { namespaceChange, noQuery, readQuery } from "../schemas.ts";
+
+export function namespaceRoutes(backend: Backend): readonly Route[] {
+  const path = `${PREFIX}/namespaces`;
+  return [
+    route({
+      method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
+      summary: "Lists namespaces by name, with each one's job count and limit",
+      query: readQuery, answers: { 200: answers.namespaces },
+      handle: async ({ query, origin }) => {
+        const { answer, headers } = await read(backend, origin, { kind: "namespaces" }, query.consistency);
+        return { body: answer.namespaces.map(presentNamespace), headers };
+      },
+    }),
+    route({
+      method: "PUT", path: `${path}/{namespace}`, permission: "access:admin", reach: "cluster", change: true, audit: "command",
+      summary: "Sets a namespace's job limit; null removes it. Existing jobs are kept",
+      body: namespaceChange, query: noQuery, answers: { 200: answers.namespace },
+      handle: async ({ param, body: { jobs_max: most }, origin }) => {
+        const name = param("namespace");
+        const value = most === null ? undefined : { jobs: most };
+        await backend.change({ kind: "set", name: settingNames.namespace(name), value, what: "jobs" }, origin);
+        const { answer } = await read(backend, "itself", { kind: "namespaces" });
+        return { body: presentNamespace(answer.namespaces.find((each) => each.name === name) ?? { name, jobs: 0, jobsMax: undefined }) };
+      },
+    }),
+  ];
+}
+
+function presentNamespace({ name, jobs, jobsMax }: NamespaceView): Json {
+  return { name, jobs, jobs_max: jobsMax ?? null };
+}

@@ -1,0 +1,82 @@
+// Owns: the due times of one job around now: past ones as the history has them, coming ones as its schedule says.
+// - Runs by hand are no due times. They take room on the pages that are looked through, of which there are a few at most.
+
+import { hashText } from "../../base/checksum.ts";
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import { isTimed } from "../../definition/spec.ts";
+import type { ExecutionView, JobView } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import { scheduleOfJob } from "../../schedule/schedule.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import { calendared } from "../job-input/calendar-days.ts";
+import { presentExecution } from "../present.ts";
+import type { Json } from "../present.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { read, span } from "../reading.ts";
+import type { Reader, Span } from "../reading.ts";
+import { occurrencesQuery } from "../schemas.ts";
+import { afterEndOf } from "../../definition/afterend.ts";
+import { skipNote } from "../../jobs/onerun.ts";
+
+const LIMIT_DEFAULT = 50;
+const PAGES_MAX = 8;
+
+export function occurrenceRoutes(backend: Backend): readonly Route[] {
+  return [
+    route({
+      method: "GET", path: `${PREFIX}/jobs/{job_id}/occurrences`, permission: "executions:read", reach: "job", change: false,
+      summary: "Lists a job's past scheduled times with their outcomes, then its next ones, oldest first. The limit applies to each",
+      query: occurrencesQuery, answers: { 200: answers.occurrences },
+      handle: async ({ param, query, origin }) => {
+        const jobId = param("job_id");
+        const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
+        if (answer.job === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
+        const within = span(query.from, query.to);
+        const most = query.limit ?? LIMIT_DEFAULT;
+        const past = await pastOf(backend, origin, jobId, within, most);
+        const schedule = await calendared(backend, answer.job.spec.schedule);
+        const job = { ...answer.job, spec: { ...answer.job.spec, schedule } };
+        return { body: { occurrences: [...past, ...comingOf(job, within, most)] }, headers };
+      },
+    }),
+  ];
+}
+
+async function pastOf(backend: Backend, origin: Reader, jobId: string, within: Span, most: number): Promise<Json[]> {
+  const found: ExecutionView[] = [];
+  let cursor: string | undefined;
+  for (let pages = 0; pages < PAGES_MAX && found.length < most; pages++) {
+    const filter = { jobId, ...within };
+    const { answer } = await read(backend, origin, { kind: "executions", filter, limit: limits.pageDefault, cursor }, "stale");
+    found.push(...answer.page.items.filter(({ kind }) => kind === "scheduled"));
+    cursor = answer.page.cursor;
+    if (cursor === undefined) break;
+  }
+  const shown = found.slice(0, most).sort((a, b) => a.scheduledAtMs - b.scheduledAtMs);
+  return shown.map((view) => {
+    const { scheduled_at: at, status, execution_id, reason, error, lateness_ms, range_to, range_count } = presentExecution(view);
+    const range = range_to === undefined ? {} : { range_to, range_count };
+    return { at, status, execution_id, reason: reason ?? error, lateness_ms, ...range };
+  });
+}
+
+function comingOf(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limit: number): Json[] {
+  const { jobId, nextDueAtMs, runsMade = 0, spec: { schedule } } = job;
+  const runsMax = schedule.kind === "any" ? schedule.runsMax : undefined;
+  let left = (runsMax ?? Infinity) - runsMade;
+  const coming: Json[] = [];
+  const isFixed = schedule.kind !== "at" && isTimed(schedule) && afterEndOf(schedule) === undefined;
+  const compiled = isFixed ? scheduleOfJob(schedule, hashText(jobId)) : undefined;
+  let atMs = nextDueAtMs;
+  if (atMs !== undefined && atMs < fromMs) atMs = compiled?.nextAfter(fromMs - 1);
+  for (; atMs !== undefined && atMs < toMs && coming.length < limit && left > 0; atMs = compiled?.nextAfter(atMs)) {
+    const skip = job.skipping?.skips.find((each) => each.atMs === atMs);
+    const fate = skip === undefined ? { status: "scheduled", reason: null } : { status: "skipped", reason: skipNote(skip) };
+    if (skip === undefined) left--;
+    coming.push({ at: formatInstant(atMs), status: fate.status, execution_id: null, reason: fate.reason, lateness_ms: null });
+  }
+  return coming;
+}

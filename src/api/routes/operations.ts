@@ -1,0 +1,156 @@
+// Owns: the routes of operations on many jobs: each is begun by one request, and goes on by itself until it has come by all jobs, whoever
+// leads the cluster meanwhile. What it does is src/jobs/apply/applyoperations.ts's.
+
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { BackfillOf, Selection } from "../../jobs/tables/operations.ts";
+import type { OperationView } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import type { Json } from "../present.ts";
+import { read, span, startTimeSpan } from "../reading.ts";
+import type { Reader } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Call, Result, Route } from "../registry.ts";
+import { backfill, newOperation, noQuery, readQuery } from "../schemas.ts";
+import type { BackfillBody, NewOperationBody } from "../schemas.ts";
+import { shownRefusal } from "../responses/stored-errors.ts";
+
+export function operationRoutes(backend: Backend): readonly Route[] {
+  const path = `${PREFIX}/operations`;
+  const one = `${path}/{operation_id}`;
+  return [
+    route({
+      method: "POST", path, permission: "jobs:trigger", reach: "any", change: true, audit: "command",
+      summary: "Starts an operation that pauses, resumes, cancels, triggers or redrives the selected jobs, and returns its id",
+      body: newOperation, query: noQuery, answers: { 202: answers.operation },
+      handle: (call) => begin(backend, call),
+    }),
+    route({
+      method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
+      summary: "Lists operations running or finished in the last day, newest first. Callers limited to some namespaces see only their own",
+      query: readQuery, answers: { 200: answers.operations },
+      handle: async ({ query, origin }) => {
+        const { answer, headers } = await read(backend, origin, { kind: "operations" }, query.consistency);
+        return { body: answer.operations.map(presentOperation), headers };
+      },
+    }),
+    route({
+      method: "GET", path: one, permission: "jobs:read", reach: "list", change: false, summary: "Returns an operation's progress",
+      query: readQuery, answers: { 200: answers.operation },
+      handle: async ({ param, query, origin }) => {
+        const id = param("operation_id");
+        const { answer, headers } = await read(backend, origin, { kind: "operations", number: Number(id) }, query.consistency);
+        return { body: presentOperation(answer.operations[0] ?? unknown(id)), headers };
+      },
+    }),
+    route({
+      method: "POST", path: `${one}/cancel`, permission: "jobs:trigger", reach: "any", change: true, audit: "command",
+      summary: "Stops an operation. What it has already done is not undone",
+      query: noQuery, answers: { 200: answers.operation },
+      handle: async ({ param, origin }) => {
+        const id = param("operation_id");
+        await known(backend, id, origin);
+        await backend.change({ kind: "end_operation", number: Number(id) }, origin);
+        return { body: presentOperation(await known(backend, id, origin)) };
+      },
+    }),
+  ];
+}
+
+/** Due times of the past, run after all. */
+export function backfillRoutes(backend: Backend, system: System): readonly Route[] {
+  return [
+    route({
+      method: "POST", path: `${PREFIX}/jobs/{job_id}/backfill`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
+      summary: "Starts a backfill of past scheduled times, oldest first, using the current schedule. Returns an operation",
+      body: backfill, query: noQuery, answers: { 202: answers.operation },
+      handle: (call) => beginBackfill(backend, system, call),
+    }),
+  ];
+}
+
+async function beginBackfill(backend: Backend, system: System, { body, param, origin }: Call<BackfillBody, unknown>): Promise<Result> {
+  const jobId = param("job_id");
+  const { only = "missing", max_concurrent: most = 1, dry_run: isDry } = body;
+  const nowMs = system.wallMs();
+  const { fromMs = 0, toMs = nowMs } = span(body.from, body.to);
+  if (toMs > nowMs) {
+    throw new PawlError("unprocessable", "to: can't be in the future; later runs start on schedule", { field: "to" });
+  }
+  const asked = { kind: "due_times", jobId, fromMs, toMs, isAll: only === "all" } as const;
+  const { found } = (await read(backend, origin, asked)).answer;
+  if (found === undefined) throw new PawlError("not_found", `there is no job ${jobId} with a schedule`, { field: "job_id" });
+  const { times, count, isMore, uid } = found;
+  if (count > limits.backfillTimesMax) {
+    const there = `${isMore ? "more than " : ""}${count} runs are ${only === "all" ? "in this range" : "missing"}`;
+    const way = `but a backfill is limited to ${limits.backfillTimesMax}; choose a shorter range`;
+    throw new PawlError("unprocessable", `from: ${there}, ${way}`, { field: "from" });
+  }
+  const change = { kind: "backfill", jobId, times, fromMs, toMs, most, isDry, uid } as const;
+  const { jobId: id = "", index } = await backend.change(change, origin);
+  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(await known(backend, id, "itself")) };
+}
+
+export async function known(backend: Backend, id: string, reader: Reader, namespaces?: readonly string[]): Promise<OperationView> {
+  const { answer } = await read(backend, reader, { kind: "operations", number: Number(id), ...(namespaces && { namespaces }) });
+  return answer.operations[0] ?? unknown(id);
+}
+
+function unknown(id: string): never {
+  const kept = `the newest ${limits.operationsKeptMax} are kept for a day after they finish`;
+  throw new PawlError("not_found", `there is no operation ${id}; ${kept}`, { field: "operation_id" });
+}
+
+async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
+  const { action, all, rate, dry_run: isDry, running, dependants } = body;
+  const { job_type: jobType, last_status: lastStatus, start_time: start, ...others } = body.select;
+  if (action === "redrive" && start !== undefined) {
+    throw new PawlError("unprocessable", "select.start_time: a redrive can't select by the next run", { field: "select.start_time" });
+  }
+  if (action === "redrive" && lastStatus !== undefined) {
+    const field = "select.last_status";
+    throw new PawlError("unprocessable", `${field}: a redrive selects dead letters, so it can't select by the last run`, { field });
+  }
+  const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
+  const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSaid(value)));
+  if (Object.keys(select).length === 0 && all !== true) {
+    throw new PawlError("unprocessable", 'select: is empty; to select all jobs, set "all": true', { field: "select" });
+  }
+  if (action !== "cancel" && (running ?? dependants) !== undefined) {
+    const field = running === undefined ? "dependants" : "running";
+    throw new PawlError("unprocessable", `${field}: only applies to cancel`, { field });
+  }
+  const also = { ...(running === "cancel" ? { running } : {}), ...(dependants === undefined ? {} : { dependants }) };
+  const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);
+  const seen = caller.rights.where("jobs:read");
+  const operation = await known(backend, id, "itself", seen && [...seen]);
+  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(operation) };
+}
+
+/** No labels are no selection. */
+function isSaid(value: unknown): boolean {
+  return value !== undefined && (typeof value !== "object" || Object.keys(value ?? {}).length > 0);
+}
+
+export function presentOperation(operation: OperationView): Json {
+  const { number, action, select, isDry = false, rate, endedAtMs, reason, by, beganAtMs, done, refused, left, refusals } = operation;
+  const { jobType, lastStatus, due, ...named } = select;
+  const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
+  const renamed = Object.entries({ job_type: jobType, last_status: lastStatus, start_time: start }).filter(([, value]) => isSaid(value));
+  const { backfill: of } = operation;
+  return {
+    operation_id: String(number), action, select: { ...named, ...Object.fromEntries(renamed) },
+    dry_run: isDry, rate: rate ?? null,
+    status: endedAtMs === 0 ? "running" : reason === undefined ? "done" : "cancelled", reason: reason ?? null,
+    began_by: by.principal, began_at: formatInstant(beganAtMs), ended_at: endedAtMs === 0 ? null : formatInstant(endedAtMs),
+    done, refused, left, refusals: refusals.map(({ jobId, code, message }) => ({ job_id: jobId, code, message: shownRefusal(message) })),
+    ...(of === undefined ? {} : { backfill: presentBackfill(of) }),
+  };
+}
+
+function presentBackfill({ jobId, fromMs, toMs, count, most }: BackfillOf): Json {
+  return { job_id: jobId, from: formatInstant(fromMs), to: formatInstant(toMs), due_times: count, max_concurrent: most };
+}

@@ -1,0 +1,64 @@
+// Owns: the routes that stop new starts at a node, or everywhere, and let them go on. What runs is left alone.
+
+import { PawlError } from "../../base/errors.ts";
+import { settingNames } from "../../jobs/tables/settings.ts";
+import type { Change } from "../../jobs/views.ts";
+import type { System } from "../../system.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import { read } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Call, Route } from "../registry.ts";
+import { halting, noQuery } from "../schemas.ts";
+
+export function haltRoutes(backend: Backend, system: System): readonly Route[] {
+  const node = `${PREFIX}/nodes/{node_id}`;
+  const admin = {
+    method: "POST", permission: "cluster:operate", reach: "cluster", change: true, audit: "command", query: noQuery,
+  } as const;
+  const withReason = { body: halting, revised: (body: unknown) => body ?? {} } as const;
+  const halt = ({ body: { reason = "" }, origin }: Call<{ reason?: string }, unknown>): object => {
+    return { reason, by: origin.principal, atMs: system.wallMs() };
+  };
+  const set = (name: string, value: object | undefined, what: string): Change => ({ kind: "set", name, value, what });
+  return [
+    route({
+      ...admin, ...withReason, path: `${node}/drain`, answers: { 200: answers.nodeDrained },
+      summary: "Drains a node: it gets no new work until resumed. Running attempts continue, and leadership moves to another member",
+      handle: async (call) => {
+        const id = await knownNode(backend, call.param("node_id"));
+        await backend.change(set(settingNames.nodeHalt(id), halt(call), "drain"), call.origin);
+        return { body: { status: "draining", node_id: id } };
+      },
+    }),
+    route({
+      ...admin, path: `${node}/resume`, answers: { 200: answers.nodeResumed }, summary: "Resumes a drained node",
+      handle: async ({ param, origin }) => {
+        const id = await knownNode(backend, param("node_id"));
+        await backend.change(set(settingNames.nodeHalt(id), undefined, "drain"), origin);
+        return { body: { status: "resumed", node_id: id } };
+      },
+    }),
+    route({
+      ...admin, ...withReason, path: `${PREFIX}/cluster/pause`, answers: { 200: answers.clusterPaused },
+      summary: "Pauses the cluster: nothing starts until it is resumed. Running attempts continue, and due runs wait",
+      handle: async (call) => {
+        await backend.change(set(settingNames.halt, halt(call), "pause"), call.origin);
+        return { body: { status: "paused" } };
+      },
+    }),
+    route({
+      ...admin, path: `${PREFIX}/cluster/resume`, answers: { 200: answers.clusterResumed }, summary: "Resumes the cluster",
+      handle: async ({ origin }) => {
+        await backend.change(set(settingNames.halt, undefined, "pause"), origin);
+        return { body: { status: "resumed" } };
+      },
+    }),
+  ];
+}
+
+async function knownNode(backend: Backend, id: string): Promise<string> {
+  const { answer } = await read(backend, "itself", { kind: "nodes" });
+  if (answer.nodes.some(({ nodeId }) => nodeId === id)) return id;
+  throw new PawlError("not_found", `there is no node ${id}; list the nodes with \`pawl node ls\``, { field: "node_id" });
+}

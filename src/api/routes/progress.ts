@@ -1,0 +1,104 @@
+// Owns: the routes by which work says how far it has got, and that it is alive: for targets of http jobs, and whatever else does the work
+// of an attempt elsewhere. What runs in a node's own process has context.save() and context.heartbeat().
+// - Only the newest attempt is heard: an older one is told so, and stops.
+// (P2) Nobody is told to stop by a node that is behind: what it does not know yet is asked of the leader.
+
+import { PawlError } from "../../base/errors.ts";
+import { parseToken } from "../../base/token.ts";
+import type { Consistency, ExecutionView } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import { checkpointText } from "../../worker/checkpoints.ts";
+import type { Requester } from "../access/authentication.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import { changed } from "../responses/change-result.ts";
+import { Throttle } from "../http/throttle.ts";
+import { read } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Call, Route } from "../registry.ts";
+import { beating, noQuery, saving } from "../schemas.ts";
+
+export function progressRoutes(backend: Backend, system: System): readonly Route[] {
+  const one = `${PREFIX}/executions/{execution_id}`;
+  const throttle = new Throttle(system, limits.progressEveryMs, limits.progressThrottledMax);
+  return [
+    route({
+      method: "POST", path: `${one}/checkpoint`, permission: "executions:report", reach: "execution", change: true, audit: "never",
+      summary: `Saves a checkpoint for the next attempt to start from: up to ${limits.progressMaxBytes} bytes, at most once a second`,
+      body: saving, query: noQuery, answers: { 200: answers.checkpointSaved },
+      handle: async (call) => {
+        const executionId = call.param("execution_id");
+        const text = checkpointText(call.body.checkpoint);
+        const token = tokenOf(call);
+        // Of one that has ended the leader knows no namespace.
+        if (call.caller.rights.where("executions:report") !== undefined) {
+          await checkMayReport(backend, executionId, await find(backend, executionId, "linearizable"), call.caller);
+        }
+        throttle.take(executionId, "an execution's checkpoint");
+        const result = await changed(backend, { kind: "save", executionId, token, text }, call.origin);
+        // It is a sign of life, too; what is not heard of it is heard of the next one.
+        await beat(backend, await find(backend, executionId, "stale"), token).catch(ignoreRefusal);
+        return result;
+      },
+    }),
+    route({
+      method: "POST", path: `${one}/heartbeat`, permission: "executions:report", reach: "execution", change: false,
+      summary: "Sends a heartbeat, for a job with a heartbeat_timeout. If the response has `cancelling`, the attempt must stop",
+      body: beating, revised: (body) => (body ? undefined : {}), query: noQuery, answers: { 200: answers.heartbeatTaken },
+      handle: async (call) => {
+        const executionId = call.param("execution_id");
+        const seen = await find(backend, executionId, "stale");
+        const text = call.body.fencing_token ?? call.header("pawl-fencing-token");
+        const isKnown = seen?.nodeId !== undefined && seen.fencingToken === text;
+        const execution = isKnown ? seen : await find(backend, executionId, "linearizable");
+        await checkMayReport(backend, executionId, execution, call.caller);
+        const status = await beat(backend, execution, tokenOf(call));
+        return { body: { status, execution_id: executionId } };
+      },
+    }),
+  ];
+}
+
+async function find(backend: Backend, executionId: string, consistency: Consistency): Promise<ExecutionView | undefined> {
+  return (await read(backend, "itself", { kind: "execution", executionId }, consistency)).answer.execution;
+}
+
+/** Tells the node that runs an attempt. Returns what is to become of it. */
+async function beat(backend: Backend, execution: ExecutionView | undefined, token: number): Promise<"running" | "cancelling"> {
+  const { status, nodeId, executionId = "", fencingToken = "0" } = execution ?? {};
+  if (parseToken(fencingToken).counter !== token) {
+    throw new PawlError("stale_token", "this fencing token is no longer the execution's newest; stop the attempt");
+  }
+  if ((status !== "running" && status !== "cancelling") || nodeId === undefined) {
+    throw new PawlError("conflict", `the execution isn't running: its status is ${status}`);
+  }
+  await backend.heartbeat(nodeId, executionId, token);
+  return status;
+}
+
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof PawlError)) throw error;
+}
+
+/** Of the body, or of the header that came with the work. */
+function tokenOf({ body, header }: Call<{ readonly fencing_token?: string }, unknown>): number {
+  const text = body.fencing_token ?? header("pawl-fencing-token");
+  if (text !== undefined) return parseToken(text).counter;
+  const how = "send the Pawl-Fencing-Token header that came with the attempt";
+  throw new PawlError("invalid", `fencing_token: ${how}`, { field: "fencing_token" });
+}
+
+/** Work that only reports needs to see nothing of its namespace. */
+async function checkMayReport(
+  backend: Backend, executionId: string, execution: ExecutionView | undefined, { rights, name }: Requester,
+): Promise<void> {
+  if (execution !== undefined && rights.where("executions:report") === undefined) return;
+  const { job } = execution === undefined ? {} : (await read(backend, "itself", { kind: "job", jobId: execution.jobId }, "stale")).answer;
+  const space = job?.spec.namespace;
+  if (space !== undefined && rights.may("executions:report", space)) return;
+  if (space !== undefined && rights.may("executions:read", space)) {
+    throw new PawlError("forbidden", `${name} lacks executions:report in ${space}`);
+  }
+  throw new PawlError("not_found", `there is no execution ${executionId}`, { field: "execution_id" });
+}

@@ -1,0 +1,152 @@
+// Owns: the routes of secrets, and that a job refers to none that is not there. A value is encrypted as soon as it arrives.
+// (S1) No answer holds a value, nor does the log: also not the hash of a body by which an Idempotency-Key is compared.
+
+import { hash } from "node:crypto";
+import { PawlError } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import { everything } from "../../jobs/access.ts";
+import type { Rights } from "../../jobs/access.ts";
+import { BulkWriter, Bulk } from "../../jobs/bulk.ts";
+import type { ChangeOrigin, SecretView } from "../../jobs/views.ts";
+import { secretNamesIn } from "../../jobs/views/abouts.ts";
+import type { JobSpec } from "../../definition/spec.ts";
+import { limits } from "../../limits.ts";
+import { mayRefer } from "../../worker/secrets/references.ts";
+import { usualNamespace } from "../access/new-jobs.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import type { ReadChunk } from "../bulkchunk.ts";
+import type { Json } from "../present.ts";
+import { nextLink, pageLimit, pagesSummary, read } from "../reading.ts";
+import type { Reader } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { newSecret, secretQuery, secretsQuery } from "../schemas.ts";
+
+export function secretRoutes(backend: Backend): readonly Route[] {
+  const path = `${PREFIX}/secrets`;
+  const one = `${path}/{secret}`;
+  return [
+    route({
+      method: "GET", path, permission: "secrets:write", reach: "list", change: false,
+      summary: `Lists secrets by namespace and name, without their values. ${pagesSummary}`,
+      query: secretsQuery, answers: { 200: answers.secrets },
+      handle: async ({ query, url, origin }) => {
+        const { namespace, cursor } = query;
+        const asked = { kind: "secrets", namespace, limit: pageLimit(query.limit), cursor } as const;
+        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const body = answer.page.items.map((each) => presentSecret(backend, each));
+        return { body, headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
+      },
+    }),
+    route({
+      method: "GET", path: one, permission: "secrets:write", reach: "list", change: false, summary: "Returns a secret, without its value",
+      query: secretQuery, answers: { 200: answers.secret },
+      handle: async ({ param, query, origin, caller }) => {
+        const [namespace, name] = [query.namespace ?? usualNamespace(caller, "secrets:write"), param("secret")];
+        const { answer, headers } = await read(backend, origin, { kind: "secrets", namespace, name, limit: 1 }, query.consistency);
+        const [secret] = answer.page.items;
+        if (secret === undefined) throw missing(namespace, name);
+        return { body: presentSecret(backend, secret), headers };
+      },
+    }),
+    route({
+      method: "PUT", path: one, permission: "secrets:write", reach: "body", change: true, audit: "command", isSecret: true,
+      summary: "Sets a secret. Jobs in its namespace use it from their next start. The API never returns the value",
+      body: newSecret, query: secretQuery, answers: { 200: answers.secretSet },
+      handle: async ({ param, query, body, origin, caller }) => {
+        const { namespace = query.namespace ?? usualNamespace(caller, "secrets:write"), value } = body;
+        const name = param("secret");
+        checkValue(value);
+        const sealed = backend.encrypt(namespace, name, value);
+        const { index } = await backend.change({ kind: "secret", namespace, name, sealed }, keyed(backend, origin));
+        const revision = (await found(backend, origin, namespace, name))?.revision ?? 0;
+        return { body: { name, namespace, revision }, headers: { "pawl-applied-index": String(index) } };
+      },
+    }),
+    route({
+      method: "DELETE", path: one, permission: "secrets:write", reach: "body", change: true, audit: "command",
+      summary: "Deletes a secret; jobs that refer to it fail until it is set again",
+      query: secretQuery, answers: { 200: answers.secretDeleted },
+      handle: async ({ param, query, origin, caller }) => {
+        const { namespace = usualNamespace(caller, "secrets:write") } = query;
+        const name = param("secret");
+        const { index } = await backend.change({ kind: "secret", namespace, name, sealed: undefined }, origin);
+        return { body: { status: "deleted", name, namespace }, headers: { "pawl-applied-index": String(index) } };
+      },
+    }),
+  ];
+}
+
+function checkValue(value: string): void {
+  const bytes = Buffer.byteLength(value);
+  if (bytes >= limits.secretMinBytes && bytes <= limits.secretMaxBytes) return;
+  const why = `must be ${limits.secretMinBytes} to ${limits.secretMaxBytes} bytes, not ${bytes}`;
+  throw new PawlError("unprocessable", `value: ${why}; very short secrets can't be masked in output`, { field: "value" });
+}
+
+/** (S1) */
+function keyed(backend: Backend, origin: ChangeOrigin): ChangeOrigin {
+  if (origin.bodyHash === undefined) return origin;
+  return { ...origin, bodyHash: hash("sha256", `${backend.clusterKeys()[0]} ${origin.bodyHash}`) };
+}
+
+async function found(backend: Backend, reader: Reader, namespace: string, name: string): Promise<SecretView | undefined> {
+  return (await read(backend, reader, { kind: "secrets", namespace, name, limit: 1 })).answer.page.items[0];
+}
+
+function missing(namespace: string, name: string): PawlError {
+  return new PawlError("not_found", `there is no secret ${name} in ${namespace}; create it with \`pawl secret set\``, { field: "secret" });
+}
+
+function presentSecret(backend: Backend, { namespace, name, revision, atMs, by, sealed }: SecretView): Json {
+  const readable = backend.canDecrypt(namespace, name, sealed);
+  return { name, namespace, revision, readable, updated_at: formatInstant(atMs), updated_by: by };
+}
+
+/**
+ * Throws for a payload that refers to a secret which its namespace has not. Who may not write there learns nothing of its secrets: the
+ * leader refuses him.
+ */
+export async function checkSecrets(
+  backend: Backend, rights: Rights, { namespace, class: { jobType } }: Pick<JobSpec, "namespace" | "class">, payload: unknown,
+): Promise<void> {
+  if (!mayRefer(jobType) || !rights.may("jobs:write", namespace)) return;
+  for (const name of new Set(secretNamesIn(payload))) {
+    if ((await found(backend, "itself", namespace, name)) !== undefined) continue;
+    const why = `there is no secret ${name} in ${namespace}; create it with \`pawl secret set ${name} --namespace ${namespace}\``;
+    throw new PawlError("unprocessable", `payload: ${why}`, { field: "payload" });
+  }
+}
+
+/** A chunk of a list, of lines that the caller may make, without the lines that refer to secrets which are not there. */
+export async function withKnownSecrets(backend: Backend, read: ReadChunk, lines: Buffer): Promise<ReadChunk> {
+  if (read.batch === undefined || !lines.includes('"$secret"')) return read;
+  const bulk = new Bulk(read.batch);
+  const writer = new BulkWriter();
+  const refusals = new Map(read.refusals);
+  const places: number[] = [];
+  const known = new Map<string, PawlError | undefined>();
+  for (const [at, place] of read.places.entries()) {
+    const spec = bulk.spec(at);
+    const names = JSON.stringify([spec.namespace, spec.class.jobType, ...secretNamesIn(spec.payload)]);
+    if (!known.has(names)) known.set(names, await refusalOf(checkSecrets(backend, everything, spec, spec.payload)));
+    const refusal = known.get(names);
+    if (refusal !== undefined) refusals.set(place, refusal);
+    else {
+      writer.add(bulk.jobId(at), spec);
+      places.push(place);
+    }
+  }
+  return { ...read, refusals, places, batch: places.length === 0 ? undefined : writer.take() };
+}
+
+async function refusalOf(check: Promise<void>): Promise<PawlError | undefined> {
+  try {
+    await check;
+    return undefined;
+  } catch (error) {
+    if (error instanceof PawlError && error.code === "unprocessable") return error;
+    throw error;
+  }
+}

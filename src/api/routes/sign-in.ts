@@ -1,0 +1,150 @@
+// Owns: the routes by which people log in and out, in a browser or on a command line, and learn who they are. Who gets in is decided by
+// access/login-route.ts.
+
+import { formatInstant } from "../../base/time.ts";
+import { permissions } from "../../jobs/access.ts";
+import { settingNames } from "../../jobs/tables/settings.ts";
+import { limits } from "../../limits.ts";
+import type { Credential, Requester } from "../access/authentication.ts";
+import * as forms from "../access/schemas.ts";
+import { adminLogoutsIn, withoutLogin } from "../access/login-tokens.ts";
+import type { LogIn, LoginParts } from "../access/login-route.ts";
+import { ifNeeded, unlessLate } from "../access/audited-actions.ts";
+import type { Warn } from "../access/audited-actions.ts";
+import { grantsOf } from "../access/principals.ts";
+import { change, fieldsOf, merged, vouched } from "../access/principal-changes.ts";
+import * as answers from "../answers.ts";
+import { refuseCrossSite } from "../auth.ts";
+import type { Backend } from "../backend.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Call, Result, Route } from "../registry.ts";
+import { read } from "../reading.ts";
+import { newCode, noQuery } from "../schemas.ts";
+import { securedFor } from "../http/session-cookie.ts";
+
+const MINUTE_MS = 60_000;
+
+export type SignInParts = Pick<LoginParts, "rows" | "callers" | "codes" | "system"> & { readonly logIn: LogIn; readonly warn: Warn };
+
+export function signInRoutes(parts: SignInParts): readonly Route[] {
+  const { rows: { backend }, codes, system, warn } = parts;
+  return [
+    ...comingAndGoing(parts),
+    route({
+      method: "GET", path: `${PREFIX}/auth/me`, permission: "signed-in", reach: "any", change: false,
+      summary: "Returns the caller, their permissions, and the cluster they are calling",
+      query: noQuery, answers: { 200: answers.me },
+      handle: async ({ caller }) => ({ body: { ...about(caller, parts), ...(await askedNode(backend)) } }),
+    }),
+    route({
+      method: "POST", path: `${PREFIX}/auth/codes`, permission: "signed-in", reach: "any", change: false,
+      summary: "Creates a one-time code that logs a browser in as the caller, at this node",
+      body: newCode, query: noQuery, answers: { 201: answers.madeCode },
+      handle: async (call) => {
+        const { body, caller, origin } = call;
+        const { code, expiresAtMs } = codes.make(caller, credentialOf(call), (body.valid_minutes ?? limits.signInCodeMinutes) * MINUTE_MS);
+        const action = "dashboard.code";
+        const by = vouched(caller.name, origin, caller.via);
+        // People need the dashboard most when there is no majority, and a code gives them no new rights.
+        await unlessLate(backend.change({ kind: "record", action, permission: "cluster:read" }, by), { action, by }, system, warn);
+        return { status: 201, body: { code, expires_at: formatInstant(expiresAtMs) } };
+      },
+    }),
+  ];
+}
+
+function comingAndGoing(parts: SignInParts): readonly Route[] {
+  const { callers: { sessions }, logIn } = parts;
+  const open = { method: "POST", reach: "any", change: false, query: noQuery } as const;
+  return [
+    route({
+      ...open, path: `${PREFIX}/auth/login`, permission: "public", body: forms.login, answers: { 200: answers.signedIn },
+      summary: "Logs in with a name and password, a one-time code, or the admin token. A browser gets a cookie",
+      handle: async (call) => {
+        checkSite(call);
+        const who = await logIn.by(call.body, call.origin);
+        if ("kind" in who && call.body.cookie !== true) {
+          const { text, expiresAtMs } = sessions.logins.begin("terminal", who);
+          return { body: { name: who.name, expires_at: formatInstant(expiresAtMs), token: text } };
+        }
+        const { cookie, expiresAtMs } = "kind" in who ? sessions.begin(who) : who;
+        return { body: { name: who.name, expires_at: formatInstant(expiresAtMs) }, headers: setCookie(call, cookie) };
+      },
+    }),
+    route({
+      ...open, path: `${PREFIX}/auth/logout`, permission: "public", answers: { 200: answers.signedOut },
+      summary: "Logs out: ends this login on every node",
+      handle: (call) => logOut(parts, call),
+    }),
+    route({
+      ...open, path: `${PREFIX}/auth/password`, permission: "signed-in", body: forms.newPassword, answers: { 200: answers.signedIn },
+      summary: "Changes your own password. Ends all your logins, and returns a new one",
+      handle: async ({ body: { password, new_password: next }, caller, origin, header }) => {
+        const user = await logIn.changePassword(caller.name, password, next, origin);
+        if (caller.isBrowser) {
+          const { cookie, expiresAtMs } = sessions.begin(user);
+          return { body: { name: user.name, expires_at: formatInstant(expiresAtMs) }, headers: setCookie({ header }, cookie) };
+        }
+        const { text, expiresAtMs } = sessions.logins.begin("terminal", user);
+        return { body: { name: user.name, expires_at: formatInstant(expiresAtMs), token: text } };
+      },
+    }),
+  ];
+}
+
+export function checkSite({ header }: Pick<Call<unknown, unknown>, "header">): void {
+  const host = header("host") ?? header(":authority") ?? "";
+  refuseCrossSite({ site: header("sec-fetch-site"), origin: header("origin"), host });
+}
+
+function setCookie({ header }: Pick<Call<unknown, unknown>, "header">, cookie: string): Record<string, string> {
+  return { "set-cookie": securedFor(header("origin"), cookie) };
+}
+
+function credentialOf({ header }: Pick<Call<unknown, unknown>, "header">): Credential {
+  return { authorization: header("authorization"), cookie: header("cookie") };
+}
+
+async function logOut(parts: SignInParts, call: Call<unknown, unknown>): Promise<Result> {
+  checkSite(call);
+  const { callers } = parts;
+  const caller = callers.find(credentialOf(call));
+  if (caller === undefined) callers.needCaughtUp();
+  else await endLogin(parts, caller, call);
+  return { body: { status: "signed_out" }, headers: setCookie(call, callers.sessions.ended()) };
+}
+
+/** It ends for whoever has a copy, too. */
+async function endLogin(
+  { rows, system }: SignInParts, { name, number, via, login }: Requester, call: Call<unknown, unknown>,
+): Promise<void> {
+  if (login === undefined) return;
+  const origin = vouched(name, call.origin, via);
+  const row = rows.people.of(number)?.row;
+  if (row !== undefined) {
+    return change(rows, row.name, (present) => ({ ...fieldsOf(present), ...withoutLogin(present, login, system.wallMs()) }), origin);
+  }
+  await merged(rows.backend, origin, () => {
+    const state = rows.backend.loginState();
+    const present = adminLogoutsIn(state);
+    const value = { ...present, ...withoutLogin(present, login, system.wallMs()) };
+    return { kind: "set", name: settingNames.adminLogouts, what: "logout", value, from: state.adminLogouts };
+  }).catch(ifNeeded);
+}
+
+function about({ name, number, rights, via, expiresAtMs }: Requester, { callers: { people } }: SignInParts): object {
+  const known = people.of(number);
+  const grants = known === undefined ? ["admin@*"] : grantsOf(known);
+  return {
+    name, may: permissions.filter((each) => rights.mayAnywhere(each)), grants, via: via ?? null,
+    may_everywhere: permissions.filter((each) => rights.may(each, "*")),
+    expires_at: expiresAtMs === undefined ? null : formatInstant(expiresAtMs),
+    ...(known?.row.company && { company: true }),
+  };
+}
+
+async function askedNode(backend: Backend): Promise<object> {
+  const { selfId, version } = backend.memberApi();
+  const { cluster } = (await read(backend, "itself", { kind: "cluster" }, "stale")).answer;
+  return { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name }, ...(backend.inbox && { inbox: true }) };
+}

@@ -1,0 +1,203 @@
+// Owns: the routes that tell how things stand, what happened and what is coming: live figures, activity by minute, the forecast.
+// Each is of the namespaces that the caller may see.
+// (I1) However many look on, the core is asked for its figures once a second for all who may see the same, and not at all while nobody
+//      does.
+
+import { Readable } from "node:stream";
+import Type from "typebox";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { ActivityView, ClusterView } from "../../jobs/views.ts";
+import type { HeldBackView } from "../../jobs/views/heldbackview.ts";
+import { limits } from "../../limits.ts";
+import type { System, Timer } from "../../system.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import { presentHalt } from "../present.ts";
+import { writeForecast } from "../responses/forecast-json.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { read, span } from "../reading.ts";
+import { activityQuery, forecastQuery, noQuery } from "../schemas.ts";
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 3_600_000;
+/** A frame stays small; all of the reason is told by the cluster's route. */
+const REASON_CHARS = 200;
+
+const ofSeen = "Counts cover the namespaces that the caller can see";
+
+export type Insight = {
+  readonly routes: readonly Route[];
+  /** Ends every stream, so that the server can close. */
+  close(): void;
+};
+
+export function insight(backend: Backend, system: System): Insight {
+  const live = new Streams(backend, system);
+  const routes = [
+    route({
+      method: "GET", path: `${PREFIX}/live`, permission: "cluster:read", reach: "list", change: false,
+      summary: `Streams the status once a second, as server-sent events named live. ${ofSeen}; slots, members and pauses are cluster-wide`,
+      query: noQuery, answers: { 200: Type.String() }, contentType: "text/event-stream",
+      handle: ({ caller: { rights } }) => {
+        const body = live.open(rights.where("cluster:read"));
+        return { body, contentType: "text/event-stream", headers: { "x-accel-buffering": "no" } };
+      },
+    }),
+    route({
+      method: "GET", path: `${PREFIX}/activity`, permission: "executions:read", reach: "list", change: false, isShared: true,
+      summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${ofSeen}`,
+      query: activityQuery, answers: { 200: answers.activity },
+      handle: async ({ query, origin }) => {
+        const { fromMs, toMs } = spanOf(query, system.wallMs() - 8 * HOUR_MS, system.wallMs());
+        const stepMs = (query.step_minutes ?? 5) * MINUTE_MS;
+        const startMs = Math.floor(fromMs / stepMs) * stepMs;
+        if ((toMs - startMs) / stepMs > limits.stepsMax) throw tooMany("step_minutes", "use longer steps or a shorter range");
+        const found = await read(backend, origin, { kind: "activity", fromMs: startMs, toMs, stepMs }, "stale");
+        return { body: presentActivity(found.answer.activity, startMs, toMs, stepMs), headers: found.headers };
+      },
+    }),
+    route({
+      method: "GET", path: `${PREFIX}/forecast`, permission: "jobs:read", reach: "list", change: false, isShared: true,
+      summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${ofSeen}`,
+      query: forecastQuery, answers: { 200: answers.forecast },
+      handle: async ({ query, origin }) => {
+        const { fromMs, toMs } = spanOf(query, system.wallMs(), system.wallMs() + 24 * HOUR_MS);
+        const found = await read(backend, origin, { kind: "forecast", fromMs, toMs, queue: query.queue }, "stale");
+        const body = await writeForecast(found.answer.forecast, toMs, system);
+        return { body, contentType: "application/json; charset=utf-8", headers: found.headers };
+      },
+    }),
+  ];
+  return { routes, close: () => live.close() };
+}
+
+function spanOf(query: { from?: string; to?: string }, otherwiseFromMs: number, otherwiseToMs: number): { fromMs: number; toMs: number } {
+  const { fromMs = otherwiseFromMs, toMs = otherwiseToMs } = span(query.from, query.to);
+  return { fromMs, toMs };
+}
+
+function tooMany(field: string, next: string): PawlError {
+  return new PawlError("invalid", `${field}: the result is limited to ${limits.stepsMax} steps; ${next}`, { field });
+}
+
+function presentActivity({ sinceMs, steps }: ActivityView, fromMs: number, toMs: number, stepMs: number): object {
+  return {
+    from: formatInstant(fromMs),
+    to: formatInstant(toMs),
+    step_minutes: stepMs / MINUTE_MS,
+    counted_since: formatInstant(sinceMs),
+    steps: steps.map(({ atMs, ...counts }) => ({ at: formatInstant(atMs), ...counts })),
+  };
+}
+
+function presentHeldBack({ reasons, lateMs, stranded: { count, jobs } }: HeldBackView): object {
+  const named = jobs.map(({ jobId, text }) => ({ job_id: jobId, text: text.slice(0, REASON_CHARS) }));
+  return { waiting_by_reason: reasons ?? null, unheld_late_p99_ms: lateMs ?? null, ...(count > 0 && { no_node: { count, jobs: named } }) };
+}
+
+/** (I1) */
+class Streams {
+  private readonly backend: Backend;
+  private readonly system: System;
+  /** By the namespaces that are in them. */
+  private readonly bySpaces = new Map<string, LiveFigures>();
+
+  constructor(backend: Backend, system: System) {
+    this.backend = backend;
+    this.system = system;
+  }
+
+  /** `seen`: undefined for all namespaces. */
+  open(seen: ReadonlySet<string> | undefined): Readable {
+    const open = [...this.bySpaces.values()].reduce((sum, { readers }) => sum + readers.size, 0);
+    if (open >= limits.streamsMax) throw new PawlError("overloaded", `this node already has ${limits.streamsMax} open live streams`);
+    const namespaces = seen && [...seen].sort();
+    const key = namespaces?.join(" ") ?? "*";
+    const live = this.bySpaces.get(key) ?? new LiveFigures(this.backend, this.system, namespaces, () => this.bySpaces.delete(key));
+    this.bySpaces.set(key, live);
+    return live.open();
+  }
+
+  close(): void {
+    for (const live of this.bySpaces.values()) live.close();
+  }
+}
+
+class LiveFigures {
+  private readonly backend: Backend;
+  private readonly system: System;
+  private readonly namespaces: readonly string[] | undefined;
+  private readonly left: () => void;
+  readonly readers = new Set<Readable>();
+  private timer: Timer | undefined;
+  /** For who comes in between; a comment until there is a first one. */
+  private newest = ": soon\n\n";
+  private last: { readonly started: number; readonly atMs: number } | undefined;
+
+  /** `left`: called when the last reader has left. */
+  constructor(backend: Backend, system: System, namespaces: readonly string[] | undefined, left: () => void) {
+    this.backend = backend;
+    this.system = system;
+    this.namespaces = namespaces;
+    this.left = left;
+  }
+
+  open(): Readable {
+    const reader = new Readable({ read: () => undefined, highWaterMark: limits.streamBufferMaxBytes });
+    this.readers.add(reader);
+    reader.once("close", () => {
+      this.readers.delete(reader);
+      if (this.readers.size > 0) return;
+      this.timer?.cancel();
+      this.left();
+    });
+    if (this.timer === undefined) this.look();
+    else reader.push(this.newest);
+    return reader;
+  }
+
+  private look(): void {
+    this.timer = this.system.after(limits.liveStepMs, () => this.look());
+    read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces, withHeldBack: true }, "stale").then(
+      ({ answer }) => this.tell(`event: live\ndata: ${JSON.stringify(this.frame(answer.cluster))}\n\n`),
+      // The connection stands, and shows that nothing is known: a page says so by the age of what it has.
+      (error: unknown) => this.tell(`: ${messageOf(error).replaceAll("\n", " ")}\n\n`),
+    );
+  }
+
+  /** A reader that does not keep up misses frames: only the newest is worth anything. */
+  private tell(text: string): void {
+    this.newest = text;
+    for (const reader of this.readers) if (reader.readableLength < limits.streamBufferMaxBytes / 2) reader.push(text);
+  }
+
+  private frame({ figures, members, leaderId, halt }: ClusterView): object {
+    const atMs = this.system.wallMs();
+    const { last } = this;
+    const passedS = last === undefined ? 0 : (atMs - last.atMs) / 1000;
+    this.last = { started: figures.started, atMs };
+    return {
+      at: formatInstant(atMs),
+      running: figures.running,
+      slots: figures.slots,
+      queued: figures.queued,
+      retrying: figures.retrying,
+      due_waiting: figures.dueWaiting,
+      started_per_second: passedS > 0 ? Math.max(0, Math.round((10 * (figures.started - (last?.started ?? 0))) / passedS) / 10) : null,
+      late_p99_ms: figures.lateMs ?? null,
+      ...(figures.heldBack && presentHeldBack(figures.heldBack)),
+      jobs: figures.jobs,
+      failing: figures.failing,
+      ...(figures.deadLetters !== undefined && { dead_letters: figures.deadLetters }),
+      members: { healthy: members.filter(({ healthy }) => healthy).length, all: members.length },
+      leader_id: leaderId ?? null,
+      paused: presentHalt(halt && { ...halt, reason: halt.reason.slice(0, REASON_CHARS) }),
+    };
+  }
+
+  close(): void {
+    for (const reader of this.readers) reader.destroy();
+  }
+}

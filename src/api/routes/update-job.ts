@@ -1,0 +1,147 @@
+// Owns: PUT /jobs/{job_id}: a change is completed with what the job has, and tells the leader what it was made from.
+// (U1) A change that was made from a job which has become another one since is not done. Without a condition of the caller's it is made
+//      again, a bounded number of times.
+// (U2) Before a refusal that comes from what the job is now, the log is asked for the Idempotency-Key: a request that was done once
+//      gets its first answer, whatever has become of the job (H11a).
+
+import { PawlError } from "../../base/errors.ts";
+import type { ChangeOrigin, JobVersion, JobView } from "../../jobs/views.ts";
+import type { JobPatch } from "../../definition/spec.ts";
+import { secretNamesIn } from "../../jobs/views/abouts.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import type { Requester } from "../access/authentication.ts";
+import { scoped } from "../access/new-jobs.ts";
+import type { Backend } from "../backend.ts";
+import { changed, changedJob, isNotFound, notThere } from "../responses/change-result.ts";
+import { mergedChange } from "../job-input/merge-patch.ts";
+import { jobPatchOf } from "../parse.ts";
+import { changeWithoutPhrase } from "../job-input/phrases.ts";
+import { presentMergeable } from "../present.ts";
+import { HttpRefusal } from "../problem.ts";
+import { read } from "../reading.ts";
+import type { Call, Result } from "../registry.ts";
+import type { JobChangeBody } from "../schemas.ts";
+import { checkSecrets } from "./secrets.ts";
+import { isWhole } from "../job-input/complete-patch.ts";
+import { refuseCopy } from "../job-input/every-node.ts";
+import { withoutPayloadDetails } from "../job-input/redacted-errors.ts";
+
+/** What the caller made the change from, by If-Match or the field `revision`: one of these versions. */
+type Condition = readonly { readonly uid: number | undefined; readonly revision: number }[];
+
+/** For If-Match: the version of the definition, which no later one has, also of a job that was made anew. */
+export function etagOf({ uid, revision }: JobVersion): string {
+  return `"${uid}.${revision}"`;
+}
+
+export async function updateJob(backend: Backend, system: System, call: Call<JobChangeBody, unknown>): Promise<Result> {
+  const { body, param, header, origin, caller } = call;
+  const jobId = param("job_id");
+  refuseCopy(jobId, "change");
+  if (body.job_id !== undefined && body.job_id !== jobId) {
+    throw new PawlError("invalid", "job_id: differs from the id in the path; a job's id can't be changed", { field: "job_id" });
+  }
+  const condition = conditionOf(header("if-match"), body.revision);
+  for (let tries = 1; ; tries++) {
+    const isRead = condition !== undefined || needsJob(body) || body.alert !== undefined;
+    const job = isRead ? (await read(backend, origin, { kind: "job", jobId })).answer.job : undefined;
+    const isThere = job !== undefined && job.endedAtMs === undefined;
+    const made = madeFrom(backend, body, jobId, job, condition, system.wallMs());
+    if (made instanceof PawlError) {
+      if (!isRead) throw made;
+      if (!isThere) return firstAnswer(backend, origin, notThere(jobId, job));
+      const shown = withoutPayloadDetails(made, caller.rights, job.spec.namespace, "the current one isn't valid with this change");
+      return firstAnswer(backend, origin, body.payload === undefined ? shown : made);
+    }
+    const patch = job === undefined ? made : scoped(made, job.spec.namespace, caller);
+    const change = { kind: "update", jobId, patch, ...(job && { from: { uid: job.uid, revision: job.revision } }) } as const;
+    if (!isThere) return changedJob(backend, change, origin);
+    try {
+      await checkNamed(backend, caller, jobId, job, made);
+    } catch (refusal) {
+      return firstAnswer(backend, origin, refusal);
+    }
+    try {
+      return await changed(backend, change, origin);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+    // It has become another one, or was deleted (U1): the next look tells.
+    if (tries >= limits.changeMergesMax) throw new PawlError("conflict", `${jobId} keeps changing; retry the update`);
+  }
+}
+
+/** Whether something that the change leaves out has a say in it. */
+function needsJob(body: JobChangeBody): boolean {
+  if (body.job_type === undefined && (body.exit_codes || body.status_codes)) return true;
+  if (body.inputs != null) return true;
+  return !isWhole(body) || typeof body.max_concurrent === "number" || (body.payload === undefined) !== (body.job_type === undefined);
+}
+
+/** The refusal is returned: another one may have to be said in its place (U2). Whether the job exists is not judged here. */
+function madeFrom(
+  backend: Backend, body: JobChangeBody, jobId: string, job: JobView | undefined, condition: Condition | undefined, nowMs: number,
+): JobPatch | PawlError {
+  try {
+    if (job !== undefined && condition !== undefined) checkCondition(condition, job);
+    const present = job && presentMergeable(job.spec);
+    const change = body.schedule ? { ...body, schedule: changeWithoutPhrase(body.schedule, present?.schedule, nowMs) } : body;
+    const patch = jobPatchOf(mergedChange(change, present), backend, nowMs, jobId, job?.spec);
+    checkPayload(backend, body, job);
+    return patch;
+  } catch (error) {
+    if (error instanceof PawlError) return error;
+    throw error;
+  }
+}
+
+/** Its secrets are those of its namespace, which may not have been looked at. */
+async function checkNamed(
+  backend: Backend, caller: Requester, jobId: string, job: JobView | undefined, { payload }: JobPatch,
+): Promise<void> {
+  if (secretNamesIn(payload).length === 0) return;
+  const { spec } = job ?? (await read(backend, caller, { kind: "job", jobId })).answer.job ?? {};
+  if (spec !== undefined) await checkSecrets(backend, caller.rights, spec, payload);
+}
+
+/** A payload fits a type, so one of both alone is checked with the other as it is now. */
+function checkPayload(backend: Backend, { job_type, payload }: JobChangeBody, job: JobView | undefined): void {
+  if (payload === undefined && job_type === undefined) return;
+  const isWhole = payload !== undefined && job_type !== undefined;
+  const jobType = job_type ?? job?.spec.class.jobType;
+  if (jobType === undefined || (!isWhole && job === undefined)) return;
+  const isAlert = job?.spec.schedule.kind === "alert";
+  backend.validatePayload(jobType, (payload === undefined ? job?.spec.payload : payload) ?? null, isAlert);
+}
+
+/** The answer that a request with this key got before, or else the refusal (U2). */
+export async function firstAnswer(backend: Backend, origin: ChangeOrigin, refusal: unknown): Promise<Result> {
+  if (origin.key === undefined) throw refusal;
+  try {
+    // No job has this id: only the key can be found.
+    return await changed(backend, { kind: "update", jobId: "", patch: {} }, origin);
+  } catch (error) {
+    throw isNotFound(error) ? refusal : error;
+  }
+}
+
+/** Also as a bare revision, and as weak, which proxies that compress make of it. */
+const TAG = /^(?:W\/)?"?(?:(\d{1,15})\.)?(\d{1,10})"?$/;
+
+export function conditionOf(header: string | undefined, told: number | undefined): Condition | undefined {
+  if (header === undefined || header.trim() === "*") return told === undefined ? undefined : [{ uid: undefined, revision: told }];
+  return header.split(",").map((text) => {
+    const [, uid, revision] = TAG.exec(text.trim()) ?? [];
+    if (revision !== undefined) return { uid: uid === undefined ? undefined : Number(uid), revision: Number(revision) };
+    const field = "If-Match";
+    throw new PawlError("invalid", `${field}: expected the job's ETag or revision, got ${JSON.stringify(text)}`, { field });
+  });
+}
+
+export function checkCondition(condition: Condition, { jobId, uid, revision }: JobView): void {
+  if (condition.some((from) => from.revision === revision && (from.uid ?? uid) === uid)) return;
+  const was = condition.map((from) => from.revision);
+  const since = was.includes(revision) ? "was deleted and recreated" : `is now at revision ${revision}, not ${was.join(" or ")}`;
+  throw new HttpRefusal(412, "conflict", "The job has changed", `${jobId} ${since}; reload it and make your change again`);
+}

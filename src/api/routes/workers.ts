@@ -1,0 +1,58 @@
+// Owns: the routes of workers that are no members: how they come in, and how many of them are wanted.
+
+import { formatDuration, parseDuration } from "../../base/time.ts";
+import { PawlError } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import * as answers from "../answers.ts";
+import type { Backend } from "../backend.ts";
+import { HttpRefusal } from "../problem.ts";
+import { read } from "../reading.ts";
+import { PREFIX, route } from "../registry.ts";
+import type { Route } from "../registry.ts";
+import { demandQuery, noQuery } from "../schemas.ts";
+import { WORKERS_PATH } from "../workers/websockets.ts";
+
+const wantedOf = [
+  "Returns how many worker slots with these tags are needed, for autoscaling.",
+  "It counts jobs whose required tags these satisfy, or without `tags`, jobs that require none.",
+  "That includes runs in progress, runs waiting for a slot, and runs forecast for the coming whole minutes.",
+  "The forecast can be 30 s old, or a few minutes with millions of jobs. Responses are cached for 5 s",
+].join(" ");
+
+export function workerRoutes(backend: Backend): readonly Route[] {
+  return [
+    route({
+      method: "GET", path: WORKERS_PATH, permission: "worker:run", reach: "cluster", change: false, query: noQuery, answers: {},
+      contentType: "application/octet-stream",
+      summary: "Opens the WebSocket that `pawl worker` uses. Its protocol is internal and can change between versions",
+      handle: () => {
+        const how = "connect with `pawl worker --join`, or with createWorker() in a program";
+        throw new HttpRefusal(426, "invalid", "WebSocket required", `this address is for workers: ${how}`, { upgrade: "websocket" });
+      },
+    }),
+    route({
+      method: "GET", path: `${PREFIX}/workers/demand`, permission: "metrics:read", reach: "cluster", change: false, isShared: true,
+      summary: wantedOf, query: demandQuery, answers: { 200: answers.demand },
+      handle: async ({ query }) => {
+        const { tags, types } = { tags: namesIn(query.tags), types: query.types === undefined ? undefined : namesIn(query.types) };
+        const aheadMs = aheadOf(query.ahead);
+        const { answer: { demand }, headers } = await read(backend, "itself", { kind: "demand", tags, types, aheadMs }, "stale");
+        const { wanted, running, waiting, coming, members, workers, runTimeMs } = demand;
+        const within = formatDuration(limits.demandWithinMs);
+        const asked = { tags, types: types ?? null, ahead: formatDuration(aheadMs), within };
+        return { body: { ...asked, wanted, running, waiting, coming, members, workers, run_time_ms: runTimeMs }, headers };
+      },
+    }),
+  ];
+}
+
+/** In one order, so that those who mean the same have the same answer. */
+function namesIn(text = ""): string[] {
+  return [...new Set(text.split(",").filter((name) => name !== ""))].sort();
+}
+
+function aheadOf(text: string | undefined): number {
+  const aheadMs = text === undefined ? limits.demandAheadMs : parseDuration(text, "ahead");
+  if (aheadMs <= limits.demandAheadMaxMs) return aheadMs;
+  throw new PawlError("invalid", `ahead: must be at most ${formatDuration(limits.demandAheadMaxMs)}`, { field: "ahead" });
+}

@@ -1,0 +1,49 @@
+// Owns: why a job was not due at a time at which its schedule seems to have it: a change of the clocks, a day off, or the
+// schedule's beginning or end.
+
+import { hashText } from "../../base/checksum.ts";
+import { scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
+import type { ScheduleSpec } from "../../schedule/schedule.ts";
+import type { AnySpec, CalendarUse } from "../../definition/spec.ts";
+import { localText } from "../../schedule/zone.ts";
+import { dueIn, lastBefore } from "./due-times.ts";
+import type { Cause, Facts } from "./facts.ts";
+import type { Moment } from "./moment.ts";
+import { ofOutside } from "./window.ts";
+
+const DAY_MS = 86_400_000;
+
+type Clocks = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
+
+/** Undefined where the job was not due by any reading. */
+export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Moment): Cause | undefined {
+  const { job: { jobId }, clock } = facts;
+  const isDueBy = (other: ScheduleSpec): boolean => dueIn(scheduleOfJob(other, hashText(jobId)), fromMs, toMs) !== undefined;
+  const next = `\`pawl job trigger ${jobId}\` runs it now`;
+  if (spec.kind === "any") {
+    if (isDueBy({ ...spec, startMs: undefined, endMs: undefined })) return ofOutside(facts, spec, fromMs);
+    if (spec.calendar !== undefined && isDueBy({ ...spec, calendar: undefined })) return ofHoliday(facts, spec, spec.calendar, fromMs);
+  }
+  if (isDueBy(withClocks(spec, { gap: "run_at_gap_end" }))) {
+    const text = `DST moved the clocks forward to ${clock.at(fromMs)}, so its time didn't exist that day. The job skips such times.`;
+    return { code: "clock_change", text, next };
+  }
+  if (!isDueBy(withClocks(spec, { overlap: "both" }))) return undefined;
+  return { code: "clock_change", text: `Because of DST, ${clock.at(fromMs)} occurred twice that day. The job runs only once.`, next };
+}
+
+function withClocks<Spec extends ScheduleSpec>(spec: Spec, clocks: Clocks): ScheduleSpec {
+  if (spec.kind === "any") return { ...spec, of: spec.of.map((each) => withClocks(each, clocks) as typeof each) };
+  return spec.kind === "cron" || spec.kind === "days" ? { ...spec, ...clocks } : spec;
+}
+
+function ofHoliday({ job: { jobId }, clock }: Facts, spec: AnySpec, { name, onHoliday, days }: CalendarUse, atMs: number): Cause {
+  const schedule = scheduleOfJob(spec, hashText(jobId));
+  const insteadMs = onHoliday === "previous" ? lastBefore(schedule, atMs) : schedule.nextAfter(atMs);
+  const isMoved = onHoliday !== "skip" && insteadMs !== undefined;
+  const then = isMoved ? `the job is due at ${clock.at(insteadMs)} instead` : "the job doesn't run on days off";
+  const [, day = ""] = localText(atMs, timezoneOf(spec)).split(" ");
+  const holiday = days?.names?.get(Date.parse(day) / DAY_MS);
+  const text = `That is a day off in the calendar ${name}${holiday === undefined ? "" : ` (${holiday})`}, and ${then}.`;
+  return { code: "holiday", text, next: `\`pawl calendar get ${name}\` shows the days off` };
+}

@@ -1,0 +1,205 @@
+// Owns: what the record of a due time says, or its execution that has not ended, in words.
+
+import { wasNeverStarted } from "../../base/notstarted.ts";
+import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
+import type { UpstreamView } from "../../jobs/views/chainviews.ts";
+import { limits } from "../../limits.ts";
+import { SEE_NODES, asWait, queueOf, stepFor } from "./blockers.ts";
+import type { Cause, Facts } from "./facts.ts";
+import { lengthText } from "./moment.ts";
+import { isSkipNote } from "../../jobs/onerun.ts";
+import { ofSkipped } from "./skips.ts";
+import { NODE_GONE } from "../../jobs/everynode.ts";
+
+type Told = Pick<Cause, "code" | "text" | "next">;
+
+export function ofRun(facts: Facts, run: ExecutionView, dueAtMs: number): Cause {
+  return { ...withRerun(told(facts, run), facts, run, dueAtMs), dueAtMs, run };
+}
+
+/** Advice to run it now would repeat what a backfill or a redrive has done since. */
+function withRerun(first: Told, { runs }: Facts, run: ExecutionView, dueAtMs: number): Told {
+  const reruns = runs.filter((each) => each !== run && each.scheduledAtMs === dueAtMs && ["backfill", "redrive"].includes(each.kind));
+  const rerun = reruns.find(({ status }) => status === "completed") ?? reruns[0];
+  if (rerun === undefined || run.kind !== "scheduled") return first;
+  const text = `${first.text} A later ${rerun.kind} of this run ${outcomes[rerun.status] ?? "hasn't finished"}.`;
+  return { ...first, text, next: `\`pawl execution get ${rerun.executionId}\` shows the ${rerun.kind}` };
+}
+
+const NEVER_STARTED = "Attempt 1 did no work: it didn't start, because its node's disk was full.";
+
+function told(facts: Facts, run: ExecutionView): Told {
+  const { status, executionId: id, error = "", nodeId } = run;
+  const shows = `\`pawl execution get ${id}\` shows its attempts`;
+  const where = nodeId === undefined ? "" : ` on ${nodeId}`;
+  switch (status) {
+    case "completed": {
+      const text = `${begun(run)} and completed after ${lengthText(lengthOf(run))}`;
+      if (run.warning === undefined) return { code: "ran", text: `${text}.`, next: shows };
+      return { code: "ran", text: `${text}, with a warning: ${run.warning}.`, next: `\`pawl execution logs ${id}\` shows its output` };
+    }
+    case "failed":
+      return { code: "ran", text: `${begun(run)} and failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
+    case "running":
+    case "cancelling": {
+      const next = `\`pawl execution logs ${id} --follow\` streams its output`;
+      const ending = status === "cancelling" ? ", and has been asked to stop" : "";
+      const since = facts.clock.seenFrom(facts.nowMs, run.startAtMs ?? run.scheduledAtMs);
+      return { code: "running", text: `It has been running${where} since ${since}${ending}.`, next };
+    }
+    case "cancelled": {
+      const when = run.startAtMs === undefined ? "before it started" : "after it started, so it may have done part of its work";
+      return { code: "cancelled", text: `It was cancelled ${when}.`, next: shows };
+    }
+    case "retrying": {
+      const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.seenFrom(facts.nowMs, run.nextAttemptAtMs)}`;
+      const { waitingFor, nextAttemptAtMs = facts.nowMs } = run;
+      if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return ofWaitingRun(facts, run, nextAttemptAtMs);
+      const soFar = wasNeverStarted(run) ? NEVER_STARTED : `Attempt ${run.attempt} failed: ${error}.`;
+      return { code: "waiting", text: `${soFar} It will be retried${again}.`, next: shows };
+    }
+    case "queued":
+      return ofWaitingRun(facts, run, run.scheduledAtMs);
+    default:
+      return missedOrSkipped(facts, run);
+  }
+}
+
+/** Anyone who removes the obstacle must know that the run would repeat work. */
+function ofWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Told {
+  const { waitingFor, attempt } = run;
+  const wait = ofWait(facts, waitingFor, dueAtMs);
+  if (!attempt) return wait;
+  if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} ${NEVER_STARTED}` };
+  return { ...wait, text: `${wait.text} Attempt ${attempt} didn't succeed, and may have done part of the work.` };
+}
+
+function begun({ kind, startAtMs, scheduledAtMs }: ExecutionView): string {
+  if (kind === "trigger") return "It was triggered manually";
+  const by = kind === "scheduled" ? "" : ` as a ${kind}`;
+  if (startAtMs === undefined) return `It ran${by}`;
+  return `It ran${by}: it started ${lengthText(startAtMs - scheduledAtMs)} after its scheduled time`;
+}
+
+function lengthOf({ startAtMs = 0, endAtMs = startAtMs }: ExecutionView): number {
+  return endAtMs - startAtMs;
+}
+
+/** What became no execution, and what nobody knows the end of. */
+function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Told {
+  const { status, reason = "", executionId, rangeCount = 1 } = run;
+  const id = job.jobId;
+  const again = `\`pawl job trigger ${id}\` runs it now`;
+  const others = ["", "", " The same goes for one adjacent run."][rangeCount] ?? ` The same goes for ${rangeCount - 1} adjacent runs.`;
+  if (reason === NODE_GONE) {
+    return { code: "missed", text: `It was missed: its node was offline and then lost this copy of the job.${others}`, next: SEE_NODES };
+  }
+  if (status === "missed") {
+    const away = job.spec.class.everyNode ? "its node was down, " : "";
+    const cause = `it couldn't start in time (for example, ${away}there was an outage, or the cluster or its queue was paused)`;
+    const text = `It was missed: ${cause}. ${instead[job.spec.class.misfire.policy]}.`;
+    return { code: "missed", text: text + others, next: again };
+  }
+  if (status === "unknown") {
+    if (reason === "restore") {
+      const text = `Its outcome is unknown: it may have run before the backup was restored.${others}`;
+      return { code: "unknown", text, next: again };
+    }
+    const end = `its outcome is unknown${reason === "" ? "" : `: ${reason}`}`;
+    const text = `It started, but ${end}. It runs at most once, so it wasn't retried.`;
+    return { code: "unknown", text, next: `\`pawl execution get ${executionId}\` shows where it ran` };
+  }
+  if (isSkipNote(reason)) return ofSkipped(id, reason);
+  if (reason === "overlap" && beside !== undefined && !hadStarted(beside, run.scheduledAtMs)) {
+    const { waitingFor: wait, startAtMs, endAtMs } = beside;
+    const unstarted = endAtMs === undefined ? "is still waiting" : "never started";
+    const since = startAtMs === undefined ? unstarted : `started at ${clock.at(startAtMs)}`;
+    const cause = wait === undefined ? "" : afterWaiting(wait.text);
+    const which = `The run scheduled for ${clock.at(beside.scheduledAtMs)} ${since}${cause}`;
+    const next = wait === undefined ? `\`pawl execution get ${beside.executionId}\` shows that run` : steps[wait.reason](job);
+    return { code: "skipped", text: `It was skipped because the previous run was still waiting to start. ${which}.${others}`, next };
+  }
+  if (reason === "overlap") {
+    const which = beside === undefined ? "" : ` The run scheduled for ${clock.at(beside.scheduledAtMs)} ${ranUntil(beside, clock)}.`;
+    const next = `\`pawl job update ${id} --overlap queue\` makes runs wait instead`;
+    return { code: "skipped", text: `It was skipped because the previous run hadn't finished.${which}${others}`, next };
+  }
+  if (reason === "capacity") {
+    const text = "It was skipped because the cluster had reached its limit of unfinished runs.";
+    return { code: "skipped", text: text + others, next: again };
+  }
+  const text = reason === "upstream" ? `It was skipped: ${deadEnd(job.upstreams ?? [])}.` : `It was skipped: ${reason}.`;
+  return { code: "skipped", text, next: `\`pawl job graph ${id}\` shows the jobs it depends on` };
+}
+
+/** A run only has the start of its last attempt, so one that was retried counts as started. */
+export function hadStarted({ attempt, startAtMs }: ExecutionView, atMs: number): boolean {
+  return startAtMs === undefined ? attempt > 0 : attempt > 1 || startAtMs <= atMs;
+}
+
+const wanted = { success: "succeeds", failure: "fails", completion: "finishes" } as const;
+const outcomes: Readonly<Partial<Record<ExecutionViewStatus, string>>> = {
+  completed: "succeeded", failed: "failed", unknown: "ended with an unknown outcome", cancelled: "was cancelled", missed: "was missed",
+  skipped: "was skipped",
+};
+
+/** Why a job that runs after others can never run. */
+function deadEnd(upstreams: readonly UpstreamView[]): string {
+  const culprit = upstreams.find(({ on, status, isOver }) => isOver && !countingStatuses[on].includes(status ?? ""));
+  if (culprit === undefined) return "the jobs it depends on will never finish with the required outcome";
+  const { jobId, on, status } = culprit;
+  return `it runs when ${jobId} ${wanted[on]}, but ${jobId} ${(status && outcomes[status]) ?? "never ran"} and won't run again`;
+}
+
+const countingStatuses: Readonly<Record<UpstreamView["on"], readonly string[]>> = {
+  success: ["completed"], failure: ["failed", "unknown"], completion: ["completed", "failed", "unknown", "cancelled"],
+};
+
+const instead = {
+  fire_once: "A single catch-up run covers all the missed runs",
+  fire_all: "More runs were missed than the job catches up on",
+  skip: "The job doesn't catch up on runs that old",
+} as const;
+
+function ranUntil({ endAtMs }: ExecutionView, clock: Facts["clock"]): string {
+  return endAtMs === undefined ? "is still going" : `ran until ${clock.at(endAtMs)}`;
+}
+
+function isOverdue({ nowMs }: Facts, dueAtMs: number): boolean {
+  return nowMs - dueAtMs > limits.aboutToStartMs;
+}
+
+/** Of something that has been due since `dueAtMs` and has not started. */
+export function ofWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Told {
+  const { job } = facts;
+  // The rows only know that it waits once the replicated clock has reached its due time.
+  const wait = waitingFor ?? job.blockers?.map(asWait)[0];
+  if (wait === undefined && isOverdue(facts, dueAtMs)) {
+    const text = "It is due and is waiting for its turn. An older run may have reserved its concurrency key, its queue or a node.";
+    return { code: "waiting", text, next: "`pawl execution ls --status queued` and `pawl top` show what else is waiting" };
+  }
+  if (wait === undefined) {
+    return { code: "waiting", text: "It is due and about to start.", next: `\`pawl job get ${job.jobId}\` shows its progress` };
+  }
+  const { reason, text } = wait;
+  const begin = reason === "upstream" ? "It is waiting" : "It is due, but is waiting";
+  const blocker = job.blockers?.find((each) => each.text === text);
+  const next = blocker === undefined ? steps[reason](job) : stepFor(job, blocker);
+  return { code: "waiting", text: `${begin}${afterWaiting(text)}.`, next };
+}
+
+/** A wait's text as it continues a sentence that ends in "waiting". */
+function afterWaiting(text: string): string {
+  return text.startsWith("waits ") ? text.slice("waits".length) : `: ${text}`;
+}
+
+const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"]) => string>> = {
+  self: ({ jobId }) => `\`pawl job history ${jobId}\` shows what is running; \`pawl execution cancel\` stops a run`,
+  key: () => "`pawl execution ls --status running` shows what is running; `pawl execution cancel` stops a run that holds the key",
+  queue: (job) => `\`pawl queue set ${queueOf(job)} --max-concurrent\` changes the concurrency limit`,
+  rate: (job) => `\`pawl queue set ${queueOf(job)} --rate\` changes the rate limit`,
+  paused: (job) => `\`pawl queue resume ${queueOf(job)}\` or \`pawl cluster resume\` ends the pause`,
+  slot: () => "`pawl top` shows what is running; `worker.slots` sets how many runs a node takes at once",
+  placement: () => SEE_NODES,
+  upstream: ({ jobId }) => `\`pawl job graph ${jobId}\` shows the chain`,
+};

@@ -1,0 +1,48 @@
+// Answers to "why?" about runs that somebody asked to skip, and about intervals that count from the end of a run.
+
+import { afterEndOf } from "../../definition/afterend.ts";
+import { isTimed } from "../../definition/spec.ts";
+import { skipNote } from "../../jobs/onerun.ts";
+import type { DueTimes } from "../../schedule/schedule.ts";
+import { scheduleInWords } from "../../schedule/words.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { Then } from "./past-state.ts";
+import { runNow } from "./blockers.ts";
+import type { Cause, Facts } from "./facts.ts";
+
+/** Undefined unless the run at `dueAtMs` is going to be skipped. */
+export function ofSkipAhead({ job, clock, nowMs }: Facts, dueAtMs: number): Cause | undefined {
+  const { skips = [], nextRunAtMs } = job.skipping ?? {};
+  const skip = skips.find(({ atMs }) => atMs === dueAtMs);
+  if (skip === undefined) return undefined;
+  const after = nextRunAtMs === undefined ? "" : ` Its next run is at ${clock.seenFrom(nowMs, nextRunAtMs)}.`;
+  const text = `The run at ${clock.at(dueAtMs)} will be skipped, as requested ${sentence(skipNote(skip))}${after}`;
+  const which = skip === skips[0] ? "" : ` --at ${formatInstant(dueAtMs)}`;
+  return { code: "skipped", text, next: `\`pawl job skip ${job.jobId} --undo${which}\` lets it run`, dueAtMs };
+}
+
+/** `note` is the reason in the record. */
+export function ofSkipped(jobId: string, note: string): Pick<Cause, "code" | "text" | "next"> {
+  return { code: "skipped", text: `It was skipped, as requested ${sentence(note)}`, next: runNow(jobId) };
+}
+
+function sentence(text: string): string {
+  return /[.!?]$/.test(text) ? text : `${text}.`;
+}
+
+/** All that is known of an interval that counts from the end: its next due time, if it has one. */
+export function onlyAt(dueAtMs: number | undefined): DueTimes {
+  return { nextAfter: (afterMs) => (dueAtMs !== undefined && dueAtMs > afterMs ? dueAtMs : undefined) };
+}
+
+/** For a time at which the job has no record and isn't due. Undefined for another kind of schedule. */
+export function ofAfterEnd({ job, clock, nowMs }: Facts, { schedule }: Then, fromMs: number): Cause | undefined {
+  if (!isTimed(schedule) || afterEndOf(schedule) === undefined) return undefined;
+  const { nextDueAtMs, jobId, runningCount } = job;
+  const isAhead = fromMs > nowMs;
+  const lead = !isAhead ? "It wasn't due then." : fromMs < (nextDueAtMs ?? 0) ? "It won't be due then." : "That isn't known yet.";
+  const due = nextDueAtMs === undefined ? "" : ` It is next due at ${clock.seenFrom(nowMs, nextDueAtMs)}.`;
+  const running = nextDueAtMs === undefined && runningCount > 0 ? " Its current run hasn't finished." : "";
+  const text = `${lead} It has no fixed times: it runs ${scheduleInWords(schedule)}.${due}${running}`;
+  return { code: "not_due", text, next: `\`pawl job history ${jobId}\` shows when it ran` };
+}

@@ -1,0 +1,45 @@
+// Owns: what a worker may say of itself when it attaches itself.
+
+import { Type } from "typebox";
+import { limits } from "../../limits.ts";
+import type { WorkerHello } from "../../worker/remote/messages.ts";
+import { NAMESPACE } from "../../definition/fields.ts";
+import { MEMBER_ID } from "../schemas.ts";
+import { validator } from "../validation.ts";
+
+const number = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+const texts = (most: number, pattern?: string): ReturnType<typeof Type.Array> => {
+  return Type.Array(Type.String({ minLength: 1, maxLength: 64, ...(pattern === undefined ? {} : { pattern }) }), { maxItems: most });
+};
+
+const hello = Type.Object({
+  node: Type.String({ pattern: MEMBER_ID }),
+  cluster: Type.Optional(Type.String({ minLength: 1, maxLength: 64 })),
+  birth: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }),
+  turn: Type.Integer({ minimum: 0, maximum: 2 ** 32 - 1 }),
+  newest: number,
+  slots: Type.Integer({ minimum: 1, maximum: limits.slotsMax }),
+  lostAfterMs: Type.Integer({ minimum: limits.workerLostMinMs, maximum: limits.workerLostMaxMs }),
+  tags: texts(limits.workerTagsMax),
+  offer: Type.Object({
+    types: texts(limits.workerTypesMax),
+    namespaces: texts(limits.workerTypesMax, NAMESPACE),
+    version: Type.String({ maxLength: 64 }),
+    leavesIdle: Type.Optional(Type.Boolean()),
+    cpuMilli: number,
+    memoryMib: number,
+  }, { additionalProperties: false }),
+  held: Type.Array(
+    Type.Object({ sequence: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }), token: number }, { additionalProperties: false }),
+    { maxItems: 2 * limits.slotsMax },
+  ),
+}, { additionalProperties: false });
+
+const check = validator(hello, true);
+
+/** Throws invalid, which names the field. */
+export function checkedHello(value: unknown): WorkerHello {
+  const checked = check(value);
+  if ("error" in checked) throw checked.error;
+  return checked.value as WorkerHello;
+}

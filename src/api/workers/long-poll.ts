@@ -1,0 +1,190 @@
+// The open calls of HTTP workers on the main thread: passes each to the core (cluster/httpworkers.ts) and waits for the verdict.
+// Output and checkpoints are stored before the results of the same call go on, and only for attempts that are the worker's own.
+
+import { PawlError, assert, messageOf } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import type { Connections } from "../../net/connections.ts";
+import type { System, Timer } from "../../system.ts";
+import { checkpointText } from "../../worker/checkpoints.ts";
+import type { OutputSink } from "../../worker/executor.ts";
+import { succeededWith } from "../../worker/kept.ts";
+import type { CallDoor, CallMessage, CallReply, CallVerdict, OwnAttempt, TakeCall } from "../../worker/remote/calls.ts";
+import type { WorkerDoor } from "../../worker/remote/door.ts";
+import type { Access } from "../access/access.ts";
+import type { Backend } from "../backend.ts";
+import type { Call } from "../registry.ts";
+import type { TakeBody, TakeReply } from "./take-schemas.ts";
+import { callFrom, counterOf, replyFrom, showsProgress } from "./take-wire.ts";
+
+export type TakeParts = {
+  readonly backend: Pick<Backend, "workers" | "workerCalls" | "query" | "heartbeat">;
+  readonly system: System;
+  readonly access: Pick<Access, "holdOpen">;
+  readonly connections: Pick<Connections, "attached">;
+};
+
+type Progress = { readonly token: string; readonly output?: string; readonly checkpoint?: unknown; readonly result?: unknown };
+/** `ended`: why the request can't be answered any more. */
+type Request = { readonly id: number; ended: CallVerdict | undefined };
+
+/** The attempt is over, so that its checkpoint is of no use. */
+const OBSOLETE: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found"]);
+const STOPPING = "this node is stopping; try another node";
+
+export class TakeCalls {
+  private readonly parts: TakeParts;
+  private readonly door: WorkerDoor;
+  private readonly core: CallDoor;
+  private readonly waiting = new Map<number, (verdict: CallVerdict) => void>();
+  /** By token, oldest first. A new sink would begin a new part of the output. */
+  private readonly sinks = new Map<number, OutputSink>();
+  private lastId = 0;
+  private openCount = 0;
+  private ticking: Timer | undefined;
+  private isClosing = false;
+
+  constructor(parts: TakeParts) {
+    const { workers, workerCalls } = parts.backend;
+    if (workers === undefined || workerCalls === undefined) throw new PawlError("unavailable", "this node doesn't accept workers");
+    this.parts = parts;
+    this.door = workers;
+    this.core = workerCalls;
+    workerCalls.listen((reply) => this.settle(reply), (token) => workerCalls.tell({ kind: "alive", token }));
+  }
+
+  async take(asked: Call<TakeBody, unknown>): Promise<TakeReply> {
+    const call = callFrom(asked.param("name"), asked.body);
+    if (this.isClosing) throw new PawlError("unavailable", STOPPING);
+    this.needReady();
+    if (this.openCount >= limits.takeCallsMax) throw new PawlError("overloaded", "this node has too many open worker calls");
+    const request = this.watched(asked);
+    this.openCount++;
+    try {
+      await this.storeProgress(request, call, asked.body);
+      const verdict = await this.ask(request, { kind: "call", id: request.id, call });
+      assert(verdict.kind === "taken", "a call is taken or refused");
+      if (this.sinks.size > 0) for (const { token } of call.results) this.sinks.delete(token);
+      return replyFrom(asked.body, verdict, this.parts.system.wallMs());
+    } finally {
+      this.openCount--;
+    }
+  }
+
+  /** These workers get no secrets, so they don't wait for the cluster's key. */
+  private needReady(): void {
+    try {
+      this.door.needReady();
+    } catch (error) {
+      if (!(error instanceof PawlError) || error.code !== "upgrade_pending") throw error;
+    }
+  }
+
+  /** A request ends when its caller hangs up or its token stops counting. */
+  private watched({ link, caller }: Call<TakeBody, unknown>): Request {
+    const request: Request = { id: ++this.lastId, ended: undefined };
+    if (link === undefined) return request;
+    const end = (text: string): void => {
+      request.ended = unavailable(text);
+      this.abandon(request.id, request.ended);
+    };
+    if (link.isClosed()) end("the caller disconnected");
+    link.response.once("close", () => end("the caller disconnected"));
+    this.parts.access.holdOpen(link.response, link.headers, caller, () => end("the token or its permissions changed; call again"));
+    // From now on the connection takes no other caller's place.
+    this.parts.connections.attached(link.peer);
+    return request;
+  }
+
+  /** Throws the refusal. A token that this member doesn't know even once it has caught up was never issued here. */
+  private async ask(request: Request, message: CallMessage): Promise<CallVerdict> {
+    let verdict = await this.send(request, message);
+    if (verdict.kind === "ahead") {
+      await this.parts.backend.query({ kind: "nodes" }, "linearizable");
+      verdict = await this.send(request, message);
+    }
+    if (verdict.kind === "ahead") {
+      throw new PawlError("conflict", "this call names a token that this cluster never issued; start again with a new instance");
+    }
+    if (verdict.kind !== "refused") return verdict;
+    // For a worker 409 means "exit", but the upgrade only needs waiting for.
+    throw new PawlError(verdict.code === "upgrade_pending" ? "unavailable" : verdict.code, verdict.text);
+  }
+
+  private send({ id, ended }: Request, message: CallMessage): Promise<CallVerdict> {
+    if (ended !== undefined || this.isClosing) return Promise.resolve(ended ?? unavailable(STOPPING));
+    return new Promise((resolve) => {
+      this.waiting.set(id, resolve);
+      this.core.tell(message);
+      this.ticking ??= this.parts.system.after(limits.takeTickMs, () => this.tick());
+    });
+  }
+
+  private tick(): void {
+    this.ticking = undefined;
+    if (this.waiting.size === 0) return;
+    this.core.tell({ kind: "tick" });
+    this.ticking = this.parts.system.after(limits.takeTickMs, () => this.tick());
+  }
+
+  private settle(reply: CallReply): void {
+    this.waiting.get(reply.id)?.(reply);
+    this.waiting.delete(reply.id);
+  }
+
+  private abandon(id: number, verdict: CallVerdict): void {
+    if (!this.waiting.has(id)) return;
+    this.core.tell({ kind: "hang_up", id });
+    this.settle({ id, ...verdict });
+  }
+
+  private async storeProgress(request: Request, call: TakeCall, { running = [], results = [] }: TakeBody): Promise<void> {
+    const isOmitted = ({ result }: Progress, at: number): boolean => result !== undefined && call.results[at]?.result === undefined;
+    const sent: Progress[] = [...running.filter(showsProgress), ...results.filter((one, at) => showsProgress(one) || isOmitted(one, at))];
+    if (sent.length === 0) return;
+    const tokens = sent.map(({ token }) => counterOf(token));
+    const verdict = await this.ask(request, { kind: "describe", id: request.id, worker: call.worker, tokens });
+    assert(verdict.kind === "described", "attempts are described or refused");
+    const own = new Map(verdict.attempts.map((attempt) => [attempt.token, attempt]));
+    await Promise.all(sent.map(async (progress, at) => {
+      const attempt = own.get(tokens[at] as number);
+      if (attempt !== undefined) await this.store(call.worker.node, attempt, progress);
+    }));
+  }
+
+  private async store(worker: string, own: OwnAttempt, { output, checkpoint, result }: Progress): Promise<void> {
+    const { executionId, token } = own;
+    const write: OutputSink["write"] = (...written) => this.sinkOf(own).write(...written);
+    // The worker's next call may go to another member, which must not take the attempt for silent.
+    if (own.needsHeartbeats) await this.parts.backend.heartbeat(worker, executionId, token);
+    if (checkpoint !== undefined) {
+      try {
+        await this.door.save(executionId, token, { text: checkpointText(checkpoint) });
+      } catch (error) {
+        if (!(error instanceof PawlError)) throw error;
+        if (error.code === "too_large") write("log", `warn not saved: ${messageOf(error)}\n`);
+        else if (!OBSOLETE.has(error.code)) throw new PawlError("unavailable", `a checkpoint was not saved: ${error.message}`);
+      }
+    }
+    if (output) write("log", output);
+    // This writes the note about a result that is too large.
+    if (own.keepsResult) succeededWith(result, { output: { write } });
+  }
+
+  private sinkOf({ token, executionId, attempt, keepOutputMs }: OwnAttempt): OutputSink {
+    const sink = this.sinks.get(token) ?? this.door.output(executionId, attempt, keepOutputMs);
+    this.sinks.delete(token);
+    this.sinks.set(token, sink);
+    if (this.sinks.size > limits.slotsMax) this.sinks.delete(this.sinks.keys().next().value as number);
+    return sink;
+  }
+
+  close(): void {
+    this.isClosing = true;
+    this.ticking?.cancel();
+    for (const id of this.waiting.keys()) this.abandon(id, unavailable(STOPPING));
+  }
+}
+
+function unavailable(text: string): CallVerdict {
+  return { kind: "refused", code: "unavailable", text };
+}

@@ -1,0 +1,144 @@
+// Translates between the JSON of an HTTP worker's call and what the core works with.
+
+import { hash } from "node:crypto";
+import { PawlError, assert } from "../../base/errors.ts";
+import { parseDuration } from "../../base/time.ts";
+import { parseToken, tokenText } from "../../base/token.ts";
+import { isNodeTag } from "../../definition/copies.ts";
+import { limits } from "../../limits.ts";
+import { latenessOf, withoutFindings } from "../../worker/briefing.ts";
+import { hasFields, payloadWith } from "../../worker/inputs.ts";
+import type { CallResult, CallVerdict, CallingWorker, TakeCall } from "../../worker/remote/calls.ts";
+import { succeededWith } from "../../worker/kept.ts";
+import { presentUpstreamRun } from "../../worker/upstream.ts";
+import { cut } from "../../worker/results.ts";
+import { detailsOf } from "../../worker/startdetails.ts";
+import { Template, wordsOf } from "../../worker/templates.ts";
+import type { StartBatch } from "../../worker/types.ts";
+import type { TakeBody, TakeReply } from "./take-schemas.ts";
+
+type SentResult = NonNullable<TakeBody["results"]>[number];
+type SentAttempt = TakeReply["attempts"][number];
+
+/** Their payloads can refer to secrets, and their executors apply rules that a worker could not be held to. */
+const BUILT_IN = ["http", "shell", "container", "email"];
+/** What `pawl node ls` shows in place of a version of Pawl. */
+const VERSION = "http";
+const SHARD = 0;
+const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
+
+export function counterOf(token: string): number {
+  return parseToken(token).counter;
+}
+
+/** Throws invalid, naming the field. */
+export function callFrom(node: string, body: TakeBody): TakeCall {
+  const { running = [], results = [] } = body;
+  return {
+    worker: workerFrom(node, body),
+    newest: counterOf(body.newest ?? "0"),
+    running: running.map(({ token }) => counterOf(token)),
+    alive: running.filter(showsProgress).map(({ token }) => counterOf(token)),
+    results: results.map(resultFrom),
+    waitMs: durationWithin(body.wait, "wait", 0, limits.takeWaitMaxMs),
+    limit: Math.min(body.limit ?? limits.takeBatchMax, limits.takeBatchMax),
+    isLeaving: body.leaving === true,
+  };
+}
+
+export function showsProgress({ heartbeat, checkpoint, output }: NonNullable<TakeBody["running"]>[number]): boolean {
+  return heartbeat === true || checkpoint !== undefined || Boolean(output);
+}
+
+function workerFrom(node: string, body: TakeBody): CallingWorker {
+  refuseAny(body, "types", hasControls, "has a control character");
+  refuseAny(body, "tags", hasControls, "has a control character");
+  refuseAny(body, "types", (type) => BUILT_IN.includes(type), "is built in, and only Pawl's own nodes and workers run it");
+  refuseAny(body, "tags", isNodeTag, "is reserved: every node has the tag of its own name");
+  const [types, namespaces] = [[...new Set(body.types)], [...new Set(body.namespaces)]];
+  return {
+    node,
+    birth: hash("sha256", body.instance, "buffer").readUIntBE(0, 6) || 1,
+    slots: body.slots ?? 1,
+    lostAfterMs: durationWithin(body.lost_after, "lost_after", limits.workerLostMinMs, limits.workerLostMaxMs),
+    tags: [...new Set(body.tags)],
+    offer: { types, namespaces, version: VERSION, cpuMilli: Math.round(1_000 * (body.cpu ?? 0)), memoryMib: body.memory_mb ?? 0 },
+  };
+}
+
+function hasControls(text: string): boolean {
+  return /\p{Cc}/u.test(text);
+}
+
+function refuseAny(body: TakeBody, field: "types" | "tags", isWrong: (name: string) => boolean, why: string): void {
+  const wrong = body[field]?.find(isWrong);
+  if (wrong !== undefined) throw new PawlError("invalid", `${field}: ${wrong.replaceAll(/\p{Cc}/gu, "?")} ${why}`, { field });
+}
+
+/** The least is also the default. */
+function durationWithin(text: string | undefined, field: string, leastMs: number, mostMs: number): number {
+  const valueMs = text === undefined ? leastMs : parseDuration(text, field);
+  if (valueMs >= leastMs && valueMs <= mostMs) return valueMs;
+  throw new PawlError("invalid", `${field}: expected ${leastMs / 1_000}s to ${mostMs / 1_000}s`, { field });
+}
+
+function resultFrom(sent: SentResult, at: number): CallResult {
+  const { error, warning, retry_after: retryAfter, duration_ms: durationMs } = sent;
+  const retryAfterMs = retryAfter === undefined ? undefined : parseDuration(retryAfter, `results.${at}.retry_after`);
+  const isCapped = (retryAfterMs ?? 0) > limits.retryAfterMaxMs;
+  const { outcome = error === undefined ? "completed" : "failed" } = sent;
+  if (outcome === "completed" && error !== undefined) {
+    throw new PawlError("invalid", `results.${at}.error: a completed attempt has no error`, { field: `results.${at}.error` });
+  }
+  const kept = succeededWith(sent.result, { output: { write: () => undefined } });
+  return {
+    token: counterOf(sent.token),
+    outcome,
+    ...(kept.result !== undefined && { result: kept.result }),
+    ...(kept.warning !== undefined && { omission: kept.warning }),
+    ...(warning && { warning: cut(warning.replaceAll(/\p{Cc}+/gu, " ")) }),
+    ...(error && { error: cut(isCapped ? `${error} ${DELAY_CUT}` : error) }),
+    ...(sent.retry === false && { isFinal: true }),
+    ...(retryAfterMs !== undefined && { retryAfterMs: Math.min(retryAfterMs, limits.retryAfterMaxMs) }),
+    ...(durationMs !== undefined && { durationMs: Math.round(durationMs) }),
+  };
+}
+
+export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "taken" }>, wallMs: number): TakeReply {
+  const { starts } = taken;
+  const attempts = starts === undefined ? [] : Array.from({ length: starts.count }, (_, i) => attemptFrom(starts, i, wallMs));
+  return {
+    attempts,
+    newest: attempts.at(-1)?.token ?? body.newest ?? "0",
+    confirmed: (body.results ?? []).map(({ token }) => token),
+    cancel: taken.cancel.map((counter) => tokenText(counter, SHARD)),
+    leave: taken.mayLeave,
+    ...(starts && { valid_for_ms: starts.notAfterMs }),
+  };
+}
+
+function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt {
+  const details = detailsOf(starts.details, i, starts.sequences[i] as number);
+  assert(details !== undefined, "every start for an HTTP worker has its details");
+  const { executionId, inputs, checkpoint, upstream, heartbeatMs, news, everyMs = 0 } = details;
+  const [attempt, dueAtMs] = [starts.attempts[i] as number, starts.scheduledAtMs[i] as number];
+  const briefing = news && { ...withoutFindings(news), ...news, late: latenessOf(news, { nowMs, dueAtMs, everyMs, attempt }) };
+  const template = briefing && new Template(wordsOf(briefing, executionId));
+  const payload = hasFields(details.payload) ? payloadWith(details.payload, inputs) : details.payload;
+  return {
+    token: tokenText(starts.tokens[i] as number, SHARD),
+    type: starts.typeNames[starts.types[i] as number] as string,
+    payload: (template === undefined ? payload : template.fill(payload)) ?? null,
+    job_id: details.jobId,
+    execution_id: executionId,
+    attempt,
+    scheduled_at: new Date(dueAtMs).toISOString(),
+    timeout_ms: starts.timeoutsMs[i] as number,
+    at_most_once: details.deliverOnce,
+    ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
+    ...(inputs && { inputs }),
+    ...(upstream && { upstream: upstream.map(presentUpstreamRun) }),
+    ...(heartbeatMs !== undefined && { heartbeat_timeout_ms: heartbeatMs }),
+    ...(template && { news: { title: template.words.title, text: template.words.text } }),
+  };
+}

@@ -1,0 +1,299 @@
+// Owns: the connections of workers that are no members: who may open one, and that what is said on it goes on to the core and comes back.
+// What it means is cluster/attachedworkers.ts's, how it is written worker/remote/wire.ts's.
+// (S1) A connection is opened by whoever has worker:run for the whole cluster, by a program and not by a page of a browser; it ends when
+//      the credential does.
+// (S2) A worker says things only of what was given to it on this connection, or that it held when it came.
+// (S3) Who reads too slowly, or is silent for long, is cut off: another member, or this one anew, tells it all that it missed.
+// (S4) Signs of life go on together, some times a second; all else at the end of the turn.
+
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import { WebSocketServer } from "ws";
+import type { WebSocket } from "ws";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import { parseExecutionId } from "../../base/token.ts";
+import { limits } from "../../limits.ts";
+import type { System, Timer } from "../../system.ts";
+import type { OutputSink } from "../../worker/executor.ts";
+import type { WorkerDoor } from "../../worker/remote/door.ts";
+import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
+import { STATE_VERSION_HEADER, isOlderWorker, siftForOlder } from "../../worker/remote/olderworkers.ts";
+import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
+import { withOpenSecrets } from "../../worker/startdetails.ts";
+import type { Access } from "../access/access.ts";
+import { need } from "../access/authentication.ts";
+import type { Backend } from "../backend.ts";
+import type { Connections } from "../../net/connections.ts";
+import { problemOf } from "../problem.ts";
+import { PREFIX } from "../registry.ts";
+import { checkedHello } from "./hello.ts";
+import { BOOT_ID_FORM } from "../../base/bootid.ts";
+
+export const WORKERS_PATH = `${PREFIX}/workers/connect`;
+const CONNECTIONS = 2 ** 48 - 1;
+/** As in RFC 6455: this node goes away, the worker may not come in. */
+const code = { leaving: 1001, refused: 1008 } as const;
+
+type Server = { on(event: "upgrade", listener: (request: IncomingMessage, socket: Duplex, head: Buffer) => void): unknown };
+type Attempt = { readonly token: number; readonly sinks: Map<number, OutputSink> };
+
+class Line {
+  readonly id: number;
+  readonly socket: WebSocket;
+  /** By the number of its execution (S2). */
+  readonly attempts = new Map<number, Attempt>();
+  isAttached = false;
+  isOlder = false;
+  worker = "";
+  bootId: string | undefined;
+  heardAtMs: number;
+
+  constructor(id: number, socket: WebSocket, nowMs: number) {
+    this.id = id;
+    this.socket = socket;
+    this.heardAtMs = nowMs;
+  }
+}
+
+export class WorkerSockets {
+  private readonly backend: Pick<Backend, "query">;
+  private readonly door: WorkerDoor;
+  private readonly system: System;
+  private readonly access: Pick<Access, "ofHeaders" | "holdOpen">;
+  private readonly connections: Pick<Connections, "attached">;
+  private readonly sockets = new WebSocketServer({ noServer: true, perMessageDeflate: false, maxPayload: limits.workerFrameMaxBytes });
+  private readonly lines = new Map<number, Line>();
+  private outgoing: FromWorker[] = [];
+  private beats = new Map<number, FromWorker>();
+  private timer: Timer | undefined;
+  private looking: Timer | undefined;
+  private servers: readonly string[] = [];
+  private serversAtMs = Number.NEGATIVE_INFINITY;
+  private isClosing = false;
+
+  constructor(
+    backend: WorkerSockets["backend"], door: WorkerDoor, system: System, access: WorkerSockets["access"],
+    connections: WorkerSockets["connections"],
+  ) {
+    this.backend = backend;
+    this.door = door;
+    this.system = system;
+    this.access = access;
+    this.connections = connections;
+    door.listen((messages) => messages.forEach((message) => this.pass(message)), (executionId, token) => this.heard(executionId, token));
+  }
+
+  get count(): number {
+    return this.lines.size;
+  }
+
+  serve(server: Server): void {
+    server.on("upgrade", (request, socket, head) => {
+      socket.on("error", () => socket.destroy());
+      try {
+        this.admit(request, socket, head);
+      } catch (error) {
+        refuse(socket, error);
+      }
+    });
+  }
+
+  /** (S1) */
+  private admit(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    const { url = "", headers } = request;
+    const peer = request.socket;
+    if (url.split("?", 1)[0] !== WORKERS_PATH) throw new PawlError("not_found", `there is nothing to connect to at ${url.slice(0, 100)}`);
+    const caller = this.access.ofHeaders(headers, peer.remoteAddress ?? "");
+    if (headers.origin !== undefined || caller.isBrowser) throw new PawlError("forbidden", "a browser can't be a worker");
+    need(caller, "worker:run", "*");
+    if (this.isClosing) throw new PawlError("unavailable", "this node is stopping; try another node");
+    this.door.needReady();
+    if (!this.connections.attached(peer)) throw new PawlError("overloaded", "this node is at its worker limit; use another node");
+    this.sockets.handleUpgrade(request, socket, head, (opened) => {
+      this.begin(opened, isOlderWorker(headers[STATE_VERSION_HEADER]), String(headers["pawl-boot-id"] ?? ""));
+      this.access.holdOpen(opened, headers, caller, () => opened.close(code.refused, "the credential is no longer valid"));
+    });
+  }
+
+  private begin(socket: WebSocket, isOlder: boolean, bootId: string): void {
+    const line = new Line(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
+    line.isOlder = isOlder;
+    if (BOOT_ID_FORM.test(bootId)) line.bootId = bootId;
+    this.lines.set(line.id, line);
+    void this.learnServers();
+    this.looking ??= this.system.after(limits.workerBeatMs, () => this.look());
+    socket.binaryType = "nodebuffer";
+    socket.on("message", (data: Buffer) => this.take(line, data));
+    socket.on("error", () => socket.terminate());
+    socket.on("close", () => this.gone(line, false));
+  }
+
+  /** (S3) */
+  private look(): void {
+    this.looking = this.lines.size === 0 ? undefined : this.system.after(limits.workerBeatMs, () => this.look());
+    const beforeMs = this.system.monotonicMs() - limits.leaseLeaderMs;
+    for (const line of this.lines.values()) if (line.heardAtMs < beforeMs) line.socket.terminate();
+  }
+
+  private gone(line: Line, isOver: boolean): void {
+    if (!this.lines.delete(line.id) || !line.isAttached) return;
+    this.beats.delete(line.id);
+    this.tell({ kind: "gone", connection: line.id, isOver });
+  }
+
+  private take(line: Line, data: Buffer): void {
+    line.heardAtMs = this.system.monotonicMs();
+    try {
+      this.hear(line, decodeWorkerFrame(data));
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      this.refuse(line, { code: "invalid", text: error.message });
+    }
+  }
+
+  private hear(line: Line, frame: WorkerFrame): void {
+    const connection = line.id;
+    if (frame.kind === "hello") {
+      if (line.isAttached) throw new PawlError("invalid", "a connection can serve only one worker");
+      const hello = checkedHello(frame.hello);
+      line.isAttached = true;
+      line.worker = hello.node;
+      for (const { sequence, token } of hello.held) line.attempts.set(sequence, { token, sinks: new Map() });
+      return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...hello.offer, bootId: line.bootId } } });
+    }
+    if (!line.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
+    if (frame.kind === "beat") return this.beat({ ...frame, connection });
+    if (frame.kind === "results") return this.tell({ kind: "results", connection, batch: frame.batch });
+    if (frame.kind === "output") return this.write(line, frame);
+    if (frame.kind === "save") return void this.save(line, frame);
+    if (frame.kind === "investigate") return void this.investigate(line, frame);
+    this.gone(line, true);
+    line.socket.close();
+  }
+
+  /** (S2) Undefined for what was not given to it. */
+  private attemptOf({ attempts }: Line, executionId: string): Attempt | undefined {
+    const [space = ""] = executionId.split("-");
+    return attempts.get(parseExecutionId(space, executionId) ?? 0);
+  }
+
+  private write(line: Line, { executionId, attempt, stream, data, keepMs }: Extract<WorkerFrame, { kind: "output" }>): void {
+    const given = this.attemptOf(line, executionId);
+    if (given === undefined) return;
+    const sink = given.sinks.get(attempt) ?? this.door.output(executionId, attempt, keepMs);
+    given.sinks.set(attempt, sink);
+    sink.write(stream, data);
+  }
+
+  private async save(line: Line, { id, executionId, token, text, serial }: Extract<WorkerFrame, { kind: "save" }>): Promise<void> {
+    try {
+      if (this.attemptOf(line, executionId)?.token !== token) throw new PawlError("stale_token", "this attempt is not the newest");
+      await this.door.save(executionId, token, { text, serial: typeof serial === "number" ? serial >>> 0 : undefined });
+      this.send(line, { kind: "saved", id });
+    } catch (error) {
+      const known = error instanceof PawlError ? error.code : "io";
+      this.send(line, { kind: "saved", id, error: { code: known, message: messageOf(error) } });
+    }
+  }
+
+  /** (S2) The frame's fields are whatever the worker sent. */
+  private async investigate(line: Line, { id, executionId, withinMs }: Extract<WorkerFrame, { kind: "investigate" }>): Promise<void> {
+    const isGiven = typeof executionId === "string" && this.attemptOf(line, executionId) !== undefined;
+    const boundedMs = typeof withinMs === "number" && withinMs > 0 ? Math.min(withinMs, limits.alertFetchMs) : 0;
+    this.send(line, { kind: "findings", id, findings: isGiven ? await this.door.investigate(executionId, boundedMs) : undefined });
+  }
+
+  /** (S4) */
+  private beat(message: FromWorker): void {
+    this.beats.set(message.connection, message);
+    this.timer ??= this.system.after(limits.workerBeatsMs, () => this.leave());
+  }
+
+  private tell(message: FromWorker): void {
+    this.outgoing.push(message);
+    if (this.outgoing.length === 1) this.system.soon(() => this.leave());
+  }
+
+  private leave(): void {
+    const messages = [...this.outgoing, ...this.beats.values()];
+    this.outgoing = [];
+    this.beats = new Map();
+    this.timer?.cancel();
+    this.timer = undefined;
+    if (messages.length > 0) this.door.tell(messages);
+  }
+
+  // To the workers.
+
+  private pass(message: ToWorker): void {
+    const line = this.lines.get(message.connection);
+    if (line === undefined) return;
+    if (message.kind === "refused") return this.refuse(line, message.refusal);
+    if (message.kind === "welcome") {
+      return this.send(line, { kind: "welcome", clusterId: message.clusterId, servers: this.servers, investigates: true });
+    }
+    if (message.kind === "start") return line.isOlder ? this.startOlder(line, message) : this.start(line, message);
+    if (message.kind === "forget") for (const token of message.tokens) this.forget(line, token);
+    this.send(line, message);
+  }
+
+  private startOlder(line: Line, message: Extract<ToWorker, { kind: "start" }>): void {
+    const { starts, givenBack } = siftForOlder(message.batch, line.worker, this.system.wallMs());
+    if (givenBack !== undefined) this.tell({ kind: "results", connection: line.id, batch: givenBack });
+    if (starts.count > 0) this.start(line, { ...message, batch: starts });
+  }
+
+  private start(line: Line, { batch }: Extract<ToWorker, { kind: "start" }>): void {
+    for (let i = 0; i < batch.count; i++) {
+      line.attempts.set(batch.sequences[i] as number, { token: batch.tokens[i] as number, sinks: new Map() });
+    }
+    const details = withOpenSecrets(batch.details, (...secret) => this.door.openSecret(...secret));
+    const leftMs = Math.max(0, batch.notAfterMs - this.system.monotonicMs());
+    this.send(line, { kind: "start", batch: { ...batch, details, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });
+  }
+
+  private forget({ attempts }: Line, token: number): void {
+    for (const [sequence, attempt] of attempts) if (attempt.token === token) attempts.delete(sequence);
+  }
+
+  private heard(executionId: string, token: number): void {
+    for (const line of this.lines.values()) {
+      if (this.attemptOf(line, executionId)?.token === token) this.send(line, { kind: "heard", executionId, token });
+    }
+  }
+
+  /** Asked once for many that come together, and before they are welcome: no start may overtake that. */
+  private async learnServers(): Promise<void> {
+    const nowMs = this.system.monotonicMs();
+    if (nowMs - this.serversAtMs < limits.workerWelcomeMs) return;
+    this.serversAtMs = nowMs;
+    const found = await this.backend.query({ kind: "cluster" }, "stale").catch(() => undefined);
+    if (found?.answer.kind === "cluster") this.servers = found.answer.cluster.members.map(({ api }) => api).filter((api) => api !== "");
+  }
+
+  private refuse(line: Line, refusal: AttachRefusal): void {
+    this.send(line, { kind: "refused", refusal });
+    line.socket.close(code.refused);
+  }
+
+  private send({ socket }: Line, frame: MemberFrame): void {
+    if (socket.readyState !== socket.OPEN) return;
+    if (socket.bufferedAmount > limits.memberWaitingMaxBytes) return socket.terminate(); // (S3)
+    for (const bytes of encodeMemberFrame(frame)) socket.send(bytes);
+  }
+
+  /** The workers go to other members, and take along what they run. */
+  close(): void {
+    this.isClosing = true;
+    for (const { socket } of this.lines.values()) socket.close(code.leaving, "this node is stopping");
+    this.looking?.cancel();
+  }
+}
+
+function refuse(socket: Duplex, error: unknown): void {
+  const { problem, headers } = problemOf(error, false);
+  const body = JSON.stringify(problem);
+  const rest = { ...headers, "content-type": "application/problem+json", "content-length": Buffer.byteLength(body), connection: "close" };
+  const lines = Object.entries(rest).map(([name, value]) => `${name}: ${value}\r\n`);
+  socket.end(`HTTP/1.1 ${problem.status} ${problem.title}\r\n${lines.join("")}\r\n${body}`);
+}
