@@ -1,7 +1,7 @@
 // Owns: which cluster a command speaks to, and with which token. The client itself is src/client.
 // (N1) A token that is found rather than given goes only to the servers that it belongs to: that of `pawl dev`, of a node or of a login.
 // (N2) Beyond this machine a token goes over TLS, unless http:// was written out, or a server that was named without a scheme speaks none
-//      (cleartext.ts).
+//      (connect/tls-fallback.ts).
 
 import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
@@ -11,10 +11,10 @@ import { textOfFile } from "../base/textfile.ts";
 import { tokenInFile } from "../config/admin-token.ts";
 import { pathFrom } from "../config/paths.ts";
 import { limits } from "../limits.ts";
-import { withAdvice } from "./cleartext.ts";
-import { findLogin } from "./loginfile.ts";
-import { allNearby, distinct, isReadable } from "./nearby.ts";
-import type { Nearby } from "./nearby.ts";
+import { withAdvice } from "./connect/tls-fallback.ts";
+import { findLogin } from "./auth/login-file.ts";
+import { allNearby, distinct, isReadable } from "./connect/local-clusters.ts";
+import type { Nearby } from "./connect/local-clusters.ts";
 
 export type ConnectionOptions = {
   readonly server?: string | undefined;

@@ -6,7 +6,7 @@ import type { Door } from "../api/http/startup-server.ts";
 import type { Place } from "./connection.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Io, Output } from "./output.ts";
-import type { StaleAnswers } from "./staleanswers.ts";
+import type { StaleAnswers } from "./connect/stale-reads.ts";
 
 export type GlobalOptions = {
   readonly server?: string | undefined;

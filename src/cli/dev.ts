@@ -21,7 +21,7 @@ import type { Show } from "./dev/show.ts";
 import { removeDevNote, writeDevNote } from "./devfile.ts";
 import { exitCodeOf, exitCodes } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
-import { onStopSignal } from "./signals.ts";
+import { onStopSignal } from "./daemon/stop-signals.ts";
 
 /** Nobody else can reach these nodes, and people come back to the screen after a while. */
 const PAGE_VALID_MINUTES = 1_440;

@@ -1,5 +1,5 @@
 // Owns: the notes in ~/.pawl by which commands find a running `pawl dev` or `pawl start`, and the clusters of `pawl cluster init`. They are
-// readable by their owner only, and hold no token. Which one a command uses is decided by nearby.ts.
+// readable by their owner only, and hold no token. Which one a command uses is decided by connect/local-clusters.ts.
 // (D1) A note whose process is gone counts as none.
 
 import { existsSync, linkSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";

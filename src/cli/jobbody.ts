@@ -1,5 +1,5 @@
 // Owns: the body of POST and PUT /jobs as made from flags: the short forms of the command line in the words of the API. What the job runs
-// is jobwork.ts's business; what a body may hold is checked by the server.
+// is flags/payload.ts's business; what a body may hold is checked by the server.
 // (J1) A flag wins over the same field of --file, and changes only what it names: the rest of an object is as in the file, or as the job
 //      has it.
 
@@ -12,11 +12,11 @@ import { textOfFile } from "../base/textfile.ts";
 import { formatInstant } from "../base/time.ts";
 import { groupNames } from "../definition/table.ts";
 import { isoOfInterval, isoOfTyped, typedDuration } from "./durations.ts";
-import { numberOf, typedValues } from "./fieldflags.ts";
-import { defined, recordOf, workOf, workOver } from "./jobwork.ts";
-import type { JobBody, ReadText, Work, WorkFlags } from "./jobwork.ts";
-import { takenBack } from "./takenback.ts";
-import { withNodes } from "./placing.ts";
+import { numberOf, typedValues } from "./flags/job-fields.ts";
+import { defined, recordOf, workOf, workOver } from "./flags/payload.ts";
+import type { JobBody, ReadText, Work, WorkFlags } from "./flags/payload.ts";
+import { takenBack } from "./flags/unset.ts";
+import { withNodes } from "./flags/placement.ts";
 
 export type JobFlags = WorkFlags & {
   readonly id?: string;

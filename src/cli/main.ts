@@ -4,9 +4,9 @@ import type { Door } from "../api/http/startup-server.ts";
 import { scriptArguments } from "../base/packed.ts";
 import { limits } from "../limits.ts";
 import { exitCodes } from "./exitcodes.ts";
-import { leaveFirstProcess } from "./firstprocess.ts";
+import { leaveFirstProcess } from "./daemon/pid-one.ts";
 import type { ExitCode } from "./exitcodes.ts";
-import { harmlessSignals } from "./signals.ts";
+import { harmlessSignals } from "./daemon/stop-signals.ts";
 import { realSystem } from "../system.ts";
 
 /**
@@ -29,7 +29,7 @@ if (process.argv.includes("login") && process.argv.some((arg) => arg.startsWith(
 /** In parts, between which those are answered who ask meanwhile. */
 async function early(): Promise<Door | undefined> {
   if (process.argv[2] !== "start") return undefined;
-  const { answerMeanwhile, openEarly } = await import("./earlydoor.ts");
+  const { answerMeanwhile, openEarly } = await import("./daemon/early-listener.ts");
   const door = await openEarly(process.argv.slice(3), process.env);
   if (door === undefined) return undefined;
   await answerMeanwhile(realSystem);

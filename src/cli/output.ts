@@ -7,8 +7,8 @@
 import { styleText } from "node:util";
 import Table from "cli-table3";
 import type { System } from "../system.ts";
-import { timesFor } from "./times.ts";
-import type { ShowTime } from "./times.ts";
+import { timesFor } from "./format/timestamps.ts";
+import type { ShowTime } from "./format/timestamps.ts";
 
 export type Sink = {
   /** `done` is called when it has left. */

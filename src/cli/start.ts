@@ -22,12 +22,12 @@ import { exitCodes, nodeExitCodeOf } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Context } from "./context.ts";
 import { writeNodeNote } from "./devfile.ts";
-import { answerMeanwhile, doorOf } from "./earlydoor.ts";
-import { fullDiskError, outlastingFullDisks } from "./fulldisk.ts";
-import type { Life, RestartParts } from "./fulldisk.ts";
-import { onStopSignal } from "./signals.ts";
+import { answerMeanwhile, doorOf } from "./daemon/early-listener.ts";
+import { fullDiskError, outlastingFullDisks } from "./daemon/full-disk.ts";
+import type { Life, RestartParts } from "./daemon/full-disk.ts";
+import { onStopSignal } from "./daemon/stop-signals.ts";
 import type { System } from "../system.ts";
-import { toldToSystemd } from "./systemd.ts";
+import { toldToSystemd } from "./daemon/systemd-notify.ts";
 
 /** What `pawl start` needs of a node; src/node.ts has it. */
 export type Node = Omit<Life, "discard">;

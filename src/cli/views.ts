@@ -8,10 +8,10 @@ import type {
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
 import type { Display, Paint } from "./output.ts";
-import { withTimes } from "./times.ts";
-import type { ShowTime } from "./times.ts";
+import { withTimes } from "./format/timestamps.ts";
+import type { ShowTime } from "./format/timestamps.ts";
 import type { JobCopies } from "../client/copies.ts";
-import { copyRows } from "./placing.ts";
+import { copyRows } from "./flags/placement.ts";
 
 export type TableView = { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] };
 

@@ -1,8 +1,8 @@
 // Owns: the calls about who may do what: users, tokens, logins, the audit log, and what they send and get.
 
 import type { Caller, ClientCall } from "./caller.ts";
-import { companyCalls } from "./company.ts";
-import type { CompanyCalls } from "./company.ts";
+import { companyCalls } from "./oidc.ts";
+import type { CompanyCalls } from "./oidc.ts";
 import type { ChangeOptions, Page, PageOptions } from "./types.ts";
 
 const API = "/api/v1";

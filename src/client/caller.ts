@@ -7,8 +7,8 @@ import type { ErrorCode } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { failureOf } from "./failure.ts";
-import { staleAnswerOf, stalePathOf } from "./stalereads.ts";
-import type { StaleReads } from "./stalereads.ts";
+import { staleAnswerOf, stalePathOf } from "./stale-reads.ts";
+import type { StaleReads } from "./stale-reads.ts";
 import { TransportError, isUnreachable } from "./transport.ts";
 import type { Transport, TransportResponse } from "./transport.ts";
 

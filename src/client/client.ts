@@ -13,15 +13,15 @@ import type { ClientCall } from "./caller.ts";
 import { definitionOf } from "./definition.ts";
 import { withDefaultTime } from "./duenow.ts";
 import { sentEvents } from "./eventstream.ts";
-import { findJobs } from "./findjobs.ts";
+import { findJobs } from "./find-jobs.ts";
 import { importLines, linesOf } from "./import.ts";
 import { inboxCalls } from "./inbox.ts";
 import { nodeCalls } from "./nodes.ts";
 import { operationCalls } from "./operations.ts";
 import type { Backfill, Operation } from "./operations.ts";
-import type { StaleReads } from "./stalereads.ts";
+import type { StaleReads } from "./stale-reads.ts";
 import { TransportError, networkTransport } from "./transport.ts";
-import { upstreamsFirst } from "./upstreamsfirst.ts";
+import { upstreamsFirst } from "./dependency-order.ts";
 import type { Transport } from "./transport.ts";
 import type { FollowedOutput, Output } from "./outputs.ts";
 import type {
@@ -32,7 +32,7 @@ import type {
 } from "./types.ts";
 import type { JobDiff, JobRevisions } from "./revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
-import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./onerun.ts";
+import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trigger-skip.ts";
 
 const API = "/api/v1";
 

@@ -5,9 +5,9 @@ export type { ErrorCode, Outcome } from "../base/errors.ts";
 export type {
   AccessToken, AuditFilter, AuditRecord, LoggedIn, MadeToken, Me, NewAccessToken, User, UserCode,
 } from "./access.ts";
-export type { CompanyBegun, CompanyFinished, MappedGroup } from "./company.ts";
-export { alertForms } from "./alertforms.ts";
-export type { AlertForm } from "./alertforms.ts";
+export type { CompanyBegun, CompanyFinished, MappedGroup } from "./oidc.ts";
+export { alertForms } from "./alert-channels.ts";
+export type { AlertForm } from "./alert-channels.ts";
 export type { AppliedName, ApplyCommit, ApplyItem, ApplyStepItem, FieldChange, PlannedItem, PlanResult } from "./apply.ts";
 export type { Calendar, Holiday, ListedCalendar, NewCalendar, Weekday } from "./calendars.ts";
 export { createClient } from "./client.ts";
@@ -16,10 +16,10 @@ export type { ClientCall } from "./caller.ts";
 export type { ListedMail, Mail } from "./inbox.ts";
 export type { Demand, DemandOptions, Node, NodeState } from "./nodes.ts";
 export type { TakeAnswer, TakeRequest, TakeResult, TakenAttempt } from "./take.ts";
-export type { Skip, SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./onerun.ts";
+export type { Skip, SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trigger-skip.ts";
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
 export type { JobDiff, JobRevision, JobRevisions, RevisionChange } from "./revisions.ts";
-export type { StaleAnswer, StaleReads } from "./stalereads.ts";
+export type { StaleAnswer, StaleReads } from "./stale-reads.ts";
 export { TransportError } from "./transport.ts";
 export type { Transport, TransportRequest, TransportResponse } from "./transport.ts";
 export type { FollowedOutput, Output } from "./outputs.ts";

@@ -4,7 +4,7 @@
 import type { ChangeableFields, NewFields, ShownFields } from "../definition/table.ts";
 import type { Alert, AlertNews } from "./alerts.ts";
 import type { ClockChange, Schedule } from "./times.ts";
-import type { Skip } from "./onerun.ts";
+import type { Skip } from "./trigger-skip.ts";
 import type { JobCopies } from "./copies.ts";
 
 export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./alerts.ts";

@@ -22,7 +22,7 @@ import { secretRoutes } from "../api/routes/secrets.ts";
 import { whyRoutes } from "../api/why/routes.ts";
 import { createClient } from "../client/index.ts";
 import type { Client, NewJob, Transport, Upstream } from "../client/index.ts";
-import { upstreamsFirst } from "../client/upstreamsfirst.ts";
+import { upstreamsFirst } from "../client/dependency-order.ts";
 import { limits } from "../limits.ts";
 import { testingLimits } from "../limits/testing.ts";
 import type { System } from "../system.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { wantedOf } from "../../src/api/apply/desired-state.ts";
 import { parseDuration } from "../../src/base/time.ts";
-import { wholeJob } from "../../src/cli/importing/compare.ts";
+import { wholeJob } from "../../src/cli/import/compare.ts";
 import { everything } from "../../src/jobs/access.ts";
 
 const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };

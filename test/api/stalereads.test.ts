@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import { stalePathOf } from "../../src/client/stalereads.ts";
+import { stalePathOf } from "../../src/client/stale-reads.ts";
 import { ask, face } from "./harness.ts";
 import type { Face } from "./harness.ts";
 

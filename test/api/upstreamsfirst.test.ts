@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "../support/fc.ts";
-import { upstreamsFirst } from "../../src/client/upstreamsfirst.ts";
+import { upstreamsFirst } from "../../src/client/dependency-order.ts";
 
 type Item = { readonly id: string; readonly after: readonly string[] };
 const ordered = (items: readonly Item[]): string[] => upstreamsFirst(items, ({ id }) => id, ({ after }) => after).map(({ id }) => id);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { daysOffIn } from "../../src/cli/importing/icalendar.ts";
+import { daysOffIn } from "../../src/cli/import/icalendar/icalendar.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 const NOW = Date.parse("2026-12-20T12:00:00Z");

@@ -9,7 +9,7 @@ import { adminTokens } from "../../src/api/auth.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { TransportError } from "../../src/client/index.ts";
 import type { Transport } from "../../src/client/index.ts";
-import { clearTextToo } from "../../src/cli/cleartext.ts";
+import { clearTextToo } from "../../src/cli/connect/tls-fallback.ts";
 import { findConnection } from "../../src/cli/connection.ts";
 import type { ConnectionOptions } from "../../src/cli/connection.ts";
 import { readDevNote, removeDevNote, writeDevNote } from "../../src/cli/devfile.ts";

@@ -6,12 +6,12 @@ import { createServer } from "node:net";
 import { join, relative } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { devBehind } from "../../src/cli/dev/beside.ts";
+import { devBehind } from "../../src/cli/dev/attached.ts";
 import { invocationOf } from "../../src/cli/dev/invocation.ts";
 import { devSettings, planDev } from "../../src/cli/dev/plan.ts";
 import { choosePorts } from "../../src/cli/dev/ports.ts";
 import { writeDevNote } from "../../src/cli/devfile.ts";
-import { recordOf } from "../../src/cli/jobwork.ts";
+import { recordOf } from "../../src/cli/flags/payload.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 
 const TOKEN = "the-token-of-pawl-dev-0123456789";

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { openEarly } from "../../src/cli/earlydoor.ts";
+import { openEarly } from "../../src/cli/daemon/early-listener.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pawl-early-"));
 after(() => rmSync(folder, { recursive: true }));

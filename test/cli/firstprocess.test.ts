@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { underShell } from "../../src/cli/firstprocess.ts";
+import { underShell } from "../../src/cli/daemon/pid-one.ts";
 import { requires } from "../support/requires.ts";
 
 const ENCLOSE = ["--user", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"];

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobGraph } from "../../src/client/index.ts";
-import { graphTable } from "../../src/cli/graphview.ts";
+import { graphTable } from "../../src/cli/format/graph.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 import type { Canned, Ran } from "./helpers.ts";
 

@@ -6,9 +6,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { commandNames } from "../../src/cli/groups.ts";
-import { optionSections } from "../../src/cli/helpsections.ts";
-import { hints, nouns, phrases } from "../../src/cli/synonyms.ts";
+import { commandNames } from "../../src/cli/parser/command-groups.ts";
+import { optionSections } from "../../src/cli/parser/help-sections.ts";
+import { hints, nouns, phrases } from "../../src/cli/parser/synonyms.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 import type { Canned } from "./helpers.ts";
 

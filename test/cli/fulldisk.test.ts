@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { outlastingFullDisks } from "../../src/cli/fulldisk.ts";
-import type { Life } from "../../src/cli/fulldisk.ts";
+import { outlastingFullDisks } from "../../src/cli/daemon/full-disk.ts";
+import type { Life } from "../../src/cli/daemon/full-disk.ts";
 import { diskReserve, limits } from "../../src/limits.ts";
 import { TestSystem } from "../api/harness.ts";
 

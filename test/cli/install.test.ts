@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { variablesIn } from "../../src/cli/install/form.ts";
+import { variablesIn } from "../../src/cli/install/service.ts";
 import { loadConfig } from "../../src/config/config.ts";
 import { folder, ranWith } from "./helpers.ts";
 import { Played } from "./played.ts";

@@ -5,10 +5,10 @@ import { readFileSync, readdirSync, rmSync, utimesSync, writeFileSync } from "no
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { withAdvice } from "../../src/cli/cleartext.ts";
+import { withAdvice } from "../../src/cli/connect/tls-fallback.ts";
 import { findConnection, findPlace } from "../../src/cli/connection.ts";
 import { removeDevNote, writeClusterNote, writeDevNote, writeNodeNote } from "../../src/cli/devfile.ts";
-import { keepLogin } from "../../src/cli/loginfile.ts";
+import { keepLogin } from "../../src/cli/auth/login-file.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 import { Played } from "./played.ts";
 

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stringify } from "yaml";
-import { plainEntries } from "../../src/cli/applying/plainyaml.ts";
-import { readDocuments } from "../../src/cli/importing/documents.ts";
+import { plainEntries } from "../../src/cli/apply/fast-yaml.ts";
+import { readDocuments } from "../../src/cli/import/documents/documents.ts";
 import { sized } from "../support/depth.ts";
 import fc from "../support/fc.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { typedHidden } from "../../src/cli/hiddeninput.ts";
+import { typedHidden } from "../../src/cli/auth/password-prompt.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 const path = "/api/v1/secrets/stripe";

@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { toldToSystemd } from "../../src/cli/systemd.ts";
+import { toldToSystemd } from "../../src/cli/daemon/systemd-notify.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
 import { until } from "../support/processes.ts";

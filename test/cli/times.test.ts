@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { instantOfShown, timesFor, withTimes } from "../../src/cli/times.ts";
+import { instantOfShown, timesFor, withTimes } from "../../src/cli/format/timestamps.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 const at = "2026-11-21T23:30:00.000Z";

@@ -27,7 +27,7 @@ export const managing: readonly Mutant[] = [
   }),
   mutant("H25e", "one name changes what another manages", state, { file, find: "row.set !== step.set", put: 'row.set === ""' }),
   mutant("H25f", "an older commit undoes a newer one", "test/cli/applycommit.test.ts", {
-    file: "src/cli/applying/commit.ts", find: 'aheadMs > 0 ? "newer" : "older"', put: '"newer"',
+    file: "src/cli/apply/git-commit.ts", find: 'aheadMs > 0 ? "newer" : "older"', put: '"newer"',
   }),
   mutant("H25h", "a replacement forgets the skips", racing, { file: replacing, find: "skips.set(job, skips)", put: "skips.set(job, [])" }),
   mutant("H25h", "a replacement ends the mute", racing, { file: replacing, find: "{ ...alert, mutedUntilMs }", put: "alert" }),

@@ -6,7 +6,7 @@ import { dirname } from "node:path";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { run } from "../../src/cli/program.ts";
-import { StaleAnswers } from "../../src/cli/staleanswers.ts";
+import { StaleAnswers } from "../../src/cli/connect/stale-reads.ts";
 import type { Io } from "../../src/cli/output.ts";
 import { realSystem } from "../../src/system.ts";
 import { layOut, until } from "../support/processes.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { workerCases } from "../../src/cli/workercheck/cases.ts";
+import { workerCases } from "../../src/cli/worker-check/cases.ts";
 import { ran, root } from "../support/processes.ts";
 
 const reference = join(root, "test", "support", "workers", "reference.mjs");

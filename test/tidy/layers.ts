@@ -43,7 +43,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   ],
   config: ["base", ...everywhere],
   packed: ["base:types"],
-  dashboard: ["definition", "api:types", "client/alertforms.ts", "client/auditwords.ts", "jobs/access.ts"],
+  dashboard: ["definition", "api:types", "client/alert-channels.ts", "client/audit-labels.ts", "jobs/access.ts"],
   threads: top,
   node: top,
   offline: top,

@@ -1,18 +1,18 @@
-// Owns: `pawl alert`: jobs that tell of others. What is sent where is src/client/alertforms.ts's business.
+// Owns: `pawl alert`: jobs that tell of others. What is sent where is src/client/alert-channels.ts's business.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { alertForms, alertWarnings } from "../../client/alertforms.ts";
+import { alertForms, alertWarnings } from "../../client/alert-channels.ts";
 import type { Alert, AlertEvent, Changed, Client, Execution, NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped, typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { checkNamespace, pairs } from "../jobwork.ts";
+import { checkNamespace, pairs } from "../flags/payload.ts";
 import { plain } from "../output.ts";
 import { alertTable } from "../views.ts";
-import { collect } from "../fieldflags.ts";
-import { showDeleted, showDone } from "./showing.ts";
+import { collect } from "../flags/job-fields.ts";
+import { showDeleted, showDone } from "../format/results.ts";
 
 type FormName = keyof typeof alertForms;
 type AddOptions = GlobalOptions & { readonly [Name in FormName]?: string } & {

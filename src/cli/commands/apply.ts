@@ -1,9 +1,9 @@
-// The words of `pawl apply`. What it does is in src/cli/applying, which is only loaded for it.
+// The words of `pawl apply`. What it does is in src/cli/apply, which is only loaded for it.
 
 import type { Command } from "commander";
-import type { ApplyFlags } from "../applying/run.ts";
+import type { ApplyFlags } from "../apply/run.ts";
 import type { Context } from "../context.ts";
-import { addReadingOptions } from "../readingflags.ts";
+import { addReadingOptions } from "../flags/import-options.ts";
 
 const examples = `
 Examples:
@@ -25,7 +25,7 @@ export function addApply(program: Command, context: Context): void {
     .option("--adopt", "take over what already exists, unless it's managed under another name")
     .option("--rollback", "apply this commit even if a newer one was applied");
   addReadingOptions(apply).addHelpText("after", examples).action(async (path: string | undefined, _: unknown, command: Command) => {
-    const { runApply } = await import("../applying/run.ts");
+    const { runApply } = await import("../apply/run.ts");
     await runApply(path, command.optsWithGlobals<ApplyFlags>(), context);
   });
 }

@@ -6,13 +6,13 @@ import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { backfillerOf, isBackfillable } from "../backfiller.ts";
-import type { BackfillPeriod, BackfillResult } from "../backfiller.ts";
+import { backfillerOf, isBackfillable } from "../operations/backfiller.ts";
+import type { BackfillPeriod, BackfillResult } from "../operations/backfiller.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { labelList, numberOf } from "../fieldflags.ts";
-import { pairs } from "../jobwork.ts";
+import { labelList, numberOf } from "../flags/job-fields.ts";
+import { pairs } from "../flags/payload.ts";
 import { counted, plain } from "../output.ts";
 import { BACKFILL_RESULTS, follow } from "./operation.ts";
 

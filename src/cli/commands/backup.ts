@@ -6,7 +6,7 @@ import type { BackupSummary } from "../../offline.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { output } from "../output.ts";
 import type { Sink } from "../output.ts";
-import { warnIfOutputIsPublic } from "../privatefile.ts";
+import { warnIfOutputIsPublic } from "../auth/private-file.ts";
 import { inWords, progress } from "../progress.ts";
 
 export function addBackup(program: Command, context: Context): void {

@@ -7,9 +7,9 @@ import { limits } from "../../limits.ts";
 import { weekdayNames } from "../../schedule/holidays.ts";
 import { zoneOf } from "../../schedule/zone.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { daysOffIn } from "../importing/icalendar.ts";
-import { withWholeCharacters } from "../importing/icalendarlines.ts";
-import { wholeText } from "../importing/source.ts";
+import { daysOffIn } from "../import/icalendar/icalendar.ts";
+import { withWholeCharacters } from "../import/icalendar/lines.ts";
+import { wholeText } from "../import/source.ts";
 import { plain } from "../output.ts";
 import { calendarTable, holidayTable } from "../views.ts";
 

@@ -3,8 +3,8 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { AlertState, Client, Cluster } from "../../client/index.ts";
-import { checkCodes, checkLine, healthOf, healthWithout } from "../clusterhealth.ts";
-import type { ClusterHealth } from "../clusterhealth.ts";
+import { checkCodes, checkLine, healthOf, healthWithout } from "../operations/cluster-health.ts";
+import type { ClusterHealth } from "../operations/cluster-health.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { readClusterNotes } from "../devfile.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -12,9 +12,9 @@ import { plain } from "../output.ts";
 import { backlogText, haltText, lateText, memberTable } from "../views.ts";
 import { addCerts } from "./certs.ts";
 import { addGrow, jobsLine } from "./grow.ts";
-import { addInit } from "./init.ts";
+import { addInit } from "./cluster-init.ts";
 import { addMembers } from "./members.ts";
-import { addPause } from "./pause.ts";
+import { addPause } from "./cluster-pause.ts";
 
 const RENEW = "To renew, use `pawl cluster init --renew`, or `pawl cluster certs` in a cluster set up by hand; see docs/certificates.md.";
 const REPLACE_CA = "To replace the CA, see docs/certificates.md.";

@@ -5,7 +5,7 @@ import { Argument } from "commander";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
-import { fitting, nextWords } from "../completion.ts";
+import { fitting, nextWords } from "../parser/completion.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 
 /** Stands in the answer for the names of files, which a shell knows best. */

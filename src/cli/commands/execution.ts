@@ -6,7 +6,7 @@ import { executionTable } from "../views.ts";
 import { addExecutionFilter, executionFilterOf } from "./executionfilter.ts";
 import type { ExecutionOptions } from "./executionfilter.ts";
 import { addExecutionLogs } from "./logs.ts";
-import { showDone, showOne } from "./showing.ts";
+import { showDone, showOne } from "../format/results.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 

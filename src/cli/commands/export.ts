@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, JobFilter, NewJob } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { writePrivately } from "../privatefile.ts";
+import { writePrivately } from "../auth/private-file.ts";
 import { progress } from "../progress.ts";
 
 type Flags = GlobalOptions & { readonly out?: string; readonly type?: string };

@@ -1,8 +1,8 @@
-// Owns: `pawl job graph`. How a graph looks in a terminal is src/cli/graphview.ts's business.
+// Owns: `pawl job graph`. How a graph looks in a terminal is src/cli/format/graph.ts's business.
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
-import { graphTable } from "../graphview.ts";
+import { graphTable } from "../format/graph.ts";
 import { limitOf } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 

@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { TransportError, networkTransport } from "../../client/transport.ts";
 import type { Transport } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
-import { withAdvice } from "../cleartext.ts";
+import { withAdvice } from "../connect/tls-fallback.ts";
 import { findPlace } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";

@@ -12,7 +12,7 @@ import type { ExecutionOptions } from "./executionfilter.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { showRevisions } from "./revisions.ts";
-import { runsAreOnNodes } from "../placing.ts";
+import { runsAreOnNodes } from "../flags/placement.ts";
 
 type Options = GlobalOptions & LimitOptions & ExecutionOptions & { readonly earlier?: boolean; readonly changes?: boolean };
 

@@ -1,10 +1,10 @@
-// Owns: the words of `pawl job import`. What it does is src/cli/importing, which is only loaded for it.
+// Owns: the words of `pawl job import`. What it does is src/cli/import, which is only loaded for it.
 
 import type { Command } from "commander";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
-import type { ImportFlags } from "../importing/run.ts";
-import { addReadingOptions } from "../readingflags.ts";
+import type { ImportFlags } from "../import/run.ts";
+import { addReadingOptions } from "../flags/import-options.ts";
 
 export function addImport(job: Command, context: Context): void {
   const importing = job
@@ -19,7 +19,7 @@ export function addImport(job: Command, context: Context): void {
     .option("--from <line>", "skip this many lines, to resume an earlier import")
     .option("--parallel <n>", `number of concurrent requests, up to ${limits.importRequestsMax}`, String(limits.importRequestsDefault))
     .action(async (file: string, _: unknown, command: Command) => {
-      const { runImport } = await import("../importing/run.ts");
+      const { runImport } = await import("../import/run.ts");
       await runImport(file, command.optsWithGlobals<ImportFlags>(), context);
     });
 }

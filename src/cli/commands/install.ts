@@ -1,17 +1,17 @@
 // Owns: `pawl install`: shows by what this machine would run a node from now on, asks, and writes it. What that is: src/cli/install.
-// Also `pawl uninstall`; `pawl install --from` is installfrom.ts.
+// Also `pawl uninstall`; `pawl install --from` is install-from.ts.
 // (S1) Nothing is changed before a yes, typed or given as --yes.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedShown } from "../hiddeninput.ts";
-import { places } from "../install/form.ts";
+import { typedShown } from "../auth/password-prompt.ts";
+import { places } from "../install/service.ts";
 import { Machine } from "../install/machine.ts";
 import { formOf, kindOf, kinds, planOf } from "../install/plan.ts";
 import type { Kind, Plan } from "../install/plan.ts";
-import { removalOf } from "../install/removal.ts";
-import { installFrom } from "./installfrom.ts";
+import { removalOf } from "../install/uninstall.ts";
+import { installFrom } from "./install-from.ts";
 
 export type InstallOptions = GlobalOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
 type FolderOptions = { readonly from?: string; readonly certificates?: boolean };
@@ -34,7 +34,7 @@ export function addInstall(program: Command, context: Context): void {
       const machine = new Machine();
       const tool = tools.find((name) => name === options.for);
       if (tool !== undefined) {
-        const { installMonitoring } = await import("./installmonitoring.ts");
+        const { installMonitoring } = await import("./install-monitoring.ts");
         return installMonitoring(tool, command.optsWithGlobals(), context, machine);
       }
       if (from === undefined) return install(options, context, machine);

@@ -1,4 +1,4 @@
-// Owns: `pawl job`, but for submitting and changing, which are definejob.ts's. How answers look is src/cli/views.ts's business.
+// Owns: `pawl job`, but for submitting and changing, which are job-add-update.ts's. How answers look is src/cli/views.ts's business.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -7,7 +7,7 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { jobTable, runningText } from "../views.ts";
 import { addBackfill } from "./backfill.ts";
-import { addDefine } from "./definejob.ts";
+import { addDefine } from "./job-add-update.ts";
 import { addExport } from "./export.ts";
 import { addGraph } from "./graph.ts";
 import { addImport } from "./import.ts";
@@ -15,9 +15,9 @@ import { addHistory } from "./history.ts";
 import { addJobLogs } from "./logs.ts";
 import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
-import { blockersOf, showOne, tellBlockers, tellPlaces } from "./showing.ts";
+import { blockersOf, showOne, tellBlockers, tellPlaces } from "../format/results.ts";
 import { addRevisions } from "./revisions.ts";
-import { addSwitches } from "./switches.ts";
+import { addSwitches } from "./job-actions.ts";
 import { addWhy } from "./why.ts";
 import { addSkip } from "./skip.ts";
 

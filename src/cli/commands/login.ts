@@ -6,8 +6,8 @@ import type { Client, LoggedIn } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { findPlace, tokenVariable } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedHidden, typedShown } from "../hiddeninput.ts";
-import { findLogin, forgetLogin, keepLogin } from "../loginfile.ts";
+import { typedHidden, typedShown } from "../auth/password-prompt.ts";
+import { findLogin, forgetLogin, keepLogin } from "../auth/login-file.ts";
 import { plain } from "../output.ts";
 
 type Place = ReturnType<typeof findPlace>;
@@ -37,7 +37,7 @@ export function addLogin(program: Command, context: Context): void {
       const { code } = options;
       const { auth, companyLogin } = context.open(place);
       if (name === undefined && code === undefined && (await offersCompany(companyLogin))) {
-        const { logInWithCompany } = await import("../companylogin.ts");
+        const { logInWithCompany } = await import("../auth/oidc-login.ts");
         return keep(await logInWithCompany(companyLogin, context.io, options.browser), place, options, context);
       }
       const by = code === undefined ? await namedLogin(context, name) : { code, password: await newPassword(context) };

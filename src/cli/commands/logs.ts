@@ -7,8 +7,8 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain, shownOn } from "../output.ts";
 import type { Io } from "../output.ts";
-import { typeable } from "../words.ts";
-import { runsAreOnNodes } from "../placing.ts";
+import { typeable } from "../parser/positionals.ts";
+import { runsAreOnNodes } from "../flags/placement.ts";
 
 type Options = GlobalOptions & { readonly follow?: boolean };
 type Run = Execution & { readonly execution_id: string };

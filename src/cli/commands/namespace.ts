@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
-import { numberOf } from "../fieldflags.ts";
+import { numberOf } from "../flags/job-fields.ts";
 import { plain } from "../output.ts";
 
 export function addNamespace(program: Command, context: Context): void {

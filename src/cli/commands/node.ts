@@ -6,10 +6,10 @@ import { PawlError } from "../../base/errors.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
-import { inProgressText, runsLeft } from "../inprogress.ts";
+import { inProgressText, runsLeft } from "../operations/wait-for-runs.ts";
 import { counted } from "../output.ts";
 import { nodeTable } from "../views.ts";
-import { showDone } from "./showing.ts";
+import { showDone } from "../format/results.ts";
 
 type DemandOptions = GlobalOptions & {
   readonly tags?: string;

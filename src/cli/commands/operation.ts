@@ -8,13 +8,13 @@ import type { BulkAction, Client, JobSelection, NewOperation, Operation } from "
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { labelList, numberOf } from "../fieldflags.ts";
-import { pairs } from "../jobwork.ts";
-import { refusalText } from "../messages.ts";
+import { labelList, numberOf } from "../flags/job-fields.ts";
+import { pairs } from "../flags/payload.ts";
+import { refusalText } from "../format/error-messages.ts";
 import { plain } from "../output.ts";
 import { progress } from "../progress.ts";
 import { operationTable } from "../views.ts";
-import { showOne } from "./showing.ts";
+import { showOne } from "../format/results.ts";
 
 export type ManyOptions = GlobalOptions & {
   readonly select?: readonly string[];

@@ -5,9 +5,9 @@ import { PawlError } from "../../base/errors.ts";
 import type { Queue, QueueChange } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
-import { numberOf } from "../fieldflags.ts";
+import { numberOf } from "../flags/job-fields.ts";
 import { queueTable } from "../views.ts";
-import { showDone, showOne } from "./showing.ts";
+import { showDone, showOne } from "../format/results.ts";
 
 type SetOptions = GlobalOptions & {
   readonly weight?: string;

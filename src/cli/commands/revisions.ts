@@ -3,12 +3,12 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { JobRevision, RevisionChanges } from "../../client/revisions.ts";
-import { changeText } from "../applying/showplan.ts";
+import { changeText } from "../apply/print-plan.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 import { limitOf } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
-import { showDone } from "./showing.ts";
+import { showDone } from "../format/results.ts";
 
 const COMMIT_CHARS = 10;
 const OF_RUNS = ["status", "type", "from", "to", "earlier"];

@@ -21,7 +21,7 @@ import { hasHash } from "../../schedule/spread.ts";
 import { scheduleInWords } from "../../schedule/words.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
-import { upcomingText } from "../times.ts";
+import { upcomingText } from "../format/timestamps.ts";
 
 type NextOptions = GlobalOptions & {
   readonly tz?: string;

@@ -6,8 +6,8 @@ import { PawlError } from "../../base/errors.ts";
 import type { Secret } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedHidden } from "../hiddeninput.ts";
-import { warnIfOutputIsPublic } from "../privatefile.ts";
+import { typedHidden } from "../auth/password-prompt.ts";
+import { warnIfOutputIsPublic } from "../auth/private-file.ts";
 import { secretTable } from "../views.ts";
 
 type OfNamespace = GlobalOptions & { readonly namespace?: string };

@@ -7,7 +7,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
 import { plain } from "../output.ts";
 import type { Display } from "../output.ts";
-import { warnIfOutputIsPublic, writePrivately } from "../privatefile.ts";
+import { warnIfOutputIsPublic, writePrivately } from "../auth/private-file.ts";
 import { GRANT, collected, rateOf } from "./user.ts";
 
 type Making = GlobalOptions & {

@@ -1,6 +1,6 @@
 // Owns: `pawl worker`: a worker that is no member, for as long as its process lives. What it does is src/workernode.ts's.
 // (W1) The first SIGTERM or SIGINT leaves in order; the second ends at once.
-// (W2) A worker that joins your own `pawl dev` (dev/beside.ts) may do what its nodes may, and stops with it: whatever listens on those
+// (W2) A worker that joins your own `pawl dev` (dev/attached.ts) may do what its nodes may, and stops with it: whatever listens on those
 //      ports next must not get that trust.
 
 import { writeFileSync } from "node:fs";
@@ -10,11 +10,11 @@ import type { Config } from "../../config/config.ts";
 import type { WorkerEnd, WorkerOptions } from "../../workernode.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { devBehind, whenGone } from "../dev/beside.ts";
+import { devBehind, whenGone } from "../dev/attached.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodeOf, exitCodes } from "../exitcodes.ts";
-import { places } from "../install/form.ts";
-import { onStopSignal } from "../signals.ts";
+import { places } from "../install/service.ts";
+import { onStopSignal } from "../daemon/stop-signals.ts";
 
 const IDLE = "5m";
 
@@ -89,7 +89,7 @@ export function addWorker(program: Command, context: Context): void {
     .action(async (_: unknown, command: Command) => {
       const given = withVariables(command.optsWithGlobals<Given>(), context.io);
       const { join, server = join, tokenFile, caFile, json } = given;
-      const [{ installWorker }, { Machine }] = await Promise.all([import("./installworker.ts"), import("../install/machine.ts")]);
+      const [{ installWorker }, { Machine }] = await Promise.all([import("./install-worker.ts"), import("../install/machine.ts")]);
       await installWorker({ server, tokenFile, caFile, json }, optionsOf(given), context, new Machine());
     });
   worker
@@ -100,7 +100,7 @@ export function addWorker(program: Command, context: Context): void {
     .option("--skip <cases>", "skip these cases, comma separated")
     .addHelpText("after", cases)
     .action(async (words: string[], _: unknown, command: Command) => {
-      await (await import("../workercheck/run.ts")).checkWorker(words, command.optsWithGlobals(), context);
+      await (await import("../worker-check/run.ts")).checkWorker(words, command.optsWithGlobals(), context);
     });
 }
 

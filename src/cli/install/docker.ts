@@ -1,7 +1,7 @@
 // Owns: the Dockerfile of an image that holds the single executable and what it loads, and nothing else. docs/install/Dockerfile shows it.
 
-import { places } from "./form.ts";
-import type { Form } from "./form.ts";
+import { places } from "./service.ts";
+import type { Form } from "./service.ts";
 
 export function dockerForm(): Form {
   return {

@@ -1,7 +1,7 @@
 // Owns: three nodes on Kubernetes, in one file. docs/install/kubernetes.yaml shows it.
 
-import { places } from "./form.ts";
-import type { Form } from "./form.ts";
+import { places } from "./service.ts";
+import type { Form } from "./service.ts";
 
 const ids = ["pawl-0", "pawl-1", "pawl-2"];
 const members = ids.map((id) => `${id}=${id}.pawl:7600/${id}.pawl:7500`).join(",");

@@ -14,7 +14,7 @@ import { packed } from "../../base/packed.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
 import { serviceLimits } from "../../limits/services.ts";
-import type { Program } from "./form.ts";
+import type { Program } from "./service.ts";
 
 const STDERR_LINES = 4;
 

@@ -1,7 +1,7 @@
 // Owns: the script by which OpenRC runs a node or a worker. docs/install/pawl.initd shows a node's.
 
-import { places } from "./form.ts";
-import type { Form, ServiceSetup } from "./form.ts";
+import { places } from "./service.ts";
+import type { Form, ServiceSetup } from "./service.ts";
 
 export function openrcForm(program: ServiceSetup): Form {
   return {

@@ -3,11 +3,11 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";
-import { places } from "./form.ts";
-import type { Form, ServiceSetup } from "./form.ts";
+import { places } from "./service.ts";
+import type { Form, ServiceSetup } from "./service.ts";
 import { kubernetesForm } from "./kubernetes.ts";
 import type { Machine } from "./machine.ts";
-import type { ManagerKind } from "./managers.ts";
+import type { ManagerKind } from "./service-managers.ts";
 import { openrcForm } from "./openrc.ts";
 import { systemdForm } from "./systemd.ts";
 

@@ -1,7 +1,7 @@
 // Owns: the unit by which systemd runs a node or a worker. docs/install/pawl.service shows a node's.
 
-import { places } from "./form.ts";
-import type { Form, ServiceSetup, WorkerSetup } from "./form.ts";
+import { places } from "./service.ts";
+import type { Form, ServiceSetup, WorkerSetup } from "./service.ts";
 
 export function systemdForm(program: ServiceSetup): Form {
   return {

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { Client, Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { isRecord } from "../importing/fields.ts";
+import { isRecord } from "../import/unknown-values.ts";
 
 export type WaitingRun = Pick<Execution, "job_id" | "scheduled_at" | "kind"> & { readonly execution_id: string };
 /** A job that was neither finished nor paused. `met`: which of its several upstream jobs had finished. */

@@ -6,18 +6,18 @@ import { atOnce } from "../../base/atonce.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Cluster } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { isAboutOneJob } from "../backfiller.ts";
+import { isAboutOneJob } from "../operations/backfiller.ts";
 import type { Context } from "../context.ts";
 import { plain } from "../output.ts";
 import { isActiveJob, jobsWhere, metOf, waitingRuns } from "./backlog.ts";
 import type { Backlog, WaitingRun } from "./backlog.ts";
-import { catchUp } from "./catchup.ts";
-import { GapFiller } from "./gapfiller.ts";
-import type { UndoneWork } from "./gapfiller.ts";
+import { catchUp } from "./catch-up.ts";
+import { GapFiller } from "./gap-filler.ts";
+import type { UndoneWork } from "./gap-filler.ts";
 import { hazardsOf } from "./hazards.ts";
 import type { RestoredJob } from "./hazards.ts";
-import { RunAdder } from "./runadder.ts";
-import type { ReportProblem } from "./runadder.ts";
+import { RunAdder } from "./run-adder.ts";
+import type { ReportProblem } from "./run-adder.ts";
 
 export type TakeoverProblem = { readonly job_id: string; readonly text: string };
 export type TakeoverResult = {

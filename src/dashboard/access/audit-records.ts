@@ -1,6 +1,6 @@
 // Owns: audit records in plain words, and the question that the filters of the page ask. Pure.
 
-import { auditWords } from "../../client/auditwords.ts";
+import { auditWords } from "../../client/audit-labels.ts";
 import { offsetMinutes } from "../format/timestamps.ts";
 import { grantWords, listed } from "./permissions.ts";
 import type { AuditRecord } from "../app/types.ts";

@@ -1,7 +1,7 @@
 // Owns: the form in which an alert is made: whom to tell, of what, and the command that does the same.
 
 import { useState } from "preact/hooks";
-import { alertWarnings } from "../../client/alertforms.ts";
+import { alertWarnings } from "../../client/alert-channels.ts";
 import { kinds } from "./channels.ts";
 import type { AlertKind } from "./channels.ts";
 import { change, textOf } from "../app/api.ts";

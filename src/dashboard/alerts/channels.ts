@@ -1,6 +1,6 @@
-// Owns: what an alert can be sent to, in words. What becomes of it is client/alertforms.ts's.
+// Owns: what an alert can be sent to, in words. What becomes of it is client/alert-channels.ts's.
 
-import type { alertForms } from "../../client/alertforms.ts";
+import type { alertForms } from "../../client/alert-channels.ts";
 
 export type AlertKind = keyof typeof alertForms;
 

@@ -5,8 +5,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { NewJob } from "../../../src/client/index.ts";
-import { isCrontab, readCrontab } from "../../../src/cli/importing/crontab.ts";
-import type { CrontabOptions } from "../../../src/cli/importing/crontab.ts";
+import { isCrontab, readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
+import type { CrontabOptions } from "../../../src/cli/import/crontab/crontab.ts";
 
 const place = { tags: ["node:web1"], isEveryNode: false };
 const options = { timezone: "Europe/Berlin", userColumn: undefined, prefix: "" };

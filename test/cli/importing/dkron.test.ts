@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isForeign } from "../../../src/cli/importing/recognise.ts";
+import { isForeign } from "../../../src/cli/import/schedulers/detect-json.ts";
 import { onlyJob, onlyReason, read } from "./translated.ts";
 
 function shell(fields: object = {}, config: object = {}): object {

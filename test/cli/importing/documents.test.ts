@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { refuseForeign } from "../../../src/cli/importing/foreign.ts";
-import { isForeign } from "../../../src/cli/importing/recognise.ts";
+import { refuseForeign } from "../../../src/cli/import/schedulers/detect.ts";
+import { isForeign } from "../../../src/cli/import/schedulers/detect-json.ts";
 import { read } from "./translated.ts";
 
 test("jobs of Pawl in YAML, and what YAML is mistaken in", () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "../../support/fc.ts";
-import { JsonValues, isOnePerLine } from "../../../src/cli/importing/jsonvalues.ts";
+import { JsonValues, isOnePerLine } from "../../../src/cli/import/documents/json-values.ts";
 
 function linesOf(text: string, size = text.length + 1): { lines: string[]; at: readonly number[] } {
   const values = new JsonValues("f");

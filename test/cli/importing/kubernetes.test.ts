@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wholeJob } from "../../../src/cli/importing/compare.ts";
+import { wholeJob } from "../../../src/cli/import/compare.ts";
 import { checkOrder } from "../../../src/worker/container/order.ts";
 import { NOW_MS } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason, read } from "./translated.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wholeJob } from "../../../src/cli/importing/compare.ts";
+import { wholeJob } from "../../../src/cli/import/compare.ts";
 import { NOW_MS, ranWith } from "../helpers.ts";
 import { onlyJob, onlyReason, read } from "./translated.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../../src/base/errors.ts";
-import { daysOffIn } from "../../../src/cli/importing/icalendar.ts";
+import { daysOffIn } from "../../../src/cli/import/icalendar/icalendar.ts";
 import { fakeServer, ranWith } from "../helpers.ts";
 import type { FakeServer } from "../helpers.ts";
 import { cronJob, nextTen, onlyJob, onlyReason, recorded } from "./translated.ts";

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scheduleSpecOf } from "../../../src/api/job-input/schedule.ts";
-import { readAnacrontab } from "../../../src/cli/importing/anacrontab.ts";
-import { reasonIn } from "../../../src/cli/importing/cronfields.ts";
-import { readCrontab } from "../../../src/cli/importing/crontab.ts";
-import { calendarEventOf } from "../../../src/cli/importing/unittimes.ts";
+import { readAnacrontab } from "../../../src/cli/import/crontab/anacrontab.ts";
+import { reasonIn } from "../../../src/cli/import/cron-fields.ts";
+import { readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
+import { calendarEventOf } from "../../../src/cli/import/systemd/on-calendar.ts";
 import type { NewJob } from "../../../src/client/index.ts";
 import { compileSchedule } from "../../../src/schedule/schedule.ts";
 import { TIMES_RECORDED, recordedRows, recordedTime } from "./recorded/tables.ts";

@@ -5,8 +5,8 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { readCrontab } from "../../../src/cli/importing/crontab.ts";
-import { jobAsUser } from "../../../src/cli/importing/runas.ts";
+import { readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
+import { jobAsUser } from "../../../src/cli/import/run-as.ts";
 import { folder, ranWith } from "../helpers.ts";
 
 type Payload = { readonly argv: readonly string[]; readonly env?: Record<string, string>; readonly stdin?: string };

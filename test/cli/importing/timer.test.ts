@@ -5,11 +5,11 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import type { Brought } from "../../../src/cli/importing/brought.ts";
-import type { ImportPlace } from "../../../src/cli/importing/place.ts";
-import { readTimers } from "../../../src/cli/importing/timer.ts";
-import { unitsOf } from "../../../src/cli/importing/unitfiles.ts";
-import { timeSpanMs } from "../../../src/cli/importing/unittimes.ts";
+import type { Brought } from "../../../src/cli/import/imported-jobs.ts";
+import type { ImportPlace } from "../../../src/cli/import/placement.ts";
+import { readTimers } from "../../../src/cli/import/systemd/timer.ts";
+import { unitsOf } from "../../../src/cli/import/systemd/unit-files.ts";
+import { timeSpanMs } from "../../../src/cli/import/systemd/on-calendar.ts";
 import { parseCommand } from "../../../src/worker/shell/command.ts";
 import { folder, ranWith } from "../helpers.ts";
 

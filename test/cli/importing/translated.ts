@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { scheduleSpecOf } from "../../../src/api/job-input/schedule.ts";
-import type { Brought } from "../../../src/cli/importing/brought.ts";
-import { readDocuments } from "../../../src/cli/importing/documents.ts";
+import type { Brought } from "../../../src/cli/import/imported-jobs.ts";
+import { readDocuments } from "../../../src/cli/import/documents/documents.ts";
 import type { Schedule } from "../../../src/client/index.ts";
 import { compileSchedule } from "../../../src/schedule/schedule.ts";
 import { NOW_MS } from "../helpers.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { plainEntries } from "../../../src/cli/applying/plainyaml.ts";
+import { plainEntries } from "../../../src/cli/apply/fast-yaml.ts";
 import { read } from "./translated.ts";
 
 const job = (payload: string): string => `job_type: shell\npayload:\n  ${payload}\n`;

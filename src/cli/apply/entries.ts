@@ -1,0 +1,212 @@
+// Reads the files of an apply into entries: jobs, queues, calendars and namespaces, each with its place.
+// Whatever can't be read is a problem, and with any problem nothing is applied: a missing entry would look like a deleted one.
+
+import { readFileSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { parseText } from "../../api/json.ts";
+import { PawlError } from "../../base/errors.ts";
+import { textOfFile } from "../../base/textfile.ts";
+import type { ApplyItem, Client } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import type { Context } from "../context.ts";
+import { RefusedFile } from "../import/imported-jobs.ts";
+import type { Brought } from "../import/imported-jobs.ts";
+import { isRecord, listIn, recordIn, textIn } from "../import/unknown-values.ts";
+import type { Fields } from "../import/unknown-values.ts";
+import { daysOffIn } from "../import/icalendar/icalendar.ts";
+import { withWholeCharacters } from "../import/icalendar/lines.ts";
+import { matchedWithCluster } from "../import/match-ids.ts";
+import { readOptionsOf, zoneNotes } from "../import/options.ts";
+import type { ListedSource } from "../import/source.ts";
+import { hasReadingFlags } from "../flags/import-options.ts";
+import type { ReadingFlags } from "../flags/import-options.ts";
+import { attempt, filesIn } from "./folder.ts";
+import { plainEntries } from "./fast-yaml.ts";
+
+export type FileEntry = Pick<ApplyItem, "kind" | "name"> & {
+  readonly definition: Fields;
+  /** The definition as JSON.stringify writes it. */
+  readonly text: string;
+  readonly file: string;
+  readonly line: number;
+};
+
+export type ReadFiles = {
+  /** By keyOf(). */
+  readonly entries: ReadonlyMap<string, FileEntry>;
+  readonly problems: readonly string[];
+  readonly notes: readonly string[];
+};
+
+/** A longer file is not just comments. */
+const LOOK_BYTES = 64 * 1024;
+const SKIPPED_SHOWN = 10;
+const TOO_LONG = `the entry is longer than ${limits.bodyMaxBytes} bytes`;
+const settingKinds = ["queue", "calendar", "namespace"] as const;
+
+export function keyOf({ kind, name }: Pick<ApplyItem, "kind" | "name">): string {
+  return `${kind} ${name}`;
+}
+
+export function upstreamsOf({ kind, definition }: FileEntry): readonly string[] {
+  return kind === "job" ? listIn(definition, "depends_on").flatMap((each) => textIn(recordIn(each), "job_id") ?? []) : [];
+}
+
+export async function readFiles(path: string, flags: ReadingFlags, client: Client, context: Context): Promise<ReadFiles> {
+  const { files, skipped } = filesIn(path);
+  const reader = new EntryReader(flags, client, context);
+  if (skipped.length > 0) {
+    const more = skipped.length > SKIPPED_SHOWN ? ` and ${skipped.length - SKIPPED_SHOWN} more` : "";
+    reader.notes.push(`skipped because of the file name: ${skipped.slice(0, SKIPPED_SHOWN).join(", ")}${more}`);
+  }
+  for (const file of files) {
+    try {
+      await reader.read(file);
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      reader.problems.push(...error.message.split(";\n"));
+      if (error instanceof RefusedFile) reader.addAll(nameOf(file), error.readable);
+    }
+  }
+  return reader;
+}
+
+function nameOf(path: string): string {
+  return path === "-" ? "standard input" : path;
+}
+
+class EntryReader implements ReadFiles {
+  readonly entries = new Map<string, FileEntry>();
+  readonly problems: string[] = [];
+  readonly notes: string[] = [];
+  private readonly flags: ReadingFlags;
+  /** Only import's readers know what these options do. */
+  private readonly hasNoFlags: boolean;
+  private readonly client: Client;
+  private readonly context: Context;
+
+  constructor(flags: ReadingFlags, client: Client, context: Context) {
+    this.client = client;
+    this.flags = flags;
+    this.hasNoFlags = !hasReadingFlags(flags);
+    this.context = context;
+  }
+
+  async read(path: string): Promise<void> {
+    const file = nameOf(path);
+    const mayBePlain = this.hasNoFlags && /\.ya?ml$/i.test(path);
+    const text = textUpTo(path, mayBePlain ? limits.importHeldMaxBytes : LOOK_BYTES);
+    if (text !== undefined && hasOnlyComments(file, text)) return;
+    const plain = mayBePlain && text !== undefined ? plainEntries(text) : undefined;
+    if (plain?.entries.every(({ value }) => "job_type" in value || settingKinds.some((kind) => kind in value))) {
+      for (const { line, value } of plain.entries) this.add(file, line, JSON.stringify(value));
+      for (const note of plain.notes) this.notes.push(`${file}: ${note}`);
+      return;
+    }
+    const { sourceOf } = await import("../import/source.ts");
+    const options = readOptionsOf(this.flags);
+    const source = await sourceOf(path, this.flags.crontab === true, options, this.context);
+    if ("listed" in source) return this.readLines(file, source.listed);
+    // A pipe without entries most likely comes from a command that failed.
+    if (source.isEmpty === true) throw new PawlError("config", `${file} has no entries`);
+    const brought = source.isCrontab ? await matchedWithCluster(source.brought, this.client) : source.brought;
+    this.addAll(file, brought);
+    const aboutZones = this.flags.tz === undefined ? zoneNotes(source, options.timezone) : [];
+    for (const note of [...brought.notes, ...aboutZones]) this.notes.push(`${file}: ${note}`);
+  }
+
+  addAll(file: string, { jobs, refused }: Brought): void {
+    for (const { line, job } of jobs) this.add(file, line, JSON.stringify(job));
+    for (const { line, reason } of refused) this.problems.push(`${file}:${line}: ${reason}`);
+  }
+
+  private async readLines(file: string, { text, lineOf }: ListedSource): Promise<void> {
+    const decoder = new TextDecoder();
+    let rest = "";
+    let number = 0;
+    const take = (line: string): void => {
+      number++;
+      if (line.length > limits.bodyMaxBytes) this.problems.push(`${file}:${lineOf(number)}: ${TOO_LONG}`);
+      else if (line.trim() !== "") this.add(file, lineOf(number), line, false);
+    };
+    for await (const piece of text) {
+      const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
+      rest = lines.pop() ?? "";
+      for (const line of lines) take(line);
+      // Enough to refuse the line, without holding all of it.
+      rest = rest.slice(0, limits.bodyMaxBytes + 1);
+    }
+    take(rest);
+  }
+
+  /** `isCompact`: the text comes from JSON.stringify. */
+  private add(file: string, line: number, text: string, isCompact = true): void {
+    try {
+      const entry = this.entryOf(file, line, text, isCompact);
+      const key = keyOf(entry);
+      const first = this.entries.get(key);
+      if (first !== undefined) throw new PawlError("invalid", `${key} is already defined at ${first.file}:${first.line}`);
+      this.entries.set(key, entry);
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      this.problems.push(`${file}:${line}: ${error.message}`);
+    }
+  }
+
+  private entryOf(file: string, line: number, text: string, isCompact: boolean): FileEntry {
+    const value = parseText(text, "the entry");
+    if (!isRecord(value)) throw new PawlError("invalid", "expected an object with fields like job_id and job_type");
+    if ("job_id" in value || "job_type" in value) {
+      const name = value["job_id"];
+      if (typeof name !== "string") throw new PawlError("invalid", "job_id: a string is required, because apply finds jobs by their id");
+      return { kind: "job", name, definition: value, text: isCompact ? text : JSON.stringify(value), file, line };
+    }
+    if ("secret" in value) {
+      throw new PawlError("invalid", 'secrets don\'t belong in files: run `pawl secret set NAME`, and refer to it as {"$secret": "NAME"}');
+    }
+    const kind = settingKinds.find((each) => each in value);
+    if (kind === undefined) throw new PawlError("invalid", "an entry needs one of the fields job_id, queue, calendar or namespace");
+    const { [kind]: name, ...fields } = value;
+    if (typeof name !== "string") throw new PawlError("invalid", `${kind}: expected its name as a string`);
+    const definition = kind === "calendar" ? this.calendarOf(fields, file) : fields;
+    return { kind, name, definition, text: JSON.stringify(definition), file, line };
+  }
+
+  /** A date needs no name, and `ics` adds the holidays of an iCalendar file. */
+  private calendarOf({ ics, ...fields }: Fields, file: string): Fields {
+    const { dates = [] } = fields;
+    if (!Array.isArray(dates)) return fields;
+    const own = dates.map((date: unknown) => (typeof date === "string" ? { date } : date));
+    if (ics === undefined) return { ...fields, dates: own };
+    if (typeof ics !== "string") throw new PawlError("invalid", "ics: expected the path of an iCalendar file");
+    const text = textOfFile(withWholeCharacters(attempt(ics, () => readFileSync(resolve(dirname(file), ics)))), ics);
+    const { dates: found, timed } = inFile(ics, () => daysOffIn(text, this.context.io.system.wallMs(), this.flags.tz));
+    if (timed.length > 0) {
+      const lines = timed.slice(0, SKIPPED_SHOWN).map(({ line }) => line).join(", ");
+      const more = timed.length > SKIPPED_SHOWN ? ` and ${timed.length - SKIPPED_SHOWN} more` : "";
+      this.notes.push(`${ics}: ignored events that aren't all-day: line ${lines}${more}`);
+    }
+    if (found.length === 0) throw new PawlError("invalid", `ics: ${ics} has no all-day events in the last calendar year or later`);
+    return { ...fields, dates: [...found, ...own] };
+  }
+}
+
+function inFile<T>(file: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof PawlError ? new PawlError(error.code, `${file}: ${error.message}`, { cause: error }) : error;
+  }
+}
+
+/** Undefined for a pipe, or a longer file. */
+function textUpTo(file: string, maxBytes: number): string | undefined {
+  const found = file === "-" ? undefined : attempt(file, () => statSync(file));
+  return found?.isFile() === true && found.size <= maxBytes ? textOfFile(attempt(file, () => readFileSync(file)), file) : undefined;
+}
+
+/** Commenting out every entry is deliberate. An empty file is more likely the output of a command that failed. */
+function hasOnlyComments(file: string, text: string): boolean {
+  if (!/\S/.test(text)) throw new PawlError("config", `${file} is empty; delete it, or add a comment to it`);
+  return !/\.(?:json|ndjson|jsonl)$/i.test(file) && !/^[ \t]*(?!#|---[ \t]*$)\S/m.test(text);
+}

@@ -1,0 +1,69 @@
+// Carries a plan out, in waves of steps that don't depend on each other. Nothing is kept on this machine:
+// after any step, the next plan finds exactly what is left to do.
+
+import type { ApplyStepItem, Client } from "../../client/index.ts";
+import type { ItemError } from "../../client/apply.ts";
+import { createdJobs, isTied, upstreamsInFiles } from "./plan.ts";
+import type { PlanOrder, WholePlan } from "./plan.ts";
+import { inRequests, requestItem, wavesOf } from "./requests.ts";
+import type { PlanEntry } from "./requests.ts";
+
+export type FailedStep = { readonly item: PlanEntry; readonly error: ItemError };
+type Wave = { readonly items: readonly PlanEntry[]; readonly stepOf: (item: PlanEntry) => ApplyStepItem };
+
+/** Settings come before the jobs that need them, and go after. Jobs go before new ones come, so a renamed job never runs twice. */
+function stepWaves({ wanted, left, atomic }: WholePlan, prunes: boolean): Wave[] {
+  const isJob = ({ kind }: PlanEntry): boolean => kind === "job";
+  const pruned = prunes ? left : [];
+  const replaced = wanted.filter((item) => item.plan.action === "replace" && !atomic.has(item));
+  const changed = wanted.filter((item) => isJob(item) && ["update", "adopt", "record"].includes(item.plan.action));
+  const asPlanned: Wave["stepOf"] = (item) => {
+    return { ...requestItem(item, item.plan.action === "replace"), fingerprint: item.plan.fingerprint };
+  };
+  const anew: Wave["stepOf"] = (item) =>
+    atomic.has(item) ? { ...asPlanned(item), atomic: true } : { ...requestItem(item, false), fingerprint: "" };
+  const deletions = wavesOf([...replaced, ...pruned.filter(isJob)], ({ plan }) => plan.after ?? []).waves.toReversed();
+  return [
+    ...[wanted.filter((item) => !isJob(item)), changed.filter((item) => !isTied(item)), ...deletions, changed.filter(isTied)]
+      .map((items) => ({ items, stepOf: asPlanned })),
+    ...wavesOf(createdJobs(wanted), upstreamsInFiles).waves.map((items) => ({ items, stepOf: anew })),
+    { items: pruned.filter((item) => !isJob(item)), stepOf: asPlanned },
+  ];
+}
+
+const endsAll: readonly string[] = ["superseded", "unauthorized", "no_quorum", "unavailable", "timeout", "disk_full"];
+
+export type StepWatch = {
+  /** Gets the number of steps so far. */
+  advanced(steps: number): void;
+  /** Kept up to date: the jobs that may have been deleted in order to be replaced, and that aren't known to exist again. */
+  readonly missing: Set<string>;
+};
+
+/** Returns the steps that failed. After a wave with a failure, only the missing jobs are still created. */
+export async function carryOut(
+  { apply }: Client, order: PlanOrder, plan: WholePlan, applyId: number, { advanced, missing }: StepWatch,
+): Promise<FailedStep[]> {
+  const failed: FailedStep[] = [];
+  let [steps, isOver] = [0, false];
+  for (const { items, stepOf } of stepWaves(plan, order.prunes)) {
+    const isRepair = (item: PlanEntry): boolean => item.kind === "job" && missing.has(item.name) && stepOf(item).replace !== true;
+    await inRequests(failed.length === 0 ? items : items.filter(isRepair), async (part) => {
+      if (isOver) return;
+      const sent = part.map(stepOf);
+      const isDeletion = ({ replace, atomic }: ApplyStepItem): boolean => replace === true && atomic !== true;
+      for (const step of sent) if (isDeletion(step)) missing.add(step.name);
+      const errors = new Map((await apply.steps(order.name, applyId, sent, order.adopts)).map(({ at, error }) => [at, error]));
+      for (const [at, step] of sent.entries()) {
+        const error = errors.get(at);
+        const isThere = isDeletion(step) ? error !== undefined && error.outcome !== "unknown" : error === undefined;
+        if (isThere && step.kind === "job") missing.delete(step.name);
+        if (error === undefined) continue;
+        failed.push({ item: part[at] as PlanEntry, error });
+        isOver ||= endsAll.includes(error.code);
+      }
+      advanced((steps += part.length));
+    });
+  }
+  return failed;
+}

@@ -1,0 +1,80 @@
+// Reads ordinary YAML files of entries with js-yaml, which is more than ten times as fast as the parser that import uses.
+// What the two might read differently, and every mistake, is left to import's reader and its messages.
+
+import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents } from "js-yaml";
+import type { Event } from "js-yaml";
+import { isRecord } from "../import/unknown-values.ts";
+import type { Fields } from "../import/unknown-values.ts";
+import { FREE_FIELDS, doubtAbout, firstOf } from "../import/documents/yaml-scalars.ts";
+
+export type YamlEntry = { readonly line: number; readonly value: Fields };
+type Outline = { readonly starts: readonly number[]; readonly notes: readonly { readonly start: number; readonly text: string }[] };
+
+const RESPELLED_KEY = /^(?:(?:null|true|false|Infinity|NaN|<<)$|[-\d])/;
+
+/** Undefined unless each document is a set of fields or a list of them, without anchors, tags, directives or unusual numbers. */
+export function plainEntries(text: string): { readonly entries: YamlEntry[]; readonly notes: string[] } | undefined {
+  try {
+    const events = parseEvents(text, {});
+    const { starts, notes = [] } = outlineOf(events, text) ?? {};
+    if (starts === undefined) return undefined;
+    const values = constructFromEvents(events, { source: text }).flat();
+    if (values.length !== starts.length || !values.every(isRecord) || !values.every(isExact)) return undefined;
+    const [entryLine, noteLine] = [lineFinder(text), lineFinder(text)];
+    return {
+      entries: values.map((value, at) => ({ line: entryLine(starts[at] as number), value })),
+      notes: firstOf(notes.map((note) => `line ${noteLine(note.start)}: ${note.text}`)),
+    };
+  } catch (error) {
+    if (error instanceof YAMLException) return undefined;
+    throw error;
+  }
+}
+
+/** For offsets that only grow. */
+function lineFinder(text: string): (offset: number) => number {
+  let [line, next] = [1, text.indexOf("\n")];
+  return (offset) => {
+    for (; next >= 0 && next < offset; next = text.indexOf("\n", next + 1)) line++;
+    return line;
+  };
+}
+
+/** Where each outermost set of fields starts, and which values need a note. */
+function outlineOf(events: readonly Event[], text: string): Outline | undefined {
+  const starts: number[] = [];
+  const notes: Outline["notes"][number][] = [];
+  let [depth, isFree, lastEnd] = [0, false, 0];
+  for (const event of events) {
+    if (event.type === EVENT_ID.POP) depth = Math.max(0, depth - 1);
+    else if (event.type === EVENT_ID.DOCUMENT) {
+      if (event.directives.length > 0) return undefined;
+    } else if (event.type === EVENT_ID.ALIAS || event.tagStart >= 0 || event.anchorStart >= 0) return undefined;
+    else if (event.type === EVENT_ID.MAPPING && depth++ === 0) starts.push(event.start);
+    else if (event.type === EVENT_ID.SEQUENCE && depth > 0) depth++;
+    else if (event.type === EVENT_ID.SCALAR) {
+      const { valueStart: start, valueEnd: end, style } = event;
+      // An empty value has no place of its own.
+      if (start < 0 && /^["']?[ \t]*(?::|\n\s*-)[ \t]+#[^\s#]/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
+      if (start < 0 && isFree && !/^["']?[ \t]*:/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
+      if (start < 0) continue;
+      lastEnd = end;
+      const isKey = text[style === SCALAR_STYLE.PLAIN ? end : end + 1] === ":";
+      if (depth === 1 && isKey) isFree = FREE_FIELDS.has(text.slice(start, end));
+      if (isKey || !isFree || style !== SCALAR_STYLE.PLAIN) continue;
+      const doubt = doubtAbout(text, start, end);
+      if (doubt?.isRefused === true) return undefined;
+      if (doubt !== undefined) notes.push({ start, text: doubt.text });
+    }
+  }
+  return { starts, notes };
+}
+
+/** Whether no number has lost digits, and no key is one that the two parsers spell differently. */
+function isExact(value: unknown): boolean {
+  if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+  if (typeof value !== "object" || value === null) return true;
+  if (Array.isArray(value)) return value.every(isExact);
+  for (const name in value) if (RESPELLED_KEY.test(name) || !isExact((value as Fields)[name])) return false;
+  return true;
+}

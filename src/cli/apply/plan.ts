@@ -1,0 +1,206 @@
+// Makes the plan of an apply. The server compares single items; this adds what only all the files together can tell:
+// what has left them, which jobs are replaced with an upstream job, and what refers to something that won't be there.
+// The name's version is read before anything is compared, so the cluster notices every apply that comes in between (H25a).
+
+import { PawlError } from "../../base/errors.ts";
+import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";
+import { sourceDigest } from "../../jobs/managed.ts";
+import { recordIn, textIn } from "../import/unknown-values.ts";
+import { refusalText } from "../format/error-messages.ts";
+import { keyOf, upstreamsOf } from "./entries.ts";
+import type { FileEntry } from "./entries.ts";
+import { atomicReplacements, roomProblems } from "./replacements.ts";
+import { inRequests, requestItem, wavesOf } from "./requests.ts";
+import type { NamedItem, PlanEntry } from "./requests.ts";
+
+export type WholePlan = Pick<AppliedName, "name" | "version" | "features" | "last_apply"> & {
+  /** What the files have and the cluster lacks, in the order of the files. */
+  readonly wanted: readonly PlanEntry[];
+  /** What has left the files. */
+  readonly left: readonly PlanEntry[];
+  /** The jobs that are replaced in one step. Other replaced jobs are missing for a moment. */
+  readonly atomic: ReadonlySet<PlanEntry>;
+  readonly managedCount: number;
+  readonly unchangedCount: number;
+  readonly problems: readonly string[];
+};
+
+export type PlanOrder = {
+  readonly name: string;
+  readonly entries: ReadonlyMap<string, FileEntry>;
+  readonly adopts: boolean;
+  readonly prunes: boolean;
+};
+
+export function problemOf(item: NamedItem, why: string): string {
+  return `${item.entry === undefined ? "" : `${item.entry.file}:${item.entry.line}: `}${keyOf(item)}: ${why}`;
+}
+
+export async function makePlan(client: Client, order: PlanOrder): Promise<WholePlan> {
+  const { name, entries } = order;
+  const first = await client.apply.get(name);
+  const planner = new ItemPlanner(client, order);
+  const inFiles = itemsOf(entries);
+  const { managedCount, same, gone } = await managedBy(client, first, entries);
+  await planner.plan([...inFiles.filter(({ entry }) => !same.has(entry)), ...gone], false);
+  await planner.plan(downstreamOf(inFiles, planner.plans), true);
+  const planned = (items: readonly NamedItem[]): PlanEntry[] => items.flatMap((item) => planner.plans.get(item) ?? []);
+  const [wanted, left] = [planned(inFiles), planned(gone)];
+  const refusals = [...inFiles, ...gone].flatMap((item) => planner.refusals.get(item) ?? []);
+  const deleted = [...wanted.filter(({ plan }) => plan.action === "replace"), ...(order.prunes ? left : [])];
+  const limits = new Map(wanted.flatMap(({ kind, name: id, entry }) => (kind === "namespace" ? [[id, jobsMaxIn(entry)] as const] : [])));
+  const absent = await missing(client, order, wanted, left, new Set(Array.from(planner.refusals.keys(), keyOf)));
+  const ofWhole = (): string[] => [
+    ...tieProblems(wanted, deleted), ...absent,
+    ...roomProblems(wanted, deleted, limits).map(([item, why]) => problemOf(item, why)),
+  ];
+  const problems = refusals.length > 0 ? [...refusals, ...absent] : ofWhole();
+  const unchangedCount = entries.size - wanted.filter(({ plan }) => isChange(plan)).length;
+  const { version, features = [], last_apply } = first;
+  const atomic = features.includes("atomic_replace") ? atomicReplacements(wanted, deleted, limits) : new Set<PlanEntry>();
+  return { name, version, features, last_apply, wanted, left, atomic, managedCount, unchangedCount, problems };
+}
+
+/** What the cluster, if it answers, finds wrong with single entries. For files with unreadable parts, which can't be judged as a whole. */
+export async function entryProblems(client: Client, order: PlanOrder): Promise<string[]> {
+  const planner = new ItemPlanner(client, order);
+  const items = itemsOf(order.entries);
+  await planner.plan(items, false).catch((error: unknown) => {
+    if (!(error instanceof PawlError)) throw error;
+  });
+  return items.flatMap((item) => planner.refusals.get(item) ?? []);
+}
+
+function itemsOf(entries: PlanOrder["entries"]): (NamedItem & { readonly entry: FileEntry })[] {
+  return Array.from(entries.values(), (entry) => ({ kind: entry.kind, name: entry.name, entry }));
+}
+
+function jobsMaxIn(entry: FileEntry | undefined): number {
+  return Number((entry?.definition as { readonly jobs_max?: number } | undefined)?.jobs_max);
+}
+
+/** Whether the cluster and the files differ. */
+export function isChange({ action }: PlannedItem): boolean {
+  return action !== "record" && action !== "none";
+}
+
+/** `same`: the entries that were applied just like this, and haven't been touched since. `gone`: what has left the files. */
+type Managed = { readonly managedCount: number; readonly same: ReadonlySet<FileEntry>; readonly gone: readonly NamedItem[] };
+
+async function managedBy({ apply }: Client, first: AppliedName, entries: PlanOrder["entries"]): Promise<Managed> {
+  const same = new Set<FileEntry>();
+  const gone: NamedItem[] = [];
+  let managedCount = 0;
+  for (let page = first; ; page = await apply.get(first.name, page.cursor)) {
+    for (const item of page.items) {
+      const entry = entries.get(keyOf(item));
+      if (entry === undefined) gone.push({ kind: item.kind, name: item.name, entry });
+      else if (item.digest !== undefined && item.digest === sourceDigest(entry.text)) same.add(entry);
+    }
+    managedCount += page.items.length;
+    if (page.cursor === null) return { managedCount, same, gone };
+  }
+}
+
+class ItemPlanner {
+  readonly plans = new Map<NamedItem, PlanEntry>();
+  readonly refusals = new Map<NamedItem, string>();
+  private readonly client: Client;
+  private readonly order: PlanOrder;
+
+  constructor(client: Client, order: PlanOrder) {
+    this.client = client;
+    this.order = order;
+  }
+
+  plan(items: readonly NamedItem[], replace: boolean): Promise<void> {
+    const { name, adopts } = this.order;
+    return inRequests(items, async (part) => {
+      for (const { at, plan, error } of await this.client.apply.plan(name, part.map((item) => requestItem(item, replace)), adopts)) {
+        const item = part[at] as NamedItem;
+        if (plan !== undefined) this.plans.set(item, { ...item, plan });
+        const why = error && refusalText(error).replace("; adopt it,", "; add --adopt to take it over,");
+        if (why !== undefined) this.refusals.set(item, problemOf(item, why));
+      }
+    });
+  }
+}
+
+/** The jobs that have to be replaced because a job before them is. */
+function downstreamOf(items: readonly NamedItem[], plans: ReadonlyMap<NamedItem, PlanEntry>): NamedItem[] {
+  const reached = new Set<NamedItem>();
+  for (const [item, { plan }] of plans) if (plan.action === "replace") reached.add(item);
+  if (reached.size === 0) return [];
+  const followers = new Map<string, NamedItem[]>();
+  for (const item of items) {
+    for (const upstream of item.entry === undefined ? [] : upstreamsOf(item.entry)) {
+      if (followers.get(upstream)?.push(item) === undefined) followers.set(upstream, [item]);
+    }
+  }
+  for (const { name } of reached) for (const follower of followers.get(name) ?? []) reached.add(follower);
+  return [...reached].filter((item) => !["create", "replace"].includes(plans.get(item)?.plan.action ?? ""));
+}
+
+export function createdJobs(wanted: readonly PlanEntry[]): PlanEntry[] {
+  return wanted.filter(({ kind, plan: { action } }) => kind === "job" && (action === "create" || action === "replace"));
+}
+
+export function upstreamsInFiles({ entry }: NamedItem): readonly string[] {
+  return entry === undefined ? [] : upstreamsOf(entry);
+}
+
+/** A change in place that has to wait until the jobs after it are deleted. */
+export function isTied({ plan }: PlanEntry): boolean {
+  return plan.action === "update" && plan.followers !== undefined;
+}
+
+function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]): string[] {
+  const leaving = new Map<string, number>();
+  for (const { plan: { is_follower: isFollower, after = [] } } of deleted) {
+    for (const name of isFollower ? after : []) leaving.set(name, (leaving.get(name) ?? 0) + 1);
+  }
+  const blocked = [...deleted, ...wanted.filter(isTied)].flatMap((item) => {
+    const others = (item.plan.followers ?? 0) - (leaving.get(item.name) ?? 0);
+    if (others <= 0) return [];
+    const who = others === 1 ? "a job that this apply doesn't delete runs" : `${others} jobs that this apply doesn't delete run`;
+    const done = isTied(item) ? "run on every node" : item.plan.action === "replace" ? "be replaced" : "be deleted";
+    return problemOf(item, `it can't ${done}: ${who} after it; see \`pawl job graph ${item.name}\``);
+  });
+  const { inCycles } = wavesOf(createdJobs(wanted), upstreamsInFiles);
+  return [...blocked, ...inCycles.map((item) => problemOf(item, "depends_on: it would depend on itself, directly or through other jobs"))];
+}
+
+/**
+ * A job's calendar and upstream jobs must exist, and must not be pruned. The cluster would refuse the job anyway, but for a replacement
+ * only after it has deleted the old one.
+ */
+async function missing(
+  client: Client, order: PlanOrder, wanted: readonly PlanEntry[], left: readonly PlanEntry[], refused: ReadonlySet<string>,
+): Promise<string[]> {
+  const { entries, prunes } = order;
+  const pruned = new Set(prunes ? left.map(keyOf) : []);
+  const written = new Map(wanted.filter(({ plan }) => isChange(plan)).map(({ entry, plan }) => [entry, plan]));
+  const created = new Set(createdJobs(wanted).map(({ entry }) => entry));
+  const uses: { readonly entry: FileEntry; readonly used: Pick<NamedItem, "kind" | "name">; readonly isNew: boolean }[] = [];
+  for (const entry of pruned.size > 0 ? entries.values() : written.keys()) {
+    if (entry?.kind !== "job") continue;
+    const calendar = textIn(recordIn(entry.definition, "schedule", "calendar"), "name");
+    if (calendar !== undefined) uses.push({ entry, used: { kind: "calendar", name: calendar }, isNew: written.has(entry) });
+    for (const name of upstreamsOf(entry)) uses.push({ entry, used: { kind: "job", name }, isNew: created.has(entry) });
+  }
+  const unwritten = uses.filter(({ used, isNew }) => isNew && !created.has(entries.get(keyOf(used)))).map(({ used }) => used);
+  const jobs = await client.jobs.find(unwritten.filter(({ kind }) => kind === "job").map(({ name }) => name));
+  const calendars = unwritten.some(({ kind }) => kind === "calendar") ? await client.calendars.list() : [];
+  const whyNot = (used: Pick<NamedItem, "kind" | "name">): string | undefined => {
+    const own = entries.get(keyOf(used));
+    if (used.kind === "calendar") return own || calendars.some(({ name }) => name === used.name) ? undefined : "doesn't exist";
+    const job = jobs.get(used.name);
+    if (!created.has(own) && (job?.status ?? "cancelled") === "cancelled") return own ? "has finished and been removed" : "doesn't exist";
+    const isEveryNode = written.has(own) ? written.get(own)?.every_node : job?.every_node === true || job?.copy_of !== undefined;
+    return isEveryNode === true ? "runs on every node, so no job can run after it" : undefined;
+  };
+  return uses.flatMap(({ entry, used, isNew }) => {
+    const why = pruned.has(keyOf(used)) ? "--prune would delete" : isNew && !refused.has(keyOf(used)) ? whyNot(used) : undefined;
+    return why === undefined ? [] : problemOf({ ...entry, entry }, `it needs the ${keyOf(used)}, which ${why}`);
+  });
+}

@@ -1,0 +1,129 @@
+// How a plan looks: for people, one block for each item with its fields; for programs, JSON.
+
+import type { ApplyCommit, FieldChange, PlannedItem } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import { isRecord } from "../import/unknown-values.ts";
+import { plain } from "../output.ts";
+import type { Output, Style } from "../output.ts";
+import { keyOf } from "./entries.ts";
+import { isChange } from "./plan.ts";
+import type { WholePlan } from "./plan.ts";
+import type { PlanEntry } from "./requests.ts";
+
+const LINES_PER_WRITE = 2_000;
+const COMMIT_CHARS = 10;
+
+const looks: Readonly<Record<PlannedItem["action"], readonly [sign: string, style: Style]>> = {
+  create: ["+", "green"], update: ["~", "yellow"], replace: ["-/+", "magenta"], remove: ["-", "red"], adopt: ["~", "yellow"],
+  record: [" ", "gray"], none: [" ", "gray"],
+};
+
+export function commitText({ id, dirty }: ApplyCommit): string {
+  return `commit ${plain(id.slice(0, COMMIT_CHARS))}${dirty === true ? " with uncommitted changes" : ""}`;
+}
+
+export function lastApplyText({ last_apply: last }: WholePlan, { time }: Output): string {
+  return last === null ? "never applied" : `last applied ${last.by === "" ? "" : `by ${plain(last.by)} `}at ${time(last.at)}`;
+}
+
+export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
+  const commit = plan.last_apply?.commit;
+  let lines = [`${out.paint("bold", plan.name)}: ${lastApplyText(plan, out)}${commit ? `, ${commitText(commit)}` : ""}`, ""];
+  for (const item of [...plan.wanted, ...plan.left]) {
+    if (item.plan.action === "record") continue;
+    addBlock(lines, item, prunes, out);
+    const loses = lossesOf(item, plan);
+    if (loses !== undefined) lines.push(`    loses: ${plain(loses.join("; "))}`);
+    if (lines.length < LINES_PER_WRITE) continue;
+    out.line(lines.join("\n"));
+    lines = [];
+  }
+  if (lines.at(-1) !== "") lines.push("");
+  out.line([...lines, summaryText(plan, prunes)].join("\n"));
+}
+
+function lossesOf(item: PlanEntry, { atomic, features }: WholePlan): string[] | undefined {
+  const { action, loses, keeps = [] } = item.plan;
+  // A server of an earlier release doesn't say.
+  if (action === "replace" && features?.length === 0 && loses === undefined) return ["any skips, mute, run count and waiting run"];
+  return loses === undefined || atomic.has(item) ? loses : [...keeps, ...loses];
+}
+
+/** The replaced jobs that are deleted first, and created again in a later step. */
+export function deletedFirst({ wanted, atomic }: WholePlan): string[] {
+  return wanted.filter((item) => item.plan.action === "replace" && !atomic.has(item)).map(({ name }) => name);
+}
+
+function addBlock(lines: string[], item: PlanEntry, prunes: boolean, { paint }: Output): void {
+  const { action, changes = [], drift, adopted, note } = item.plan;
+  const stays = action === "remove" && !prunes;
+  const [sign, style] = stays ? (["?", "gray"] as const) : looks[action];
+  const remarks = [
+    drift && `drift: ${drift} by hand`,
+    adopted && "adopted",
+    stays && "no longer in the files; --prune deletes it",
+    action === "replace" ? `replaced: ${note ?? "it runs after a job that is replaced"}` : note,
+  ].filter((remark) => typeof remark === "string");
+  lines.push(`${paint(style, `${sign} ${plain(keyOf(item))}`)}${remarks.length === 0 ? "" : ` (${plain(remarks.join("; "))})`}`);
+  if (action === "create") addFields(lines, "", item.entry?.definition);
+  for (const change of changes) lines.push(`    ${changeText(change)}${change.drift ? paint("red", "  (drift)") : ""}`);
+}
+
+function addFields(lines: string[], path: string, value: unknown): void {
+  if (!isRecord(value)) return void lines.push(plain(`    ${path}: ${valueText(value)}`));
+  for (const name in value) if (path !== "" || name !== "job_id") addFields(lines, path === "" ? name : `${path}.${name}`, value[name]);
+}
+
+export function changeText({ field, from, to }: FieldChange): string {
+  return plain(`${field}: ${valueText(from)} -> ${valueText(to)}`);
+}
+
+function valueText(value: unknown): string {
+  const text = JSON.stringify(value) ?? "(not set)";
+  // The server's excerpts are shorter than this, even with every character escaped.
+  const most = 2 * limits.applyValueMaxChars;
+  return text.length > most ? `${text.slice(0, most).toWellFormed()}...` : text;
+}
+
+export type PlanCounts = Readonly<Record<"create" | "update" | "replace" | "delete" | "left" | "unchanged" | "drifted", number>>;
+
+export function countsOf({ wanted, left, unchangedCount }: WholePlan, prunes: boolean): PlanCounts {
+  const count = (...actions: readonly string[]): number => wanted.filter(({ plan }) => actions.includes(plan.action)).length;
+  return {
+    create: count("create"), update: count("update", "adopt"), replace: count("replace"),
+    delete: prunes ? left.length : 0, left: prunes ? 0 : left.length, unchanged: unchangedCount,
+    drifted: [...wanted, ...(prunes ? left : [])].filter(({ plan }) => plan.drift !== undefined).length,
+  };
+}
+
+export function changeCount(counts: PlanCounts): number {
+  return counts.create + counts.update + counts.replace + counts.delete;
+}
+
+function summaryText(plan: WholePlan, prunes: boolean): string {
+  const counts = countsOf(plan, prunes);
+  const adopt = plan.wanted.filter(({ plan: { action } }) => action === "adopt").length;
+  const shown = { ...counts, adopt, update: counts.update - adopt };
+  const words = {
+    create: "to create", adopt: "to adopt unchanged", update: "to change", replace: "to replace", delete: "to delete",
+    left: "no longer in the files", unchanged: "unchanged",
+  } as const;
+  const parts = Object.entries(words).flatMap(([name, text]) => {
+    const count = shown[name as keyof typeof words];
+    return count === 0 ? [] : `${count} ${text}`;
+  });
+  const drift = counts.drifted === 0 ? "" : ` This overwrites changes made by hand to ${counts.drifted} of them.`;
+  return `${changeCount(counts) === 0 ? "Nothing to apply" : "Plan"}: ${parts.join(", ") || "no entries"}.${drift}`;
+}
+
+export function planAsJson(plan: WholePlan, prunes: boolean): object {
+  const shown = (item: PlanEntry): object => {
+    const { kind, name, entry, plan: { action, changes, drift, adopted, note } } = item;
+    const replacement = action === "replace" && { atomic: plan.atomic.has(item), loses: lossesOf(item, plan) };
+    const definition = action === "create" ? entry?.definition : undefined;
+    return { kind, name, action, file: entry?.file, line: entry?.line, definition, changes, drift, adopted, note, ...replacement };
+  };
+  const items = [...plan.wanted.filter(({ plan: each }) => isChange(each) || each.note !== undefined), ...(prunes ? plan.left : [])];
+  const left = prunes ? [] : plan.left.map(({ kind, name }) => ({ kind, name }));
+  return { name: plan.name, last_apply: plan.last_apply, counts: countsOf(plan, prunes), items: items.map(shown), left };
+}

@@ -1,0 +1,66 @@
+// Splits the items of an apply into requests that a server takes, and orders jobs so that each finds its upstream jobs.
+
+import { atOnce } from "../../base/atonce.ts";
+import type { ApplyItem, PlannedItem } from "../../client/index.ts";
+import { upstreamsFirst } from "../../client/dependency-order.ts";
+import { limits } from "../../limits.ts";
+import type { FileEntry } from "./entries.ts";
+
+/** `entry` is undefined for what is no longer in the files. */
+export type NamedItem = Pick<ApplyItem, "kind" | "name"> & { readonly entry: FileEntry | undefined };
+
+export type PlanEntry = NamedItem & { readonly plan: PlannedItem };
+
+/** An item has this many keys besides those of its definition, and so has the request itself. */
+const OWN_KEYS = 6;
+
+export function requestItem({ kind, name, entry }: NamedItem, replace: boolean): ApplyItem {
+  return { kind, name, definition: entry?.definition, replace: replace || undefined };
+}
+
+export function inRequests<Item extends NamedItem>(items: Iterable<Item>, send: (part: readonly Item[]) => Promise<void>): Promise<void> {
+  return atOnce(partsOf(items), limits.applyRequestsAtOnce, send);
+}
+
+function* partsOf<Item extends NamedItem>(items: Iterable<Item>): Generator<readonly Item[], void, undefined> {
+  let part: Item[] = [];
+  let [chars, keys] = [0, OWN_KEYS];
+  for (const item of items) {
+    const text = item.entry?.text ?? "";
+    const ownKeys = OWN_KEYS + colonsIn(text);
+    const isFull = part.length >= limits.applyRequestItemsMax || chars + text.length > limits.applyRequestMaxChars;
+    if (part.length > 0 && (isFull || keys + ownKeys > limits.jsonMaxKeys)) {
+      yield part;
+      [part, chars, keys] = [[], 0, OWN_KEYS];
+    }
+    part.push(item);
+    chars += text.length;
+    keys += ownKeys;
+  }
+  if (part.length > 0) yield part;
+}
+
+/** At least as many as the JSON has keys. */
+function colonsIn(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf(":"); at >= 0; at = text.indexOf(":", at + 1)) count++;
+  return count;
+}
+
+export type JobWaves<Job> = { readonly waves: readonly (readonly Job[])[]; readonly inCycles: readonly Job[] };
+
+/** Each job is in a later wave than those of the jobs that it runs after. */
+export function wavesOf<Job extends NamedItem>(jobs: readonly Job[], upstreamsOf: (job: Job) => readonly string[]): JobWaves<Job> {
+  if (jobs.every((job) => upstreamsOf(job).length === 0)) return { waves: [jobs], inCycles: [] };
+  const depths = new Map<string, number | undefined>(jobs.map(({ name }) => [name, undefined]));
+  const waves: Job[][] = [];
+  const inCycles: Job[] = [];
+  for (const job of upstreamsFirst(jobs, ({ name }) => name, upstreamsOf)) {
+    const before = upstreamsOf(job).filter((name) => depths.has(name)).map((name) => depths.get(name));
+    if (before.includes(undefined)) inCycles.push(job);
+    const depth = Math.max(-1, ...before.map((each) => each ?? -1)) + 1;
+    depths.set(job.name, depth);
+    (waves[depth] ??= []).push(job);
+  }
+  return { waves, inCycles };
+}

@@ -1,0 +1,245 @@
+// `pawl apply` from start to finish: read the files, plan, check the guards, ask, carry it out.
+// If the cluster says that the plan is out of date, it plans again, and shows and asks again.
+
+import { basename, resolve } from "node:path";
+import { PawlError } from "../../base/errors.ts";
+import type { ApplyCommit, Client } from "../../client/index.ts";
+import { QUEUE_NAME } from "../../definition/fields.ts";
+import { limits } from "../../limits.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { exitCodes } from "../exitcodes.ts";
+import { typedShown } from "../auth/password-prompt.ts";
+import { refusalText } from "../format/error-messages.ts";
+import { plain } from "../output.ts";
+import { progress } from "../progress.ts";
+import { carryOut } from "./execute.ts";
+import { commitOf, detailsOf, gitIn, isUnrelated, orderOf } from "./git-commit.ts";
+import type { CommitOrder, RunGit } from "./git-commit.ts";
+import { readFiles } from "./entries.ts";
+import { entryProblems, makePlan, problemOf } from "./plan.ts";
+import type { PlanOrder, WholePlan } from "./plan.ts";
+import type { ReadingFlags } from "../flags/import-options.ts";
+import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJson, showPlan } from "./print-plan.ts";
+
+export type ApplyFlags = GlobalOptions & ReadingFlags & {
+  readonly name?: string;
+  readonly yes?: boolean;
+  readonly check?: boolean;
+  readonly dryRun?: boolean;
+  readonly prune?: string | boolean;
+  readonly adopt?: boolean;
+  readonly rollback?: boolean;
+};
+
+const NOTHING = "nothing was changed";
+const PARTLY = "part of the plan may be applied";
+const AGAIN = "apply again to finish";
+/** A step that fails like this was planned on something that has changed since. */
+const outdated: readonly string[] = ["superseded", "conflict", "not_found"];
+
+export async function runApply(typed: string | undefined, given: ApplyFlags, context: Context): Promise<void> {
+  // In `--prune jobs/`, the option has taken the path.
+  const tookPath = typed === undefined && typeof given.prune === "string" && !/^\d+$/.test(given.prune);
+  const [path, flags] = tookPath ? [given.prune as string, { ...given, prune: true }] : [typed, given];
+  if (path === undefined) throw new PawlError("invalid", "specify what to apply, for example: pawl apply jobs/");
+  if (typeof flags.prune === "string" && !/^\d{1,9}$/.test(flags.prune)) {
+    throw new PawlError("invalid", `--prune: expected a number, like --prune=120, got ${JSON.stringify(flags.prune)}`);
+  }
+  const name = nameOf(path, flags);
+  // Otherwise `pawl apply --yes | head` would end with 0 in the middle of the plan.
+  if (flags.check || !flags.dryRun) context.outliveOutput?.();
+  const client = context.connect(flags);
+  const { entries, problems, notes } = await readFiles(path, flags, client, context);
+  for (const note of notes) context.io.stderr.write(`note: ${plain(note)}\n`);
+  const order = { name, entries, adopts: flags.adopt === true, prunes: flags.prune !== undefined };
+  if (problems.length > 0) throw refusal("config", [...problems, ...(await entryProblems(client, order))], NOTHING, flags, context);
+  await new Applying(client, order, path, flags, context).run();
+}
+
+function nameOf(path: string, { name }: ApplyFlags): string {
+  const own = name ?? (path === "-" ? "" : basename(resolve(path)).replace(/(?<=.)\.[a-z]+$/i, ""));
+  if (new RegExp(QUEUE_NAME).test(own)) return own;
+  const form = "1 to 63 letters, digits, . _ or -";
+  throw new PawlError("invalid", name === undefined ? `give these jobs a name with --name: ${form}` : `--name: expected ${form}`);
+}
+
+/** Prints the problems, and returns the error that ends the command. With --json, that error contains them. */
+function refusal(code: PawlError["code"], problems: readonly string[], end: string, { json }: ApplyFlags, { io }: Context): PawlError {
+  const shown = problems.slice(0, limits.applyProblemsShown);
+  const count = `${problems.length} ${problems.length === 1 ? "problem" : "problems"}`;
+  if (json) return new PawlError(code, `${count}; ${end}: ${shown.join(" | ")}`);
+  io.stderr.write(shown.map((problem) => `${plain(problem)}\n`).join(""));
+  return new PawlError(code, `${count}${shown.length < problems.length ? `, ${shown.length} shown` : ""}; ${end}`);
+}
+
+class Applying {
+  private readonly client: Client;
+  private readonly order: PlanOrder;
+  private readonly git: RunGit;
+  private readonly commit: ApplyCommit | undefined;
+  private readonly flags: ApplyFlags;
+  private readonly context: Context;
+  /** The last apply that this command knows to be no newer than itself: the one that it found at first, then its own. */
+  private knownApply: number | undefined;
+  private hasBegun = false;
+  private readonly missing = new Set<string>();
+
+  constructor(client: Client, order: PlanOrder, path: string, flags: ApplyFlags, context: Context) {
+    this.client = client;
+    this.order = order;
+    this.git = gitIn(path, context.io.env);
+    const commit = commitOf(this.git);
+    this.commit = commit && { ...commit, ...detailsOf(this.git, path) };
+    this.flags = flags;
+    this.context = context;
+  }
+
+  async run(): Promise<void> {
+    try {
+      await this.untilDone();
+    } catch (error) {
+      this.nameMissing();
+      if (!(error instanceof PawlError) || !this.hasBegun || error.message.includes(PARTLY)) throw error;
+      throw new PawlError(error.code, `${error.message}; ${this.soFar}`, { outcome: error.outcome, cause: error });
+    }
+  }
+
+  private nameMissing(): void {
+    if (this.missing.size === 0) return;
+    const names = [...this.missing].map((name) => `  ${plain(name)}\n`).join("");
+    this.context.io.stderr.write(`these jobs may be deleted and not yet created again, so they don't run until you ${AGAIN}:\n${names}`);
+  }
+
+  private async untilDone(): Promise<void> {
+    const { io } = this.context;
+    for (let plans = 1; ; plans++) {
+      const why = await this.once();
+      if (why === undefined) return;
+      if (plans >= limits.applyPlansMax) throw new PawlError("conflict", `gave up after ${plans} plans: ${why}; ${this.soFar}`);
+      io.stderr.write(`${plain(why)}; planning again\n`);
+      await new Promise<void>((done) => void io.system.after((plans - 1) * limits.applyReplanMs, done));
+    }
+  }
+
+  private get soFar(): string {
+    return this.hasBegun ? `${PARTLY}; ${AGAIN}` : NOTHING;
+  }
+
+  /** Returns why it has to plan again, if it does. */
+  private async once(): Promise<string | undefined> {
+    const { flags, context, order } = this;
+    const plan = await makePlan(this.client, order).catch(ifTooOld);
+    this.knownApply ??= plan.last_apply?.id ?? 0;
+    if (plan.problems.length > 0) throw refusal("unprocessable", plan.problems, this.soFar, flags, context);
+    if (!flags.check && !flags.dryRun) this.checkRepository(plan);
+    if (!flags.json) showPlan(plan, order.prunes, context.out);
+    const counts = countsOf(plan, order.prunes);
+    const changes = changeCount(counts);
+    if (flags.check || flags.dryRun) {
+      if (flags.check && changes + counts.left > 0) context.exit(exitCodes.refused);
+      return this.finish(plan, 0);
+    }
+    const age = orderOf(this.commit, plan.last_apply?.commit, this.git);
+    if (changes === 0 && !this.hasToRecord(plan, age)) return this.finish(plan, 0);
+    if (changes > 0) {
+      this.checkOrder(plan, age);
+      this.checkRights(plan);
+      this.checkPruning(plan);
+      await this.confirm();
+    }
+    return (await this.carryOut(plan, changes > 0 || flags.yes === true)) ?? this.finish(plan, changes);
+  }
+
+  private finish(plan: WholePlan, applied: number): undefined {
+    const { out } = this.context;
+    if (this.flags.json) out.json({ ...planAsJson(plan, this.order.prunes), applied });
+    else if (applied > 0) out.line(`Applied ${applied} ${applied === 1 ? "change" : "changes"}.`);
+  }
+
+  /** Even without changes, the cluster has to learn of a newer commit, or it would take an older one later. */
+  private hasToRecord({ wanted, last_apply: last }: WholePlan, age: CommitOrder): boolean {
+    if ((age === "older" && !this.flags.rollback) || wanted.some(({ plan }) => plan.denied !== undefined)) return false;
+    const isCleanAgain = last?.commit?.dirty === true && this.commit?.dirty !== true;
+    const isNewCommit = this.flags.yes === true && this.commit !== undefined && (age !== "same" || isCleanAgain);
+    return isNewCommit || wanted.some(({ plan }) => plan.action === "record");
+  }
+
+  /** The default name is the folder's, and many repositories have a folder called jobs. */
+  private checkRepository({ name, left, last_apply: last }: WholePlan): void {
+    if (this.flags.name !== undefined || left.length === 0 || !isUnrelated(this.commit, last?.commit, this.git)) return;
+    const other = `${name} was last applied from a commit that this repository doesn't have, and manages items that these files lack`;
+    const way = `Give each repository its own --name. If this is the same one, add --name ${name}`;
+    throw new PawlError("conflict", `${other}; ${this.soFar}. ${way}`);
+  }
+
+  /** A cluster that isn't fully upgraded can't store the details, and files with uncommitted changes aren't that commit. */
+  private commitFor({ features }: WholePlan): ApplyCommit | undefined {
+    const { commit } = this;
+    if (commit === undefined || features?.includes("commit_details") === true) return commit;
+    return commit.dirty === true ? undefined : { id: commit.id, committed_at: commit.committed_at };
+  }
+
+  private checkOrder(plan: WholePlan, age: CommitOrder): void {
+    const { commit, flags } = this;
+    const last = plan.last_apply;
+    if (age === "older" && !flags.rollback && commit !== undefined && last?.commit) {
+      const why = `${commitText(commit)} is older than ${commitText(last.commit)}, which was already applied`;
+      throw new PawlError("superseded", `${why}; ${this.soFar}. To roll back, add --rollback`);
+    }
+    if ((last?.id ?? 0) === this.knownApply || !flags.yes || age === "same" || age === "newer") return;
+    const other = `${plan.name} was ${lastApplyText(plan, this.context.out)}, after this command started`;
+    throw new PawlError("superseded", `${other}, so these files may be older; stopping. If they are current, apply them again`);
+  }
+
+  private checkRights({ wanted, left }: WholePlan): void {
+    const items = [...wanted.filter(({ plan }) => plan.action !== "none"), ...(this.order.prunes ? left : [])];
+    const denied = items.flatMap((item) => (item.plan.denied === undefined ? [] : problemOf(item, item.plan.denied)));
+    if (denied.length > 0) throw refusal("forbidden", denied, this.soFar, this.flags, this.context);
+  }
+
+  /** The number is an upper bound, so that the same command also finishes an apply that was interrupted. */
+  private checkPruning({ name, left: { length: count }, managedCount }: WholePlan): void {
+    const { prune } = this.flags;
+    if (prune === undefined || count <= (typeof prune === "string" ? Number(prune) : managedCount / 2)) return;
+    const tooMany = typeof prune === "string" ? `more than --prune=${prune} allows` : "more than half";
+    const what = `this would delete ${count} of the ${managedCount} items that ${name} manages, ${tooMany}`;
+    throw new PawlError("conflict", `${what}; ${this.soFar}. If you mean it, use --prune=${count}`);
+  }
+
+  private async confirm(): Promise<void> {
+    if (this.flags.yes) return;
+    const answer = this.flags.json ? undefined : await typedShown(this.context.io, "Apply this plan? [y/N] ");
+    if (answer === undefined) throw new PawlError("conflict", `${this.soFar}; to apply the plan, add --yes`);
+    if (!/^y(?:es)?$/i.test(answer.trim())) throw new PawlError("conflict", this.soFar);
+  }
+
+  /** `isMeant`: somebody said yes, so the commit counts as deployed. */
+  private async carryOut(plan: WholePlan, isMeant: boolean): Promise<string | undefined> {
+    const { client, order, context } = this;
+    try {
+      const commit = isMeant ? this.commitFor(plan) : undefined;
+      this.knownApply = await client.apply.begin(order.name, { planned_on: plan.version, commit });
+    } catch (error) {
+      if (error instanceof PawlError && error.code === "superseded") return `another apply changed ${order.name} after this plan`;
+      throw error;
+    }
+    this.hasBegun = true;
+    // Said in advance, because nothing can be said after a kill. A kill also loses what still waits for a full pipe.
+    const atRisk = deletedFirst(plan).map((name) => plain(name)).join(", ");
+    const note = `note: deleting and then creating ${atRisk}; if this is interrupted, ${AGAIN}\n`;
+    if (atRisk !== "") await new Promise((written) => void context.io.stderr.write(note, written));
+    const shown = progress(context.io, "apply", (steps, perSecond) => `${steps} steps, ${Math.round(perSecond)} per second`);
+    const failed = await carryOut(client, order, plan, this.knownApply, { advanced: shown.at, missing: this.missing }).finally(shown.end);
+    const final = failed.filter(({ error }) => !outdated.includes(error.code) && error.outcome !== "unknown");
+    const [first] = final.length > 0 ? final : failed;
+    if (first === undefined) return undefined;
+    if (final.length === 0) return refusalText(first.error).split(";", 1)[0];
+    const problems = final.map(({ item, error }) => problemOf(item, refusalText(error)));
+    throw refusal(first.error.code, problems, this.soFar, this.flags, context);
+  }
+}
+
+function ifTooOld(error: unknown): never {
+  if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
+  throw new PawlError("upgrade_pending", "the server is too old for `pawl apply`; upgrade it first", { cause: error });
+}

@@ -1,0 +1,40 @@
+// Owns: files with secrets that commands write. Only their owner can read them, and they are whole or not there.
+
+import { closeSync, fstatSync, fsyncSync, openSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import type { Io } from "../output.ts";
+
+const OTHERS_READ = 0o004;
+
+/** Replaces `file` with what `fill` writes. `fill` only runs once the file could be made. */
+export async function writePrivately<T>(file: string, fill: (write: (text: string) => void) => Promise<T>, flag = "--out"): Promise<T> {
+  const part = `${file}.part`;
+  try {
+    if (file === "" || file.startsWith("/dev/std") || statSync(file, { throwIfNoEntry: false })?.isFile() === false) {
+      const next = `give a file name${flag === "--out" ? ", or - for standard output" : ""}`;
+      throw new PawlError("config", `${flag}: ${JSON.stringify(file)} is not a regular file; ${next}`);
+    }
+    // A file that is there already would keep its owner and mode.
+    rmSync(part, { force: true });
+    const fd = openSync(part, "wx", 0o600);
+    try {
+      const result = await fill((text) => writeFileSync(fd, text));
+      fsyncSync(fd);
+      renameSync(part, file);
+      return result;
+    } finally {
+      closeSync(fd);
+      rmSync(part, { force: true });
+    }
+  } catch (error) {
+    if (error instanceof PawlError) throw error;
+    throw new PawlError("io", `${file}: cannot be written (${messageOf(error).split(":", 1)[0]})`, { cause: error });
+  }
+}
+
+/** For a secret on standard output, which a shell's `>` usually sends to a world-readable file. */
+export function warnIfOutputIsPublic({ stdout, stderr }: Io): void {
+  const stat = stdout.fd === undefined ? undefined : fstatSync(stdout.fd);
+  if (stat?.isFile() !== true || (stat.mode & OTHERS_READ) === 0) return;
+  stderr.write("warning: the output file is world-readable; protect it with `chmod 600`\n");
+}

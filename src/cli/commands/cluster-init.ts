@@ -1,0 +1,285 @@
+// Owns: `pawl cluster init`: reads its arguments, decides whether they mean a new cluster or one that exists, and says what to do next.
+// (I1) A name, an address or a folder that belongs to a known cluster never leads to a second one, from whichever directory this runs.
+
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { isIPv6 } from "node:net";
+import { join, relative, resolve } from "node:path";
+import type { Command } from "commander";
+import { formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import { parseAddress } from "../../config/address.ts";
+import { isName, keys, nameExpected } from "../../config/keys.ts";
+import { pathFrom } from "../../config/paths.ts";
+import { settingOf } from "../../config/settings.ts";
+import { limits } from "../../limits.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { clusterNoteFile, readClusterNotes, writeClusterNote } from "../devfile.ts";
+import { collect } from "../flags/job-fields.ts";
+import { typedHidden } from "../auth/password-prompt.ts";
+import { createFolder, planIn, updateFolder } from "../install/cluster-folder.ts";
+import { byName, serversOf, withAddress, withMachine, withoutMachine } from "../install/cluster-plan.ts";
+import type { ClusterPlan, PlannedMachine } from "../install/cluster-plan.ts";
+import { Machine, ownProgram } from "../install/machine.ts";
+import { withSettings } from "../install/setting-flags.ts";
+import type { SettingFlags } from "../install/setting-flags.ts";
+import type { Io } from "../output.ts";
+import { daysOf } from "./certs.ts";
+
+type Options = GlobalOptions & SettingFlags & {
+  readonly name?: string;
+  readonly out?: string;
+  readonly shell?: boolean;
+  readonly shellUser?: string;
+  readonly httpAllowAddresses?: string;
+  readonly emailUrl?: string;
+  readonly emailFrom?: string;
+  readonly apiPort?: string;
+  readonly peerPort?: string;
+  readonly days: string;
+  readonly renew?: boolean;
+  readonly add?: readonly string[];
+  readonly move?: readonly string[];
+  readonly remove?: readonly string[];
+};
+
+type Written = {
+  readonly status: string;
+  readonly folder: string;
+  readonly plan: ClusterPlan;
+  /** The machines whose files changed. */
+  readonly changed: readonly PlannedMachine[];
+  /** Whether the plan changed. */
+  readonly isChanged: boolean;
+};
+
+const USUAL = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
+const NO_PASSWORD = "--email-url has no password, and prompting needs a terminal; write 'smtp://user:password@host' in single quotes";
+const EXAMPLE = "pawl cluster init web1=10.0.0.1 web2=10.0.0.2 web3=10.0.0.3";
+const EXAMPLES = `
+Examples:
+  ${EXAMPLE}
+  pawl cluster init here=127.0.0.1 --shell
+  pawl cluster init --set history.retention_days=90
+  pawl cluster init --add web4=10.0.0.4
+  pawl cluster init --renew`;
+
+export function addInit(cluster: Command, context: Context): void {
+  cluster
+    .command("init")
+    .description("set up or change a cluster: write one folder per machine, for `pawl install --from`")
+    .argument("[machines...]", "NAME=ADDRESS for each machine")
+    .option("--shell", "allow shell jobs; they run as the user pawl-jobs")
+    .option("--shell-user <user>", "allow shell jobs, and run them as this user, who must exist on each machine")
+    .option("--no-shell", "turn shell jobs off again")
+    .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call, like 127.0.0.1/32,10.0.0.0/24")
+    .option("--email-url <url>", "mail server, like smtp://user@mail.example.com:587; asks for the password (PAWL_EMAIL_URL)")
+    .option("--email-from <address>", "sender address for emails (PAWL_EMAIL_FROM)")
+    .option("--set <setting=value>", "change a setting on every machine; asks for a password that has no value; repeatable", collect)
+    .option("--unset <setting>", "return a setting to its default; repeatable", collect)
+    .option("--only <names>", "apply --set and --unset only to these machines, comma-separated")
+    .option("--add <name=address>", "write a folder for a machine that joins the running cluster; repeatable", collect)
+    .option("--move <name=address>", "rewrite a machine's folder for its new address; repeatable", collect)
+    .option("--remove <name>", "delete a machine's folder, after `pawl cluster remove`; repeatable", collect)
+    .option("--name <name>", `name of the cluster (default: ${USUAL.name})`)
+    .option("--out <folder>", "where to write the folders (default: ./NAME-cluster)")
+    .option("--api-port <port>", `port for commands, applications and the dashboard (default: ${USUAL.apiPort})`)
+    .option("--peer-port <port>", `port for the other nodes (default: ${USUAL.peerPort})`)
+    .option("--days <n>", "how long the certificates are valid", "825")
+    .option("--renew", "write new certificates into the folders")
+    .addHelpText("after", EXAMPLES)
+    .action((words: readonly string[], _: unknown, command: Command) => init(words, command.optsWithGlobals<Options>(), context));
+}
+
+async function init(words: readonly string[], options: Options, context: Context): Promise<void> {
+  const { io } = context;
+  const machines = machinesOf(words);
+  if (options.name !== undefined && !isName(options.name)) throw new PawlError("invalid", `--name: expected ${nameExpected}`);
+  const writing = { program: ownProgram(), days: daysOf(options.days), nowMs: io.system.wallMs(), renew: options.renew === true };
+  const folder = folderOf(options, machines, io);
+  const before = planIn(folder);
+  if (before === undefined && writing.renew) throw new PawlError("config", `no cluster to renew in ${folder}; name its folder with --out`);
+  if (before === undefined && (options.add ?? options.move ?? options.remove) !== undefined) {
+    throw new PawlError("config", `no cluster to change in ${folder}; name its folder with --out`);
+  }
+  const named = await planOf(options, machines, before, io);
+  if (before === undefined) refuseSecond(folder, named, io);
+  else refuseOther(folder, before, named, io);
+  const plan = await withSettings({ ...named, machines: changedMachines((before ?? named).machines, options) }, options, io);
+  if (before === undefined) await createFolder(folder, plan, writing);
+  const changed = before === undefined ? plan.machines : await updateFolder(folder, before, plan, writing);
+  remember(folder, plan, io);
+  const isChanged = JSON.stringify(before) !== JSON.stringify(plan);
+  const status = before === undefined ? "created" : writing.renew ? "renewed" : isChanged ? "updated" : "exists";
+  const folders = plan.machines.map(({ id, host }) => ({ id, host, folder: join(folder, id) }));
+  if (options.json === true) context.out.json({ status, name: plan.name, folder, servers: serversOf(plan), machines: folders });
+  else tell({ status, folder, plan, changed, isChanged }, options, context);
+}
+
+function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
+  const machines = words.flatMap((word) => word.split(",")).filter((word) => word !== "").map(machineOf);
+  if (machines.length > limits.nodesMax) throw new PawlError("invalid", `a cluster can have up to ${limits.nodesMax} machines`);
+  const values = machines.flatMap(({ id, host }) => [`the name ${id.toLowerCase()}`, `the address ${host}`]);
+  const twice = values.find((value, at) => values.indexOf(value) !== at);
+  if (twice !== undefined) throw new PawlError("invalid", `two machines have ${twice}; give each its own`);
+  return reachable(machines);
+}
+
+function changedMachines(before: readonly PlannedMachine[], { add = [], move = [], remove = [] }: Options): readonly PlannedMachine[] {
+  // The new machine would inherit the old one's certificate, which may be revoked.
+  const both = add.map(machineOf).find(({ id }) => remove.includes(id));
+  if (both !== undefined) throw new PawlError("invalid", `to replace ${both.id}, use --remove and --add in separate commands`);
+  const kept = remove.reduce(withoutMachine, before);
+  return reachable(add.map(machineOf).reduce(withMachine, move.map(machineOf).reduce(withAddress, kept)));
+}
+
+function reachable(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
+  const local = machines.find(({ host }) => isLoopback(host));
+  if (local === undefined || machines.length === 1) return machines;
+  throw new PawlError("invalid", `other machines can't reach ${local.id} at ${local.host}; to try several nodes here, use \`pawl dev\``);
+}
+
+function machineOf(word: string): PlannedMachine {
+  const [, id, address = ""] = /^([^=]*)=\[?(.*?)\]?$/s.exec(word) ?? [];
+  const refused = (why: string): PawlError => new PawlError("invalid", `${JSON.stringify(word)}: ${why}`);
+  if (id === undefined) throw refused("expected NAME=ADDRESS, like web1=10.0.0.1");
+  if (!isName(id)) throw refused(`a name must have ${nameExpected}`);
+  // A machine's folder lies next to these files.
+  if (/\.(pem|json|token)$/.test(id)) throw refused("a name can't end in .pem, .json or .token");
+  if (parseAddress(address, 0) !== undefined) throw refused("leave out the port; to change the ports, use --api-port and --peer-port");
+  const url = parseAddress(formatAddress({ host: address, port: 1 })) && URL.parse(`https://${isIPv6(address) ? `[${address}]` : address}`);
+  if (!url || isUnspecified(address)) throw refused("expected the machine's IP address or host name after the =");
+  return { id, host: url.hostname.replaceAll(/^\[|\]$/g, "") };
+}
+
+/** Without --out, that of the known cluster that is meant (I1). */
+function folderOf({ out, name }: Options, machines: readonly PlannedMachine[], { env }: Io): string {
+  if (out !== undefined) return pathFrom(".", out);
+  const notes = readClusterNotes(env);
+  const hasMachine = ({ folder }: { folder: string }): boolean =>
+    machines.every(({ host }) => planIn(folder)?.machines.some((each) => each.host === host));
+  const meant = name === undefined ? notes.filter(hasMachine) : [];
+  if (meant.length > 1) throw new PawlError("config", `choose a cluster with --name: ${meant.map((note) => note.name).join(", ")}`);
+  const note = meant[0] ?? notes.find((each) => each.name === (name ?? USUAL.name));
+  return note?.folder ?? resolve(`${name ?? USUAL.name}-cluster`);
+}
+
+async function planOf(options: Options, given: readonly PlannedMachine[], before: ClusterPlan | undefined, io: Io): Promise<ClusterPlan> {
+  const base = before ?? { ...USUAL, machines: [] };
+  const machines = given.length > 0 ? byName(given) : base.machines;
+  if (machines.length === 0) throw new PawlError("invalid", `name the machines, like this: ${EXAMPLE}`);
+  const apiPort = portOf(options.apiPort, "--api-port") ?? base.apiPort;
+  const peerPort = portOf(options.peerPort, "--peer-port") ?? base.peerPort;
+  if (apiPort === peerPort) throw new PawlError("invalid", "--api-port and --peer-port must differ");
+  const sources = { toml: undefined, env: io.env, flags: { "email-url": options.emailUrl, "email-from": options.emailFrom } };
+  const url = settingOf<string>(sources, keys.emailUrl)?.value;
+  const emailFrom = settingOf<string>(sources, keys.emailFrom)?.value ?? before?.emailFrom;
+  if (((url ?? before?.emailUrl) === undefined) !== (emailFrom === undefined)) {
+    throw new PawlError("config", "sending email requires both --email-url and --email-from");
+  }
+  const emailUrl = url === undefined ? before?.emailUrl : await withPassword(new URL(url), io);
+  const { settings } = before ?? {};
+  return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom, settings };
+}
+
+/** What jobs may do. Only flags count: the environment of this shell is meant for this machine. */
+function rightsOf(options: Options, before: ClusterPlan | undefined): Pick<ClusterPlan, "shell" | "shellUser" | "allowAddresses"> {
+  const flags = { "shell-user": options.shellUser, "http-allow-addresses": options.httpAllowAddresses };
+  const sources = { toml: undefined, env: {}, flags };
+  const user = settingOf<string>(sources, keys.shellUser)?.value;
+  return {
+    shell: options.shell ?? (user !== undefined || before?.shell === true),
+    shellUser: user ?? before?.shellUser,
+    allowAddresses: settingOf<readonly string[]>(sources, keys.allowAddresses)?.value ?? before?.allowAddresses,
+  };
+}
+
+/** The service's user can't listen below 1024. */
+function portOf(text: string | undefined, flag: string): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text) && Number(text) >= 1024 && Number(text) <= 65_535) return Number(text);
+  throw new PawlError("invalid", `${flag}: expected a port from 1024 to 65535, got ${JSON.stringify(text)}`);
+}
+
+/** Asking keeps the password out of the shell's history, and spares the user from escaping it. */
+async function withPassword(url: URL, io: Io): Promise<string> {
+  if (url.username === "" || url.password !== "") return url.href;
+  const password = await typedHidden(io, `Password for ${url.hostname}: `);
+  if (password === undefined) throw new PawlError("config", NO_PASSWORD);
+  url.password = encodeURIComponent(password);
+  return url.href;
+}
+
+/** (I1) */
+function refuseSecond(folder: string, plan: ClusterPlan, { env }: Io): void {
+  const servers = serversOf(plan);
+  const hostsOf = (urls: readonly string[]): readonly string[] => urls.map((url) => URL.parse(url)?.hostname ?? "");
+  const known = readClusterNotes(env).find((note) =>
+    note.name === plan.name || hostsOf(note.servers).some((host) => hostsOf(servers).includes(host)));
+  if (known !== undefined) {
+    const where = planIn(known.folder) === undefined ? "which is gone; if you moved it, name it with --out" : "so use that";
+    const anew = `To start over with a new cluster, delete ${clusterNoteFile(env, known.name)}`;
+    throw new PawlError("exists", `the cluster ${known.name} was already set up in ${known.folder}, ${where}. ${anew}`);
+  }
+  if (existsSync(folder) && (!statSync(folder).isDirectory() || readdirSync(folder).length > 0)) {
+    throw new PawlError("config", `${folder} already exists; name a new folder with --out`);
+  }
+}
+
+function refuseOther(folder: string, before: ClusterPlan, plan: ClusterPlan, { env }: Io): void {
+  const describe = ({ name, machines, apiPort, peerPort }: ClusterPlan): string =>
+    `${name} (${machines.map(({ id, host }) => `${id}=${host}`).join(" ")}, ports ${apiPort} and ${peerPort})`;
+  if (describe(before) === describe(plan)) return;
+  const ways = [
+    "To change its machines, use --add, --move or --remove", "For a separate cluster, choose another --name",
+    `If no machine is installed yet, you can start over: delete the folder and ${clusterNoteFile(env, before.name)}`,
+  ];
+  throw new PawlError("exists", `${folder} already holds the cluster ${describe(before)}. ${ways.join(". ")}`);
+}
+
+function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void {
+  const files = { tokenFile: join(folder, "admin.token"), caFile: join(folder, "ca.pem") };
+  try {
+    writeClusterNote(env, { name: plan.name, folder, servers: serversOf(plan), ...files });
+  } catch (error) {
+    stderr.write(`warning: commands will need --server, --token-file and --ca-file to find this cluster (${messageOf(error)})\n`);
+  }
+}
+
+function tell({ status, folder, plan, changed, isChanged }: Written, options: Options, { out }: Context): void {
+  const { name } = plan;
+  // If no folder changed, an earlier run's may still have to be installed.
+  const machines = changed.length === 0 && options.remove === undefined ? plan.machines : changed;
+  const near = relative(".", folder);
+  const shown = near === "" || near.startsWith("..") ? folder : near;
+  const titles: Readonly<Record<string, string>> = {
+    created: `Created the cluster ${name}`, renewed: `Renewed the certificates of the cluster ${name}`,
+    updated: `Changed the settings of the cluster ${name}`,
+    exists: changed.length === 0 ? `The cluster ${name} already exists` : `Updated the folders of the cluster ${name}`,
+  };
+  const { addresses, program: { isPacked } } = new Machine();
+  const isHere = ({ host }: PlannedMachine): boolean => isLoopback(host) || addresses.includes(host);
+  const commandOf = (machine: PlannedMachine): string => {
+    const from = isHere(machine) ? join(shown, machine.id) : machine.id;
+    return `sudo ${isPacked ? `${from}/` : ""}pawl install --from ${from}${status === "renewed" && !isChanged ? " --certificates" : ""}`;
+  };
+  if (machines.length === 0) return out.line(`Deleted the folder of ${options.remove?.join(", ")} from ${shown}/.`);
+  const isSame = changed.length === 0;
+  if (machines.every(isHere)) {
+    out.line(`${titles[status]} in ${shown}/. ${isSame ? "If it isn't installed yet, run" : "Install it"}:`);
+    for (const machine of machines) out.line(`  ${commandOf(machine)}`);
+  } else {
+    const copy = isSame ? "No settings changed. If you haven't installed a folder yet, copy it" : "Copy each folder";
+    out.line(`${titles[status]} in ${shown}/. ${copy} to its machine and install it there:`);
+    out.table(["FOLDER", "MACHINE", "COMMAND"], machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]));
+    if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
+  }
+  const added = (options.add ?? []).map(machineOf);
+  if (added.length > 0) out.line("Before you install a new machine, make it a member:");
+  for (const { id, host } of added) {
+    const [peer, api] = [plan.peerPort, plan.apiPort].map((port) => formatAddress({ host, port }));
+    out.line(`  pawl cluster add ${id} --peer ${peer} --api https://${api} --no-wait`);
+  }
+  if (status !== "created") return;
+  if (machines.length === 2) out.line("warning: two machines stop working when either one fails; three survive the loss of one.");
+  out.line(`Keep ${shown}/ private and back it up: it holds the admin token and the key that signs certificates.`);
+}

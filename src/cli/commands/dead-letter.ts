@@ -1,0 +1,207 @@
+// Owns: `pawl dead-letter`: jobs whose newest execution failed for good, and what somebody decides about them.
+// (D1) `redrive --all` asks for each failure by its execution: what fails anew meanwhile is left alone, however often this is begun.
+
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import type { AllRedriven, Client, DeadLetter, DeadLetterFilter, Execution, Job, Output } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { exitCodes } from "../exitcodes.ts";
+import { nothingToRedrive, refusalText } from "../format/error-messages.ts";
+import { plain, shownOn } from "../output.ts";
+import { progress } from "../progress.ts";
+import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
+import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
+import type { LimitOptions } from "./paging.ts";
+import { showDone, showStarted } from "../format/results.ts";
+
+type FilterOptions = GlobalOptions & { readonly error?: string; readonly namespace?: string; readonly prefix?: string };
+type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean };
+type RedriveOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?: boolean };
+
+const examples = `
+Examples:
+  pawl dead-letter redrive load                        one job
+  pawl dead-letter redrive --all --error "no such host"  all jobs with this error
+  pawl dead-letter redrive --all --dry-run             only list them`;
+
+export function addDeadLetter(program: Command, context: Context): void {
+  const group = program.command("dead-letter").description("list jobs whose last run failed, and run them again");
+  addFilter(addLimit(group.command("ls")))
+    .description("list jobs whose last run failed and has no attempts left")
+    .option("--by-error", "count the jobs by error")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<ListOptions>();
+      if (options.byError) return byError(options, context);
+      const limit = limitOf(options);
+      const letters = context.connect(options).deadLetters.list({ ...filterOf(options), limit: pageSize(limit) });
+      await showFirst(letters, limit, options, context, (items) => deadLetterTable(items, context.out));
+    });
+  const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
+  show.action((id: string, _: unknown, command: Command) => showLetter(id, command.optsWithGlobals<GlobalOptions>(), context));
+  addFilter(group.command("redrive").argument("[job...]"))
+    .description("run failed jobs again")
+    .option("--all", "all dead letters, or all that match --error, --namespace and --prefix")
+    .option("--dry-run", "list the jobs without running them")
+    .addHelpText("after", examples)
+    .action((ids: string[], _: unknown, command: Command) => redrive(ids, command.optsWithGlobals<RedriveOptions>(), context));
+  group
+    .command("aside")
+    .argument("<job>")
+    .description("set a dead letter aside as handled; the job keeps its schedule")
+    .requiredOption("--reason <text>", "a note for others")
+    .action(async (id: string, _: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions & { readonly reason: string }>();
+      showDone(await context.connect(options).deadLetters.putAside(id, options.reason), options, context);
+    });
+}
+
+function addFilter(command: Command): Command {
+  return command
+    .option("--error <text>", "only jobs whose error contains this")
+    .option("--namespace <name>", "only jobs in this namespace")
+    .option("--prefix <text>", "only jobs whose id starts with this");
+}
+
+function filterOf({ error, namespace, prefix }: FilterOptions): DeadLetterFilter {
+  return { ...(error && { error }), ...(namespace && { namespace }), ...(prefix && { prefix }) };
+}
+
+async function byError(options: ListOptions, { connect, out }: Context): Promise<void> {
+  const found = await connect(options).deadLetters.errors(filterOf(options));
+  if (options.json) return out.json(found);
+  if (found.errors.length === 0) return out.line("none");
+  const { head, rows } = errorTable(found.errors, out);
+  out.table(head, rows);
+}
+
+type Details = {
+  readonly dead_letter: DeadLetter;
+  readonly job: Job;
+  readonly execution: Execution | null;
+  readonly output: readonly Output[];
+  readonly last_completed: Execution | null;
+};
+
+async function showLetter(id: string, options: GlobalOptions, context: Context): Promise<void> {
+  const details = await detailsOf(id, context.connect(options));
+  if (options.json) return context.out.json(details);
+  const { dead_letter: letter, job, execution, output, last_completed: last } = details;
+  const time = (instant: string): string => context.out.time(instant, instant);
+  const fields = {
+    job: letter.job_id, error: letter.error, run: letter.execution_id, scheduled_at: letter.scheduled_at, ended_at: letter.ended_at,
+    failures: letter.failures < 2 ? undefined : `${letter.failures} in a row, since ${time(letter.failing_since)}`,
+    last_success: last === null ? "none in the history" : `${time(last.scheduled_at)} (${last.execution_id})`,
+    attempts: execution?.attempts ?? [], job_type: letter.job_type, payload: job.payload,
+  };
+  const { head, rows } = fieldTable(fields, context.out);
+  context.out.table(head, rows);
+  for (const { attempt, stream, text } of output) {
+    context.out.line(`\n${stream} of attempt ${attempt}:`);
+    context.io.stdout.write(shownOn(context.io.stdout, text.endsWith("\n") ? text : `${text}\n`));
+  }
+  const typed = plain(letter.job_id);
+  const aside = `\`pawl dead-letter aside ${typed} --reason ...\` sets it aside`;
+  context.io.stderr.write(`\`pawl dead-letter redrive ${typed}\` runs it again; ${aside}\n`);
+}
+
+async function detailsOf(id: string, client: Client): Promise<Details> {
+  // By id: the job itself is the first of those that begin like it.
+  const [letter] = (await client.deadLetters.page({ prefix: id, limit: 1 })).items;
+  const job = await client.jobs.get(id);
+  if (letter?.job_id !== id) throw new PawlError("not_found", nothingToRedrive(id));
+  const { execution_id: executionId } = letter;
+  return {
+    dead_letter: letter,
+    job,
+    execution: executionId === null ? null : await client.executions.get(executionId),
+    output: executionId === null ? [] : await client.executions.logs(executionId).catch(noneKept),
+    last_completed: await lastCompleted(id, client),
+  };
+}
+
+/** Page by page, since one may be empty though there are more. */
+async function lastCompleted(id: string, { executions }: Client): Promise<Execution | null> {
+  for await (const run of executions.list({ job_id: id, status: "completed", limit: 1 })) return run;
+  return null;
+}
+
+function noneKept(error: unknown): readonly Output[] {
+  if (error instanceof PawlError && (error.code === "not_found" || error.code === "unavailable")) return [];
+  throw error;
+}
+
+async function redrive(ids: readonly string[], options: RedriveOptions, context: Context): Promise<void> {
+  const isFiltered = Object.keys(filterOf(options)).length > 0;
+  if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "job names can't be combined with --all or a filter");
+  if (ids.length === 0 && !options.all) throw new PawlError("invalid", "name the jobs, or use --all for all dead letters");
+  const { deadLetters } = context.connect(options);
+  const [only, second] = ids;
+  if (only !== undefined && second === undefined && !options.dryRun) return showStarted(await deadLetters.redrive(only), options, context);
+  const named = ids.map((id) => ({ job_id: id }));
+  const found = options.all ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax }) : named;
+  if (options.dryRun) return rehearse(found, options, context);
+  await redriveAll(found, deadLetters, options, context);
+}
+
+type Named = { readonly job_id: string; readonly execution_id?: string | null };
+
+async function rehearse(found: AsyncIterable<Named> | Iterable<Named>, options: GlobalOptions, { io, out }: Context): Promise<void> {
+  const jobs: string[] = [];
+  let count = 0;
+  for await (const { job_id: id } of found) if (count++ < SHOWN) jobs.push(id);
+  if (options.json) return out.json({ would_redrive: count, jobs });
+  for (const id of jobs) out.line(plain(id));
+  io.stderr.write(`${count > SHOWN ? `and ${count - SHOWN} more; ` : ""}${counted(count)} would run again\n`);
+}
+
+const SHOWN = 20;
+
+async function redriveAll(
+  found: AsyncIterable<Named> | Iterable<Named>, deadLetters: Client["deadLetters"], options: GlobalOptions, context: Context,
+): Promise<void> {
+  const shown = progress(context.io, "redrive", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
+  const refused: AllRedriven["refused"][number][] = [];
+  let redriven = 0;
+  for await (const jobs of inGroups(found, limits.redrivesMax)) {
+    // (D1)
+    const named = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
+    const done = await deadLetters.redriveAll(named).catch((error: unknown) => brokenOff(error, redriven));
+    redriven += done.redriven;
+    refused.push(...done.refused);
+    shown.at(redriven + refused.length);
+  }
+  shown.end();
+  tell(redriven, refused, options, context);
+}
+
+function brokenOff(error: unknown, redriven: number): never {
+  if (!(error instanceof PawlError)) throw error;
+  const way = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
+  throw new PawlError(error.code, `${error.message}; ${way}`, { outcome: error.outcome, cause: error });
+}
+
+function tell(redriven: number, refused: AllRedriven["refused"], { json }: GlobalOptions, { io, out, exit }: Context): void {
+  if (json) out.json({ redriven, refused });
+  else out.line(`redriven ${redriven}${refused.length === 0 ? "" : `, refused ${refused.length}`}`);
+  if (refused.length === 0) return;
+  exit(exitCodes.refused);
+  if (json) return;
+  for (const each of refused.slice(0, SHOWN)) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
+  if (refused.length > SHOWN) io.stderr.write(`and ${refused.length - SHOWN} more\n`);
+}
+
+function counted(count: number): string {
+  return count === 1 ? "1 job" : `${count} jobs`;
+}
+
+async function* inGroups<T>(items: AsyncIterable<T> | Iterable<T>, size: number): AsyncGenerator<readonly T[], void, undefined> {
+  let group: T[] = [];
+  for await (const item of items) {
+    group.push(item);
+    if (group.length < size) continue;
+    yield group;
+    group = [];
+  }
+  if (group.length > 0) yield group;
+}

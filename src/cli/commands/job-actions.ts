@@ -1,0 +1,94 @@
+// `pawl job trigger`, `pause`, `resume`, `redrive` and `rm`, for the jobs that are named or for all that match a filter.
+// Named jobs are handled in order. A refusal that concerns one job doesn't stop the rest; any other failure does.
+
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import type { BulkAction, Client } from "../../client/index.ts";
+import type { Context } from "../context.ts";
+import { exitCodeOf } from "../exitcodes.ts";
+import { refusalText } from "../format/error-messages.ts";
+import { plain } from "../output.ts";
+import { changeMany, isOfMany, pastTense, takesMany } from "./operation.ts";
+import type { ManyOptions } from "./operation.ts";
+import { blockersOf, showDeleted, showDone, tellBlockers } from "../format/results.ts";
+import { collect } from "../flags/job-fields.ts";
+import { setInputs } from "../flags/inputs.ts";
+
+type Done = { readonly job_id: string };
+type Options = ManyOptions & { readonly set?: readonly string[] };
+type Failure = { readonly id: string; readonly error: PawlError };
+
+const switches = [
+  ["trigger", "trigger", "run a job now"],
+  ["pause", "pause", "stop scheduling a job until you resume it"],
+  ["resume", "resume", "schedule a paused job again"],
+  ["redrive", "redrive", "run a job again after its last run failed"],
+  ["rm", "cancel", "delete a job; it never runs again, and is listed as cancelled until its history expires"],
+] as const;
+
+const aboutOneJob: readonly string[] = ["not_found", "conflict", "forbidden", "has_dependants", "superseded", "invalid", "unprocessable"];
+
+export function addSwitches(job: Command, context: Context): void {
+  for (const [name, action, text] of switches) {
+    const command = takesMany(job.command(name).argument("[job...]").description(text)).addHelpText("after", examplesOf(name));
+    if (name === "rm") {
+      command.alias("delete").option("--running", "also cancel its current runs");
+      command.option("--dependants", "also delete the jobs that run after it");
+    }
+    if (name === "trigger") command.option("--set <name=value>", "set an input for this run; repeat it for several", collect);
+    command.action((ids: readonly string[]) => {
+      const options = command.optsWithGlobals<Options>();
+      if (options.set && ids.length === 0) throw new PawlError("invalid", "--set needs the job's name");
+      return isOfMany(ids, options) ? changeMany(action, options, context) : changeNamed(action, ids, options, context);
+    });
+  }
+}
+
+function examplesOf(name: string): string {
+  return `
+Examples:
+  pawl job ${name} report backup                 two jobs
+  pawl job ${name} --select team=a --dry-run     count the jobs with this label
+  pawl job ${name} --all --rate 1000             all jobs, 1,000 per second`;
+}
+
+function change(action: BulkAction, id: string, { running, dependants, set }: Options, { jobs, deadLetters }: Client): Promise<Done> {
+  if (set !== undefined) return jobs.trigger(id, { inputs: setInputs(set) });
+  if (action === "redrive") return deadLetters.redrive(id);
+  if (action !== "cancel") return jobs[action](id);
+  return jobs.cancel(id, { running: running ? "cancel" : "leave", ...(dependants && { dependants: "cancel" }) });
+}
+
+async function changeNamed(action: BulkAction, named: readonly string[], options: Options, context: Context): Promise<void> {
+  const client = context.connect(options);
+  const ids = [...new Set(named)];
+  const results: object[] = [];
+  const failures: Failure[] = [];
+  for (const id of ids) {
+    try {
+      const done = await change(action, id, options, client);
+      results.push(done);
+      if (!options.json || named.length === 1) (action === "cancel" ? showDeleted : showDone)(done, options, context);
+      if (!options.json && action !== "pause" && action !== "cancel") tellBlockers(await blockersOf(id, client), context);
+    } catch (error) {
+      if (named.length === 1 || !(error instanceof PawlError)) throw error;
+      results.push({ job_id: id, error: { code: error.code, message: refusalText(error), outcome: error.outcome } });
+      failures.push({ id, error });
+      context.complain(error);
+      if (error.outcome === "unknown" || !aboutOneJob.includes(error.code)) break;
+    }
+  }
+  if (options.json && named.length > 1) context.out.json(results);
+  const last = failures.at(-1);
+  if (last === undefined) return;
+  context.exit(exitCodeOf(last.error));
+  if (!options.json) context.io.stderr.write(`${plain(summary(action, ids, results.length, failures))}\n`);
+}
+
+/** "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */
+function summary(action: BulkAction, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
+  const idsOf = (outcome: string): string[] => failures.filter(({ error }) => error.outcome === outcome).map(({ id }) => id);
+  const lists = Object.entries({ "failed": idsOf("rejected"), "unknown": idsOf("unknown"), "not attempted": ids.slice(tried) });
+  const rest = lists.filter(([, list]) => list.length > 0).map(([what, list]) => `; ${what}: ${list.join(", ")}`);
+  return `${pastTense[action]} ${tried - failures.length} of ${ids.length} jobs${rest.join("")}`;
+}

@@ -1,0 +1,61 @@
+// Lets commands find an imported cron job by the id that an earlier release gave it: `cron-6edcc5` for today's `backup-6edcc5`.
+// A job that really has the given id always wins, and an id that fits several jobs finds none.
+
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import type { Client } from "../../client/index.ts";
+import type { Context } from "../context.ts";
+import { listIn, recordIn } from "../import/unknown-values.ts";
+import type { Fields } from "../import/unknown-values.ts";
+import { formerIdOf, hashIn } from "../import/derive-ids.ts";
+
+/** Replaces former ids in the command's `<job>` arguments and options, before its action runs. */
+export async function replaceFormerIds(command: Command, context: Context): Promise<void> {
+  let client: Client | undefined;
+  const current = async (given: string): Promise<string> => {
+    // `--after` takes JOB:failure too.
+    const id = given.replace(/:(?:success|failure|completion)$/, "");
+    const hash = hashIn(id);
+    if (hash === undefined) return given;
+    client ??= context.connect(command.optsWithGlobals());
+    const found = await jobFormerlyNamed(id, hash, client);
+    if (found === undefined) return given;
+    context.io.stderr.write(`note: ${id} is now named ${found}\n`);
+    return found + given.slice(id.length);
+  };
+  const replaced = async (value: unknown): Promise<unknown> => {
+    if (!Array.isArray(value)) return typeof value === "string" ? current(value) : value;
+    const ids: unknown[] = [];
+    for (const each of value) ids.push(await replaced(each));
+    return ids;
+  };
+  for (const [at, argument] of command.registeredArguments.entries()) {
+    if (argument.name() === "job") command.processedArgs[at] = await replaced(command.processedArgs[at]);
+  }
+  for (const option of command.options.filter(({ flags }) => flags.endsWith(" <job>"))) {
+    const given: unknown = command.getOptionValue(option.attributeName());
+    if (given !== undefined) command.setOptionValue(option.attributeName(), await replaced(given));
+  }
+}
+
+async function jobFormerlyNamed(id: string, hash: string, { jobs }: Client): Promise<string | undefined> {
+  try {
+    if ((await jobs.find([id])).has(id)) return undefined;
+    const found: string[] = [];
+    for await (const { job_id: jobId } of jobs.list({ search: hash, job_type: "shell" })) {
+      if (hashIn(jobId) === hash && formerIdOf(jobId, commandOf(await jobs.get(jobId))) === id) found.push(jobId);
+    }
+    return found.length === 1 ? found[0] : undefined;
+  } catch (error) {
+    // The command itself reports a missing permission or an outage, in its own words.
+    if (error instanceof PawlError) return undefined;
+    throw error;
+  }
+}
+
+/** With a SHELL of its own, a crontab's command is the shell's last argument. */
+function commandOf(job: Fields): string {
+  const payload = recordIn(job, "payload");
+  const command = payload["command"] ?? listIn(payload, "argv").at(-1);
+  return typeof command === "string" ? command : "";
+}

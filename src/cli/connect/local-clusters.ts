@@ -1,0 +1,68 @@
+// Owns: the clusters that this machine knows without being told: `pawl dev`, those of `pawl cluster init`, nodes of `pawl start`, and the
+// installed service. connection.ts weighs them against flags and logins.
+
+import { accessSync, constants, existsSync, lstatSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { PawlError } from "../../base/errors.ts";
+import { apiUrlsOf } from "../../config/config.ts";
+import { readClusterNotes, readDevNotes, readNodeNotes } from "../devfile.ts";
+import { places, variablesIn } from "../install/service.ts";
+
+type Env = Readonly<Record<string, string | undefined>>;
+
+/** systemd and OpenRC keep these links while the service runs. */
+const RUNNING = ["/run/systemd/units/invocation:pawl.service", "/run/openrc/started/pawl"];
+
+export type Nearby = {
+  readonly kind: "dev" | "cluster" | "node" | "service";
+  /** How messages name it. */
+  readonly title: string;
+  readonly servers: readonly string[];
+  /** The URLs of other members, where they are known. */
+  readonly members?: readonly string[];
+  readonly tokenFile: string;
+  readonly caFile?: string | undefined;
+};
+
+/** The same cluster may be listed several times: see `distinct`. */
+export function allNearby(env: Env): readonly Nearby[] {
+  const clusters = readClusterNotes(env).filter(({ tokenFile }) => existsSync(tokenFile));
+  return [
+    ...readDevNotes(env).map((note): Nearby => ({ ...note, kind: "dev", title: "the running `pawl dev`" })),
+    ...clusters.map((note): Nearby => ({ ...note, kind: "cluster", title: `the cluster ${note.name} in ${note.folder}` })),
+    ...readNodeNotes(env).map((note): Nearby => ({ ...note, kind: "node", title: `the running node ${note.id}` })),
+    ...service(env["PAWL_SERVICE_ROOT"] || "/"),
+  ];
+}
+
+/** One entry for each cluster: the first. */
+export function distinct<T extends Pick<Nearby, "servers" | "members">>(all: readonly T[]): readonly T[] {
+  const urlsOf = ({ servers, members = [] }: T): readonly string[] => [...servers, ...members];
+  return all.filter((each, at) => !all.slice(0, at).some((before) => urlsOf(before).some((url) => urlsOf(each).includes(url))));
+}
+
+export function isReadable(file: string): boolean {
+  try {
+    accessSync(file, constants.R_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Found by its settings, so it doesn't matter which version installed it. Settings that a node would refuse count as no service. */
+function service(root: string): readonly Nearby[] {
+  const at = (path: string): string => join(root, path);
+  if (![places.unit, places.initScript].some((path) => existsSync(at(path)))) return [];
+  const env = isReadable(at(places.environment)) ? variablesIn(readFileSync(at(places.environment), "utf8")) : {};
+  const caFile = [places.authority, `${places.data}/tls/ca.pem`].map(at).findLast(isReadable);
+  try {
+    const { own, members } = apiUrlsOf({ file: at(places.settings), flags: {}, env }, caFile !== undefined);
+    // Without TLS, the token would go to whoever has taken the port of a stopped service.
+    if (own.startsWith("http:") && !RUNNING.some((path) => lstatSync(at(path), { throwIfNoEntry: false }) !== undefined)) return [];
+    return [{ kind: "service", title: "the service on this machine", servers: [own], members, tokenFile: at(places.token), caFile }];
+  } catch (error) {
+    if (error instanceof PawlError) return [];
+    throw error;
+  }
+}

@@ -1,0 +1,97 @@
+// Owns: what reading commands do when the cluster has no majority, and their flag --stale.
+// A script must not take a stale answer for a fresh one. So only --stale makes one end with exit code 0, and without the flag only a
+// terminal gets one. `pawl cluster status` always does: it's the command that explains the outage.
+
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import type { StaleAnswer, StaleReads } from "../../client/index.ts";
+import { roughDuration } from "../durations.ts";
+import { plain } from "../output.ts";
+import type { Io } from "../output.ts";
+
+const STATUS = "cluster status";
+const readingCommands: ReadonlySet<string> = new Set([
+  STATUS, "job ls", "job get", "job history", "job graph", "job why", "job logs", "job export", "execution ls", "execution get",
+  "execution logs", "dead-letter ls", "dead-letter show", "alert ls", "queue ls", "queue get", "operation ls", "operation get",
+  "namespace ls", "secret ls", "calendar ls", "calendar get", "node ls", "user ls", "token ls", "audit ls", "access ls", "job diff",
+]);
+
+const NO_MAJORITY = "the cluster has no majority";
+const WHO = "`pawl cluster status` shows the missing nodes";
+
+/** Like "what node-a knew 12 s ago". */
+export function knowledgeText({ node, ageMs }: StaleAnswer): string {
+  if (ageMs === null) return `what ${plain(node)} has stored; it hasn't heard from a leader since it started`;
+  return `what ${plain(node)} knew ${roughDuration(ageMs)} ago`;
+}
+
+export class StaleAnswers implements StaleReads {
+  /** The oldest that the command has received. */
+  oldest: StaleAnswer | undefined;
+  hasNoMajority = false;
+  private readonly io: Io;
+  private mode: "never" | "with_flag" | "fallback" | "always" = "never";
+  private isReported = false;
+
+  constructor(io: Io) {
+    this.io = io;
+  }
+
+  /** Gives the reading commands of a program their flag. */
+  offerIn(program: Command): void {
+    for (const group of program.commands) {
+      for (const command of group.commands) {
+        const name = `${group.name()} ${command.name()}`;
+        if (!readingCommands.has(name)) continue;
+        command.option("--stale", "read from one node, even without a majority; the data may be out of date");
+        command.hook("preAction", () => {
+          const { json, out } = command.optsWithGlobals<{ json?: boolean; out?: string }>();
+          const isForPeople = this.io.stdout.isTTY === true && json !== true && out === undefined;
+          if (command.opts()["stale"] === true) this.mode = "always";
+          else this.mode = isForPeople || name === STATUS ? "fallback" : "with_flag";
+        });
+      }
+    }
+  }
+
+  isWanted(): boolean {
+    return this.mode === "always" || this.hasNoMajority;
+  }
+
+  fallBack(): boolean {
+    this.hasNoMajority = this.mode === "fallback";
+    return this.hasNoMajority;
+  }
+
+  received(answer: StaleAnswer): void {
+    if (this.oldest === undefined || (answer.ageMs ?? Infinity) > (this.oldest.ageMs ?? Infinity)) this.oldest = answer;
+  }
+
+  /** For a command whose own output and exit code report the outage. */
+  markReported(): void {
+    this.isReported = true;
+  }
+
+  /** Ends a command that succeeded. Throws no_quorum if it printed a stale answer that nobody asked for. */
+  finish(): void {
+    if (this.isReported || !this.isWanted()) return;
+    const known = this.oldest === undefined ? "what one node knows" : knowledgeText(this.oldest);
+    if (this.hasNoMajority) throw new PawlError("no_quorum", `${NO_MAJORITY}, so this is ${known}`);
+    this.io.stderr.write(`warning: this may be out of date: it is ${known}\n`);
+  }
+
+  /** A failure in the words of the command line. Without a majority, "not found" is only what one node believes. */
+  explain(error: unknown): unknown {
+    if (!(error instanceof PawlError)) return error;
+    if (this.isWanted() && error.code === "not_found") {
+      const believed = `as far as one node knows, ${error.message}`;
+      if (!this.hasNoMajority) return new PawlError(error.code, believed, { cause: error });
+      return new PawlError("no_quorum", `${NO_MAJORITY}; ${believed}`, { cause: error });
+    }
+    if (error.code !== "no_quorum" || !error.message.startsWith("no majority confirmed")) return error;
+    const flag = this.mode === "with_flag" ? ", and --stale shows what one node knows" : "";
+    // A command adds what it has done so far to the end of the message.
+    const added = error.message.replace(/^no majority confirmed[^;]*(?:; (?:try|ask) again)?/, "");
+    return new PawlError(error.code, `${NO_MAJORITY}${added}; ${WHO}${flag}`, { cause: error, outcome: error.outcome });
+  }
+}

@@ -1,0 +1,19 @@
+// Owns: which signals stop a command that runs until it is told to: `pawl start`, `pawl worker` and `pawl dev`.
+
+import type { Context } from "../context.ts";
+
+/** Log rotation scripts send these. Without a listener, two would end the process, and SIGUSR1 would open Node's debugger to all users. */
+export const harmlessSignals: readonly NodeJS.Signals[] = ["SIGHUP", "SIGUSR1", "SIGUSR2"];
+
+/** Calls `stop` for each SIGTERM and SIGINT, and when the terminal that shows the output is closed. */
+export function onStopSignal(context: Context, stop: () => void): void {
+  let isStopping = false;
+  const ask = (): void => {
+    isStopping = true;
+    stop();
+  };
+  context.onSignal(["SIGTERM", "SIGINT"], ask);
+  context.onSignal(harmlessSignals, () => undefined);
+  // A closing terminal sends several, and none of them means "stop at once".
+  if (context.io.stdout.isTTY === true) context.onSignal(["SIGHUP"], () => isStopping || ask());
+}

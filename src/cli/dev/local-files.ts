@@ -1,0 +1,36 @@
+// Owns: commands that name a file in the current folder, like `./hello.sh`. A node starts commands in its temporary folder, where that
+// file isn't. `pawl dev` shares this machine, so its job gets the current folder; for any other cluster there is only a warning.
+
+import { statSync } from "node:fs";
+import { isAbsolute } from "node:path";
+import type { NewJob } from "../../client/index.ts";
+import { findConnection } from "../connection.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { recordOf } from "../flags/payload.ts";
+import { plain } from "../output.ts";
+import { devBehind } from "./attached.ts";
+
+/** `words` is the command as it was typed after `--`. `note` is for the user, once the job was accepted. */
+export function withLocalFiles(
+  job: NewJob, words: readonly string[], options: GlobalOptions, { io: { env } }: Context,
+): { readonly job: NewJob; readonly note?: string } {
+  const payload = recordOf(job.payload);
+  const file = job.job_type === "shell" && !("cwd" in payload) ? words.find(isLocalFile) : undefined;
+  if (file === undefined) return { job };
+  if (devBehind(findConnection(options, env), env) === undefined) {
+    return { job, note: `warning: the command won't run in this folder, so it may not find ${plain(file)}; use an absolute path` };
+  }
+  const cwd = process.cwd();
+  const note = `it runs in ${plain(cwd)}, where ${plain(file)} is; on a real cluster, use an absolute path`;
+  return { job: { ...job, payload: { ...payload, cwd } }, note };
+}
+
+/** A bare first word is looked up in the PATH. */
+function isLocalFile(word: string, at: number): boolean {
+  if (isAbsolute(word) || (at === 0 && !word.includes("/"))) return false;
+  try {
+    return statSync(word).isFile();
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,22 @@
+// The values of --input and --set. Unlike a label's, an input's value keeps its spaces.
+
+import { PawlError } from "../../base/errors.ts";
+import type { InputValues } from "../../definition/inputs.ts";
+
+/** "month" has no default, "month=11" has one. */
+export function declaredInputs(texts: readonly string[]): InputValues {
+  return Object.fromEntries(texts.map((text) => split(text) ?? [text, ""]));
+}
+
+export function setInputs(texts: readonly string[]): InputValues {
+  return Object.fromEntries(texts.map((text) => {
+    const pair = split(text);
+    if (pair === undefined) throw new PawlError("invalid", `--set: expected name=value, got ${JSON.stringify(text)}`);
+    return pair;
+  }));
+}
+
+function split(text: string): readonly [string, string] | undefined {
+  const at = text.indexOf("=");
+  return at < 1 ? undefined : [text.slice(0, at), text.slice(at + 1)];
+}

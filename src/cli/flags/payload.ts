@@ -1,0 +1,120 @@
+// Owns: what a job runs, as typed: a payload, the parts of an http call, or those of a command, be it in a container. What a payload may
+// hold is checked by the server.
+// (W1) A part changes only itself: the rest of a call or of a command is as in --file, or as the job has it.
+
+import { parseText } from "../../api/json.ts";
+import { PawlError } from "../../base/errors.ts";
+import { NAMESPACE } from "../../definition/fields.ts";
+
+export type JobBody = Readonly<Record<string, unknown>>;
+/** The text of a file, "-" for standard input. */
+export type ReadText = (file: string) => Promise<string>;
+
+export type WorkFlags = {
+  readonly type?: string;
+  readonly payload?: string;
+  readonly url?: string;
+  readonly method?: string;
+  readonly header?: readonly string[];
+  readonly body?: string;
+  readonly stdin?: string;
+  readonly image?: string;
+};
+
+export type Work = {
+  readonly type: string | undefined;
+  readonly payload: unknown;
+  /** Undefined when no part of a call was named. */
+  readonly call: JobBody | undefined;
+  /** The same of a command. */
+  readonly command: JobBody | undefined;
+};
+
+export async function workOf(flags: WorkFlags, argv: readonly string[], read: ReadText): Promise<Work> {
+  const { type, payload, url, method, header, body, stdin, image } = flags;
+  const call = defined({
+    url, method: method?.toUpperCase(), headers: header && pairs(header, ":", "--header"),
+    body: body === undefined ? undefined : await textOrFile(body, read),
+  });
+  const command = defined({
+    image, argv: argv.length > 0 ? argv : undefined, stdin: stdin === undefined ? undefined : await textOrFile(stdin, read),
+  });
+  const [isCall, isCommand] = [call, command].map((parts) => Object.keys(parts).length > 0);
+  if ([payload !== undefined, isCall, isCommand].filter(Boolean).length > 1) {
+    throw new PawlError("invalid", "give only one of --payload, --url and a command after --");
+  }
+  const from = payload?.startsWith("@") ? `--payload ${payload}` : "--payload";
+  const value = payload === undefined ? undefined : parseText(await textOrFile(payload, read), from);
+  return { type, payload: value, call: isCall ? call : undefined, command: isCommand ? command : undefined };
+}
+
+/** "@name" is what the file has, as curl takes it; "@-" is standard input. */
+async function textOrFile(text: string, read: ReadText): Promise<string> {
+  return text.startsWith("@") ? read(text.slice(1)) : text;
+}
+
+/** Type and payload of the job, where they were named; `present`: what the job or the file has (W1). */
+export function workOver({ type, payload, call, command }: Work, present: JobBody): JobBody {
+  if (payload !== undefined) return defined({ job_type: type, payload });
+  const own = type === undefined || type === present["job_type"] ? recordOf(present["payload"]) : {};
+  if (call !== undefined) return callOver(type, call, own, present["job_type"]);
+  return command === undefined ? defined({ job_type: type }) : commandOver(type, command, own, present["job_type"]);
+}
+
+function commandOver(type: string | undefined, named: JobBody, own: JobBody, presentType: unknown): JobBody {
+  if (named["image"] !== undefined || (type ?? presentType) === "container") return containerOver(type, named, own, presentType);
+  const isCommand = "argv" in own || "command" in own;
+  if (!isCommand && named["argv"] === undefined) throw new PawlError("invalid", "--stdin needs a command after --");
+  const { argv, command, ...rest } = isCommand ? own : {};
+  const kept = named["argv"] === undefined ? defined({ argv, command }) : {};
+  return defined({ job_type: typeOf(type, isCommand, presentType, "shell"), payload: { ...rest, ...kept, ...named } });
+}
+
+function containerOver(type: string | undefined, { image, argv, stdin }: JobBody, own: JobBody, presentType: unknown): JobBody {
+  if (stdin !== undefined) throw new PawlError("invalid", "--stdin: not supported for containers; use arguments or environment variables");
+  const isKept = presentType === "container" && "image" in own;
+  const payload = { ...(isKept ? own : {}), ...defined({ image, command: argv }) };
+  return defined({ job_type: typeOf(type, isKept, presentType, "container"), payload });
+}
+
+function callOver(type: string | undefined, call: JobBody, own: JobBody, presentType: unknown): JobBody {
+  const isCall = "url" in own;
+  if (!isCall && call["url"] === undefined) throw new PawlError("invalid", "--method, --header and --body need --url");
+  const headers = headersOver(recordOf(call["headers"]), isCall ? recordOf(own["headers"]) : {});
+  const payload = { ...(isCall ? own : {}), ...call, ...(Object.keys(headers).length === 0 ? {} : { headers }) };
+  return defined({ job_type: typeOf(type, isCall, presentType, "http"), payload });
+}
+
+/** Undefined where the job keeps the type that it has. */
+function typeOf(named: string | undefined, isKept: boolean, present: unknown, usual: string): string | undefined {
+  return named ?? (isKept && present !== undefined ? undefined : usual);
+}
+
+/** Names of headers are the same in capitals and small letters. */
+function headersOver(named: JobBody, present: JobBody): JobBody {
+  const names = new Set(Object.keys(named).map((name) => name.toLowerCase()));
+  return { ...Object.fromEntries(Object.entries(present).filter(([name]) => !names.has(name.toLowerCase()))), ...named };
+}
+
+/** {"a": "b"} of ["a=b"]. */
+export function pairs(texts: readonly string[], separator: string, what: string): Record<string, string> {
+  return Object.fromEntries(texts.map((text) => {
+    const at = text.indexOf(separator);
+    if (at < 1) throw new PawlError("invalid", `${what}: expected name${separator}value, got ${JSON.stringify(text)}`);
+    return [text.slice(0, at).trim(), text.slice(at + 1).trim()];
+  }));
+}
+
+/** The fields of an object; none of anything else. */
+export function recordOf(value: unknown): JobBody {
+  return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : {};
+}
+
+export function defined(fields: JobBody): JobBody {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
+
+export function checkNamespace(name: string, flag: string): void {
+  if (new RegExp(NAMESPACE).test(name)) return;
+  throw new PawlError("invalid", `${flag}: expected 1 to 63 lowercase letters, digits or inner hyphens, got ${JSON.stringify(name)}`);
+}

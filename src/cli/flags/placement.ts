@@ -1,0 +1,49 @@
+// Where a job runs, at the command line: `--node` as the tag node:NAME, and what is shown of a job that runs on every node.
+
+import { PawlError } from "../../base/errors.ts";
+import type { JobCopies } from "../../client/copies.ts";
+import type { Job } from "../../client/index.ts";
+import { isName, nameExpected } from "../../config/keys.ts";
+import { nodeTag } from "../../definition/copies.ts";
+import { recordOf } from "./payload.ts";
+import type { JobBody } from "./payload.ts";
+import { plain } from "../output.ts";
+
+/** Adds the nodes that were typed to the fields that other flags made. Several nodes mean any of them. */
+export function withNodes(fields: JobBody, typed: readonly string[] | undefined): JobBody {
+  if (typed === undefined) return fields;
+  const nodes = [...new Set(typed.flatMap((text) => text.split(",")).map((name) => name.trim()))];
+  const wrong = nodes.find((name) => !isName(name));
+  if (wrong !== undefined) throw new PawlError("invalid", `--node: expected a node's name (${nameExpected}), got ${JSON.stringify(wrong)}`);
+  const tags = (recordOf(fields["placement"])["tags"] ?? []) as readonly string[];
+  if (nodes.length > 1 && tags.length > 0) throw new PawlError("invalid", "--tag works with one --node, but not with several");
+  return { ...fields, placement: { tags: [...tags, ...nodes.map(nodeTag)], mode: nodes.length > 1 ? "any" : "all" } };
+}
+
+/** For `pawl job get`: the sum, then a row for each node. */
+export function copyRows({ text, nodes = [] }: JobCopies): string[][] {
+  const each = nodes.map(({ job_id: id, status, reason, warning }) => {
+    return ["", plain(`${id} ${reason ? `has no room: ${reason}` : status}${warning ? ` with a warning: ${warning}` : ""}`)];
+  });
+  return [["copies", plain(text)], ...each];
+}
+
+/** Where the runs of a job that runs on every node are; undefined for other jobs. */
+export function runsAreOnNodes({ job_id: id, copies }: Job, verb: "history" | "logs"): string | undefined {
+  if (copies === undefined) return undefined;
+  const copy = copies.nodes?.find(({ status }) => status === "failed") ?? copies.nodes?.[0];
+  const example = copy === undefined ? "" : ` Each node has its own runs, for example: pawl job ${verb} ${copy.job_id}`;
+  return plain(`${id} runs on every node: ${copies.text}.${example}`);
+}
+
+/** For a new job with jitter that runs on every node, which has no one next time. Undefined for other jobs. */
+export function ownTimesNote(jobId: string, { every_node: isEveryNode, schedule }: JobBody): string | undefined {
+  if (isEveryNode !== true || recordOf(schedule)["jitter"] === undefined) return undefined;
+  return plain(`each node has its own delay; to see the times: pawl job ls --prefix ${jobId}@`);
+}
+
+/** After a change of the schedule. A job that ran at boot is on every node without anybody having asked for that. */
+export function stillEveryNodeNote({ job_id: id, every_node: isEveryNode, schedule }: Job): string | undefined {
+  if (isEveryNode !== true || schedule?.at_boot === true) return undefined;
+  return plain(`note: ${id} still runs on every node that matches it. To run it on one: pawl job update ${id} --unset every_node`);
+}

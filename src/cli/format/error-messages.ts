@@ -1,0 +1,95 @@
+// The server's refusals in the terms of the command line: flags instead of field names, commands instead of HTTP methods.
+// Only the message changes. The code, the field and the outcome stay, and so does whatever the message quotes.
+
+import type { Command } from "commander";
+import { PawlError } from "../../base/errors.ts";
+import type { ErrorCode } from "../../base/errors.ts";
+import { allFields, leavesOf } from "../../definition/table.ts";
+import { typeable } from "../parser/positionals.ts";
+
+/** The command that is running, and its line. */
+export type Invocation = { readonly command: Command; readonly argv: readonly string[] };
+
+type Rewrite = readonly [code: ErrorCode, said: RegExp, meant: string | ((found: string, id: string) => string)];
+
+const rewrites: readonly Rewrite[] = [
+  ["exists", /^job (.+) exists; update it with PUT.*/, (_, id) => `${id} already exists. To change it: ${line("job", "update", id)}`],
+  ["conflict", /^the newest execution of (.+) did not fail, or somebody has decided.*/, (_, id) => nothingToRedrive(id)],
+  ["not_found", /^there is no execution_id "(.+)"$/, (_, id) => `there is no run ${id}. To list a job's runs: ${line("job", "history")}`],
+  ["has_dependants", /dependants=cancel/, "--dependants"],
+  ["no_quorum", /, or read with \?consistency=stale/, ""],
+  ["invalid", /^the body names nothing to change/, "specify what to change, for example with --cron, --timeout or a command after --"],
+  ["invalid", /DELETE ends the job/, `to delete the job, use ${line("job", "rm")}`],
+];
+
+function line(...words: readonly string[]): string {
+  return `\`${typeable(["pawl", ...words])}\``;
+}
+
+export function nothingToRedrive(id: string): string {
+  return `${id} has nothing to redrive: its last run didn't fail, or it was already handled`;
+}
+
+/** Fields whose flag isn't simply their last name with dashes. */
+const flagsByField: ReadonlyMap<string, readonly string[]> = new Map([
+  ...leavesOf(allFields).map(({ path, flag }) => [path, flag?.split(" ", 1) ?? []] as const),
+  ...Object.entries({
+    "job_id": ["--id", "--job-id", "--job"], "job_type": ["--type"], "timezone": ["--tz"], "schedule_time": ["--at", "--in"],
+    "schedule": ["--cron", "--every", "--when"], "schedule.any_of": ["--cron"], "schedule.dst": ["--dst-gap", "--dst-overlap"],
+    "gap": ["--dst-gap"], "schedule.dst.overlap": ["--dst-overlap"], "schedule.calendar.name": ["--calendar"],
+    "depends_on": ["--after"], "misfire": ["--misfire"], "headers": ["--header"], "node_id": ["--node"], "principal": ["--by"],
+    "at_most_every": ["--every"], "alert.match.job_id": ["--match"], "alert.match.labels": ["--label"], "payload.to": ["--email"],
+    "rate_limit.count": ["--rate"], "rate_limit.per": ["--rate"], "grants": ["--grant"], "expires_in": ["--expires"],
+    "select.labels": ["--select"], "inputs": ["--input", "--set"], "schedule.at_boot": ["--at-boot"],
+  }),
+]);
+
+/** For "payload.headers.X-A", those of the whole path, of "X-A", of "payload.headers", of "headers", and so on. */
+function flagsOf(field: string): readonly string[] {
+  const parts = field.replaceAll(/\[\d+\]/g, "").split(".");
+  return parts.flatMap((_, dropped) => {
+    const path = parts.slice(0, parts.length - dropped);
+    const last = path.at(-1) ?? "";
+    return flagsByField.get(path.join(".")) ?? flagsByField.get(last) ?? [`--${last.replaceAll("_", "-")}`];
+  });
+}
+
+/** A quoted text, the field that a sentence is about, or a field inside a sentence. */
+const QUOTED_OR_FIELD = /"(?:[^"\\]|\\.)*"|(?<=^|; )([a-z_]+(?:[.[][^:;"]*)?)(?=: )|(?<= )([a-z]+(?:_[a-z]+)+|timezone)(?=[ ,;]|$)/g;
+
+/** With --file or --unset, a field keeps its name unless its flag was typed. */
+function withFlags(message: string, { command, argv }: Invocation): string {
+  const typed = argv.slice(0, argv.includes("--") ? argv.indexOf("--") : undefined).map((word) => word.split("=", 1)[0]);
+  const has = (flag: string): boolean => command.options.some(({ long }) => long === flag);
+  const namesFields = typed.includes("--file") || typed.includes("--unset");
+  const isExpression = command.registeredArguments[0]?.name() === "expression";
+  const subject = (field: string): string | undefined => {
+    if (isExpression && /(?:^|\.)cron$/.test(field)) return "the expression";
+    if (isExpression && /(?:^|\.)when$/.test(field)) return "the schedule";
+    if (/^payload\.(?:argv|command)\b/.test(field) && argv.includes("--")) return "the command";
+    const flags = flagsOf(field).filter(has);
+    return flags.find((flag) => typed.includes(flag)) ?? (namesFields || field === "job_id" ? undefined : flags[0]);
+  };
+  const mention = (field: string): string | undefined => (namesFields ? undefined : flagsOf(field).slice(0, 1).find(has));
+  // The type is usually implied by the command or the URL.
+  const text = namesFields || typed.includes("--type") ? message : message.replace(/^job_type: /, "");
+  return text.replace(QUOTED_OR_FIELD, (found, first?: string, later?: string) => {
+    return (first === undefined ? undefined : subject(first)) ?? (later === undefined ? undefined : mention(later)) ?? found;
+  });
+}
+
+/** For the refusals that an answer lists, one for each job. */
+export function refusalText({ code, message }: { readonly code: string; readonly message: string }): string {
+  return rewrites.reduce((text, [own, said, meant]) => {
+    return own === code ? text.replace(said, typeof meant === "string" ? () => meant : meant) : text;
+  }, message);
+}
+
+export function inOwnWords(error: unknown, invocation: Invocation | undefined): unknown {
+  if (!(error instanceof PawlError)) return error;
+  const { code, field, outcome } = error;
+  const text = refusalText(error);
+  const isAboutInput = field !== undefined && ["invalid", "unprocessable", "too_large"].includes(code);
+  const message = isAboutInput && invocation !== undefined ? withFlags(text, invocation) : text;
+  return new PawlError(code, message, { field, outcome, cause: error });
+}

@@ -1,0 +1,91 @@
+// Owns: how the jobs around one look in a terminal: those that it runs after above it, those that run after it below, each indented under
+// the one that it is tied to.
+// (G1) The nearest are shown first, and of those side by side what somebody may have to do something about; what is left out is counted
+//      where it would stand.
+// (G2) A job that several lines lead to is shown whole at the first, and named at the others.
+
+import type { JobGraph } from "../../client/index.ts";
+import { plain, statusText } from "../output.ts";
+import type { Paint } from "../output.ts";
+import { runText } from "../views.ts";
+import type { TableView } from "../views.ts";
+
+type Node = JobGraph["nodes"][number];
+type Edge = JobGraph["edges"][number];
+type Side = "from" | "to";
+
+/** `left`: how many jobs are not shown. */
+export function graphTable(graph: JobGraph, jobId: string, limit: number, paint: Paint): TableView & { readonly left: number } {
+  const view = new GraphRows(graph, jobId, limit, paint);
+  const own = view.rowOf(jobId, 0, "");
+  const [before, after] = [view.rowsFrom(jobId, "from"), view.rowsFrom(jobId, "to")];
+  const headed = (text: string, rows: readonly string[][]): string[][] => (rows.length === 0 ? [] : [[paint("gray", text)], ...rows]);
+  const alone = before.length + after.length === 0 ? [[paint("gray", "no job runs before or after it")]] : [];
+  return {
+    head: ["JOB", "STATUS", "LAST RUN", "NEEDS"],
+    rows: [own, ...headed("runs after", before), ...headed("followed by", after), ...alone],
+    left: view.left,
+  };
+}
+
+class GraphRows {
+  private readonly nodes: ReadonlyMap<string, Node>;
+  private readonly edges: Readonly<Record<Side, ReadonlyMap<string, readonly Edge[]>>>;
+  private readonly chosen: ReadonlySet<string>;
+  private readonly shown = new Set<string>();
+  private readonly paint: Paint;
+  readonly left: number;
+
+  constructor({ nodes, edges, more }: JobGraph, jobId: string, limit: number, paint: Paint) {
+    this.paint = paint;
+    this.nodes = new Map(nodes.map((node) => [node.job_id, node]));
+    const sorted = [...edges].sort((a, b) => this.rank(a) - this.rank(b));
+    this.edges = { from: Map.groupBy(sorted, ({ to }) => to), to: Map.groupBy(sorted, ({ from }) => from) };
+    this.chosen = this.nearest(jobId, limit + 1);
+    this.left = nodes.length - this.chosen.size + more;
+  }
+
+  /** (G1) */
+  private rank({ from, met }: Edge): number {
+    const failed = this.nodes.get(from)?.last_status === "failed" || this.nodes.get(from)?.last_status === "unknown";
+    return met ? 2 : failed ? 0 : 1;
+  }
+
+  private nearest(jobId: string, most: number): ReadonlySet<string> {
+    const chosen = new Set([jobId]);
+    const around: (readonly [string, Side])[] = [[jobId, "from"], [jobId, "to"]];
+    for (const [id, side] of around) {
+      for (const edge of this.edges[side].get(id) ?? []) {
+        if (chosen.has(edge[side]) || chosen.size >= most) continue;
+        chosen.add(edge[side]);
+        around.push([edge[side], side]);
+      }
+    }
+    return chosen;
+  }
+
+  rowOf(jobId: string, depth: number, needs: string): string[] {
+    const node = this.nodes.get(jobId);
+    const status = node?.running ? "running" : (node?.detail ?? node?.status ?? "");
+    const last = node?.last_status ?? "";
+    return ["  ".repeat(depth) + plain(jobId), statusText(this.paint, status), statusText(this.paint, last), needs];
+  }
+
+  rowsFrom(jobId: string, side: Side, depth = 1): string[][] {
+    const edges = this.edges[side].get(jobId) ?? [];
+    const rows = edges.filter((edge) => this.chosen.has(edge[side])).flatMap((edge) => this.rowsOf(edge, side, depth));
+    const others = edges.filter((edge) => !this.chosen.has(edge[side])).length;
+    return others === 0 ? rows : [...rows, [this.paint("gray", `${"  ".repeat(depth)}and ${others} more`)]];
+  }
+
+  private rowsOf(edge: Edge, side: Side, depth: number): string[][] {
+    const jobId = edge[side];
+    const run = this.nodes.get(edge.to)?.awaited_run;
+    const awaited = run === undefined ? "" : ` for run ${plain(runText(run))}`;
+    const needs = `${edge.on} of ${plain(edge.from)}${edge.met ? ", done" : awaited}`;
+    // (G2)
+    if (this.shown.has(jobId)) return [["  ".repeat(depth) + plain(jobId), this.paint("gray", "see above"), "", needs]];
+    this.shown.add(jobId);
+    return [this.rowOf(jobId, depth, needs), ...this.rowsFrom(jobId, side, depth + 1)];
+  }
+}

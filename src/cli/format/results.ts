@@ -1,0 +1,110 @@
+// Owns: how the answer of a command is shown, and what else is to be said of a job: when it runs next, and what keeps it from it. That
+// goes to stderr, so that stdout stays what was asked for.
+
+import { PawlError } from "../../base/errors.ts";
+import type { Client, Placement, Submitted, Why } from "../../client/index.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { managedNote } from "../apply/drift-note.ts";
+import { plain } from "../output.ts";
+import { stillEveryNodeNote } from "../flags/placement.ts";
+import { upcomingText } from "./timestamps.ts";
+import { fieldTable } from "../views.ts";
+import { nodeTag } from "../../definition/copies.ts";
+
+/** A thing with all its fields. */
+export function showOne(value: object, options: GlobalOptions, { out }: Context): void {
+  if (options.json) return out.json(value);
+  const { head, rows } = fieldTable(value, out);
+  out.table(head, rows);
+}
+
+const doneFields: ReadonlySet<string> = new Set(["status", "job_id", "execution_id", "queue", "node_id"]);
+
+/** What a change did: "submitted report-1". */
+export function showDone(value: object, options: GlobalOptions, { out, io }: Context): void {
+  if (options.json) return out.json(value);
+  const words = Object.entries(value).filter(([name]) => doneFields.has(name)).map(([, text]) => plain(text));
+  out.line(words.join(" ").replace(/^put_aside /, "set aside "));
+  if ("managed_by" in value) io.stderr.write(`note: ${plain(managedNote(value))}\n`);
+}
+
+/** The API calls a deleted job "cancelled", which would read as if only a run had been stopped. */
+export function showDeleted(value: object, options: GlobalOptions, context: Context): void {
+  showDone(options.json ? value : { ...value, status: "deleted" }, options, context);
+}
+
+/** Below that it runs by the time that this is read. */
+const NOW_MS = 1_000;
+
+export function tellNextRun({ next_run: at, timezone }: Submitted, why: Why | undefined, { io }: Context): void {
+  if (at === undefined) return;
+  const inMs = Date.parse(at) - io.system.wallMs();
+  const isBlocked = (why?.blocked_by ?? []).length > 0;
+  if (inMs < NOW_MS) return isBlocked ? undefined : void io.stderr.write(`${dueNowText(why?.waiting_for?.text)}\n`);
+  const when = upcomingText(at, timezone ?? "UTC", io.system.wallMs(), io.stderr.isTTY === true ? io.env : undefined);
+  io.stderr.write(`${isBlocked ? "due" : "runs"} next at ${plain(when)}\n`);
+}
+
+const TIMES_SHOWN = 3;
+
+/** How a schedule in words was understood: Pawl's own words for it, and its next times. */
+export async function tellSchedule(jobId: string, client: Client, { io }: Context): Promise<void> {
+  const job = await ifAnswered(client.jobs.get(jobId));
+  if (job === undefined) return;
+  const { schedule, schedule_text: text = "", schedule_time: at } = job;
+  const [preview] = (schedule && (await ifAnswered(client.schedules.preview([{ ...schedule, job_id: jobId, count: TIMES_SHOWN }])))) ?? [];
+  const instants = preview !== undefined && "next" in preview ? preview.next : [job.next_run ?? at ?? []].flat();
+  const zone = schedule?.timezone ?? schedule?.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
+  const times = instants.map((each) => `  ${upcomingText(each, zone, io.system.wallMs(), io.stderr.isTTY === true ? io.env : undefined)}`);
+  for (const line of [text, ...times]) io.stderr.write(`${plain(line)}\n`);
+}
+
+export async function tellIfEveryNode(jobId: string, client: Client, { io }: Context): Promise<void> {
+  const job = await ifAnswered(client.jobs.get(jobId));
+  const note = job && stillEveryNodeNote(job);
+  if (note !== undefined) io.stderr.write(`${note}\n`);
+}
+
+function dueNowText(wait: string | undefined): string {
+  if (wait === undefined) return "runs now";
+  return `due now, but ${wait.startsWith("waits ") ? "" : "waits: "}${plain(wait)}`;
+}
+
+export function whyNow(jobId: string, client: Client): Promise<Why | undefined> {
+  return ifAnswered(client.jobs.why(jobId));
+}
+
+/** Undefined where the server doesn't tell: it is older, or the caller may not ask. */
+type Blockers = Why["blocked_by"];
+
+export async function blockersOf(jobId: string, client: Client): Promise<Blockers> {
+  return (await whyNow(jobId, client))?.blocked_by;
+}
+
+export function tellBlockers(blockers: Blockers, { io }: Context): void {
+  for (const { reason, text, next_step: next } of blockers ?? []) {
+    io.stderr.write(`${reason === "paused" ? "it can't start while" : "it can't start now:"} ${plain(text)}\n${plain(next)}\n`);
+  }
+}
+
+/** Shows what a command did that is meant to make a job run, and what keeps the job from running. */
+export async function showStarted(done: { readonly job_id: string }, options: GlobalOptions, context: Context): Promise<void> {
+  showDone(done, options, context);
+  if (!options.json) tellBlockers(await blockersOf(done.job_id, context.connect(options)), context);
+}
+
+/** The command has done its work, whatever becomes of this request. */
+function ifAnswered<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((error: unknown) => (error instanceof PawlError ? undefined : Promise.reject(error)));
+}
+
+/** That no node has the tags is no mistake: one may join. But until then nothing else tells why the job does not run. */
+export async function tellPlaces({ tags = [], mode = "all" }: Placement = {}, client: Client, { io }: Context): Promise<void> {
+  if (tags.length === 0) return;
+  const nodes = await ifAnswered(client.nodes.list());
+  const fits = (own: readonly string[]): boolean => tags[mode === "any" ? "some" : "every"]((tag) => own.includes(tag));
+  if (nodes === undefined || nodes.some((node) => fits([...node.tags, nodeTag(node.node_id)]))) return;
+  const what = tags.length === 1 ? "the tag" : `${mode} of the tags`;
+  const then = "the job waits until a matching node joins; `pawl node ls` shows each node's tags";
+  io.stderr.write(`no node has ${what} ${plain(tags.join(", "))}: ${then}\n`);
+}

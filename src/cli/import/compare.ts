@@ -1,0 +1,72 @@
+// Owns: whether a job that somebody brings is the one that exists: both as definitions with every default filled in, field by field.
+
+import { isDeepStrictEqual } from "node:util";
+import { placed, scoped } from "../../api/access/new-jobs.ts";
+import { submissionOf } from "../../api/job-input/round-trip.ts";
+import { parseText } from "../../api/json.ts";
+import { checkedJobBody, jobSpecOf } from "../../api/parse.ts";
+import { presentJob } from "../../api/present.ts";
+import { newJob } from "../../api/schemas.ts";
+import { bodyCheck } from "../../api/validation.ts";
+import { definitionOf } from "../../client/definition.ts";
+import type { Job, NewJob } from "../../client/index.ts";
+import { allFields, groupNames } from "../../definition/table.ts";
+import type { FieldValues } from "../../definition/table.ts";
+import { everything } from "../../jobs/access.ts";
+import type { Rights } from "../../jobs/access.ts";
+import { isRecord } from "./unknown-values.ts";
+
+/** One of these replaces the other. */
+const kindNames: ReadonlySet<string> = new Set(["cron", "every", "any_of", "at_boot"]);
+const checked = bodyCheck(newJob, "the job", submissionOf);
+
+/**
+ * The whole definition that the server would make of this text. Throws what it would refuse, but for what only a cluster knows.
+ * `rights` decide the namespace of a job that names none.
+ */
+export function wholeJob(text: string, nowMs: number, rights: Rights = everything): NewJob {
+  const value = parseText(text, "the job");
+  // Only asked once job_type has passed the check.
+  const known = { jobTypes: () => [(value as NewJob).job_type], validatePayload: () => undefined };
+  const given = placed(checkedJobBody(value, checked, known, nowMs), { rights });
+  const asked = jobSpecOf(given, known, nowMs);
+  const spec = scoped(asked, asked.namespace, { rights });
+  const view = { jobId: given.job_id ?? "", spec, status: "scheduled", uid: 0, createdAtMs: 0, revision: 0, runningCount: 0 } as const;
+  const whole = JSON.parse(JSON.stringify({ ...emptied(given), ...definitionOf(presentJob(view)) })) as NewJob;
+  if (given.job_id === undefined) delete whole.job_id;
+  // A job that was paused by hand stays so unless the file says otherwise.
+  return given.paused === undefined ? whole : { ...whole, paused: given.paused };
+}
+
+/** Optional fields that are named with an empty value. Answers leave these out. */
+function emptied(body: FieldValues): FieldValues {
+  const fields = allFields.filter(({ name, optional, omitted }) => optional && body[name] === omitted);
+  return Object.fromEntries(fields.map(({ name, omitted }) => [name, omitted]));
+}
+
+/** The names of the fields in which the job that exists is another one, including those that only it has. */
+export function differences(wanted: NewJob, existing: Job): (keyof NewJob)[] {
+  const present: Readonly<Record<string, unknown>> = {
+    ...emptied(wanted),
+    ...existing,
+    paused: existing.status === "paused",
+    schedule_time: existing.schedule === null ? existing.schedule_time : undefined,
+  };
+  const own: FieldValues = definitionOf({ ...existing, status: "scheduled" }) ?? {};
+  const dropped = allFields.filter(({ name, optional }) => optional && name in own && !(name in wanted)).map(({ name }) => name);
+  const names = [...Object.keys(wanted), ...dropped] as (keyof NewJob)[];
+  return names.filter((name) => !isDeepStrictEqual(wanted[name], present[name]));
+}
+
+/** What sets a field to exactly this value. The server keeps the parts that a change doesn't name, so those are named as null. */
+export function replacing(name: keyof NewJob, wanted: NewJob, existing: Job): unknown {
+  const isMerged = name === "schedule" || name === "alert" || (groupNames as readonly string[]).includes(name);
+  return isMerged ? withNulls(wanted[name], (existing as FieldValues)[name]) : (wanted[name] ?? null);
+}
+
+function withNulls(wanted: unknown, present: unknown): unknown {
+  if (!isRecord(wanted) || !isRecord(present)) return wanted ?? null;
+  const names = Object.keys({ ...present, ...wanted }).filter((name) => name in wanted || !kindNames.has(name));
+  // Further down, only an alert's `match` is merged.
+  return Object.fromEntries(names.map((name) => [name, withNulls(wanted[name], name === "match" ? present[name] : undefined)]));
+}

@@ -1,0 +1,157 @@
+// Owns: the reading of a crontab, a user's or one of /etc, as cron reads it: which jobs its lines are, and what Pawl does not take over.
+// Names of jobs are the business of import/derive-ids.ts, the parts of a line of line.ts, its times of time-fields.ts.
+// (T1) A job does what cron did: its command runs in the same shell with the same variables and input, once, without a second attempt,
+//      without a time limit, also beside an earlier run.
+// - Each line that would run something is a job or is refused with its reason; none is passed over.
+
+import type { NewJob } from "../../../client/index.ts";
+import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
+import { reasonIn, unreadable } from "../cron-fields.ts";
+import { CRON_SETTING, anacronLineOf, cronLineOf, firstWord, isUserName, withInput, withoutOptions } from "./line.ts";
+import type { CronLine } from "./line.ts";
+import { CronSettings, descriptionOf, onceWithoutLimit, unquoted, endsInBackground } from "./variables.ts";
+import { cronScheduleOf, wrapsAround } from "./time-fields.ts";
+import type { SixthField } from "./time-fields.ts";
+import { hasUserColumn, possibleUser } from "./user-column.ts";
+import { formerIdsIn } from "./legacy-ids.ts";
+import { UniqueNames } from "../derive-ids.ts";
+import { NEEDS_A_PLACE } from "../placement.ts";
+import type { ImportPlace } from "../placement.ts";
+import { RUN_AS_ADVICE } from "../run-as.ts";
+
+export type CrontabOptions = {
+  /** Of the machine whose crontab it is. */
+  readonly timezone: string;
+  /** The zone that --tz names, for the files of other schedulers. */
+  readonly namedZone?: string | undefined;
+  /** Whether a user stands before each command; undefined: look. */
+  readonly userColumn: boolean | undefined;
+  /** Stands before each id. */
+  readonly prefix: string;
+  /** Without it, lines with more than five time fields are refused. */
+  readonly sixth?: SixthField | undefined;
+  /** Without it, what runs at boot is refused. import/source.ts gives it to the jobs. */
+  readonly place?: ImportPlace | undefined;
+  /** import/source.ts gives it to the jobs. */
+  readonly runAs?: string | undefined;
+};
+
+const LOOKS_TIMED = /^-?[\d*@~]/;
+const DETACHES = /\bscreen\s+(?:-\S+\s+)*-\w*d|\btmux\s+new\S*\s.*-d\b|\s--(?:daemon|daemonize|fork)\b|\bsetsid\s|\bpm2\s|&\s*disown\b/;
+const STOPS_DAEMONS = "Pawl stops whatever a command leaves running in the background; start a daemon as a service instead";
+const WAITS_FOR_DAEMONS = "Pawl runs this in the foreground, and stops it after 30 days; if it's a daemon, leave it out of the import";
+
+/** Whether the first line that says something is one of a crontab, and some line runs a command. */
+export function isCrontab(text: string): boolean {
+  const lines = text.split("\n").map((line) => line.trim()).filter((line) => line !== "" && !line.startsWith("#"));
+  const [first = ""] = lines;
+  return (cronLineOf(first) !== undefined || CRON_SETTING.test(first)) && lines.some((line) => cronLineOf(line) !== undefined);
+}
+
+export function readCrontab(text: string, options: CrontabOptions): Brought {
+  const userColumn = options.userColumn ?? hasUserColumn(text);
+  const reader = new Reader({ ...options, userColumn }, formerIdsIn(text, userColumn, options.prefix));
+  for (const [at, line] of text.split("\n").entries()) reader.read({ line: at + 1, text: line.trim() });
+  const brought = reader.brought();
+  const user = options.userColumn === undefined && !userColumn ? possibleUser(text) : undefined;
+  if (user === undefined) return brought;
+  return { ...brought, notes: [...brought.notes, `${user} is read as a command; if it is a user, as in /etc/cron.d, add --user-column`] };
+}
+
+class Reader {
+  private readonly jobs: BroughtJob[] = [];
+  private readonly refused: RefusedEntry[] = [];
+  private readonly notes: string[] = [];
+  private readonly users = new Map<string, number>();
+  private readonly names: UniqueNames;
+  private readonly settings = new CronSettings();
+  private readonly options: CrontabOptions;
+  private readonly formerIdsAt: (line: number) => readonly string[];
+  private ownZone: string | undefined;
+  /** Comments right above the next line. */
+  private remark: string[] = [];
+
+  constructor(options: CrontabOptions, formerIdsAt: (line: number) => readonly string[]) {
+    this.options = options;
+    this.formerIdsAt = formerIdsAt;
+    this.names = new UniqueNames(options.prefix);
+  }
+
+  read(origin: SourceLine): void {
+    const { text } = origin;
+    if (text.startsWith("#")) return this.comment(text.replace(/^#+\s*/, ""));
+    const setting = CRON_SETTING.exec(text);
+    try {
+      if (setting !== null) this.setting(origin, setting[1] ?? setting[2] ?? setting[3] ?? "", unquoted(setting[4] ?? ""));
+      else if (text !== "") this.entry(origin, this.lineOf(text));
+    } catch (error) {
+      this.refused.push({ ...origin, reason: reasonIn(error) });
+    }
+    this.remark = [];
+  }
+
+  brought(): Brought {
+    const { jobs, refused, notes, users, formerIdsAt } = this;
+    const counts = [...users].map(([user, count]) => `${user} (${count})`).join(", ");
+    const asUser = `not imported: the user column, which lists ${counts}; ${RUN_AS_ADVICE}`;
+    return { jobs, refused, notes: [...new Set(notes), ...(users.size === 0 ? [] : [asUser])], formerIdsAt };
+  }
+
+  /** A command that was switched off and the heads of the columns say nothing of the next line. */
+  private comment(text: string): void {
+    if (!/\p{L}/u.test(text) || cronLineOf(text) !== undefined || /^m\s+h\s/.test(text)) this.remark = [];
+    else this.remark.push(text);
+  }
+
+  private setting(origin: SourceLine, name: string, value: string): void {
+    const note = (why: string): void => void this.notes.push(`line ${origin.line}: ${origin.text}: ${why}`);
+    if (name === "CRON_TZ") this.ownZone = value === "" ? undefined : value;
+    else if (name === "RANDOM_DELAY") note("not imported: jobs start on time");
+    else this.notes.push(...this.settings.set(origin, name, value));
+    if (name === "TZ" && value !== (this.ownZone ?? this.options.timezone)) {
+      note("as in cron, this only sets the time zone for commands; use CRON_TZ for schedules");
+    }
+  }
+
+  private lineOf(text: string): CronLine {
+    if (anacronLineOf(text) !== undefined) throw unreadable("this is an anacrontab line; import it from a separate file");
+    const line = cronLineOf(text, this.options.userColumn === true && this.options.sixth === undefined);
+    if (line !== undefined) return line;
+    if (!LOOKS_TIMED.test(text)) throw unreadable("expected a schedule and a command, or NAME=value");
+    throw unreadable(text.startsWith("@") ? "the command is missing" : "expected five time fields, like 0 9 * * 1-5, and a command");
+  }
+
+  private entry(origin: SourceLine, { time, rest }: CronLine): void {
+    const { userColumn, sixth, place } = this.options;
+    const user = userColumn === true ? firstWord(rest) : "";
+    const written = rest.slice(user.length).trimStart();
+    const jobId = this.idOf(time, user, written);
+    // A random time stays the one that an earlier release chose.
+    const seed = time.some((field) => field.includes("~")) ? (this.formerIdsAt(origin.line)[0] ?? jobId) : "";
+    const timezone = this.ownZone ?? this.options.timezone;
+    const schedule = cronScheduleOf(time, { timezone, sixth, seed, note: (text) => this.notes.push(text) });
+    const { command, isSingle } = withoutOptions(written);
+    if (user !== "" && !isUserName(user)) throw unreadable(`expected a user before the command, got ${user}; see --no-user-column`);
+    if (command === "") throw unreadable(user === "" ? "the command is missing" : `the command is missing after the user ${user}`);
+    if ("at_boot" in schedule && place === undefined) throw unreadable(NEEDS_A_PLACE);
+    if (user !== "") this.users.set(user, (this.users.get(user) ?? 0) + 1);
+    const note = (text: string): void => void this.notes.push(`line ${origin.line}: ${text}`);
+    if (wrapsAround(time)) note("a range runs backward; Pawl wraps it around, but cron may never have run this line");
+    if (DETACHES.test(command)) note(STOPS_DAEMONS);
+    else if ("at_boot" in schedule && endsInBackground(command)) note(WAITS_FOR_DAEMONS);
+    const job = {
+      job_id: jobId, job_type: "shell", schedule, payload: this.settings.payloadOf(withInput(command)),
+      overlap: isSingle || "after_end" in schedule ? "skip" : "allow", ...onceWithoutLimit,
+      ...descriptionOf(this.remark.join(" ")), ...(user === "" ? {} : { labels: { user } }),
+    } as NewJob;
+    const hasDefaultZone = this.ownZone === undefined && "cron" in schedule;
+    this.jobs.push({ ...origin, job, hasDefaultZone });
+  }
+
+  /** A kind of time that earlier releases didn't read is hashed too, so that it never takes the id of another line with its command. */
+  private idOf(time: readonly string[], user: string, written: string): string {
+    const { run, input } = withInput(written);
+    const kind = /^@(?:reboot$|every |(?=\d))/i.exec(time[0] ?? "")?.[0].toLowerCase() ?? (time.length > 5 ? "more fields" : "");
+    return this.names.of(run, `${kind}${user} ${run} ${input ?? ""}`);
+  }
+}

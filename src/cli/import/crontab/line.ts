@@ -1,0 +1,73 @@
+// The parts of one line of a crontab: its time fields, user, options, command and input. time-fields.ts turns the time into a schedule.
+
+import { unreadable } from "../cron-fields.ts";
+
+/** `time` has a nickname like "@daily", or five to seven fields. */
+export type CronLine = { readonly time: readonly string[]; readonly rest: string };
+export type CronCommand = { readonly run: string; readonly input: string | undefined };
+
+export const CRON_SETTING = /^(?:"([^"]*)"|'([^']*)'|([^\s="'#]+))\s*=\s*(.*)$/;
+/** Minutes and hours have no names, by which a line of prose is known. */
+export const FIVE_FIELDS = String.raw`(?:[\d*~][\d*,/~-]*\s+){2}(?:[\w*?~][\w*?,/~#-]*\s+){2}[\w*?~][\w*?,/~#-]*`;
+const ENTRY = new RegExp(String.raw`^-?(@every\s+\S+|@\w+|${FIVE_FIELDS})\s+(.+)$`);
+const WEEKDAY = "(?:sun|mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?)(?:day)?";
+const VALUE = String.raw`(?:\d+|${WEEKDAY})`;
+const ITEM = String.raw`(?:[*?]|\d*~\d*|${VALUE}(?:-${VALUE}|L|#\d)?)(?:/\d+)?`;
+/** A day of the week or a year. No command looks like that. */
+const FURTHER_FIELD = new RegExp(`^${ITEM}(?:,${ITEM})*$`, "i");
+/** FreeBSD allows user:group/class. */
+const USER = /^[A-Za-z_][\w.@\\-]*\$?(?::[\w.-]+)?(?:\/[\w-]+)?$/;
+/** The period, the delay, a name that no day of the month has, and a command. */
+const ANACRON_ENTRY = /^(\d+|@[a-z]+)\s+(\d+)\s+(?!(?:[\d*?~]|LW?\b)[\dLW*,/~-]*\s)([^\s/]+)\s+(.+)$/;
+
+/** `mayBeUser`: a sixth word like "mon" is a user, not a day. */
+export function cronLineOf(text: string, mayBeUser = false): CronLine | undefined {
+  const [, fields, behind] = ENTRY.exec(text) ?? [];
+  if (fields === undefined || behind === undefined) return undefined;
+  if (fields.startsWith("@")) return { time: [fields.replace(/\s+/, " ")], rest: behind };
+  const time = fields.split(/\s+/);
+  let rest = behind;
+  for (let word = firstWord(rest); time.length < 7 && FURTHER_FIELD.test(word); word = firstWord(rest)) {
+    if (mayBeUser && /^[a-z]+$/.test(word)) break;
+    time.push(word);
+    rest = rest.slice(word.length).trimStart();
+  }
+  return { time, rest };
+}
+
+/** The period, the delay, the name and the command of a line of an anacrontab. */
+export function anacronLineOf(text: string): readonly string[] | undefined {
+  return ANACRON_ENTRY.exec(text)?.slice(1);
+}
+
+export function firstWord(text: string): string {
+  return text.replace(/\s.*$/, "");
+}
+
+export function isUserName(word: string): boolean {
+  return USER.test(word);
+}
+
+/** BSD and cronie take options before the command: -n (mail only on failure), -q (no log) and -s (one run at a time). */
+export function withoutOptions(text: string): { readonly command: string; readonly isSingle: boolean } {
+  const [options = ""] = /^(?:-\S*(?:\s+|$))*/.exec(text) ?? [];
+  const unknown = options.trim().split(/\s+/).find((option) => option !== "" && !/^-[nqs]+$/.test(option));
+  if (unknown !== undefined) throw unreadable(`${unknown} is neither a command nor one of cron's options -n, -q and -s`);
+  return { command: text.slice(options.length), isSingle: options.includes("s") };
+}
+
+/** Behind the first bare % is what the command reads, each further one is a new line; \% is a percent sign. */
+export function withInput(command: string): CronCommand {
+  const parts = [""];
+  for (let at = 0; at < command.length; at++) {
+    const char = command[at] as string;
+    const isEscape = char === "\\" && at + 1 < command.length;
+    if (char === "%") parts.push("");
+    else if (isEscape) parts.push(`${parts.pop() ?? ""}${command[at + 1] === "%" ? "" : char}${command[at + 1] ?? ""}`);
+    else parts.push(`${parts.pop() ?? ""}${char}`);
+    if (isEscape) at++;
+  }
+  const [run = "", ...lines] = parts;
+  const input = lines.join("\n");
+  return { run: run.trimEnd(), input: input === "" ? undefined : `${input.replace(/\n$/, "")}\n` };
+}

@@ -1,0 +1,44 @@
+// Whether the lines of a crontab name a user before the command, as those of /etc/crontab and /etc/cron.d do. The file's path settles
+// it. For a copy or a pipe, only its comments and well-known accounts can tell.
+
+import { realpathSync, statSync } from "node:fs";
+import { resolve } from "node:path";
+import { cronLineOf, firstWord, isUserName } from "./line.ts";
+
+/** Accounts that packages and cloud images create, and whose names are not those of common programs. */
+const accounts: ReadonlySet<string> = new Set([
+  "root", "nobody", "daemon", "www-data", "apache", "postgres", "munin", "ubuntu", "centos", "ec2-user", "news", "list", "www", "wwwrun",
+  "operator", "amavis", "clamav", "smmsp", "nagios", "zabbix", "cacti", "tomcat", "oracle", "debian", "admin", "pi", "vagrant",
+]);
+const NAMES_THE_COLUMN = /^#.*(?:\b(?:dow|wday)\s+(?:user|who)\b|\buser-?name\s+command\b)|^#\s*\/etc\/(?:crontab|cron\.d\/)/m;
+/** Programs whose first argument is often a path. */
+const TAKES_A_PATH = new RegExp(`^(?:${[
+  "(?:ba|z|da|k)?sh|(?:php|python|perl|ruby|node)[\\d.]*|java|Rscript|source|exec|env|sudo|nice|ionice|nohup|flock|chronic|cronic|time",
+  "run-parts|run-one|cd|find|rm|cp|mv|cat|touch|ls|du|df|mkdir|rsync|logrotate|gzip|echo|test|mount|umount|fstrim|setsid",
+].join("|")})$`);
+
+/** Undefined if the path doesn't tell. */
+export function userColumnAt(file: string): boolean | undefined {
+  if (file === "-") return undefined;
+  const paths = [resolve(file), statSync(file, { throwIfNoEntry: false })?.isFile() === true ? realpathSync(file) : ""];
+  if (paths.some((path) => /\/etc\/crontab$|\/cron\.d\/[^/]+$/.test(path))) return true;
+  return paths.some((path) => /\/(?:spool\/cron|crontabs|cron\/tabs)\/[^/]+$/.test(path)) ? false : undefined;
+}
+
+export function hasUserColumn(text: string): boolean {
+  const rests = restsOf(text);
+  const users = rests.filter((rest) => isUserName(firstWord(rest)) && /\s/.test(rest)).map(firstWord);
+  if (users.length > 0 && NAMES_THE_COLUMN.test(text)) return true;
+  // In a user's crontab, `daemon --name x` is one command among others.
+  return users.length * 2 > rests.length && users.some((user) => accounts.has(user));
+}
+
+/** The first word of a file whose lines all read like "anna /usr/bin/backup". */
+export function possibleUser(text: string): string | undefined {
+  const words = restsOf(text).map((rest) => /^(\S+)\s+(?:[/[]|(?:cd|test|if|nice|php|python3?)\s)/.exec(rest)?.[1] ?? "");
+  return words.every((word) => isUserName(word) && !TAKES_A_PATH.test(word)) ? words[0] : undefined;
+}
+
+function restsOf(text: string): string[] {
+  return text.split("\n").flatMap((line) => cronLineOf(line.trim(), true)?.rest ?? []);
+}

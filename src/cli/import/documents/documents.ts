@@ -1,0 +1,98 @@
+// Owns: jobs in a whole document, YAML or JSON: those of Pawl as they are, those of other schedulers by way of
+// import/schedulers/readers.ts. Long lists do not come by here: import/source.ts passes them on as they are read.
+
+import { LineCounter, isMap, isScalar, isSeq, parseAllDocuments } from "yaml";
+import type { Document, Node } from "yaml";
+import { messageOf } from "../../../base/errors.ts";
+import type { NewJob } from "../../../client/index.ts";
+import { upstreamsFirst } from "../../../client/dependency-order.ts";
+import { limits } from "../../../limits.ts";
+import { RefusedFile } from "../imported-jobs.ts";
+import type { Brought, BroughtJob, RefusedEntry } from "../imported-jobs.ts";
+import { isRecord, listIn, recordIn, textIn } from "../unknown-values.ts";
+import { OtherFormats } from "../schedulers/readers.ts";
+import type { TranslationOptions } from "../schedulers/translation.ts";
+import { YamlCheck } from "./yaml-check.ts";
+import { firstOf } from "./yaml-scalars.ts";
+
+type Found = { readonly line: number; readonly value: unknown };
+type Values = { readonly values: readonly Found[]; readonly notes: readonly string[]; readonly problems: readonly string[] };
+
+const ALIASES_MAX = 100;
+const TOO_MANY_ALIASES = `its aliases repeat a value more than ${ALIASES_MAX} times; use fewer aliases inside anchored values`;
+
+/** JSON is read as YAML too, whose parser knows the line of each part. */
+export function readDocuments(text: string, name: string, options: TranslationOptions): Brought {
+  const others = new OtherFormats(text, name, options);
+  const own: BroughtJob[] = [];
+  const odd: RefusedEntry[] = [];
+  const read = others.readWhole() ? { values: [], notes: [], problems: [] } : valuesIn(text, name);
+  for (const { line, value } of read.values) {
+    const origin = { line, text: labelOf(value) };
+    if (!isRecord(value)) odd.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
+    else if (!others.readValue(value, origin)) own.push({ ...origin, job: value as NewJob });
+  }
+  const { jobs, refused, notes } = others.brought();
+  const ordered = upstreamsFirst([...own, ...jobs], ({ job, line }) => job.job_id ?? `line ${line}`, upstreamsOf);
+  const brought = { jobs: ordered, refused: [...odd, ...refused], notes: [...read.notes, ...notes] };
+  // The whole file is refused: through an alias, one wrong value can reach any job.
+  if (read.problems.length > 0) throw new RefusedFile(firstOf(read.problems, limits.importErrorsShown).join(";\n"), brought);
+  return brought;
+}
+
+function upstreamsOf({ job }: BroughtJob): string[] {
+  return listIn({ ...job }, "depends_on").map((each) => textIn(recordIn(each), "job_id") ?? "");
+}
+
+/** How people know it: its name, or its kind. */
+function labelOf(value: unknown): string {
+  if (!isRecord(value)) return String(value).slice(0, 80);
+  const metadata = recordIn(value, "metadata");
+  const name = textIn(value, "job_id") ?? textIn(value, "name") ?? textIn(metadata, "name") ?? textIn(value, "Name");
+  return name ?? textIn(value, "kind") ?? Object.keys(value).slice(0, 4).join(", ");
+}
+
+function valuesIn(text: string, name: string): Values {
+  const counter = new LineCounter();
+  // JSON objects in a row, as a shell loop prints them, become one document each.
+  const separated = /^\s*\{/.test(text) ? text.replace(/\}\s*\n(?=\{)/g, "$&--- ") : text;
+  const options = { lineCounter: counter, intAsBigInt: true, merge: true, uniqueKeys: false, prettyErrors: false };
+  const documents = [...parseAllDocuments(separated, { ...options, logLevel: "error" })];
+  const check = new YamlCheck(separated, counter);
+  const values = documents.filter((document) => check.check(document)).flatMap((document) => itemsOf(document).flatMap((node) => {
+    const { line } = counter.linePos(node.range?.[0] ?? 0);
+    try {
+      return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
+    } catch (error) {
+      // The parser only notices a wrong merge, or too many aliases, here. The check has named an alias without an anchor.
+      const why = /alias count/.test(messageOf(error)) ? TOO_MANY_ALIASES : messageOf(error);
+      if (check.problems.size === 0 || !why.startsWith("Unresolved alias")) check.refuse(node.range?.[0] ?? 0, why);
+      return [];
+    }
+  }));
+  const problems = [...check.problems].sort(([a], [b]) => a - b).map(([, problem]) => `${name}: ${problem}`);
+  return { values, notes: firstOf(check.notes), problems };
+}
+
+/** The parts of a list, also of one that Kubernetes or the AWS CLI wraps; else the whole. Helm leaves empty documents. */
+function itemsOf({ contents }: Document): readonly Node[] {
+  const wrapper = isMap(contents) ? contents : undefined;
+  const kind = wrapper?.get("kind");
+  const isList = kind === "List" || kind === "CronJobList";
+  const items = isList ? wrapper?.get("items") : (wrapper?.get("Rules") ?? wrapper?.get("Schedules") ?? contents);
+  // The Kubernetes API names the kind once, on the list.
+  for (const item of kind === "CronJobList" && isSeq(items) ? items.items.filter(isMap) : []) {
+    item.set("kind", "CronJob");
+    item.set("apiVersion", "batch/v1");
+  }
+  if (isSeq<Node>(items)) return items.items;
+  return contents === null || (isScalar(contents) && contents.value === null) ? [] : [contents as Node];
+}
+
+/** Whole numbers come as bigints, so that the check sees every digit. */
+function plainValue(value: unknown): unknown {
+  if (typeof value === "bigint") return Number(value);
+  if (Array.isArray(value)) return value.map(plainValue);
+  if (!isRecord(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, plainValue(inner)]));
+}

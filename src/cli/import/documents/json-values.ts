@@ -1,0 +1,138 @@
+// Owns: JSON objects as people lay them out (a list, one over many lines, several in a row) made into a text with one on each line, as it
+// comes. What an object says is not looked at here.
+// - The text of an object stays as it is, only white space becomes shorter: no digit of a number is lost, no mistake is mended.
+// - What does not end is refused with the line on which it began, since the mistake is there or behind it.
+
+import { PawlError } from "../../../base/errors.ts";
+
+const NEWLINE = 0x0a;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BACKSLASH = 0x5c;
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+
+/** 1 for a byte that is only copied where it stands within an object. */
+const meansNothing = Uint8Array.from({ length: 256 }, (_, byte) =>
+  byte > SPACE && ![QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT].includes(byte) ? 1 : 0);
+
+/** What the next byte belongs to. A bare value is a word, a number or a text where an object should stand. */
+type Place = "between" | "object" | "bare" | "text of an object" | "text that is bare";
+
+export class JsonValues {
+  /** For each value the line on which it began. */
+  readonly lines: number[] = [];
+  private readonly name: string;
+  private place: Place = "between";
+  private line = 1;
+  /** Brackets open within the present object. */
+  private depth = 0;
+  /** Lists open around it. */
+  private lists = 0;
+  private isEscaped = false;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  /** What these bytes add to the text with one value on each line. */
+  cut(piece: Uint8Array): Uint8Array {
+    const out = new Uint8Array(2 * piece.length);
+    let length = 0;
+    let isInside = this.isInside();
+    // By their places: an iterator of bytes takes ten times as long.
+    for (let at = 0; at < piece.length; at++) {
+      const byte = piece[at] as number;
+      // Most bytes, and the only way to be fast enough for large lists.
+      if (isInside && meansNothing[byte] === 1) {
+        out[length++] = byte;
+        continue;
+      }
+      if (byte === NEWLINE) this.line++;
+      const kept = this.take(byte);
+      isInside = this.isInside();
+      // Only between the parts of an object one space is as good as many.
+      if (kept === SPACE && this.place === "object" && length > 0 && out[length - 1] === SPACE) continue;
+      if (kept !== 0) out[length++] = kept;
+      if (this.place === "between" && kept !== 0 && kept !== NEWLINE) out[length++] = NEWLINE;
+    }
+    return out.subarray(0, length);
+  }
+
+  /** Throws when something is still open; a last word needs no end. */
+  end(): Uint8Array {
+    const isBare = this.place === "bare";
+    if (this.place !== "between" && !isBare) {
+      this.refuse(this.lines.at(-1) ?? 1, "the value that starts here isn't closed: a bracket or quote is missing");
+    }
+    if (this.lists > 0) this.refuse(this.line, "the list isn't closed: a ] is missing");
+    return isBare ? Uint8Array.of(NEWLINE) : new Uint8Array(0);
+  }
+
+  private isInside(): boolean {
+    return !this.isEscaped && (this.place === "object" || this.place === "text of an object");
+  }
+
+  /** What is kept of a byte, or 0. A value ends where the place is "between" again. */
+  private take(byte: number): number {
+    switch (this.place) {
+      case "between": return this.begin(byte);
+      case "object": return this.inObject(byte);
+      case "bare": return this.inBare(byte);
+      default: return this.inText(byte);
+    }
+  }
+
+  private begin(byte: number): number {
+    if (byte <= SPACE || byte === COMMA) return 0;
+    if (byte === OPEN_LIST) this.lists++;
+    if (byte === CLOSE_LIST && --this.lists < 0) this.refuse(this.line, "a ] has no matching [");
+    if (byte === OPEN_LIST || byte === CLOSE_LIST) return 0;
+    this.lines.push(this.line);
+    this.depth = 1;
+    this.place = byte === OPEN_OBJECT ? "object" : byte === QUOTE ? "text that is bare" : "bare";
+    return byte;
+  }
+
+  private inObject(byte: number): number {
+    if (byte === QUOTE) this.place = "text of an object";
+    else if (byte === OPEN_OBJECT || byte === OPEN_LIST) this.depth++;
+    else if ((byte === CLOSE_OBJECT || byte === CLOSE_LIST) && --this.depth === 0) this.place = "between";
+    return byte <= SPACE ? SPACE : byte;
+  }
+
+  private inBare(byte: number): number {
+    if (byte === QUOTE) this.place = "text that is bare";
+    if (byte > SPACE && byte !== COMMA && byte !== CLOSE_LIST) return byte;
+    this.place = "between";
+    if (byte === CLOSE_LIST) this.begin(byte);
+    return NEWLINE;
+  }
+
+  private inText(byte: number): number {
+    if (byte === NEWLINE) this.refuse(this.line - 1, 'unterminated string: add the closing ", or write the line break as \\n');
+    if (this.isEscaped) this.isEscaped = false;
+    else if (byte === BACKSLASH) this.isEscaped = true;
+    else if (byte === QUOTE) this.place = this.place === "text of an object" ? "object" : "bare";
+    return byte;
+  }
+
+  private refuse(line: number, why: string): never {
+    throw new PawlError("config", `${this.name}: line ${line}: ${why}`);
+  }
+}
+
+/** Whether a text begins with a whole object on a line of its own, as a list of jobs does. */
+export function isOnePerLine(start: string): boolean {
+  const first = start.trimStart().split("\n", 1)[0]?.trimEnd() ?? "";
+  if (!first.startsWith("{") || !first.endsWith("}")) return false;
+  const brackets = first.replace(/"(?:[^"\\]|\\.)*"?/g, "").replace(/[^{}[\]]/g, "");
+  let depth = 0;
+  return Array.from(brackets).every((bracket, at) => {
+    depth += bracket === "{" || bracket === "[" ? 1 : -1;
+    return depth > 0 || at === brackets.length - 1;
+  }) && depth === 0;
+}

@@ -1,0 +1,163 @@
+// Checks parsed YAML for everything that would reach a job with another meaning than its author's, and words the parser's errors.
+
+import { isAlias, isMap, isScalar, isSeq } from "yaml";
+import type { Alias, Document, LineCounter, Node, Pair, Scalar, YAMLError } from "yaml";
+import { limits } from "../../../limits.ts";
+import { FREE_FIELDS, doubtAbout, notFinite } from "./yaml-scalars.ts";
+
+/** `height` is undefined while the anchor's own value is being read. */
+type Anchor = { height: number | undefined; isUsed: boolean; readonly offset: number; readonly mayBeText: boolean };
+
+const JSON_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|merge)$/;
+/** Leaves room for the lists and wrappers around a job. */
+const DEPTH_MAX = limits.jsonMaxDepth + 4;
+const TOO_DEEP = `nested deeper than ${limits.jsonMaxDepth} levels`;
+const NO_VALUE = "a key here has no value; inside { }, put text with a comma in quotes, and a space after each key's colon";
+const TAG = "a value that starts with ! is a YAML tag, which Pawl doesn't support; if it is text, put it in quotes";
+
+export class YamlCheck {
+  /** By line: the first problem of a line usually causes its others. */
+  readonly problems = new Map<number, string>();
+  readonly notes: string[] = [];
+  private readonly text: string;
+  private readonly counter: LineCounter;
+  private anchors = new Map<string, Anchor>();
+  private isBounded = true;
+
+  constructor(text: string, counter: LineCounter) {
+    this.text = text;
+    this.counter = counter;
+  }
+
+  /** Also keeps keys and dates as they were written. Returns whether values can be built from the document. */
+  check({ errors, warnings, contents }: Document): boolean {
+    // After a syntax error the parser guesses, and its other errors mislead.
+    const [error] = errors;
+    if (error !== undefined) {
+      this.refuseSyntax(error);
+      return false;
+    }
+    this.isBounded = true;
+    for (const { code, pos } of warnings) {
+      if (code === "TAG_RESOLVE_FAILED") this.refuse(pos[0], TAG);
+      if (code === "BAD_DIRECTIVE") this.refuse(pos[0], "unknown YAML directive; remove this line");
+    }
+    this.anchors = new Map();
+    this.heightOf(contents, 0, false);
+    for (const { mayBeText, isUsed, offset } of this.anchors.values()) {
+      if (!mayBeText || isUsed) continue;
+      this.refuse(offset, "a word that starts with & is a YAML anchor, and nothing refers to this one; if it is text, put it in quotes");
+    }
+    return this.isBounded;
+  }
+
+  private heightOf(value: unknown, depth: number, isFree: boolean): number {
+    if (value === null) return 0;
+    const node = value as Node;
+    if (isAlias(node)) return this.aliasHeight(node, depth);
+    const offset = offsetOf(node);
+    if (node.tag !== undefined && !JSON_TAG.test(node.tag)) this.refuse(offset, TAG);
+    const anchor: Anchor = { height: undefined, isUsed: false, offset, mayBeText: isFree && isScalar(node) && node.type === "PLAIN" };
+    if (node.anchor !== undefined) this.anchors.set(node.anchor, anchor);
+    let height = 0;
+    if (isScalar(node)) this.checkScalar(node, isFree);
+    else if (depth >= DEPTH_MAX) {
+      this.refuse(offset, TOO_DEEP);
+      this.isBounded = false;
+    } else if (isMap(node)) height = 1 + this.pairsHeight(node.items, depth + 1, isFree);
+    else if (isSeq(node) && (node.tag === undefined || JSON_TAG.test(node.tag))) {
+      height = 1 + node.items.reduce<number>((most, item) => Math.max(most, this.heightOf(item, depth + 1, isFree)), 0);
+    } else this.isBounded = false;
+    anchor.height = height;
+    return height;
+  }
+
+  private aliasHeight(alias: Alias, depth: number): number {
+    const anchor = this.anchors.get(alias.source);
+    const offset = offsetOf(alias);
+    if (anchor === undefined) {
+      this.refuse(offset, "a value that starts with * is a YAML alias, but no anchor above has its name; if it is text, put it in quotes");
+      return 0;
+    }
+    anchor.isUsed = true;
+    if (anchor.height === undefined) this.refuse(offset, `the alias *${alias.source} is inside the value that it refers to`);
+    else if (depth + anchor.height > DEPTH_MAX) this.refuse(offset, TOO_DEEP);
+    else return anchor.height;
+    this.isBounded = false;
+    return 0;
+  }
+
+  private pairsHeight(pairs: readonly Pair[], depth: number, isFree: boolean): number {
+    const offsets = new Map<string, number>();
+    let height = 0;
+    for (const { key, value } of pairs) {
+      const name = this.nameOf(key as Node, depth);
+      if (isFree && value === null) this.refuse(offsetOf(key as Node), NO_VALUE);
+      const first = name === undefined ? undefined : offsets.get(name);
+      if (first !== undefined) this.refuse(offsetOf(key as Node), repeated(name as string, this.counter.linePos(first).line));
+      else if (name !== undefined) offsets.set(name, offsetOf(key as Node));
+      height = Math.max(height, this.heightOf(value, depth, isFree || (depth <= 2 && FREE_FIELDS.has(name))));
+    }
+    return height;
+  }
+
+  /** Undefined for a merge key, which may repeat, and for an alias. */
+  private nameOf(key: Node, depth: number): string | undefined {
+    if (isScalar(key) && key.type === "PLAIN" && key.source !== "<<") key.value = key.source;
+    if (isMap(key) || isSeq(key)) {
+      this.refuse(offsetOf(key), "a key must be text; if this is a placeholder like {{ name }}, fill it in or put the value in quotes");
+    }
+    this.heightOf(key, depth, false);
+    return isScalar(key) && typeof key.value === "string" && key.source !== "<<" ? key.value : undefined;
+  }
+
+  private checkScalar(node: Scalar, isFree: boolean): void {
+    const { value, source = "", range } = node;
+    const offset = offsetOf(node);
+    if (value instanceof Date) node.value = source;
+    else if (typeof value === "number" && !Number.isFinite(value)) {
+      this.refuse(offset, notFinite(source));
+    } else if (typeof value === "bigint" && !Number.isSafeInteger(Number(value))) {
+      this.refuse(offset, `${source} has too many digits for a JSON number; write it as a string: "${source}"`);
+    } else if (isFree && node.type === "PLAIN" && node.tag === undefined) {
+      const doubt = doubtAbout(this.text, offset, range?.[1] ?? offset);
+      if (doubt?.isRefused === true) this.refuse(offset, doubt.text);
+      else if (doubt !== undefined) this.notes.push(`line ${this.counter.linePos(offset).line}: ${doubt.text}`);
+    }
+  }
+
+  private refuseSyntax({ code, pos }: YAMLError): void {
+    const { line, col } = this.counter.linePos(pos[0]);
+    const own = this.text.slice(this.counter.lineStarts[line - 1], this.counter.lineStarts[line]).trimEnd();
+    const known = code === "RESOURCE_EXHAUSTION" ? TOO_DEEP : mistakeIn(own);
+    if (known !== undefined) this.refuse(pos[0], known);
+    else this.problems.set(line, `line ${line}, column ${col}: syntax error: ${JSON.stringify(own.trim().slice(0, 80))}`);
+  }
+
+  refuse(offset: number, why: string): void {
+    const { line } = this.counter.linePos(offset);
+    if (!this.problems.has(line)) this.problems.set(line, `line ${line}: ${why}`);
+  }
+}
+
+function offsetOf({ range }: Node): number {
+  return range?.[0] ?? 0;
+}
+
+function repeated(name: string, firstLine: number): string {
+  const advice = name === "job_id" || name === "job_type" ? 'start each job with "- ", or put --- between jobs' : "remove one of them";
+  return `the key ${JSON.stringify(name.slice(0, 80))} is already set on line ${firstLine}; ${advice}`;
+}
+
+/** The usual causes of a syntax error. */
+function mistakeIn(whole: string): string | undefined {
+  const line = whole.slice(0, 1_000);
+  if (/^\s*\t/.test(line)) return "YAML must be indented with spaces, not tabs";
+  if (line.includes("\u00a0")) return "found a no-break space, as copied from web pages; retype it";
+  const value = /^\s*(?:- +)*(?:[\w.-]+: +|- +)(.*)$/.exec(line)?.[1] ?? "";
+  const marked = /^[*@`%].*/.exec(value)?.[0] ?? /[{,] *[\w.-]+: +([*@`%][^}]*?) *(?:\}|, +[\w.-]+:)/.exec(value)?.[1];
+  if (marked !== undefined) return `a string that starts with ${marked[0]} needs quotes in YAML: ${JSON.stringify(marked)}`;
+  if (value.startsWith("!")) return TAG;
+  if (/^(?:&|[>|][^-+\d]|\[.*\] +\S|\{.*\} +\S)/.test(value)) return `a string that starts with ${value[0]} needs quotes in YAML`;
+  return /^[^"'[{].*: /.test(value) ? 'a string that contains ": " needs quotes in YAML; or else check the indentation' : undefined;
+}

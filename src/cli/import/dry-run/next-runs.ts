@@ -1,0 +1,46 @@
+// Owns: when a job that somebody brings is due, as a rehearsal tells it: in words, with its next times and what has changed them.
+
+import { hashText } from "../../../base/checksum.ts";
+import { parseInstant } from "../../../base/time.ts";
+import { parseText } from "../../../api/json.ts";
+import { scheduleSpecOf } from "../../../api/job-input/schedule.ts";
+import type { NewJob } from "../../../client/index.ts";
+import { daysOffNote } from "../../../schedule/previewnotes.ts";
+import { scheduleOfJob, timezoneOf } from "../../../schedule/schedule.ts";
+import type { ScheduleSpec } from "../../../schedule/schedule.ts";
+import { hasHash } from "../../../schedule/spread.ts";
+import { scheduleInWords } from "../../../schedule/words.ts";
+import { localText } from "../../../schedule/zone.ts";
+
+export type Times = { readonly schedule: string; readonly next: readonly string[]; readonly notes: readonly string[] };
+
+const TIMES = 3;
+const EXAMPLES = "these times are examples: H depends on the job's id, which is assigned when the job is created";
+
+/** What a definition with every default has as its time. */
+export function specOf({ schedule, schedule_time: time = "" }: NewJob): ScheduleSpec {
+  return schedule === undefined ? { kind: "at", atMs: parseInstant(time, "schedule_time") } : scheduleSpecOf(schedule);
+}
+
+/** `spec`: with the days of its calendar, where they are known. `text`: as it was brought. */
+export function timesOf(spec: ScheduleSpec, jobId: string | undefined, text: string, nowMs: number): Times {
+  const compiled = scheduleOfJob(spec, hashText(jobId ?? ""));
+  const found: number[] = [];
+  // One that has passed is due at once.
+  let atMs = spec.kind === "at" ? spec.atMs : compiled.nextAfter(nowMs);
+  for (; atMs !== undefined && found.length < TIMES; atMs = compiled.nextAfter(atMs)) found.push(atMs);
+  const isUnknown = spec.kind === "any" && spec.calendar !== undefined && spec.calendar.days === undefined;
+  const notes = [
+    jobId === undefined && isHashed(text) ? EXAMPLES : undefined,
+    isUnknown ? "these times ignore its calendar, which isn't available here" : undefined,
+    daysOffNote(spec, nowMs, found.at(-1)),
+  ];
+  const next = found.map((each) => localText(each, timezoneOf(spec)));
+  return { schedule: scheduleInWords(spec), next, notes: notes.filter((note) => note !== undefined) };
+}
+
+/** A definition with every default has numbers already. */
+function isHashed(text: string): boolean {
+  const { schedule } = parseText(text, "the job") as Partial<NewJob>;
+  return [schedule, ...(schedule?.any_of ?? [])].some((rule) => rule?.cron !== undefined && hasHash(rule.cron));
+}

@@ -1,0 +1,82 @@
+// The jobs that the cluster has and a file doesn't, which --update leaves running. An import doesn't mark its jobs, so this looks at
+// those that could have come from the file: the same namespaces, and for a machine's file the same prefix, type and place.
+
+import { PawlError } from "../../base/errors.ts";
+import type { Client, ListedJob } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import { typeable } from "../parser/positionals.ts";
+import { withEachLine } from "./line-stream.ts";
+import { textIn } from "./unknown-values.ts";
+import type { Fields } from "./unknown-values.ts";
+import { jobInLine, tagsOf } from "./placement.ts";
+import type { Source } from "./source.ts";
+
+const IDS_SHOWN = 5;
+const CRONTAB_ID = /-[0-9a-f]{6}(?:-\d+)?$/;
+const alive: ReadonlySet<string> = new Set(["scheduled", "waiting", "paused", "queued", "running"]);
+
+export class JobsOfFile {
+  /** Send this one instead of the original: it notes the jobs that pass. */
+  readonly source: Source;
+  private readonly ids = new Set<string>();
+  private readonly namespaces = new Set<string>();
+  /** False if a job has no id, or there are too many to keep. */
+  private isKnown = true;
+
+  constructor(source: Source) {
+    const noted = (line: string): string => {
+      if (this.isKnown) this.add(jobInLine(line));
+      return line;
+    };
+    this.source = "listed" in source ? { listed: { ...source.listed, text: withEachLine(source.listed.text, noted) } } : source;
+    if ("brought" in source) for (const { job } of source.brought.jobs) this.add(job);
+  }
+
+  private add(job: Fields | undefined): void {
+    if (job === undefined) return;
+    const id = textIn(job, "job_id");
+    if (id === undefined || this.ids.size >= limits.importIdsKeptMax) this.isKnown = false;
+    else this.ids.add(id);
+  }
+
+  /** The import is done by now, so a cluster that doesn't answer only costs the note. */
+  async notes(file: string, prefix: string, client: Client): Promise<string[]> {
+    if (!this.isKnown || this.ids.size === 0) return [];
+    try {
+      const { others, isComplete } = await this.others(prefix, client);
+      if (others.length === 0) return [];
+      const count = `${isComplete ? "" : "at least "}${others.length} ${others.length === 1 ? "job that isn't" : "jobs that aren't"}`;
+      const shown = `${others.slice(0, IDS_SHOWN).join(", ")}${others.length > IDS_SHOWN ? ", ..." : ""}`;
+      const apply = typeable(["pawl", "apply", file === "-" ? "FILE" : file, "--name", "NAME", "--prune"]);
+      const ways = `use \`pawl job rm\`. To delete jobs when you remove them from a file, manage the file with \`${apply}\``;
+      return [`the cluster has ${count} in this file: ${shown}. An import never deletes jobs; ${ways}`];
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      return [`couldn't look for jobs that aren't in this file: ${error.message}`];
+    }
+  }
+
+  private async others(prefix: string, client: Client): Promise<{ readonly others: string[]; readonly isComplete: boolean }> {
+    const isLikeFile = this.likeness();
+    const ofMachine = "brought" in this.source && this.source.isCrontab ? { job_type: "shell", ...(prefix === "" ? {} : { prefix }) } : {};
+    const listed: Pick<ListedJob, "job_id" | "namespace">[] = [];
+    let looked = 0;
+    for await (const job of client.jobs.list({ ...ofMachine, limit: limits.pageMax })) {
+      if (++looked > limits.importJobsListedMax) break;
+      if (this.ids.has(job.job_id)) this.namespaces.add(job.namespace);
+      // The copies of an every-node job, like logrotate@web1, belong to it.
+      else if (alive.has(job.status) && !job.job_id.includes("@") && isLikeFile(job)) listed.push(job);
+    }
+    const others = listed.filter(({ namespace }) => this.namespaces.size === 0 || this.namespaces.has(namespace));
+    return { others: others.map((job) => job.job_id).sort(), isComplete: looked <= limits.importJobsListedMax };
+  }
+
+  private likeness(): (job: ListedJob) => boolean {
+    const { source } = this;
+    if ("listed" in source || !source.isCrontab) return () => true;
+    const tags = tagsOf(source.brought.jobs[0]?.job ?? {}).join();
+    // The names of timers and anacron jobs look like any other.
+    const isHashed = [...this.ids].every((id) => CRONTAB_ID.test(id));
+    return (job) => tagsOf(job).join() === tags && CRONTAB_ID.test(job.job_id) === isHashed && !("alert" in job);
+  }
+}

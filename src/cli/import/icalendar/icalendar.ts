@@ -1,0 +1,170 @@
+// Reads an iCalendar file as days off: its events that last from midnight to midnight, with their recurrence rules.
+// Every such event is in the result with all its days, or the file is refused with the line and the reason. Other events are listed.
+// Rules are followed for YEARS_AHEAD years, and days before last year are left out.
+
+import { IANAZone } from "luxon";
+import { PawlError } from "../../../base/errors.ts";
+import { parseLocalTime } from "../../../base/time.ts";
+import type { Holiday } from "../../../client/index.ts";
+import { limits } from "../../../limits.ts";
+import { localOf } from "../../../schedule/zone.ts";
+import type { SourceLine } from "../imported-jobs.ts";
+import { contentOf, refusedAt } from "./lines.ts";
+import type { CalendarEvent, CalendarProperty } from "./lines.ts";
+import { recurringDays } from "./recurrence.ts";
+
+export type FoundDays = {
+  readonly dates: readonly Holiday[];
+  /** Events that don't last whole days. */
+  readonly timed: readonly SourceLine[];
+  /** The last year for which rules were followed, if one of them goes on after it. */
+  readonly untilYear: number | undefined;
+};
+
+/** `ms` is the date and time as written, read as if it were UTC. */
+type Moment = { readonly ms: number; readonly isUtc: boolean; readonly isDate: boolean };
+/** `zone` is the time zone whose midnights the event's UTC times are, if it has such times. */
+type WholeDays = { readonly start: Moment; readonly first: number; readonly length: number; readonly zone: string | undefined };
+type Horizon = { readonly from: number; readonly to: number };
+
+export const YEARS_AHEAD = 10;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 86_400_000;
+const MOMENT = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z?))?$/i;
+const DURATION = /^\+?P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
+
+/** `timezone` is used for whole days that are written in UTC. Without it, the file must name its zone. */
+export function daysOffIn(text: string, nowMs: number, timezone?: string): FoundDays {
+  const thisYear = new Date(nowMs).getUTCFullYear();
+  const horizon = { from: Date.UTC(thisYear - 1, 0, 1) / DAY_MS, to: Date.UTC(thisYear + YEARS_AHEAD, 11, 31) / DAY_MS };
+  const { events, zones } = contentOf(text);
+  const zone = timezone ?? zones.find((name) => IANAZone.isValidZone(name));
+  const exceptions = Map.groupBy(events.filter((event) => event.properties.has("RECURRENCE-ID")), (event) => valueIn(event, "UID"));
+  const names = new Map<number, Set<string>>();
+  const timed: SourceLine[] = [];
+  let untilYear: number | undefined;
+  for (const event of events) {
+    if (valueIn(event, "STATUS").toUpperCase() === "CANCELLED") continue;
+    const name = plainText(valueIn(event, "SUMMARY"));
+    const whole = wholeDaysOf(event, zone);
+    if (whole === undefined) {
+      timed.push({ line: event.at, text: name });
+      continue;
+    }
+    const replaced = event.properties.has("RECURRENCE-ID") ? [] : (exceptions.get(valueIn(event, "UID")) ?? []);
+    const { firsts, isCut } = firstDaysOf(event, replaced, whole, horizon, zone);
+    if (isCut) untilYear = thisYear + YEARS_AHEAD;
+    for (const first of firsts) addDays(names, Math.max(first, horizon.from), first + whole.length, name, event);
+  }
+  const dates = [...names].sort(([a], [b]) => a - b).map(([day, own]): Holiday => holidayOf(day, [...own].join(", ")));
+  return { dates, timed, untilYear };
+}
+
+function all(event: CalendarEvent, name: string): readonly CalendarProperty[] {
+  return event.properties.get(name) ?? [];
+}
+
+function valueIn(event: CalendarEvent, name: string): string {
+  return all(event, name)[0]?.value.trim() ?? "";
+}
+
+function parsedMoment(text: string, parameters = ""): Moment | undefined {
+  const [, year, month, date, hour, minute = "00", second = "00", mark] = MOMENT.exec(text.trim()) ?? [];
+  const ms = parseLocalTime(`${year}-${month}-${date}T${hour ?? "00"}:${minute}:${second}`);
+  const isUtc = hour !== undefined && (mark !== "" || /;TZID="?(?:Etc\/)?(?:UTC|GMT)"?(?:;|$)/i.test(parameters));
+  return ms === undefined ? undefined : { ms, isUtc, isDate: hour === undefined };
+}
+
+function momentOf({ at, parameters, value }: CalendarProperty): Moment {
+  const moment = parsedMoment(value, parameters);
+  if (moment === undefined) throw refusedAt(at, `invalid date ${value.slice(0, 40)}; expected one like 20271224 or 20271224T000000`);
+  return moment;
+}
+
+/** Undefined for an event that starts or ends during a day. */
+function wholeDaysOf(event: CalendarEvent, zone: string | undefined): WholeDays | undefined {
+  const [property] = all(event, "DTSTART");
+  if (property === undefined) throw refusedAt(event.at, "the event has no DTSTART");
+  const start = momentOf(property);
+  const end = endOf(event, start);
+  const first = start.ms / DAY_MS;
+  if (start.isDate) return { start, first, length: Math.max(1, Math.ceil(end.ms / DAY_MS) - first), zone: undefined };
+  const between = (own: string | undefined): WholeDays | undefined => {
+    const [from = 0, to = 0] = [start, end].map(({ ms, isUtc }) => (isUtc && own !== undefined ? localOf(ms, own) : ms));
+    // Some programs end a day at 23:59 or 23:59:59.
+    const length = Math.floor((to - from + 60_000) / DAY_MS);
+    const isWhole = from % DAY_MS === 0 && length > 0 && to <= from + length * DAY_MS;
+    return isWhole ? { start, first: from / DAY_MS, length, zone: own } : undefined;
+  };
+  const found = between(undefined) ?? (zone === undefined ? undefined : between(zone));
+  const days = Math.round((end.ms - start.ms) / DAY_MS);
+  // Daylight saving time makes a day an hour shorter or longer.
+  const isDayLong = days > 0 && Math.abs(end.ms - start.ms - days * DAY_MS) <= HOUR_MS + 60_000;
+  if (found !== undefined || zone !== undefined || !start.isUtc || !isDayLong) return found;
+  throw refusedAt(property.at, `the event lasts whole days from ${property.value.trim()}, in UTC; set the calendar's time zone with --tz`);
+}
+
+function endOf(event: CalendarEvent, start: Moment): Moment {
+  const [[end], [duration]] = [all(event, "DTEND"), all(event, "DURATION")];
+  if (end !== undefined) return momentOf(end);
+  if (duration === undefined) return start;
+  const parts = DURATION.exec(duration.value.trim());
+  if (parts === null) throw refusedAt(duration.at, `expected a duration like P2D, got ${duration.value.slice(0, 40)}`);
+  const ms = [7 * DAY_MS, DAY_MS, HOUR_MS, 60_000, 1000].reduce((sum, unitMs, at) => sum + unitMs * Number(parts[at + 1] ?? 0), 0);
+  if (ms > limits.calendarDaysMax * DAY_MS) throw tooManyDays(event);
+  return { ...start, ms: start.ms + ms };
+}
+
+/** The first day of each occurrence. `replaced` has the events that take the place of single occurrences. */
+function firstDaysOf(
+  event: CalendarEvent, replaced: readonly CalendarEvent[], whole: WholeDays, { from, to }: Horizon, fileZone: string | undefined,
+): { readonly firsts: readonly number[]; readonly isCut: boolean } {
+  const moved = replaced.flatMap((each) => all(each, "RECURRENCE-ID"));
+  const unread = all(event, "EXRULE")[0] ?? moved.find(({ parameters }) => /THISANDFUTURE/i.test(parameters));
+  if (unread !== undefined) throw refusedAt(unread.at, "Pawl can't read EXRULE or RANGE=THISANDFUTURE; list the days in EXDATE instead");
+  const { start, first, length } = whole;
+  const tzid = /;TZID="?([^";]+)/i.exec(all(event, "DTSTART")[0]?.parameters ?? "")?.[1] ?? "";
+  const zone = start.isUtc ? whole.zone : IANAZone.isValidZone(tzid) ? tzid : fileZone;
+  const dayOf = ({ ms, isUtc }: Moment): number => {
+    const isLocal = !isUtc || zone === undefined || (start.isDate && ms % DAY_MS === 0);
+    // An occurrence keeps the UTC time of the first one, so it can be an hour before midnight in another season.
+    return Math.floor((isLocal ? ms : localOf(ms, zone) + (start.isUtc ? HOUR_MS : 0)) / DAY_MS);
+  };
+  const daysOf = (properties: readonly CalendarProperty[]): number[] =>
+    properties.flatMap((property) => property.value.split(",").map((value) => dayOf(momentOf({ ...property, value }))));
+  // A rule counts the days as they are written, and in UTC that can be the day before.
+  const written = Math.floor(start.ms / DAY_MS);
+  const untilOf = (text: string): number | undefined => {
+    const until = parsedMoment(text);
+    if (until === undefined) return undefined;
+    return start.isUtc && until.isUtc ? written + Math.floor((until.ms - start.ms) / DAY_MS) : dayOf(until) - (first - written);
+  };
+  const bounds = { first: written, from: from - length - 1, to: to - (first - written), untilOf };
+  const rules = all(event, "RRULE").map(({ at, value }) => recurringDays(value, bounds, (why) => refusedAt(at, why)));
+  const repeated = rules.length === 0 ? [first] : rules.flatMap(({ days }) => days.map((day) => day + first - written));
+  const skipped = new Set(daysOf([...all(event, "EXDATE"), ...moved]));
+  const firsts = [...repeated, ...daysOf(all(event, "RDATE"))].filter((day) => !skipped.has(day));
+  return { firsts, isCut: rules.some(({ isCut }) => isCut) };
+}
+
+function addDays(names: Map<number, Set<string>>, first: number, end: number, name: string, event: CalendarEvent): void {
+  for (let day = first; day < end; day++) {
+    const known = names.get(day) ?? new Set();
+    if (name !== "") known.add(name);
+    names.set(day, known);
+    if (names.size > limits.calendarDaysMax) throw tooManyDays(event);
+  }
+}
+
+function tooManyDays({ at }: CalendarEvent): PawlError {
+  return new PawlError("unprocessable", `line ${at}: with this event, the calendar has more than ${limits.calendarDaysMax} days off`);
+}
+
+function holidayOf(day: number, name: string): Holiday {
+  const date = new Date(day * DAY_MS).toISOString().slice(0, 10);
+  return name === "" ? { date } : { date, name: Array.from(name).slice(0, limits.holidayNameMaxChars).join("") };
+}
+
+function plainText(value: string): string {
+  return value.replace(/\\([nN;,\\])/g, (_, char: string) => (char.toLowerCase() === "n" ? " " : char)).trim();
+}

@@ -1,0 +1,58 @@
+// What an import asks the cluster before it sends anything: under which ids the lines of a machine's file are already there, and whether
+// any node fits the place that was named.
+
+import { PawlError } from "../../base/errors.ts";
+import type { Client } from "../../client/index.ts";
+import type { Brought, BroughtJob, RefusedEntry } from "./imported-jobs.ts";
+import { nodeIn, tagsOf } from "./placement.ts";
+import type { ImportPlace } from "./placement.ts";
+
+/**
+ * A line keeps the id that an earlier release gave it. Two machines often have the same line, and so the same id: the second one is
+ * refused, because updating the job would take it away from the first.
+ */
+export async function matchedWithCluster(brought: Brought, client: Client): Promise<Brought> {
+  const idsOf = ({ job, line }: BroughtJob): string[] => [job.job_id ?? "", ...(brought.formerIdsAt?.(line) ?? [])];
+  const existing = await ifPermitted(client.jobs.find(brought.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id))));
+  const jobs: BroughtJob[] = [];
+  const refused: RefusedEntry[] = [...brought.refused];
+  for (const each of brought.jobs) {
+    const found = idsOf(each).map((id) => existing?.get(id)).find((job) => job !== undefined);
+    const [here, there] = [nodeIn(tagsOf(each.job)), nodeIn(tagsOf(found ?? {}))];
+    const isElsewhere = here !== undefined && there !== undefined && here !== there;
+    if (found === undefined) jobs.push(each);
+    else if (!isElsewhere) jobs.push({ ...each, job: { ...each.job, job_id: found.job_id } });
+    else {
+      const ways = `For a second job on ${here}, add --prefix ${here}-. To move it: \`pawl job update ${found.job_id} --node ${here}\``;
+      refused.push({ line: each.line, text: each.text, reason: `${found.job_id} already runs on ${there}. ${ways}` });
+    }
+  }
+  return { ...brought, jobs, refused };
+}
+
+/** A note for each place that no node fits: that of the flags, and those that a translated file names. */
+export async function placeNotes(place: ImportPlace | undefined, jobs: readonly BroughtJob[], client: Client): Promise<string[]> {
+  const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
+  const given = place?.tags ?? [];
+  // Jobs that name their own nodes ignore the flags.
+  const isGivenUsed = jobs.length === 0 || jobs.some(({ job }) => given.every((tag) => tagsOf(job).includes(tag)));
+  const places = [isGivenUsed ? given : [], ...inFile].filter((tags) => tags.length > 0);
+  const nodes = places.length === 0 ? undefined : await ifPermitted(client.nodes.list());
+  const fits = (tags: readonly string[]): boolean =>
+    nodes?.some((node) => tags.every((tag) => node.tags.includes(tag) || nodeIn([tag]) === node.node_id)) ?? true;
+  return [...new Map(places.map((tags) => [tags.join(), tags])).values()].filter((tags) => !fits(tags)).map((tags) => {
+    const what = tags.length === 1 && nodeIn(tags) !== undefined ? `is named ${nodeIn(tags)}` : `is tagged ${tags.join(" and ")}`;
+    const which = tags.join() === place?.tags.join() ? "these jobs" : "jobs that need it";
+    return `no node ${what}, so ${which} won't run until one joins; \`pawl node ls\` lists nodes and their tags`;
+  });
+}
+
+/** Someone who may only submit jobs can still import. */
+async function ifPermitted<Answer>(asking: Promise<Answer>): Promise<Answer | undefined> {
+  try {
+    return await asking;
+  } catch (error) {
+    if (error instanceof PawlError && error.code === "forbidden") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,38 @@
+// What the reading options of `pawl job import` and `pawl apply` mean to the readers.
+
+import { PawlError } from "../../base/errors.ts";
+import { checkNamespace, pairs } from "../flags/payload.ts";
+import type { ReadingFlags } from "../flags/import-options.ts";
+import { isUserName } from "./crontab/line.ts";
+import { importPlaceOf } from "./placement.ts";
+import type { Source, SourceOptions } from "./source.ts";
+
+export function readOptionsOf(flags: ReadingFlags): SourceOptions {
+  if (flags.seconds && flags.years) throw new PawlError("invalid", "give only one of --seconds and --years; both read 7-field lines");
+  if (flags.namespace !== undefined) checkNamespace(flags.namespace, "--namespace");
+  if (flags.oneNode && flags.everyNode) throw new PawlError("invalid", "give only one of --one-node and --every-node");
+  if (flags.runAs !== undefined && !isUserName(flags.runAs)) {
+    throw new PawlError("invalid", `--run-as: expected a user name, like www-data, got ${JSON.stringify(flags.runAs)}`);
+  }
+  return {
+    timezone: flags.tz ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
+    namedZone: flags.tz,
+    userColumn: flags.userColumn,
+    prefix: flags.prefix ?? "",
+    sixth: flags.seconds ? "seconds" : flags.years ? "years" : undefined,
+    place: importPlaceOf(flags),
+    isOneNode: flags.oneNode === true,
+    namespace: flags.namespace,
+    labels: flags.label && pairs(flags.label, "=", "--label"),
+    overlap: flags.overlap,
+    isAtMostOnce: flags.atMostOnce === true,
+    runAs: flags.runAs,
+  };
+}
+
+export function zoneNotes(source: Source, timezone: string): string[] {
+  const jobs = "brought" in source ? source.brought.jobs : [];
+  if (!jobs.some((job) => job.hasDefaultZone === true)) return [];
+  const hasOwn = jobs.some(({ job, hasDefaultZone }) => hasDefaultZone !== true && (job.schedule?.cron ?? job.schedule?.any_of));
+  return [`${hasOwn ? "times without a zone of their own" : "times"} are in ${timezone}, this machine's time zone; use --tz to change it`];
+}

@@ -1,0 +1,84 @@
+// Where imported jobs run: what --node, --every-node and --tag add to a job, and how a dry run words it.
+
+import { parseText } from "../../api/json.ts";
+import { PawlError } from "../../base/errors.ts";
+import type { ReadingFlags } from "../flags/import-options.ts";
+import { isRecord, listIn, recordIn } from "./unknown-values.ts";
+import type { Fields } from "./unknown-values.ts";
+
+export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
+
+export const NEEDS_A_PLACE = "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG";
+/** Notes that are left out once a flag names the place. */
+export const placeAdvice = {
+  ofelia: "it needs the machine that ofelia ran on; on a cluster, import with --node NAME",
+  dkron: "it runs on every member, because its tags have no count; for one node, add --one-node",
+} as const;
+const NODE_TAG = "node:";
+
+/** Undefined if no flag names a place. */
+export function importPlaceOf({ node, everyNode = false, tag }: ReadingFlags): ImportPlace | undefined {
+  if (node !== undefined && everyNode) throw new PawlError("invalid", "give only one of --node and --every-node");
+  if (node !== undefined && !/^[\w.-]+$/.test(node)) {
+    const several = "for several nodes, use --every-node with a --tag that they share";
+    throw new PawlError("invalid", `--node: expected the name of one node, got ${JSON.stringify(node)}; ${several}`);
+  }
+  const named = (tag ?? []).flatMap((text) => text.split(",")).map((text) => text.trim());
+  if (named.includes("")) throw new PawlError("invalid", "--tag: a tag can't be empty");
+  const tags = [...new Set([...named, ...(node === undefined ? [] : [`${NODE_TAG}${node}`])])].sort();
+  return tags.length === 0 && !everyNode ? undefined : { tags, isEveryNode: everyNode };
+}
+
+/** A job with tags of its own keeps its place, and queues or calendars have none. An alert is sent once, so never from every node. */
+export function placedJob<Job extends Fields>(job: Job, { tags, isEveryNode }: ImportPlace): Job {
+  if (!("job_type" in job) || tagsOf(job).length > 0) return job;
+  return { ...job, ...(tags.length === 0 ? {} : { placement: { tags } }), ...(isEveryNode && !job["alert"] ? { every_node: true } : {}) };
+}
+
+export function jobInLine(text: string): Fields | undefined {
+  try {
+    const value = parseText(text, "the job");
+    return isRecord(value) ? value : undefined;
+  } catch (error) {
+    if (error instanceof PawlError) return undefined;
+    throw error;
+  }
+}
+
+export function tagsOf(job: Fields): string[] {
+  return listIn(recordIn(job, "placement"), "tags").map(String).sort();
+}
+
+/** The node that these tags pin a job to. */
+export function nodeIn(tags: readonly string[]): string | undefined {
+  return tags.find((tag) => tag.startsWith(NODE_TAG))?.slice(NODE_TAG.length);
+}
+
+export function runsOnEveryNode(job: Fields): boolean {
+  return job["every_node"] === true || recordIn(job, "schedule")["at_boot"] === true;
+}
+
+export function recursWithOverlap(job: Fields): boolean {
+  const isRecurring = ["cron", "every", "any_of", "when"].some((key) => key in recordIn(job, "schedule"));
+  return job["overlap"] === "allow" && (isRecurring || job["depends_on"] !== undefined);
+}
+
+/** Cron runs nothing while its machine is down, but a run that waits for a node is never missed (H9). Copies are (H26c). */
+export function pileUpNotes(jobs: readonly Fields[]): string[] {
+  const count = jobs.filter((job) => recursWithOverlap(job) && tagsOf(job).length > 0 && !runsOnEveryNode(job)).length;
+  if (count === 0) return [];
+  const [which, their] = count === 1 ? ["1 job allows", "its"] : [`${count} jobs allow`, "their"];
+  const effect = `While ${their} nodes are down or drained, runs pile up, and later start together`;
+  const cure = "To prevent that, add --overlap queue. Then only the newest run waits, and older waiting runs are skipped";
+  return [`${which} overlapping runs. ${effect}. ${cure}`];
+}
+
+/** "on web1", "on every node with the tag web". */
+export function whereOf(job: Fields): string {
+  const tags = tagsOf(job);
+  const isEveryNode = runsOnEveryNode(job);
+  if (tags.length === 0) return isEveryNode ? "on every member" : "on any one node";
+  if (tags.length === 1 && nodeIn(tags) !== undefined) return `on ${nodeIn(tags)}`;
+  const listed = tags.join(recordIn(job, "placement")["mode"] === "any" ? " or " : " and ");
+  return `on ${isEveryNode ? "every" : "any one"} node with the ${tags.length === 1 ? "tag" : "tags"} ${listed}`;
+}

@@ -1,0 +1,47 @@
+// --run-as: wraps an imported command in sudo, so that it runs as the user that the old scheduler ran it as.
+
+import { typeable } from "../parser/positionals.ts";
+import { recordIn, textIn } from "./unknown-values.ts";
+import type { Fields } from "./unknown-values.ts";
+
+/** Ends the notes that are left out once the flag is given. */
+export const RUN_AS_ADVICE = "commands run as the node's user, unless you add --run-as root";
+
+/** Never ask for a password; keep the job's environment variables and secrets; use the user's own HOME. */
+const SUDO = ["sudo", "-nEH"] as const;
+/** What sudo resets or drops even with -E. Only these go on its command line, which `ps` and the system log show. */
+const DROPPED = new RegExp(
+  "^(?:PATH|HOME|SHELL|IFS|CDPATH|ENV|BASH_ENV|ZDOTDIR|TMPDIR|TMPPREFIX|NLSPATH|TERMINFO(?:_DIRS)?|JAVA_TOOL_OPTIONS|LD_\\w+" +
+    "|PERL5?LIB|PERL5OPT|PYTHON(?:HOME|PATH|USERBASE)|RUBY(?:LIB|OPT)|NODE_(?:OPTIONS|PATH))$",
+);
+
+/** The user that a crontab or a timer names for the job, if any. */
+export function namedUser(job: Fields): string | undefined {
+  return textIn(recordIn(job, "labels"), "user");
+}
+
+export function jobAsUser<Job extends Fields>(job: Job, user: string): Job {
+  const { command, argv: words, env, cwd, ...rest } = recordIn(job, "payload");
+  const variables = Object.entries(recordIn(env));
+  const kept = variables.filter(([name]) => !DROPPED.test(name));
+  const exports = variables.filter(([name]) => DROPPED.test(name)).map(([name, value]) => `export ${name}=${typeable([String(value)])}`);
+  // Like cron, go on without a home folder: many system users have none.
+  const change = cwd === "~" ? "cd 2>/dev/null" : `cd ${typeable([typeof cwd === "string" ? cwd : "/"])} || exit`;
+  const work = typeof command === "string" ? command : typeable(["exec", ...(Array.isArray(words) ? words.map(String) : [])]);
+  const argv = [...SUDO, ...userFlags(user), "/bin/sh", "-c", `${[...exports, change].join("; ")}\n${work}`];
+  const payload = { argv, ...(kept.length > 0 && { env: Object.fromEntries(kept) }), cwd: "/", ...rest };
+  return { ...job, payload };
+}
+
+/** FreeBSD writes user:group/class, and systemd takes a numeric id. */
+function userFlags(named: string): string[] {
+  const [user = "", group] = named.replace(/\/.*/, "").split(":");
+  return ["-u", /^\d+$/.test(user) ? `#${user}` : user, ...(group === undefined ? [] : ["-g", group])];
+}
+
+/** "as www-data: php export.php", if `jobAsUser` wrote these words. */
+export function runAsText(argv: readonly unknown[]): string | undefined {
+  const script = String(argv.at(-1));
+  if (!SUDO.every((word, at) => argv[at] === word) || !script.includes("\n")) return undefined;
+  return `as ${String(argv[SUDO.length + 1])}: ${script.slice(script.indexOf("\n") + 1)}`;
+}

@@ -1,0 +1,155 @@
+// Owns: `pawl job import` from first to last: what a file is (source.ts), sending it (src/client/import.ts), what becomes of jobs that
+// exist (existing.ts), what is told (report.ts), and how to go on when it stops.
+
+import { randomUUID } from "node:crypto";
+import { statSync } from "node:fs";
+import { PawlError } from "../../base/errors.ts";
+import type { Client, ImportOptions, ImportProgress, RefusedLine } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { plain } from "../output.ts";
+import { bar, progress } from "../progress.ts";
+import type { Words } from "../progress.ts";
+import { readingWords } from "../flags/import-options.ts";
+import type { ReadingFlags } from "../flags/import-options.ts";
+import { typeable } from "../parser/positionals.ts";
+import { JobsOfFile } from "./extra-jobs.ts";
+import { RefusedFile } from "./imported-jobs.ts";
+import type { OnExisting, Settled } from "./existing.ts";
+import { matchedWithCluster, placeNotes } from "./match-ids.ts";
+import { readOptionsOf, zoneNotes } from "./options.ts";
+import { sourceOf } from "./source.ts";
+import type { Source } from "./source.ts";
+import { ImportTally } from "./report.ts";
+
+export type ImportFlags = GlobalOptions & ReadingFlags & {
+  readonly key?: string;
+  readonly from?: string;
+  readonly parallel?: string;
+  readonly dryRun?: boolean;
+  readonly update?: boolean;
+  readonly keep?: boolean;
+};
+
+type Sending = { readonly file: string; readonly source: Source; readonly from: number; readonly parallel: number };
+
+const LINES_MAX = 999_999_999_999;
+
+export async function runImport(file: string, flags: ImportFlags, context: Context): Promise<void> {
+  const from = numberOf(flags.from ?? "0", "--from", 0, LINES_MAX);
+  const parallel = numberOf(flags.parallel ?? "", "--parallel", 1, limits.importRequestsMax);
+  if (flags.update && flags.keep) throw new PawlError("invalid", "give only one of --update and --keep");
+  const options = readOptionsOf(flags);
+  if (file !== "-" && statSync(file, { throwIfNoEntry: false })?.isDirectory() === true) {
+    throw new PawlError("config", `${file} is a folder; import its files one at a time`);
+  }
+  const read = await sourceOf(file, flags.crontab === true, options, context).catch((error: unknown) => refuseFile(error, flags, context));
+  const { client, notes } = connected(flags, context);
+  if ("brought" in read && read.isEmpty === true) {
+    notes.push(`${file === "-" ? "standard input" : file} is empty or has only comments, so nothing was imported`);
+  }
+  const isMatched = client !== undefined && "brought" in read && read.isCrontab;
+  const matched = isMatched ? { ...read, brought: await matchedWithCluster(read.brought, client) } : read;
+  const inFile = flags.update ? new JobsOfFile(matched) : undefined;
+  const source = inFile?.source ?? matched;
+  const tally = new ImportTally(source, from);
+  if (client !== undefined) notes.push(...(await placeNotes(options.place, "brought" in source ? source.brought.jobs : [], client)));
+  for (const note of [...(flags.tz === undefined ? zoneNotes(source, options.timezone) : []), ...notes]) tally.note(note);
+  const trial = flags.dryRun ? await (await import("./dry-run/dry-run.ts")).rehearse(source, tally, client, flags, context) : undefined;
+  if (client !== undefined && trial === undefined) await send({ file, source, from, parallel }, tally, client, flags, context);
+  if (client !== undefined) for (const note of (await inFile?.notes(file, options.prefix, client)) ?? []) tally.note(note);
+  if (trial === undefined) tally.tell(flags, context);
+  else tally.tellTrial(trial.sum, trial.jobs, flags, context);
+}
+
+/** Adds the problems of a refused file's jobs, so that one try shows them all. */
+async function refuseFile(error: unknown, flags: ImportFlags, context: Context): Promise<never> {
+  if (!(error instanceof RefusedFile)) throw error;
+  const source = { brought: error.readable, isCrontab: false };
+  const tally = new ImportTally(source, 0);
+  const { checkEach } = await import("./dry-run/dry-run.ts");
+  await checkEach(source, tally, connected({ ...flags, dryRun: true }, context).client, context.io.system.wallMs());
+  const problems = [...error.message.split(";\n"), ...tally.refusals()];
+  if (flags.json || problems.length === 1) throw new PawlError("config", problems.join(";\n"), { cause: error });
+  context.io.stderr.write(problems.map((problem) => `${plain(problem)}\n`).join(""));
+  throw new PawlError("config", "nothing was imported", { cause: error });
+}
+
+/** A dry run also works without a cluster. */
+function connected(flags: ImportFlags, context: Context): { readonly client: Client | undefined; readonly notes: string[] } {
+  try {
+    return { client: context.connect(flags), notes: [] };
+  } catch (error) {
+    if (!(error instanceof PawlError) || !flags.dryRun || flags.server !== undefined) throw error;
+    return { client: undefined, notes: [`not compared with a cluster: ${error.message}`] };
+  }
+}
+
+async function send(
+  { file, source, from, parallel }: Sending, tally: ImportTally, client: Client, flags: ImportFlags, context: Context,
+): Promise<void> {
+  const stop = new AbortController();
+  context.onSignal(["SIGINT", "SIGTERM"], () => stop.abort());
+  const shown = progress(context.io, "import", wordsOf(tally, source));
+  const asked = { from, parallel, idempotencyKey: flags.key, run: randomUUID(), signal: stop.signal };
+  try {
+    for await (const step of stepsOf(source, client, asked)) {
+      await take(step, tally, flags, client, context);
+      shown.at(step.cursor - from);
+    }
+    if (stop.signal.aborted) throw new PawlError("unavailable", "the import was interrupted");
+  } catch (error) {
+    shown.end();
+    throw brokenOff(error, file, flags, tally);
+  }
+  shown.end();
+}
+
+function numberOf(text: string, flag: string, min: number, max: number): number {
+  const value = Number(text);
+  if (/^\d{1,12}$/.test(text) && value >= min && value <= max) return value;
+  throw new PawlError("invalid", `${flag}: expected a number from ${min} to ${max}, got ${JSON.stringify(text)}`);
+}
+
+function stepsOf(source: Source, { jobs }: Client, options: ImportOptions): AsyncGenerator<ImportProgress, void> {
+  if ("listed" in source) return jobs.importLines(source.listed.text, options);
+  return jobs.import(source.brought.jobs.map(({ job }) => job), options);
+}
+
+/** Jobs that exist are looked at before a step counts as done. */
+async function take(step: ImportProgress, tally: ImportTally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
+  const existing = step.errors.filter(({ code }) => code === "exists");
+  const settled = existing.length === 0 ? [] : await settleAll(existing, flags, client, io.system.wallMs());
+  tally.add(step, step.errors.filter(({ code }) => code !== "exists"), settled);
+}
+
+/** Comparing needs the checks of the API, which take a while to load. */
+async function settleAll(
+  lines: readonly RefusedLine[], { update, keep }: ImportFlags, client: Client, nowMs: number,
+): Promise<(Settled | RefusedLine)[]> {
+  const onExisting: OnExisting = update ? "update" : keep ? "keep" : "refuse";
+  const { settle } = await import("./existing.ts");
+  return settle(lines, onExisting, client, nowMs);
+}
+
+/** A bar and what is left where the size is known, else what is done. */
+function wordsOf(tally: ImportTally, source: Source): Words {
+  const bytes = "listed" in source ? source.listed.bytes : undefined;
+  return (lines, perSecond) => {
+    const { cursor, refused } = tally;
+    const rate = `${cursor} lines, ${Math.round(perSecond)} per second${refused === 0 ? "" : `, ${refused} refused`}`;
+    if (bytes === undefined || bytes === 0 || tally.bytes === 0) return rate;
+    const linesLeft = (cursor / tally.bytes) * (bytes - tally.bytes);
+    const left = lines === 0 ? "" : `, ${Math.ceil(linesLeft / perSecond)} s left`;
+    return `${bar(Math.min(1, tally.bytes / bytes))}, ${rate}${left}`;
+  };
+}
+
+/** Whatever stopped it, with the command that goes on. */
+function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: ImportTally): unknown {
+  if (!(error instanceof PawlError)) return error;
+  const own = [...(flags.key ? ["--key", flags.key] : []), ...(flags.update ? ["--update"] : []), ...(flags.keep ? ["--keep"] : [])];
+  const again = typeable(["pawl", "job", "import", file, ...own, ...readingWords(flags), "--from", String(cursor)]);
+  const done = `everything up to line ${cursor} is done (submitted ${submitted}, refused ${refused})`;
+  return new PawlError(error.code, `${error.message}; ${done}. To continue: ${again}`, { outcome: error.outcome, cause: error });
+}

@@ -1,0 +1,90 @@
+// Translates schedules of the Go library robfig/cron, which Kubernetes, Dkron and ofelia use, into schedules with the same times.
+// Syntax that the library rejects is passed on unchanged, for src/schedule to read or refuse.
+
+import { formatDuration } from "../../../base/time.ts";
+import type { Schedule } from "../../../client/index.ts";
+import { refuseEntry } from "./translation.ts";
+import type { AddNote } from "./translation.ts";
+
+export type GoDialect = {
+  readonly tool: string;
+  /** What five fields mean, if the tool accepts them. */
+  readonly five?: "minutes first" | "seconds first";
+  readonly hasSeconds: boolean;
+  /** Version 1 of the library treats a day field like `*\/2` as cron does: both day fields must match. In version 3, one is enough. */
+  readonly library: 1 | 3;
+};
+
+type Range = readonly [lowest: number, highest: number, names?: string];
+
+const RANGES: readonly Range[] = [
+  [0, 59], [0, 59], [0, 23], [1, 31], [1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"], [0, 6, "sun mon tue wed thu fri sat"],
+];
+const [DATE, WEEKDAY] = [3, 5];
+const UNIT_MS: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+const AMOUNT = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/g;
+
+/** A duration as Go writes it, like 1h30m. */
+export function goDurationMs(text: string, what: string): number {
+  if (text === "" || text.replace(AMOUNT, "") !== "") refuseEntry(`${what}: expected a duration like 1h30m, got ${JSON.stringify(text)}`);
+  return [...text.matchAll(AMOUNT)].reduce((sum, [, amount, unit = ""]) => sum + Number(amount) * (UNIT_MS[unit] ?? 0), 0);
+}
+
+/** The result has a time zone only if the text starts with one. */
+export function goSchedule(written: string, dialect: GoDialect): Schedule {
+  const [, timezone, text = ""] = /^(?:(?:CRON_)?TZ=(\S+) )?(.*)$/.exec(written.trim().replace(/\s+/g, " ")) ?? [];
+  if (text === "") refuseEntry("it has no schedule");
+  if (text.startsWith("@every ")) {
+    const seconds = Math.floor(goDurationMs(text.slice("@every ".length), "@every") / 1000);
+    return { every: formatDuration(Math.max(1, seconds) * 1000) };
+  }
+  const cron = text.startsWith("@") ? text : expressionOf(text.split(" "), dialect);
+  return timezone === undefined ? { cron } : { cron, timezone };
+}
+
+/** `timezone` is undefined if neither the entry nor the user names one. */
+export function inGoZone(schedule: Schedule, timezone: string | undefined, tool: string, note: AddNote): Schedule {
+  if (schedule.cron === undefined) {
+    note(`@every keeps its interval, but not its starting point in ${tool}: for example, 1h runs on the hour`);
+    return schedule;
+  }
+  const zone = schedule.timezone ?? timezone;
+  if (zone === undefined) note(`${tool} uses its server's time zone here, which is assumed to be UTC; use --tz to change it`);
+  if (zone === undefined || /^(?:Etc\/)?UTC$/.test(zone)) return { cron: schedule.cron };
+  // The library follows the clock: a skipped time doesn't run, and a repeated one runs twice.
+  return { cron: schedule.cron, timezone: zone, dst: { gap: "skip", overlap: "both" } };
+}
+
+function expressionOf(written: readonly string[], { tool, five, hasSeconds, library }: GoDialect): string {
+  if (written.length === 6 ? !hasSeconds : written.length !== 5 || five === undefined) {
+    const counts = [five && "5", hasSeconds && "6"].filter(Boolean).join(" or ");
+    refuseEntry(`${tool} expects ${counts} fields in a schedule, but ${JSON.stringify(written.join(" "))} has ${written.length}`);
+  }
+  const isMinutesFirst = written.length === 5 && five === "minutes first";
+  const six = isMinutesFirst ? ["0", ...written] : [...written, "*"].slice(0, 6);
+  const items = six.map((field) => field.replaceAll("?", "*").split(",").filter((item) => item !== ""));
+  const isStar = (item: string): boolean => (library === 1 ? item.startsWith("*") : /^\*(?:\/1)?$/.test(item));
+  const mustBothMatch = [DATE, WEEKDAY].some((at) => items[at]?.some(isStar));
+  const fields = items.map((own, at) => {
+    const range = RANGES[at] as Range;
+    if (at !== DATE && at !== WEEKDAY) return own.map((item) => withStep(item, range));
+    // Pawl requires both day fields to match exactly if one of them starts with a star.
+    if (mustBothMatch) return [...own.filter(isStar), ...own.filter((item) => !isStar(item)).map((item) => withStep(item, range))];
+    return own.map((item) => withStep(item.replace(/^\*/, `${range[0]}-${range[1]}`), range));
+  });
+  return fields.slice(isMinutesFirst ? 1 : 0).map((own) => own.join(",")).join(" ");
+}
+
+/** The library accepts a step that is larger than its range, and its open-ended weekdays stop at Saturday. */
+function withStep(item: string, [lowest, highest, names = ""]: Range): string {
+  const [, first, last, step] = /^(\*|\w+)(?:-(\w+))?\/(\d+)$/.exec(item) ?? [];
+  if (first === undefined) return item;
+  const valueOf = (word: string): number => {
+    const at = names.split(" ").indexOf(word.toLowerCase());
+    return at < 0 ? Number(word) : at + lowest;
+  };
+  const [from, to] = [first === "*" ? lowest : valueOf(first), last === undefined ? highest : valueOf(last)];
+  if (!(from <= to)) return item;
+  if (Number(step) > to - from + 1) return String(from);
+  return highest === 6 && first !== "*" && last === undefined ? `${from}-${to}/${step}` : item;
+}

@@ -1,0 +1,148 @@
+// Translates the pod of a Kubernetes CronJob into a container job's payload, resources and placement.
+
+import { limits } from "../../../limits.ts";
+import { isRecord, listIn, present, recordIn, textIn } from "../unknown-values.ts";
+import type { Fields } from "../unknown-values.ts";
+import { isSet, noteOthers, refuseEntry, tagOf, unlessEmpty } from "./translation.ts";
+import type { AddNote } from "./translation.ts";
+
+type SecretReference = { readonly $secret: string };
+type Variables = ReadonlyMap<string, string | SecretReference>;
+
+/** Includes what Kubernetes adds to every pod by default. */
+const POD_FIELDS = [
+  "containers", "volumes", "nodeSelector", "nodeName", "imagePullSecrets", "restartPolicy",
+  "dnsPolicy", "schedulerName", "terminationGracePeriodSeconds",
+];
+const CONTAINER_FIELDS = [
+  "name", "image", "command", "args", "workingDir", "env", "resources", "volumeMounts", "imagePullPolicy",
+  "terminationMessagePath", "terminationMessagePolicy",
+];
+const SUFFIXES: Readonly<Record<string, number>> = {
+  "": 1, m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40,
+};
+
+/** Kubernetes reads YAML 1.1, which has more words for true. */
+export function isYamlTrue(value: unknown): boolean {
+  return value === true || (typeof value === "string" && /^(?:true|y|yes|on)$/i.test(value));
+}
+
+export function podOf(pod: Fields, note: AddNote): Fields {
+  const [container, ...others] = listIn(pod, "containers");
+  if (!isRecord(container)) refuseEntry("it has no container");
+  if (others.length > 0 || isSet(pod["initContainers"])) refuseEntry("its pod has several containers, but a container job runs one");
+  if (isSet(container["envFrom"])) refuseEntry("it takes environment variables from a ConfigMap or Secret (envFrom); list them in env");
+  const image = textIn(container, "image") || refuseEntry("its container has no image");
+  note("it runs in Docker or Podman on a node, without the services, service account and Linux capabilities of a pod");
+  const policy = textIn(container, "imagePullPolicy") ?? (/:latest$|^(?:.*\/)?[^/:]+$/.test(image) ? "Always" : "IfNotPresent");
+  if (policy === "Always") note("Kubernetes pulls the image for every run, but Pawl pulls it only if the node doesn't have it");
+  if (policy === "Never") note("Kubernetes never pulls the image, but Pawl pulls it if the node doesn't have it");
+  noteOthers(pod, POD_FIELDS, note);
+  noteIgnored(pod, note);
+  noteOthers(container, CONTAINER_FIELDS, note);
+  const env = variablesOf(container, note);
+  const words = (name: string): string[] | undefined => unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env)));
+  const tags = tagsOf(pod, note);
+  return {
+    payload: present({
+      image,
+      entrypoint: words("command"),
+      command: words("args"),
+      cwd: textIn(container, "workingDir") || undefined,
+      env: unlessEmpty(Object.fromEntries(env)),
+      mounts: unlessEmpty(listIn(container, "volumeMounts").map((mount) => mountOf(recordIn(mount), pod, note))),
+      registry: registryOf(pod, note),
+    }),
+    resources: resourcesOf(recordIn(container, "resources"), note),
+    placement: tags.length === 0 ? undefined : { tags },
+  };
+}
+
+/** Every export has these fields, so only a value that somebody chose gets a note. */
+function noteIgnored(pod: Fields, note: AddNote): void {
+  const grace = textIn(pod, "terminationGracePeriodSeconds") ?? "30";
+  const own = `a stopped run is killed after ${limits.killGraceMs / 1000} seconds`;
+  if (grace !== "30") note(`not imported: terminationGracePeriodSeconds: ${grace}; ${own}`);
+  for (const [name, usual] of [["dnsPolicy", "ClusterFirst"], ["schedulerName", "default-scheduler"]] as const) {
+    const value = textIn(pod, name) ?? usual;
+    if (value !== usual) note(`not imported: ${name}: ${value}`);
+  }
+}
+
+function variablesOf(container: Fields, note: AddNote): Variables {
+  const env = new Map<string, string | SecretReference>();
+  for (const each of listIn(container, "env").filter(isRecord)) {
+    const name = textIn(each, "name") ?? "";
+    const [source] = Object.keys(recordIn(each, "valueFrom"));
+    if (source === undefined) env.set(name, expanded(textIn(each, "value") ?? "", env));
+    else if (source === "secretKeyRef") {
+      const reference = recordIn(each, "valueFrom", source);
+      const secret = `${textIn(reference, "name")}.${textIn(reference, "key")}`;
+      note(`${name} comes from the Pawl secret ${secret}, in the job's namespace`);
+      env.set(name, { $secret: secret });
+    } else refuseEntry(`the environment variable ${name} comes from a ${source}; write its value instead`);
+  }
+  return env;
+}
+
+/** $(NAME) stands for an environment variable, and $$ for a dollar sign. */
+function expanded(text: string, env: Variables): string {
+  return text.replace(/\$\$|\$\(([\w.-]+)\)/g, (whole, name?: string) => {
+    const value = name === undefined ? "$" : (env.get(name) ?? whole);
+    return typeof value === "string" ? value : refuseEntry(`${whole} puts a secret in a string; read the environment variable instead`);
+  });
+}
+
+function mountOf(mount: Fields, pod: Fields, note: AddNote): Fields {
+  const name = textIn(mount, "name");
+  const volume = recordIn(listIn(pod, "volumes").find((each) => recordIn(each)["name"] === name));
+  const path = textIn(recordIn(volume, "hostPath"), "path");
+  if (path === undefined || isSet(mount["subPathExpr"])) {
+    const kind = path === undefined ? (Object.keys(volume).find((key) => key !== "name") ?? "undefined") : "subPathExpr";
+    refuseEntry(`it mounts the volume ${name} (${kind}); only a fixed hostPath can be imported`);
+  }
+  const source = [path, textIn(mount, "subPath")].filter(Boolean).join("/");
+  note(`it mounts ${source}, which container.mounts must allow on the node`);
+  noteOthers(mount, ["name", "mountPath", "subPath", "readOnly"], note, "volumeMounts.");
+  return present({ source, target: textIn(mount, "mountPath"), read_only: isYamlTrue(mount["readOnly"]) ? true : undefined });
+}
+
+function registryOf(pod: Fields, note: AddNote): SecretReference | undefined {
+  const [name, ...others] = listIn(pod, "imagePullSecrets").map((each) => textIn(recordIn(each), "name") ?? "");
+  if (name === undefined) return undefined;
+  note(`the image is pulled with the Pawl secret ${name}, in the job's namespace; its value must be user:password`);
+  if (others.length > 0) note(`not imported: the imagePullSecrets ${others.join(", ")}`);
+  return { $secret: name };
+}
+
+/** Pawl has one number for both the limit and the reservation. Taking a request for it would kill runs that Kubernetes allowed. */
+function resourcesOf(resources: Fields, note: AddNote): Fields | undefined {
+  const limited = recordIn(resources, "limits");
+  const device = Object.keys(limited).find((name) => name.includes("/"));
+  if (device !== undefined) refuseEntry(`it needs ${device}, and a container job has no access to devices`);
+  if (isSet(resources["requests"])) note("not imported: resources.requests; a node reserves what resources.limits allows");
+  noteOthers(limited, ["cpu", "memory"], note, "resources.limits.");
+  const [cpu, bytes] = ["cpu", "memory"].map((name) => quantityOf(limited, name));
+  return unlessEmpty(present({ cpu: cpu && Math.round(cpu * 1000) / 1000, memory_mb: bytes && Math.ceil(bytes / 2 ** 20) }));
+}
+
+function quantityOf(limited: Fields, name: string): number | undefined {
+  const text = textIn(limited, name);
+  if (text === undefined) return undefined;
+  const [, amount, suffix = ""] = /^([\d.]+(?:e\d+)?)([mkMGT]|[KMGT]i)?$/.exec(text) ?? [];
+  const value = Number(amount) * (SUFFIXES[suffix] ?? 1);
+  if (Number.isNaN(value)) refuseEntry(`resources.limits.${name}: expected a quantity like 500m or 128Mi, got ${JSON.stringify(text)}`);
+  return value === 0 ? undefined : value;
+}
+
+function tagsOf(pod: Fields, note: AddNote): string[] {
+  if (isSet(recordIn(pod, "affinity", "nodeAffinity")["requiredDuringSchedulingIgnoredDuringExecution"])) {
+    refuseEntry("it chooses its nodes with nodeAffinity; use nodeSelector, which becomes tags");
+  }
+  const selector = recordIn(pod, "nodeSelector");
+  const nodes = [textIn(pod, "nodeName"), textIn(selector, "kubernetes.io/hostname")].filter(Boolean);
+  for (const node of nodes) note(`it only runs on a node named ${node}`);
+  const labels = Object.keys(selector).filter((name) => name !== "kubernetes.io/hostname");
+  const own = labels.filter((name) => name !== "kubernetes.io/os" || selector[name] !== "linux");
+  return [...new Set([...nodes.map((node) => `node:${node}`), ...own.map((name) => tagOf(name, textIn(selector, name) ?? "", note))])];
+}

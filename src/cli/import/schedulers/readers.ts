@@ -1,0 +1,54 @@
+// Hands a file, or one value of a YAML or JSON file, to the reader for the scheduler that wrote it.
+
+import { basename, dirname, resolve } from "node:path";
+import type { Brought, SourceLine } from "../imported-jobs.ts";
+import { readCompose } from "./ofelia-compose.ts";
+import { dkronJobOf, isDkron } from "./dkron.ts";
+import { refuseEventBridge } from "./eventbridge.ts";
+import type { Fields } from "../unknown-values.ts";
+import { foreignValue, isEventBridge, isOfeliaIni, isQuartzXml } from "./detect.ts";
+import { cronJobOf, isCronJob } from "./kubernetes.ts";
+import { readOfeliaIni } from "./ofelia-ini.ts";
+import { readQuartzXml } from "./quartz-xml.ts";
+import { Translations } from "./translation.ts";
+import type { TranslationOptions } from "./translation.ts";
+
+export class OtherFormats {
+  private readonly translations = new Translations();
+  private readonly text: string;
+  private readonly folder: string | undefined;
+  private readonly options: TranslationOptions;
+
+  /** `name` is the file's path, or "standard input". */
+  constructor(text: string, name: string, options: TranslationOptions) {
+    this.text = text;
+    this.folder = name === "standard input" ? undefined : basename(dirname(resolve(name)));
+    this.options = options;
+  }
+
+  /** Returns false for YAML and JSON, which are read value by value. */
+  readWhole(): boolean {
+    const read = isOfeliaIni(this.text) ? readOfeliaIni : isQuartzXml(this.text) ? readQuartzXml : undefined;
+    read?.(this.text, this.options, this.translations);
+    return read !== undefined;
+  }
+
+  /** Returns false if the value isn't another scheduler's. */
+  readValue(value: Fields, origin: SourceLine): boolean {
+    const { translations, options, text, folder } = this;
+    if ("job_type" in value) return false;
+    if (isCronJob(value)) translations.add(origin, (note) => cronJobOf(value, options, note));
+    else if (isDkron(value)) translations.add(origin, (note) => dkronJobOf(value, options, note));
+    else if (isEventBridge(value)) translations.add(origin, () => refuseEventBridge(value));
+    else if (!readCompose({ value, text, folder }, options, translations)) {
+      const reason = foreignValue(value);
+      if (reason === undefined) return false;
+      translations.refuse(origin, reason);
+    }
+    return true;
+  }
+
+  brought(): Brought {
+    return this.translations.brought();
+  }
+}

@@ -1,0 +1,126 @@
+// What the readers of other schedulers' files share: how they report a job, a note or a refusal.
+// An entry is refused if it would do other work, or run at other times or in another place. Any other difference gets a note.
+
+import { hash } from "node:crypto";
+import { PawlError } from "../../../base/errors.ts";
+import { formatDuration } from "../../../base/time.ts";
+import type { NewJob } from "../../../client/index.ts";
+import { limits } from "../../../limits.ts";
+import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
+import { isRecord } from "../unknown-values.ts";
+import type { Fields } from "../unknown-values.ts";
+
+/** For a note about every job. A longer list would only hide the note. */
+const LINES_LISTED_MAX = 10;
+
+export type TranslationOptions = {
+  /** The time zone of the old scheduler's server, if the user named it. */
+  readonly serverZone: string | undefined;
+  /** Goes before the ids of jobs whose names are only unique on one machine. */
+  readonly prefix: string;
+  /** Dkron jobs whose tags have no count run on one node, not on all. */
+  readonly isOneNode?: boolean | undefined;
+  /** Dkron's commands run as this user, unless they name one. */
+  readonly runAs?: string | undefined;
+  readonly nowMs: number;
+};
+
+/** Reports something that works differently in Pawl. */
+export type AddNote = (text: string) => void;
+
+export const NO_TIMEOUT = formatDuration(limits.timeoutMaxMs);
+const LABEL_KEY = new RegExp(`^[A-Za-z0-9._/-]{1,${limits.labelKeyMaxChars}}$`);
+
+export function refuseEntry(reason: string): never {
+  throw new PawlError("unprocessable", reason);
+}
+
+export class Translations {
+  private readonly jobs: BroughtJob[] = [];
+  private readonly refused: RefusedEntry[] = [];
+  private readonly linesOfNote = new Map<string, Set<number>>();
+  private readonly lineOfId = new Map<unknown, number>();
+
+  /** `translate` returns the job, or throws the reason why there is none. A refused entry's notes are dropped. */
+  add(origin: SourceLine, translate: (note: AddNote) => Fields): void {
+    const notes: string[] = [];
+    try {
+      const job = translate((text) => notes.push(text));
+      const earlier = this.lineOfId.get(job["job_id"]);
+      if (earlier !== undefined) refuseEntry(`the job on line ${earlier} has the same name; rename one of them`);
+      this.lineOfId.set(job["job_id"], origin.line);
+      this.jobs.push({ ...origin, job: job as NewJob });
+      if (!String(job["job_id"]).endsWith(origin.text)) notes.push(`its id is ${String(job["job_id"])}`);
+      for (const text of notes) this.note(origin.line, text);
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      this.refuse(origin, error.message);
+    }
+  }
+
+  refuse({ line, text }: SourceLine, reason: string): void {
+    this.refused.push({ line, text, reason });
+  }
+
+  note(line: number, text: string): void {
+    this.linesOfNote.set(text, (this.linesOfNote.get(text) ?? new Set<number>()).add(line));
+  }
+
+  /** A note that applies to several entries appears once, with all their lines. */
+  brought(): Brought {
+    const notes = [...this.linesOfNote].map(([text, lines]) => {
+      if (lines.size > LINES_LISTED_MAX && this.jobs.every(({ line }) => lines.has(line))) return `every job: ${text}`;
+      return `${lines.size === 1 ? "line" : "lines"} ${[...lines].join(", ")}: ${text}`;
+    });
+    return { jobs: this.jobs, refused: this.refused, notes };
+  }
+}
+
+/** Exports list every field, so an empty or zero value counts as absent. */
+export function isSet(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length > 0;
+  return isRecord(value) ? Object.keys(value).length > 0 : Boolean(value);
+}
+
+/** Names the fields that are set and that the reader doesn't know. Their values can be passwords, and aren't shown. */
+export function noteOthers(fields: Fields, known: readonly string[], note: AddNote, path = ""): void {
+  const others = Object.keys(fields).filter((name) => !known.includes(name) && isSet(fields[name]));
+  if (others.length > 0) note(`not imported: ${others.map((name) => path + name).join(", ")}`);
+}
+
+/** Undefined for an empty list or object, so that the field is left out. */
+export function unlessEmpty<T extends object>(value: T): T | undefined {
+  return Object.keys(value).length === 0 ? undefined : value;
+}
+
+export function labelsOf(labels: Fields, note: AddNote): Fields | undefined {
+  const texts = Object.entries(labels).map(([name, value]) => [name, typeof value === "string" ? value : JSON.stringify(value)] as const);
+  const kept = texts.filter(([name, value]) => LABEL_KEY.test(name) && value.length <= limits.labelValueMaxChars);
+  const fitting = kept.slice(0, limits.labelsMax);
+  noteOthers(Object.fromEntries(texts.map(([name]) => [name, true])), fitting.map(([name]) => name), note, "the label ");
+  return unlessEmpty(Object.fromEntries(fitting));
+}
+
+/** Replaces what an id or a tag can't contain. A hash keeps names in other alphabets apart. */
+export function safeName(text: string): string {
+  const whole = text.normalize();
+  const name = whole.replace(/[^A-Za-z0-9._-]+/g, "-");
+  if (/^\p{ASCII}*$/u.test(whole)) return name;
+  return [name.replace(/^-+|-+$/g, ""), hash("sha256", whole).slice(0, 6)].filter(Boolean).join("-");
+}
+
+/** Nodes have plain tags, so role=web becomes role-web. */
+export function tagOf(name: string, value: string, note: AddNote): string {
+  const tag = safeName(`${name}-${value}`);
+  note(`${name}=${value} becomes the tag ${tag}, which nodes get from worker.tags`);
+  return tag;
+}
+
+/** {"A": "b=c"} from ["A=b=c"]. */
+export function pairsOf(texts: readonly string[], separator: string, what: string): Readonly<Record<string, string>> {
+  return Object.fromEntries(texts.filter((text) => text.trim() !== "").map((text, index) => {
+    const at = text.indexOf(separator);
+    if (at < 1) refuseEntry(`item ${index + 1} of ${what} isn't of the form name${separator}value`);
+    return [text.slice(0, at).trim(), text.slice(at + 1)];
+  }));
+}

@@ -1,0 +1,231 @@
+// Owns: what a file is that somebody brings, and its way to a text with a job on each line, which is what a cluster is sent.
+// (I1) Nothing is sent of a file that is not whole text, or whose lists and objects do not end: it is read once before. What comes through
+//      a pipe is looked at as it comes.
+// - Long lists pass through piece by piece; only what has to be translated is held whole.
+
+import { createReadStream, statSync } from "node:fs";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import { lenientText } from "../../base/bytes.ts";
+import { textOfFile, utf8Pieces } from "../../base/textfile.ts";
+import type { NewJob } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import type { Context } from "../context.ts";
+import { isAnacrontab, readAnacrontab } from "./crontab/anacrontab.ts";
+import { RefusedFile } from "./imported-jobs.ts";
+import type { Brought } from "./imported-jobs.ts";
+import { isCrontab, readCrontab } from "./crontab/crontab.ts";
+import type { CrontabOptions } from "./crontab/crontab.ts";
+import { userColumnAt } from "./crontab/user-column.ts";
+import { withEachLine } from "./line-stream.ts";
+import { isRecord, listIn, recordIn } from "./unknown-values.ts";
+import type { Fields } from "./unknown-values.ts";
+import { refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
+import { JsonValues, isOnePerLine } from "./documents/json-values.ts";
+import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./placement.ts";
+import { isForeign } from "./schedulers/detect-json.ts";
+import { RUN_AS_ADVICE, jobAsUser, namedUser, runAsText } from "./run-as.ts";
+import { readTimers } from "./systemd/timer.ts";
+import { isUnitText, unitsOf } from "./systemd/unit-files.ts";
+
+type Pieces = AsyncIterable<Uint8Array>;
+type Form = "lines" | "values" | "crontab" | "anacrontab" | "units" | "document" | "unknown";
+
+/** Jobs in the words of the API, on lines of which `lineOf` knows where they stood. `bytes`: of the whole text, where that is known. */
+export type ListedSource = { readonly text: Pieces; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
+
+/** `isCrontab`: it is one machine's own file, also an anacrontab or a timer. `isEmpty`: it has only blank lines and comments. */
+export type Source =
+  | { readonly listed: ListedSource }
+  | { readonly brought: Brought; readonly isCrontab: boolean; readonly isEmpty?: boolean };
+
+/**
+ * `isOneNode`: Dkron jobs without a count run on one node. `labels` go to every job, `namespace` to those without one, and `overlap`
+ * to those that allow overlapping runs.
+ */
+export type SourceOptions = CrontabOptions & {
+  readonly isOneNode?: boolean;
+  readonly labels?: Fields | undefined;
+  readonly namespace?: string | undefined;
+  readonly overlap?: string | undefined;
+  readonly isAtMostOnce?: boolean;
+};
+
+const PIECE_BYTES = 1024 * 1024;
+const LOOK_BYTES = 64 * 1024;
+
+/** `crontab`: somebody said that it is one. */
+export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
+  const { place, prefix, labels, namespace, overlap, isAtMostOnce, runAs } = options;
+  const adjusted = <Job extends Fields>(job: Job): Job => markedJob(place === undefined ? job : placedJob(job, place), options);
+  const source = await unplaced(file, crontab, options, context).catch((error: unknown) => {
+    if (!(error instanceof RefusedFile)) throw error;
+    const { message, readable } = error;
+    throw new RefusedFile(message, { ...readable, jobs: readable.jobs.map((each) => ({ ...each, job: adjusted(each.job) })) });
+  });
+  if (runAs !== undefined && !takesRunAs(source)) {
+    throw new PawlError("invalid", "--run-as: only applies to crontabs, anacrontabs, systemd timers and Dkron's commands");
+  }
+  if (prefix !== "" && ("listed" in source || source.brought.jobs.some(({ job }) => job.job_id?.startsWith(prefix) === false))) {
+    context.io.stderr.write("note: --prefix has no effect on this kind of file; its jobs keep their own ids\n");
+  }
+  if ("listed" in source) {
+    if (!isAtMostOnce && [place, labels, namespace, overlap].every((option) => option === undefined)) return source;
+    const text = withEachLine(source.listed.text, (line) => {
+      // What isn't a job stays as it is, for the server to refuse.
+      const job = jobInLine(line);
+      return job === undefined ? line : JSON.stringify(adjusted(job));
+    });
+    return { listed: { ...source.listed, text, bytes: undefined } };
+  }
+  const wrapped = (job: NewJob): NewJob => (runAs !== undefined && source.isCrontab ? jobAsUser(job, namedUser(job) ?? runAs) : job);
+  const jobs = source.brought.jobs.map((each) => ({ ...each, job: adjusted(wrapped(each.job)) }));
+  const outdated = [...(place === undefined ? [] : Object.values(placeAdvice)), ...(runAs === undefined ? [] : [RUN_AS_ADVICE])];
+  const notes = source.brought.notes.filter((note) => !outdated.some((advice) => note.endsWith(advice)));
+  return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
+}
+
+/** Dkron's reader has wrapped its commands already. */
+function takesRunAs(source: Source): boolean {
+  if ("listed" in source) return false;
+  const { isCrontab: isOfMachine, brought: { jobs } } = source;
+  return isOfMachine || jobs.length === 0 || jobs.some(({ job }) => runAsText(listIn(recordIn(job, "payload"), "argv")) !== undefined);
+}
+
+/** Queues and calendars stay as they are. So do malformed labels, for the server to refuse. */
+function markedJob<Job extends Fields>(job: Job, { labels, namespace, overlap, isAtMostOnce }: SourceOptions): Job {
+  if (!("job_type" in job)) return job;
+  const own = job["labels"] ?? {};
+  return {
+    ...job,
+    ...(labels !== undefined && isRecord(own) && { labels: { ...own, ...labels } }),
+    ...(namespace !== undefined && { namespace: job["namespace"] ?? namespace }),
+    ...(overlap !== undefined && recursWithOverlap(job) && { overlap }),
+    // An alert that isn't retried would be lost while its receiver is down.
+    ...(isAtMostOnce && !job["alert"] && { delivery: "at_most_once" }),
+  };
+}
+
+async function unplaced(file: string, crontab: boolean, options: SourceOptions, { io }: Context): Promise<Source> {
+  const name = file === "-" ? "standard input" : file;
+  const bytes = file === "-" ? undefined : sizeOf(file);
+  const open = (): Pieces => utf8Pieces(file === "-" ? io.input() : piecesOf(file), name);
+  const { start, whole, isAll } = await begun(open());
+  if (isAll && /^\s*$/.test(start.replace(/^[ \t]*#.*$/gm, ""))) {
+    return { brought: { jobs: [], refused: [], notes: [] }, isCrontab: false, isEmpty: true };
+  }
+  const form = crontab ? "crontab" : formOf(start, file);
+  if (form === "lines" || form === "values") {
+    if (bytes === undefined) return { listed: listedOf(form, whole, name, bytes) };
+    const again = bytes > limits.importHeldMaxBytes ? open : heldOf(whole);
+    for await (const _ of listedOf(form, again(), name, bytes).text) continue; // (I1)
+    return { listed: listedOf(form, again(), name, bytes) };
+  }
+  const text = textOfFile(await collected(whole, name), name);
+  if (form === "crontab") {
+    return { brought: readCrontab(text, { ...options, userColumn: options.userColumn ?? userColumnAt(file) }), isCrontab: true };
+  }
+  if (form === "anacrontab") return { brought: readAnacrontab(text, options), isCrontab: true };
+  if (form === "units") return { brought: readTimers(await unitsOf(text, file, (path) => wholeText(path, io)), options), isCrontab: true };
+  if (form !== "document") return refuseForeign(text, name);
+  const { readDocuments } = await import("./documents/documents.ts");
+  const { namedZone: serverZone, prefix, isOneNode, runAs } = options;
+  const asked = { serverZone, prefix, isOneNode, runAs, nowMs: io.system.wallMs() };
+  return { brought: readDocuments(text, name, asked), isCrontab: false };
+}
+
+/** What a text is by its beginning; the end of its name only decides where that says nothing. */
+function formOf(start: string, file: string): Form {
+  const text = start.trimStart();
+  if (isUnitText(text)) return "units";
+  if (startsLikeOtherFormat(text)) return "document";
+  // A TOML table, not a JSON list.
+  if (/^\[\[?[a-z][\w.-]*\]\]?[ \t\r]*\n\s*[\w#]/i.test(text.replace(/^(?:#.*\s*)+/, ""))) return "unknown";
+  if (/^[{[]/.test(text)) {
+    if (isForeign(text)) return "document";
+    return isOnePerLine(text) ? "lines" : "values";
+  }
+  if (text === "" || /\.(?:ndjson|jsonl)$/i.test(file)) return "lines";
+  const lines = text.replace(/\r\n?/g, "\n");
+  if (isAnacrontab(lines)) return "anacrontab";
+  if (isCrontab(lines) || userColumnAt(file) !== undefined) return "crontab";
+  return /^(?:---|- |[{[]|[\w.-]+:(?:\s|$))/.test(lines.replace(/^(?:#.*)?\n/gm, "")) ? "document" : "unknown";
+}
+
+function listedOf(form: "lines" | "values", text: Pieces, name: string, bytes: number | undefined): ListedSource {
+  if (form === "lines") return { text, bytes, lineOf: (line) => line };
+  const values = new JsonValues(name);
+  return { text: valuesOf(text, values), bytes, lineOf: (line) => values.lines[line - 1] ?? line };
+}
+
+async function* valuesOf(text: Pieces, values: JsonValues): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const piece of text) yield values.cut(piece);
+  yield values.end();
+}
+
+/** The first part as text, and all of it once more. */
+async function begun(pieces: Pieces): Promise<{ start: string; whole: Pieces; isAll: boolean }> {
+  const iterator = pieces[Symbol.asyncIterator]();
+  const first: Uint8Array[] = [];
+  let length = 0;
+  while (length < LOOK_BYTES) {
+    const { value, done } = await iterator.next();
+    if (done === true) break;
+    first.push(value);
+    length += value.length;
+  }
+  const whole = async function* (): AsyncGenerator<Uint8Array, void, undefined> {
+    yield* first;
+    for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) yield next.value;
+  };
+  return { start: lenientText(Buffer.concat(first).subarray(0, LOOK_BYTES)), whole: whole(), isAll: length < LOOK_BYTES };
+}
+
+/** What is not too long is kept from the first reading on. */
+function heldOf(pieces: Pieces): () => Pieces {
+  const held: Uint8Array[] = [];
+  let isRead = false;
+  return async function* () {
+    if (isRead) return yield* held;
+    for await (const piece of pieces) {
+      held.push(piece);
+      yield piece;
+    }
+    isRead = true;
+  };
+}
+
+/** All of a file that is no list of jobs; "-" for standard input. */
+export async function wholeText(file: string, io: Context["io"], mend = (bytes: Uint8Array): Uint8Array => bytes): Promise<string> {
+  const name = file === "-" ? "standard input" : file;
+  return textOfFile(mend(await collected(file === "-" ? io.input() : piecesOf(file), name, "")), name);
+}
+
+async function collected(
+  pieces: Pieces, name: string, otherwise = "; only a JSON list of jobs can be that large",
+): Promise<Uint8Array> {
+  const all: Uint8Array[] = [];
+  let length = 0;
+  for await (const piece of pieces) {
+    length += piece.length;
+    if (length > limits.importDocumentMaxBytes) {
+      const most = `${limits.importDocumentMaxBytes} bytes`;
+      throw new PawlError("config", `${name} is larger than ${most}${otherwise}`);
+    }
+    all.push(piece);
+  }
+  return Buffer.concat(all);
+}
+
+async function* piecesOf(file: string): AsyncGenerator<Uint8Array, void, undefined> {
+  try {
+    yield* createReadStream(file, { highWaterMark: PIECE_BYTES });
+  } catch (error) {
+    throw new PawlError("config", `${file}: cannot be read (${messageOf(error).split(":", 1)[0]})`, { cause: error });
+  }
+}
+
+/** Undefined for what is no file that can be read twice. */
+function sizeOf(file: string): number | undefined {
+  const found = statSync(file, { throwIfNoEntry: false });
+  return found?.isFile() === true ? found.size : undefined;
+}

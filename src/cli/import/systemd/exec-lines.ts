@@ -1,0 +1,117 @@
+// The command lines of a systemd service as a shell job runs them: their quoting, specifiers and variables (systemd.service(5)).
+// systemd uses no shell, so whatever it passes on literally is quoted for sh.
+
+import { lenientText } from "../../../base/bytes.ts";
+import { unreadable } from "../cron-fields.ts";
+import type { SystemdUnit } from "./unit-files.ts";
+
+/** Literal text, or a piece of shell that expands on the node. */
+type Piece = string | { readonly shell: string };
+export type UnitCommand = { readonly words: readonly (readonly Piece[])[]; readonly mayFail: boolean };
+
+const ESCAPES: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v", s: " " };
+const WORD = /\s*((?:[^\s"'\\]|\\.?|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')+)\s*/gy;
+const QUOTED = /\\.|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'/g;
+const ON_THE_NODE: Readonly<Record<string, string>> = {
+  H: '"$(uname -n)"', l: '"$(uname -n | cut -d. -f1)"', v: '"$(uname -r)"', m: '"$(cat /etc/machine-id)"',
+};
+const OF_SYSTEM: Readonly<Record<string, string>> = {
+  h: "/root", u: "root", U: "0", g: "root", G: "0", t: "/run", S: "/var/lib", C: "/var/cache", L: "/var/log", E: "/etc",
+};
+const OF_USER: Readonly<Record<string, string>> = {
+  h: '"$HOME"', u: '"$USER"', U: '"$(id -u)"', g: '"$(id -gn)"', G: '"$(id -g)"', t: '"/run/user/$(id -u)"', C: '"$HOME/.cache"',
+  E: '"$HOME/.config"',
+};
+
+/** As they are written, with their quotes. */
+function rawWords(text: string): string[] {
+  const words = [...text.matchAll(WORD)];
+  if (words.map(([whole]) => whole).join("") !== text) throw unreadable("a quote isn't closed");
+  return words.map(([, word = ""]) => word);
+}
+
+function unescaped(raw: string): string {
+  const bare = raw.replace(QUOTED, (all, double?: string, single?: string) => double ?? single ?? all);
+  return bare.replace(/(?:\\x[\da-f]{2}|\\[0-3][0-7]{2})+|\\u[\da-f]{4}|\\./gi, (escape) => {
+    const char = escape.slice(1);
+    if (char.length === 1) return ESCAPES[char] ?? ("\\\"'".includes(char) ? char : escape);
+    if (/^u/i.test(char)) return String.fromCharCode(Number.parseInt(char.slice(1), 16));
+    return lenientText(Uint8Array.from(char.split("\\"), (code) => Number(/^x/i.test(code) ? `0${code}` : `0o${code}`)));
+  });
+}
+
+export function unitWords(text: string): string[] {
+  return rawWords(text).map(unescaped);
+}
+
+function specified(letter: string, { name, isOfUser }: SystemdUnit): Piece {
+  const stem = name.replace(/\.\w+$/, "");
+  const [prefix = "", instance = ""] = stem.split("@");
+  const asPath = (text: string): string => unescaped(text.replaceAll("-", "/"));
+  const last = prefix.slice(prefix.lastIndexOf("-") + 1);
+  const known: Readonly<Record<string, string>> = {
+    "%": "%", n: name, N: stem, p: prefix, P: asPath(prefix), i: instance, I: asPath(instance), j: last, J: asPath(last),
+    f: `/${asPath(instance || prefix)}`.replace("//", "/"), T: "/tmp", V: "/var/tmp", ...(isOfUser ? {} : OF_SYSTEM),
+  };
+  const shell = ON_THE_NODE[letter] ?? (isOfUser ? OF_USER[letter] : undefined);
+  const piece = shell === undefined ? known[letter] : { shell };
+  if (piece === undefined) throw unreadable(`the specifier %${letter} isn't supported; write out its value, or %% for a percent sign`);
+  return piece;
+}
+
+/** `hasVariables`: ${NAME} and $$ count too. */
+function piecesOf(text: string, unit: SystemdUnit, hasVariables: boolean): Piece[] {
+  return text.split(hasVariables ? /(%[%A-Za-z\d]|\$\$|\$\{[A-Za-z_]\w*\})/ : /(%[%A-Za-z\d])/).map((part, at) => {
+    if (at % 2 === 0) return part;
+    if (part.startsWith("%")) return specified(part.slice(1), unit);
+    return part === "$$" ? "$" : { shell: `"${part}"` };
+  }).filter((piece) => piece !== "");
+}
+
+/** Undefined if only the node knows a part of it. */
+function literalOf(pieces: readonly Piece[]): string | undefined {
+  return pieces.every((piece) => typeof piece === "string") ? pieces.join("") : undefined;
+}
+
+function shellOf(pieces: readonly Piece[]): string {
+  const quoted = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+  const literal = literalOf(pieces);
+  if (literal !== undefined) return quoted(literal);
+  return pieces.map((piece) => (typeof piece === "string" ? quoted(piece) : piece.shell)).join("");
+}
+
+/** A value with its specifiers filled in: as text if they are all known here, and for sh. */
+export function unitText(text: string, unit: SystemdUnit): { readonly literal: string | undefined; readonly shell: string } {
+  const pieces = piecesOf(text, unit, false);
+  return { literal: literalOf(pieces), shell: shellOf(pieces) };
+}
+
+/** One line can hold several commands, with a lone ; between them. */
+export function unitCommandsOf(line: string, unit: SystemdUnit): UnitCommand[] {
+  const commands: string[][] = [[]];
+  for (const raw of rawWords(line)) {
+    if (raw === ";") commands.push([]);
+    else commands.at(-1)?.push(raw === "\\;" ? ";" : unescaped(raw));
+  }
+  return commands.filter((words) => words.length > 0).map(([first = "", ...args]) => {
+    const [, prefixes = "", program = ""] = /^([-@:+!|]*)(.*)$/s.exec(first) ?? [];
+    if (/[@|]/.test(prefixes)) throw unreadable(`the prefix ${/[@|]/.exec(prefixes)?.[0]} isn't supported`);
+    if (program === "") throw unreadable("the program is missing");
+    const hasVariables = !prefixes.includes(":");
+    // A word that is only $NAME is split at white space, in sh as in systemd.
+    const wordOf = (word: string): Piece[] =>
+      hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : piecesOf(word, unit, hasVariables);
+    return { words: [piecesOf(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };
+  });
+}
+
+/** Undefined if it needs a shell. */
+export function argvOf({ words, mayFail }: UnitCommand): string[] | undefined {
+  const argv = words.map(literalOf);
+  return mayFail || !argv.every((word) => word !== undefined) ? undefined : argv;
+}
+
+export function commandLineOf({ words, mayFail }: UnitCommand): string {
+  const line = words.map(shellOf).join(" ");
+  return mayFail ? `{ ${line} || true; }` : line;
+}

@@ -1,0 +1,145 @@
+// Owns: the plan of a cluster from `pawl cluster init`, its changes, and the settings files that follow from it.
+// (P1) Adding, moving or removing a machine leaves the other machines' files as they are, so reinstalling those restarts nothing.
+
+import { isIP } from "node:net";
+import { formatAddress } from "../../base/address.ts";
+import { PawlError } from "../../base/errors.ts";
+import { allKeys } from "../../config/keys.ts";
+import { variableOf } from "../../config/place.ts";
+import { limits } from "../../limits.ts";
+import { places } from "./service.ts";
+
+export type MachineAddress = { readonly id: string; readonly host: string };
+
+export type PlannedMachine = MachineAddress & {
+  /** It joins a running cluster, and never forms one. */
+  readonly join?: true;
+  /** The members in its settings, if they aren't the plan's machines (P1). */
+  readonly members?: readonly MachineAddress[];
+  /** These override the plan's. */
+  readonly settings?: PlannedSettings | undefined;
+};
+
+export type SettingValue = string | number | boolean | readonly string[];
+/** By their path. */
+export type PlannedSettings = Readonly<Record<string, SettingValue>>;
+
+/** What the user asked for. It is kept in the folder, so that a later run needs only what changes. */
+export type ClusterPlan = {
+  readonly name: string;
+  readonly machines: readonly PlannedMachine[];
+  readonly apiPort: number;
+  readonly peerPort: number;
+  readonly shell: boolean;
+  readonly shellUser?: string | undefined;
+  readonly allowAddresses?: readonly string[] | undefined;
+  readonly emailUrl?: string | undefined;
+  readonly emailFrom?: string | undefined;
+  /** Further settings for every machine. */
+  readonly settings?: PlannedSettings | undefined;
+};
+
+/** What `pawl install --from` takes from a machine's folder. */
+export const INSTALLED_FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
+
+/** In a machine's folder once the machines have changed: all their URLs, one per line. It's never installed (P1). */
+export const SERVERS_FILE = "servers";
+
+export function serversOf({ machines, apiPort }: ClusterPlan): readonly string[] {
+  return machines.map(({ host }) => new URL(`https://${formatAddress({ host, port: apiPort })}`).origin);
+}
+
+export function withMachine(machines: readonly PlannedMachine[], added: MachineAddress): readonly PlannedMachine[] {
+  const { id, host } = added;
+  const namesake = machines.find((each) => each.id.toLowerCase() === id.toLowerCase());
+  if (namesake?.join === true && namesake.id === id && namesake.host === host) return machines;
+  if (namesake !== undefined) {
+    const ways = "To change its address, use --move. To replace it, use --remove first";
+    throw new PawlError("exists", `${namesake.id} already has a folder, for ${namesake.host}. ${ways}`);
+  }
+  const others = othersThan(added, machines);
+  if (others.length >= limits.nodesMax) throw new PawlError("invalid", `a cluster can have up to ${limits.nodesMax} machines`);
+  return byName([...others, { id, host, join: true, members: byName([...others, added]).map(addressOf) }]);
+}
+
+export function withAddress(machines: readonly PlannedMachine[], moved: MachineAddress): readonly PlannedMachine[] {
+  const machine = machineNamed(moved.id, machines);
+  if (machine.host === moved.host) return machines;
+  const others = othersThan(moved, machines);
+  return byName([...others, { ...machine, ...moved, members: byName([...others, moved]).map(addressOf) }]);
+}
+
+export function withoutMachine(machines: readonly PlannedMachine[], id: string): readonly PlannedMachine[] {
+  const others = othersThan(machineNamed(id, machines), machines);
+  if (others.length === 0) throw new PawlError("invalid", `${id} is the only machine; to remove the cluster, use \`pawl uninstall\``);
+  return others;
+}
+
+export function byName<Machine extends MachineAddress>(machines: readonly Machine[]): readonly Machine[] {
+  return machines.toSorted((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
+}
+
+export function machineNamed(id: string, machines: readonly PlannedMachine[]): PlannedMachine {
+  const found = machines.find((each) => each.id === id);
+  if (found !== undefined) return found;
+  throw new PawlError("not_found", `there is no machine ${id}; the machines are ${machines.map((each) => each.id).join(", ")}`);
+}
+
+/** (P1) */
+function othersThan({ id, host }: MachineAddress, machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
+  const others = machines.filter((each) => each.id !== id);
+  const neighbor = others.find((each) => each.host === host);
+  if (neighbor !== undefined) throw new PawlError("exists", `${host} is the address of ${neighbor.id}; first use --remove ${neighbor.id}`);
+  return others.map((each) => ({ ...each, members: each.members ?? machines.map(addressOf) }));
+}
+
+function addressOf({ id, host }: MachineAddress): MachineAddress {
+  return { id, host };
+}
+
+/** By their names in the machine's folder. */
+export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<string, string> {
+  const url = plan.emailUrl === undefined ? "" : `PAWL_EMAIL_URL='${new URL(plan.emailUrl).href.replaceAll("'", "%27")}'\n`;
+  const secrets = furtherSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);
+  const environment = `# Settings that contain passwords. Only root can read this file.\n${url}${secrets.join("")}`;
+  return new Map([["pawl.toml", tomlOf(plan, machine)], ["environment", environment]]);
+}
+
+function furtherSettings(plan: ClusterPlan, own: PlannedMachine, areSecret: boolean): readonly (readonly [string, SettingValue])[] {
+  return allKeys.flatMap(({ path, isSecret = false }) => {
+    const value = own.settings?.[path] ?? plan.settings?.[path];
+    return value === undefined || isSecret !== areSecret ? [] : [[path, value] as const];
+  });
+}
+
+function tomlOf(plan: ClusterPlan, own: PlannedMachine): string {
+  const { name, machines, apiPort, peerPort, shell, shellUser, allowAddresses, emailFrom } = plan;
+  const tables = new Map<string, string>();
+  const set = (path: string, value: SettingValue, comment = ""): void => {
+    const [table = "", key] = path.split(".");
+    tables.set(table, `${tables.get(table) ?? `[${table}]\n`}${comment}${key} = ${JSON.stringify(value)}\n`);
+  };
+  set("node.id", own.id);
+  set("node.data_dir", places.data);
+  set("auth.admin_token_file", places.token);
+  // Many systems resolve their own host name to a loopback address, where no other machine would reach the node.
+  if (isIP(own.host) === 0 && own.host !== "localhost") {
+    set("api.listen", `0.0.0.0:${apiPort}`);
+    set("peer.listen", `0.0.0.0:${peerPort}`);
+  }
+  if (allowAddresses !== undefined) set("http.allow_addresses", allowAddresses);
+  if (shell) {
+    set("shell.enabled", true);
+    set("shell.user", shellUser ?? places.jobsUser);
+  }
+  if (emailFrom !== undefined) set("email.from", emailFrom, `# The mail server is in ${places.environment}.\n`);
+  for (const [path, value] of furtherSettings(plan, own, false)) set(path, value);
+  set("cluster.name", name);
+  if (own.join === true) set("cluster.join", true);
+  const members = (own.members ?? machines).map(({ id, host }) => {
+    const [peer, api] = [peerPort, apiPort].map((port) => formatAddress({ host, port }));
+    return `[[cluster.members]]\nid = "${id}"\npeer = "${peer}"\napi = "${api}"\n`;
+  });
+  const heading = `# Settings of ${own.id}. \`pawl start --help\` lists all settings. Restart the service after a change.`;
+  return [heading, ...tables.values(), ...members].join("\n");
+}

@@ -1,0 +1,226 @@
+// Owns: what `pawl install --from` changes on a machine, given a folder of `pawl cluster init`.
+// (R1) Everything that can be refused is refused before the first change.
+// (R2) A file is replaced only if it still is what was last installed, so edits on the machine survive. The receipt has the hashes.
+// (R3) The receipt is marked as pending until the service has started, so the next run completes one that broke off.
+
+import { X509Certificate, createHash } from "node:crypto";
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { PawlError } from "../../base/errors.ts";
+import { readAdminToken } from "../../config/admin-token.ts";
+import { apiUrlsOf, loadConfig, shellUserOf } from "../../config/config.ts";
+import type { Config } from "../../config/config.ts";
+import { checkIdentity } from "../../config/identity.ts";
+import { checkCertificates, hangsOn } from "../../net/certificatecheck.ts";
+import { loadTls } from "../../net/certificates.ts";
+import type { TlsMaterial } from "../../net/certificates.ts";
+import { INSTALLED_FILES, SERVERS_FILE } from "./cluster-plan.ts";
+import { places, variablesIn } from "./service.ts";
+import type { Form } from "./service.ts";
+import type { Machine } from "./machine.ts";
+import { managers } from "./service-managers.ts";
+import type { ManagerKind } from "./service-managers.ts";
+import { commandStep, formOf, programSteps, refuseWorker, userSteps } from "./plan.ts";
+import type { InstallStep } from "./plan.ts";
+
+/** A machine's folder, read and checked. */
+export type MachineFolder = {
+  readonly path: string;
+  readonly config: Config;
+  readonly tls: TlsMaterial;
+  readonly token: string;
+  readonly server: string;
+  /** The current machines, if the members in the settings may be outdated. */
+  readonly servers: readonly string[];
+  readonly jobsUser: string | undefined;
+};
+
+export type FolderPlan = {
+  readonly steps: readonly InstallStep[];
+  readonly left: readonly string[];
+  /** Starts the service, or restarts it if what it reads at startup has changed. Undefined if it runs as it should. */
+  readonly start: "start" | "restart" | undefined;
+  readonly hasNewCertificates: boolean;
+  /** Whether the service has never started here. */
+  readonly isFirst: boolean;
+  /** To be called once the service has started. */
+  finish(): void;
+};
+
+export type WantedFile = Pick<Form, "file" | "text" | "mode">;
+type Receipt = Readonly<Record<string, string>>;
+
+export const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
+const TLS = `${places.data}/tls`;
+const PURGE = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
+
+export function readFolder(path: string, nowMs: number): MachineFolder {
+  if (existsSync(join(path, "ca-key.pem"))) {
+    throw new PawlError("config", `--from: ${path} is the whole cluster's folder; use this machine's folder inside it`);
+  }
+  const missing = INSTALLED_FILES.find((name) => !existsSync(join(path, name)));
+  if (missing !== undefined) {
+    throw new PawlError("config", `--from: ${join(path, missing)} is missing; use a machine's folder from \`pawl cluster init\``);
+  }
+  const tls = loadTls(path) as TlsMaterial;
+  const tokenFile = join(path, "admin.token");
+  const sources = { file: join(path, "pawl.toml"), flags: {}, env: variablesIn(readFileSync(join(path, "environment"), "utf8")) };
+  const serversFile = join(path, SERVERS_FILE);
+  const servers = existsSync(serversFile) ? readFileSync(serversFile, "utf8").split("\n").filter((line) => URL.canParse(line)) : [];
+  // The settings are checked as a node would, before there is a data directory or a user for jobs.
+  const dataDir = mkdtempSync(join(tmpdir(), "pawl-install-"));
+  try {
+    symlinkSync(path, join(dataDir, "tls"));
+    const config = loadConfig({ ...sources, flags: { "data-dir": dataDir, "auth-admin-token-file": tokenFile, "shell-enabled": "false" } });
+    checkCertificates(path, tls, { cluster: config.cluster.name, node: config.node.id }, nowMs);
+    const token = readAdminToken(tokenFile);
+    return { path, config, tls, token, server: apiUrlsOf(sources, true).own, servers, jobsUser: shellUserOf(sources) };
+  } finally {
+    rmSync(dataDir, { recursive: true });
+  }
+}
+
+export function formFor(kind: ManagerKind, { jobsUser }: MachineFolder, { program }: Machine): Form {
+  return formOf(kind, { ...program, ...(program.isPacked && { argv: [places.program] }), jobsUser });
+}
+
+/** (R1) */
+export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
+  refuseWorker(machine);
+  const receipt = receiptOf(machine, places.receipt);
+  await refuseStrangers(folder, machine, receipt === undefined);
+  const manager = managers[kind];
+  const textOf = (name: string): string => readFileSync(join(folder.path, name), "utf8");
+  const wanted = [
+    { file: places.settings, text: textOf("pawl.toml"), mode: 0o644 },
+    { file: places.environment, text: textOf("environment"), mode: 0o600 },
+    { file: places.token, text: textOf("admin.token"), mode: 0o600 },
+    formFor(kind, folder, machine),
+  ];
+  const left: string[] = [];
+  const certificates = certificateSteps(folder, machine, left);
+  const files = wanted.flatMap((each) => fileSteps(each, receipt, machine, left));
+  const hashes = Object.fromEntries(wanted.map(({ file, text }) => [file, hashOf(text)]));
+  const isChanged = files.length > 0 || receipt?.["pending"] !== undefined || wanted.some(({ file }) => receipt?.[file] !== hashes[file]);
+  const isRunning = machine.ask(manager.isRunning) !== undefined;
+  const start = isRunning ? (isChanged ? "restart" : undefined) : "start";
+  const isFirst = receipt === undefined || receipt["pending"] === "install";
+  const record = (pending?: string): void =>
+    machine.replace(places.receipt, `${JSON.stringify({ ...hashes, pending }, undefined, 2)}\n`, 0o600);
+  const recording = { what: `write ${places.receipt}`, run: () => record(isFirst ? "install" : "restart") };
+  const accounts = accountSteps(folder.jobsUser, machine, "shell.user");
+  const steps = [...executableSteps(machine, receipt, left), ...accounts, ...certificates, ...files];
+  if (start !== undefined) steps.push(recording);
+  return { steps, left, start, hasNewCertificates: certificates.length > 0, isFirst, finish: () => record() };
+}
+
+/** Whatever else the folder brings stays out, so a running node is never restarted. */
+export async function planCertificates(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
+  refuseWorker(machine);
+  if (!machine.has(managers[kind].file)) throw new PawlError("conflict", "no node is installed here; run this without --certificates");
+  await refuseStrangers(folder, machine, false);
+  const left: string[] = [];
+  const steps = certificateSteps(folder, machine, left);
+  // An expired certificate may have kept it from starting.
+  const start = machine.ask(managers[kind].isRunning) === undefined ? "start" : undefined;
+  return { steps, left, start, hasNewCertificates: steps.length > 0, isFirst: false, finish: () => undefined };
+}
+
+async function refuseStrangers({ path, config: { node, cluster }, tls }: MachineFolder, machine: Machine, isNew: boolean): Promise<void> {
+  const host = cluster.members.find(({ id }) => id === node.id)?.peer.host ?? "";
+  if (!(await machine.isAt(host))) {
+    const isHere = await Promise.all(cluster.members.map(({ peer }) => machine.isAt(peer.host)));
+    const own = cluster.members[isHere.indexOf(true)]?.id;
+    const here = own === undefined ? `has ${machine.addresses.join(", ") || "no network address"}` : `is ${own}; install that folder here`;
+    throw new PawlError("conflict", `${path} is for ${node.id} at ${host}, but this machine ${here}`);
+  }
+  try {
+    checkIdentity(machine.at(places.data), cluster.name, node.id);
+  } catch (error) {
+    throw error instanceof PawlError ? new PawlError("conflict", `${error.message}. ${PURGE}`, { cause: error }) : error;
+  }
+  const trusted = machine.read(`${TLS}/ca.pem`);
+  const isStranger = trusted === undefined
+    ? isNew && machine.has(`${places.data}/identity.json`)
+    : !hangsOn(trusted, new X509Certificate(tls.cert));
+  if (isStranger) throw new PawlError("conflict", `this machine belongs to a different cluster than ${path}. ${PURGE}`);
+}
+
+export function receiptOf(machine: Machine, file: string): Receipt | undefined {
+  const text = machine.read(file);
+  try {
+    return text === undefined ? undefined : { ...(JSON.parse(text) as Receipt) };
+  } catch (error) {
+    throw new PawlError("conflict", `${file} is damaged; delete it and run this again`, { cause: error });
+  }
+}
+
+export function hashOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
+export function writeStep(machine: Machine, { file, text, mode }: WantedFile): InstallStep {
+  const run = (): void => {
+    machine.makeFolder("/etc/pawl", 0o755);
+    machine.replace(file, text, mode);
+  };
+  return { what: `write ${file}`, run };
+}
+
+/** (R2) */
+export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, machine: Machine, left: string[]): readonly InstallStep[] {
+  const { file, text } = wanted;
+  const present = machine.read(file);
+  if (present === text) return [];
+  if (present === undefined || hashOf(present) === receipt?.[file]) return [writeStep(machine, wanted)];
+  if (hashOf(text) !== receipt?.[file]) {
+    throw new PawlError("conflict", `${file} has changes that installing would overwrite; move it away and run this again`);
+  }
+  left.push(`Kept your changes to ${file}.`);
+  return [];
+}
+
+/** An old folder must not bring back certificates that have been renewed since. */
+function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string[]): readonly InstallStep[] {
+  const present = machine.read(`${TLS}/node.pem`);
+  const issuedAtMs = (text: string): number => Date.parse(new X509Certificate(text).validFrom);
+  if (present?.includes("-----END CERTIFICATE-----") === true && issuedAtMs(present) > issuedAtMs(tls.cert)) {
+    left.push(`Kept the certificate in ${TLS}, which is newer than the folder's.`);
+    return [];
+  }
+  // During a change of CA, the machine's file has both.
+  const ca = machine.read(`${TLS}/ca.pem`) ?? tls.ca;
+  const files = [
+    { file: `${TLS}/ca.pem`, text: ca, mode: 0o644 },
+    // The node's user can make its ca.pem a link to any file.
+    { file: places.authority, text: ca.match(CERTIFICATE)?.join("") ?? "", mode: 0o644 },
+    { file: `${TLS}/node-key.pem`, text: tls.key, mode: 0o600 },
+    { file: `${TLS}/node.pem`, text: tls.cert, mode: 0o644 },
+  ];
+  const folder = machine.has(TLS) ? [] : [{ what: `create ${TLS}`, run: () => machine.makeFolder(TLS, 0o700) }];
+  return [...folder, ...files.filter(({ file, text }) => machine.read(file) !== text).map((each) => writeStep(machine, each))];
+}
+
+/** Upgrades have their own procedure, so the installed program is never replaced. */
+export function executableSteps(machine: Machine, receipt: Receipt | undefined, left: string[]): readonly InstallStep[] {
+  const { program } = places;
+  if (!machine.program.isPacked) return programSteps(machine);
+  if (!machine.has(program)) return [{ what: `copy this program to ${program}`, run: () => machine.copyProgram(program) }];
+  if (machine.isThisProgram(program)) return [];
+  if (receipt === undefined) throw new PawlError("conflict", `${program} is a different build of Pawl; remove it and run this again`);
+  left.push(`Kept ${program}, which differs from this program. To upgrade, replace it and restart the service.`);
+  return [];
+}
+
+/** `setting`: what named the user. */
+export function accountSteps(jobsUser: string | undefined, machine: Machine, setting: string): readonly InstallStep[] {
+  const { user, data, jobsHome } = places;
+  if (jobsUser !== places.jobsUser) {
+    if (jobsUser === undefined || machine.hasUser(jobsUser)) return userSteps(machine, user, data);
+    throw new PawlError("config", `${setting}: this machine has no user ${jobsUser}; create it and run this again`);
+  }
+  const makeHome = ["install", "-d", "-m", "750", "-o", jobsUser, "-g", jobsUser, jobsHome];
+  const home = machine.has(jobsHome) ? [] : [commandStep(machine, makeHome)];
+  return [...userSteps(machine, user, data), ...userSteps(machine, jobsUser, jobsHome), ...home];
+}

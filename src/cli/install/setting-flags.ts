@@ -1,0 +1,99 @@
+// Owns: `--set`, `--unset` and `--only` of `pawl cluster init`. Each value is checked as a node would check it.
+
+import { isAbsolute } from "node:path";
+import { PawlError } from "../../base/errors.ts";
+import { allKeys, keys } from "../../config/keys.ts";
+import type { KeySpec } from "../../config/keys.ts";
+import { loginOf } from "../../config/login.ts";
+import { flagOf, shown } from "../../config/place.ts";
+import { settingOf } from "../../config/settings.ts";
+import { typedHidden } from "../auth/password-prompt.ts";
+import type { Io } from "../output.ts";
+import { machineNamed } from "./cluster-plan.ts";
+import type { ClusterPlan, SettingValue, PlannedSettings } from "./cluster-plan.ts";
+
+export type SettingFlags = { readonly set?: readonly string[]; readonly unset?: readonly string[]; readonly only?: string };
+
+/** The flags that set these instead. */
+const OWN_FLAGS: ReadonlyMap<KeySpec, string> = new Map([
+  [keys.clusterName, "--name"], [keys.apiListen, "--api-port"], [keys.peerListen, "--peer-port"], [keys.join, "--add"],
+  [keys.members, "--add"], [keys.shellEnabled, "--shell or --no-shell"], [keys.shellUser, "--shell-user"],
+  [keys.allowAddresses, "--http-allow-addresses"], [keys.emailUrl, "--email-url"], [keys.emailFrom, "--email-from"],
+]);
+const FIXED: readonly KeySpec[] = [keys.nodeId, keys.dataDir, keys.adminTokenFile, keys.shards, keys.plugins];
+
+/** Without `--only`, a change also replaces the machines' own values, so that it holds everywhere. */
+export async function withSettings(plan: ClusterPlan, { set = [], unset = [], only }: SettingFlags, io: Io): Promise<ClusterPlan> {
+  const chosen = only?.split(",").map((id) => machineNamed(id.trim(), plan.machines));
+  if (chosen !== undefined && set.length + unset.length === 0) throw new PawlError("invalid", "--only needs --set or --unset");
+  const given: Record<string, SettingValue> = {};
+  for (const word of set) {
+    const [, path = "", typed] = /^([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    const key = keyAt(path, "--set");
+    const text = typed ?? (key.isSecret === true ? await typedHidden(io, `${path}: `) : undefined);
+    if (text === undefined) throw new PawlError("invalid", `--set ${path} needs a value, like ${path}=${key.example}`);
+    given[path] = valueOf(key, text);
+  }
+  const both = unset.find((path) => Object.hasOwn(given, path));
+  if (both !== undefined) throw new PawlError("invalid", `${both} is in both --set and --unset; give only one`);
+  const paths = [...unset.map((path) => keyAt(path, "--unset").path), ...Object.keys(given)];
+  const changed = (before: PlannedSettings = {}, added: PlannedSettings = {}): PlannedSettings | undefined => {
+    const kept = Object.entries(before).filter(([path]) => path in added || !paths.includes(path));
+    const after = { ...Object.fromEntries(kept), ...added };
+    return Object.keys(after).length === 0 ? undefined : after;
+  };
+  if (chosen === undefined) {
+    const machines = plan.machines.map((each) => ({ ...each, settings: changed(each.settings) }));
+    return checkedLogin({ ...plan, machines, settings: changed(plan.settings, given) }, paths);
+  }
+  const shared = unset.find((path) => plan.settings?.[path] !== undefined && chosen.some((each) => each.settings?.[path] === undefined));
+  if (shared !== undefined) {
+    throw new PawlError("invalid", `${shared} is set for all machines; unset it without --only, or use --set to give these another value`);
+  }
+  const machines = plan.machines.map((each) => (chosen.includes(each) ? { ...each, settings: changed(each.settings, given) } : each));
+  return checkedLogin({ ...plan, machines }, paths);
+}
+
+/** These settings only work together. */
+function checkedLogin(plan: ClusterPlan, changed: readonly string[]): ClusterPlan {
+  const together = [keys.loginIssuer, keys.loginClientId, keys.loginDashboardUrl, keys.alertsDashboardUrl].map(({ path }) => path);
+  if (!together.some((path) => changed.includes(path))) return plan;
+  for (const { settings } of plan.machines) {
+    const all = { ...plan.settings, ...settings };
+    const flags = Object.fromEntries(together.map((path) => [flagOf(path).slice(2), all[path]?.toString()]));
+    try {
+      loginOf({ toml: undefined, env: {}, flags }, ({ value }) => value);
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      throw new PawlError("invalid", `${error.field} is required for company login; set it with --set in the same command`);
+    }
+  }
+  return plan;
+}
+
+function keyAt(path: string, flag: string): KeySpec {
+  const key = allKeys.find((each) => each.path === path);
+  if (key === undefined) {
+    // What follows the name may be a password that lacks its equals sign.
+    const name = shown(/^[\w.-]*/.exec(path)?.[0]);
+    throw new PawlError("invalid", `${flag}: expected a setting like worker.slots, got ${name}; docs/settings.md lists them`);
+  }
+  if (OWN_FLAGS.has(key)) throw new PawlError("invalid", `${flag}: for ${path}, use ${OWN_FLAGS.get(key)}`);
+  if (FIXED.includes(key)) throw new PawlError("invalid", `${flag} can't change ${path}; edit pawl.toml in each machine's folder`);
+  return key;
+}
+
+function valueOf(key: KeySpec, text: string): SettingValue {
+  const refused = (why: string): PawlError => new PawlError("invalid", `--set ${key.path}: ${why}`);
+  // Neither TOML as it is written here nor the environment file can hold these.
+  if (/\p{Cc}/u.test(text)) throw refused("the value contains a control character");
+  if (key.isSecret === true && text.includes("'")) throw refused("the value can't contain a single quote");
+  if (key.expected === "a path" && !isAbsolute(text)) throw refused(`expected an absolute path on the machines, got ${shown(text)}`);
+  const flag = flagOf(key.path);
+  try {
+    return settingOf<SettingValue>({ toml: undefined, env: {}, flags: { [flag.slice(2)]: text } }, key)?.value ?? text;
+  } catch (error) {
+    if (!(error instanceof PawlError)) throw error;
+    throw refused(error.message.replace(`${flag}: `, "").replace(`use ${flag} `, `use ${key.path}=`));
+  }
+}

@@ -1,0 +1,26 @@
+// Owns: what `pawl uninstall` removes from a machine. The user of shell jobs and its files always stay: they are the results of jobs.
+
+import { limits } from "../../limits.ts";
+import { places } from "./service.ts";
+import type { Machine } from "./machine.ts";
+import { managers } from "./service-managers.ts";
+import { commandStep, serviceOn } from "./plan.ts";
+import type { InstallStep } from "./plan.ts";
+
+const OWN = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
+
+/** `purge`: also settings, keys, data, the node's user and the executable. `kept` lists what stays. */
+export function removalOf(machine: Machine, purge: boolean): { readonly steps: readonly InstallStep[]; readonly kept: readonly string[] } {
+  const deletion = (path: string): InstallStep => ({ what: `delete ${path}`, run: () => machine.remove(path) });
+  const graceMs = serviceOn(machine) === "worker" ? limits.workerGraceMaxMs : 0;
+  const commands = (all: readonly (readonly string[])[]): InstallStep[] => all.map((argv) => commandStep(machine, argv, graceMs));
+  const installed = Object.values(managers).filter(({ file }) => machine.has(file));
+  const service = installed.flatMap(({ file, disable, forget }) => [...commands(disable), deletion(file), ...commands(forget)]);
+  const files = [...OWN.filter((path) => machine.has(path)), ...(machine.hasFile(places.program) ? [places.program] : [])];
+  const ofJobs = machine.has(places.jobsHome) ? [places.jobsHome] : [];
+  if (!purge) return { steps: service, kept: [...files, ...ofJobs] };
+  const user = machine.hasUser(places.user) ? [[machine.has("/usr/sbin/userdel") ? "userdel" : "deluser", places.user]] : [];
+  // What a link leads to may hold more than Pawl's files.
+  const linked = files.flatMap((path) => machine.targetOf(path) ?? []);
+  return { steps: [...service, ...commands(user), ...files.map(deletion)], kept: [...linked, ...ofJobs] };
+}

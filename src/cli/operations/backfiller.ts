@@ -1,0 +1,61 @@
+// One job's backfill, from start to end, for the commands that backfill many jobs.
+
+import { PawlError } from "../../base/errors.ts";
+import type { Client, ListedJob, Operation } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import { endOf } from "../commands/operation.ts";
+import type { Context } from "../context.ts";
+import { refusalText } from "../format/error-messages.ts";
+import { plain } from "../output.ts";
+
+export type BackfillPeriod = Parameters<Client["jobs"]["backfill"]>[1];
+/** `done` is null if the backfill finished, but the cluster had dropped its record before it was read. */
+export type BackfillResult = { readonly done: number | null; readonly beganAt?: string; readonly error?: string };
+export type Backfiller = (id: string, period: BackfillPeriod, idempotencyKey?: string) => Promise<BackfillResult>;
+
+/** Any other refusal would repeat for every job. */
+export function isAboutOneJob(error: unknown): error is PawlError {
+  return error instanceof PawlError && ["not_found", "conflict", "unprocessable", "forbidden"].includes(error.code);
+}
+
+/** A job on every node runs as its copies. */
+export function isBackfillable({ schedule, copies }: ListedJob): boolean {
+  return schedule !== null && schedule.at_boot !== true && schedule.after_end !== true && copies === undefined;
+}
+
+export function nextPoll({ io }: Context): Promise<void> {
+  return new Promise((resolve) => void io.system.after(limits.operationPollMs, resolve));
+}
+
+/** Waits for room among the cluster's operations, and mentions that once. */
+export function backfillerOf(client: Client, context: Context): Backfiller {
+  const { io } = context;
+  let hasWaited = false;
+  const begin: (...given: Parameters<Backfiller>) => Promise<Operation> = async (id, period, idempotencyKey) => {
+    for (let waitedMs = 0; ; waitedMs += limits.operationPollMs) {
+      try {
+        return await client.jobs.backfill(id, period, idempotencyKey === undefined ? {} : { idempotencyKey });
+      } catch (error) {
+        if (!(error instanceof PawlError) || error.code !== "overloaded" || error.outcome !== "rejected") throw error;
+        if (waitedMs >= limits.backfillWaitMaxMs) throw error;
+        if (!hasWaited) io.stderr.write(`waiting: ${plain(error.message)}\n`);
+        hasWaited = true;
+        await nextPoll(context);
+      }
+    }
+  };
+  return async (...given) => {
+    let begun: Operation | undefined;
+    try {
+      begun = await begin(...given);
+      const { done, began_at: beganAt, reason, refusals: [refusal] } = await endOf(begun, client, io, () => undefined);
+      const error = reason ?? (refusal && refusalText(refusal));
+      return { done, beganAt, ...(error !== undefined && { error }) };
+    } catch (error) {
+      if (!isAboutOneJob(error)) throw error;
+      // A request that is repeated under its key may also name an operation that is no longer kept.
+      const isForgotten = error.code === "not_found" && (begun !== undefined || error.field === "operation_id");
+      return isForgotten ? { done: null } : { done: 0, error: refusalText(error) };
+    }
+  };
+}

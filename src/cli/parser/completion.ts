@@ -1,0 +1,58 @@
+// Owns: what can come next on a command line that is not finished. What the cluster knows of it, the names of jobs, is asked for by
+// commands/completion.ts.
+
+import type { Command, Option } from "commander";
+import { globalOptionsOf } from "./help.ts";
+import { subcommand, withGroup } from "./rewrite-args.ts";
+
+export type Next = {
+  readonly words: readonly string[];
+  /** What else can stand there. */
+  readonly kind?: "job" | "file" | undefined;
+};
+
+const fileOptions: ReadonlySet<string> = new Set(["file", "folder"]);
+
+/** `typed`: the words after the program's name; the last one is not finished, perhaps not begun. */
+export function nextWords(root: Command, typed: readonly string[]): Next {
+  const last = typed.at(-1) ?? "";
+  let command = root;
+  let operands = 0;
+  let asked: Option | undefined;
+  for (const word of withGroup(typed.slice(0, -1), root.commands.map((each) => each.name())).words) {
+    if (word === "--") return { words: [], kind: "file" };
+    if (asked !== undefined) asked = undefined;
+    else if (word.startsWith("-")) asked = valueOf(command, word);
+    else {
+      const inner: Command | undefined = operands === 0 ? subcommand(command, word) : undefined;
+      if (inner === undefined) operands++;
+      command = inner ?? command;
+    }
+  }
+  if (asked !== undefined) return ofValue(asked);
+  if (last.startsWith("-")) return { words: fitting(optionsOf(command).map(({ long }) => long ?? ""), last) };
+  const names = operands === 0 ? command.createHelp().visibleCommands(command).map((each) => each.name()) : [];
+  const all = command.registeredArguments;
+  const argument = all[operands] ?? all.find(({ variadic }) => variadic);
+  const kind = argument?.name() === "job" ? "job" : argument?.name() === "file" ? "file" : undefined;
+  return { words: fitting([...names, ...(argument?.argChoices ?? [])], last), kind };
+}
+
+function optionsOf(command: Command): readonly Option[] {
+  return [...command.options, ...globalOptionsOf(command)];
+}
+
+/** The option, when the next word is its value. */
+function valueOf(command: Command, word: string): Option | undefined {
+  const option = optionsOf(command).find(({ long, short }) => word === long || word === short);
+  return option?.required === true ? option : undefined;
+}
+
+function ofValue({ flags, argChoices }: Option): Next {
+  const value = /<([\w-]+)/.exec(flags)?.[1] ?? "";
+  return { words: argChoices ?? [], kind: value === "job" ? "job" : fileOptions.has(value) ? "file" : undefined };
+}
+
+export function fitting(words: readonly string[], begun: string): readonly string[] {
+  return words.filter((word) => word.startsWith(begun));
+}

@@ -1,0 +1,76 @@
+// Owns: the help of commands: all options that hold for one are in its own help, and `pawl help job ls` finds it however deep it is.
+
+import { Help, Option } from "commander";
+import type { Command, HelpConfiguration } from "commander";
+import { commandSections, examples, optionSections } from "./help-sections.ts";
+
+/** Commands that ask no server, so that who it is does not matter to them. */
+const alone: ReadonlySet<string> = new Set([
+  "dev", "start", "install", "schedule next", "cluster certs", "backup verify", "restore", "recover", "licenses", "completion", "help",
+  "cluster init", "uninstall",
+]);
+const ofConnection: ReadonlySet<string | undefined> = new Set(["--server", "--token-file", "--ca-file"]);
+
+/** Of all options of the program, those that hold for a command. */
+export function globalOptionsOf(command: Command): readonly Option[] {
+  const path = pathOf(command);
+  const root = rootOf(command);
+  if (path === "") return [];
+  return root.options.filter(({ long }) => long !== "--version" && !(alone.has(path) && ofConnection.has(long ?? undefined)));
+}
+
+/** "job ls"; "" for the program itself. */
+export function pathOf(command: Command): string {
+  return command.parent === null ? "" : `${pathOf(command.parent)} ${command.name()}`.trim();
+}
+
+function rootOf(command: Command): Command {
+  return command.parent === null ? command : rootOf(command.parent);
+}
+
+/** Settings of the root's help, which every command inherits. */
+export const helpSettings: HelpConfiguration = {
+  showGlobalOptions: true,
+  visibleGlobalOptions: (command) => [...globalOptionsOf(command)],
+  subcommandTerm: (command) => withoutAlias(Help.prototype.subcommandTerm(command)).replace(" [options]", ""),
+  commandUsage: (command) => withoutAlias(Help.prototype.commandUsage(command)),
+  formatHelp(command, helper) {
+    const path = pathOf(command);
+    helper.groupItems = (_all, visible) => {
+      const isOfOptions = visible.some((item) => item instanceof Option);
+      return inSections(visible, (isOfOptions ? optionSections : commandSections)[path] ?? {}, isOfOptions ? "options" : "commands");
+    };
+    return Help.prototype.formatHelp.call(helper, command, helper);
+  },
+};
+
+function withoutAlias(text: string): string {
+  return text.replace(/\|[a-z]+/, "");
+}
+
+function inSections<Item extends Command | Option>(
+  items: readonly Item[], sections: Readonly<Record<string, string>>, kind: "options" | "commands",
+): Map<string, Item[]> {
+  const left = new Set(items);
+  const take = (name: string): Item[] => [...left].filter((item) => {
+    const own = item instanceof Option ? (item.long ?? "") : item.name();
+    return (name.endsWith("-") ? own.startsWith(name) : own === name) && left.delete(item);
+  });
+  const named = Object.entries(sections).map(([heading, names]) => [heading, names.split(" ").flatMap(take)] as const);
+  const last = named.length > 0 ? `Other ${kind}:` : kind === "options" ? "Options:" : "Commands:";
+  return new Map([...named, [last, [...left]]]);
+}
+
+/** `find`: the command that some words name. */
+export function addHelp(root: Command, find: (names: readonly string[]) => Command): void {
+  for (const command of [root, ...root.commands]) {
+    const text = examples[pathOf(command)];
+    if (text !== undefined) command.addHelpText("after", text);
+  }
+  root
+    .helpCommand(false)
+    .command("help")
+    .argument("[command...]", "command name, such as job ls")
+    .description("show help for a command")
+    .action((names: readonly string[]) => find(names).outputHelp());
+}

@@ -1,0 +1,56 @@
+// Owns: the words of a command line that stand for themselves: which of them are a job's command, and a line as it can be typed.
+
+import { PawlError } from "../../base/errors.ts";
+import { crontabLine } from "./unquoted-cron.ts";
+
+/**
+ * The command behind --. Words that stand before it are refused, with the line that was meant: nobody can tell them from an option that was
+ * misspelt.
+ */
+export function commandOf(words: readonly string[], argv: readonly string[]): readonly string[] {
+  const dashes = argv.indexOf("--");
+  const [line, behind] = dashes < 0 ? [argv, []] : [argv.slice(0, dashes), argv.slice(dashes + 1)];
+  const early = words.slice(0, Math.max(0, words.length - behind.length));
+  if (early.length === 0) return words;
+  const options = early.reduceRight((rest, word) => rest.toSpliced(rest.lastIndexOf(word), 1), [...line]);
+  const cron = crontabLine(early);
+  if (cron !== undefined) {
+    const command = [...cron.command, ...behind];
+    const meant = [...options, "--cron", cron.expression, ...(command.length === 0 ? [] : ["--", ...command])];
+    throw refused("put the schedule in quotes after --cron, and the command after --", meant);
+  }
+  const shown = early.map((word) => JSON.stringify(word)).join(" ");
+  const url = early.find((word) => /^https?:\/\//i.test(word));
+  if (url === undefined) {
+    const name = early.length > 1 ? leadingName(argv) : undefined;
+    const meant = name === undefined ? ["--", ...words] : ["--id", name, "--", ...words.slice(1)];
+    throw refused(`${shown}: the command goes after --`, [...options, ...meant]);
+  }
+  const id = line.includes("add") ? early.find((word) => word !== url) : undefined;
+  const meant = [...options, ...(id === undefined ? [] : ["--id", id]), "--url", url];
+  throw refused(`${shown}: give the URL with --url`, meant);
+}
+
+/** The name in `pawl job add NAME --cron ... -- COMMAND`. Something else must say what to run, or the word may be the command. */
+export function nameOf(words: readonly string[], argv: readonly string[], hasWork: boolean): string | undefined {
+  const behind = argv.includes("--") ? argv.length - argv.indexOf("--") - 1 : 0;
+  return words.length === behind + 1 && (hasWork || behind > 0) ? leadingName(argv) : undefined;
+}
+
+/** An option must follow the word: in `pawl job add echo -- rm x`, it's part of the command. */
+function leadingName(argv: readonly string[]): string | undefined {
+  let at = 2;
+  // Options that were typed before `job add` have been moved here.
+  while (/^--(?:json|server|token-file|ca-file|namespace)\b/.test(argv[at] ?? "")) at += /^--json|=/.test(argv[at] ?? "") ? 1 : 2;
+  const [name = "", next = ""] = argv.slice(at);
+  return argv[1] === "add" && /^\w[\w.:-]*$/.test(name) && /^--./.test(next) ? name : undefined;
+}
+
+function refused(why: string, meant: readonly string[]): PawlError {
+  return new PawlError("invalid", `${why}: ${typeable(["pawl", ...meant])}`);
+}
+
+/** As a shell takes it. */
+export function typeable(words: readonly string[]): string {
+  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
+}

@@ -1,0 +1,75 @@
+// Recognizes a cron expression that was typed without quotes, even after the shell has replaced each * with file names.
+// It is refused rather than repaired: the same line means something else in another folder, and some shells don't run it at all.
+
+import { readdirSync } from "node:fs";
+import { PawlError } from "../../base/errors.ts";
+
+type Words = readonly string[];
+
+const NAMES = "jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|sun|mon|tue|wed|thu|fri|sat";
+const FIELD = new RegExp(String.raw`^(?![-/])(?:[\d*?/,#()LWH-]|${NAMES})+$`, "i");
+const ALIAS = /^@(?:yearly|annually|monthly|weekly|daily|midnight|hourly)(?:\s|$)/;
+const FIELDS_MIN = 5;
+const FIELDS_MAX = 6;
+
+/** `words` start where an expression belongs. `flag` is what the corrected example starts with. */
+export function checkQuoted(words: Words, flag: string): void {
+  const [first = "", second = ""] = words;
+  if (first === "@every" && /^\d/.test(second)) throw unquoted(flag, `${first} ${second}`);
+  const parts = first.trim().split(/\s+/);
+  const count = fieldsIn(parts).length;
+  if (count >= FIELDS_MIN && (parts.length > FIELDS_MAX + 1 || /^[/.~]/.test(parts[count] ?? ""))) {
+    const example = `${flag}"${parts.slice(0, count).join(" ")}"${flag === "" ? "" : " -- COMMAND"}`;
+    throw new PawlError("invalid", `put only the schedule in the quotes: ${example}`);
+  }
+  if (count >= FIELDS_MIN || ALIAS.test(first)) return;
+  const zone = /^(?:CRON_)?TZ=\S+$/.test(first) ? [first] : [];
+  const fields = fieldsIn(withStars(words.slice(zone.length)));
+  if (fields.length >= FIELDS_MIN) throw unquoted(flag, [...zone, ...fields].join(" "));
+  if (fields.length > 1) throw new PawlError("invalid", `put the expression in quotes, with all 5 fields, as in: ${flag}"0 3 * * *"`);
+}
+
+/** The expression and the command of a crontab line, quoted or not. Undefined if `words` don't start with an expression. */
+export function crontabLine(words: Words): { readonly expression: string; readonly command: Words } | undefined {
+  const [first = "", ...others] = words;
+  const parts = first.trim().split(/\s+/);
+  const isAlias = ALIAS.test(first);
+  const isQuoted = isAlias || fieldsIn(parts).length >= FIELDS_MIN;
+  const all = isQuoted ? parts : withStars(words);
+  const count = isAlias ? 1 : fieldsIn(all).length;
+  if (!isQuoted && count < FIELDS_MIN) return undefined;
+  const after = all.slice(count);
+  const quotedCommand = after.length === 0 ? [] : ["sh", "-c", first.replace(new RegExp(String.raw`^\s*(?:\S+\s+){${count}}`), "")];
+  return { expression: all.slice(0, count).join(" "), command: isQuoted ? [...quotedCommand, ...others] : after };
+}
+
+function unquoted(flag: string, expression: string): PawlError {
+  return new PawlError("invalid", `put the expression in quotes: ${flag}"${expression}"`);
+}
+
+function fieldsIn(words: Words): Words {
+  const end = words.findIndex((word) => !FIELD.test(word));
+  return words.slice(0, Math.min(end < 0 ? words.length : end, FIELDS_MAX));
+}
+
+/** Puts a * back wherever the words list the whole working directory. Shells sort by locale, so the order is ignored. */
+function withStars(words: Words): Words {
+  const names = new Set(visibleFiles());
+  const restored: string[] = [];
+  for (let at = 0; at < words.length; ) {
+    const listing = names.has(words[at] ?? "") ? new Set(words.slice(at, at + names.size)) : undefined;
+    const isStar = listing?.size === names.size && [...listing].every((word) => names.has(word));
+    restored.push(isStar ? "*" : (words[at] ?? ""));
+    at += isStar ? names.size : 1;
+  }
+  return restored;
+}
+
+function visibleFiles(): Words {
+  try {
+    return readdirSync(".").filter((name) => !name.startsWith("."));
+  } catch {
+    // The shell couldn't read the directory either, so it left each * alone.
+    return [];
+  }
+}

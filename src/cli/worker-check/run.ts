@@ -1,0 +1,90 @@
+// `pawl worker check`: starts a temporary cluster, runs the cases against a user's HTTP worker side by side, and prints the verdicts.
+
+import { rmSync } from "node:fs";
+import { PawlError } from "../../base/errors.ts";
+import { createClient } from "../../client/index.ts";
+import type { Context } from "../context.ts";
+import { allReady, startNodes } from "../dev/nodes.ts";
+import { planDev } from "../dev/plan.ts";
+import { exitCodes } from "../exitcodes.ts";
+import { onStopSignal } from "../daemon/stop-signals.ts";
+import { LAST_CASE, workerCases } from "./cases.ts";
+import type { WorkerCase } from "./cases.ts";
+import { Stage } from "./harness.ts";
+import type { CheckSetting } from "./harness.ts";
+
+export type WorkerCheckOptions = { readonly only?: string; readonly skip?: string; readonly json?: boolean | undefined };
+type CaseVerdict = {
+  readonly case: string; readonly passed: boolean; readonly why?: string; readonly refusal?: string; readonly output?: string;
+};
+
+/** Leaves the usual ports to a `pawl dev`. */
+const ANY_PORT = 0;
+
+export async function checkWorker(command: readonly string[], options: WorkerCheckOptions, context: Context): Promise<void> {
+  const { io, out } = context;
+  const skipped = casesIn(options.skip, "--skip") ?? [];
+  const names = (casesIn(options.only, "--only") ?? Object.keys(workerCases)).filter((name) => !skipped.includes(name));
+  if (names.length === 0) throw new PawlError("config", "--skip: no cases are left to run");
+  const ending = new AbortController();
+  onStopSignal(context, () => ending.abort());
+  const verdicts: CaseVerdict[] = [];
+  await withCluster(command, context, ending.signal, async (setting) => {
+    for (const group of [names.filter((name) => name !== LAST_CASE), names.filter((name) => name === LAST_CASE)]) {
+      if (ending.signal.aborted) return;
+      for (const running of group.map((name) => runCase(name, setting))) {
+        verdicts.push(await running);
+        if (options.json !== true && !ending.signal.aborted) for (const line of linesOf(await running)) out.line(line);
+      }
+    }
+  });
+  if (ending.signal.aborted) return context.exit(exitCodes.refused);
+  const failed = verdicts.filter(({ passed }) => !passed).length;
+  if (options.json === true) out.json(verdicts);
+  else io.stdout.write(`${verdicts.length - failed} passed, ${failed} failed\n`);
+  if (failed > 0) context.exit(exitCodes.refused);
+}
+
+function casesIn(list: string | undefined, flag: string): string[] | undefined {
+  const names = list?.split(",").map((name) => name.trim());
+  const unknown = names?.find((name) => !Object.hasOwn(workerCases, name));
+  if (unknown === undefined) return names && [...new Set(names)];
+  throw new PawlError("config", `${flag}: there is no case ${JSON.stringify(unknown)}. Use one of: ${Object.keys(workerCases).join(", ")}`);
+}
+
+async function withCluster(
+  command: readonly string[], { io: { env, system } }: Context, signal: AbortSignal, use: (setting: CheckSetting) => Promise<void>,
+): Promise<void> {
+  const plan = await planDev({ nodes: 3, port: ANY_PORT, shell: false });
+  const nodes = startNodes(plan, env);
+  const client = createClient({ servers: plan.nodes.map(({ api }) => api), token: plan.token });
+  try {
+    await allReady(nodes, system, () => signal.aborted);
+    if (signal.aborted) return;
+    await use({ command, env, workerToken: plan.token, folder: plan.folder, nodes, client, system, signal });
+  } finally {
+    for (const node of nodes) node.kill("SIGKILL");
+    await Promise.all([client.close(), plan.release(), ...nodes.map(({ gone }) => gone)]);
+    rmSync(plan.folder, { recursive: true, force: true });
+  }
+}
+
+async function runCase(name: string, setting: CheckSetting): Promise<CaseVerdict> {
+  const stage = new Stage(name, setting);
+  try {
+    await (workerCases[name] as WorkerCase)(stage, await stage.open());
+    return { case: name, passed: true };
+  } catch (error) {
+    if (!(error instanceof PawlError)) throw error;
+    const { refusal, output } = stage;
+    return { case: name, passed: false, why: error.message, ...(refusal && { refusal }), ...(output && { output }) };
+  } finally {
+    stage.close();
+  }
+}
+
+function linesOf({ case: name, passed, why, refusal, output }: CaseVerdict): string[] {
+  if (passed) return [`pass  ${name}`];
+  const printed = output?.trimEnd().split("\n").map((line) => `      | ${line}`) ?? [];
+  return [`FAIL  ${name}: ${why}`, ...(refusal === undefined ? [] : [`      last refused call: ${refusal}`]), ...printed];
+}
