@@ -5,7 +5,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
 import { realSystem } from "../src/system.ts";
 import { Attachment } from "../src/worker/remote/attachment.ts";
-import { MemberLine } from "../src/worker/remote/line.ts";
+import { MemberLine } from "../src/worker/remote/connection.ts";
 import { decodeMemberFrame } from "../src/worker/remote/wire.ts";
 import type { ResultBatch, StartBatch } from "../src/worker/types.ts";
 import type { BenchCluster, BenchNode } from "./cluster.ts";

@@ -8,7 +8,7 @@
 
 import type { Inbox } from "../worker/email/inbox.ts";
 import type { CallDoor } from "../worker/remote/calls.ts";
-import type { WorkerDoor } from "../worker/remote/door.ts";
+import type { WorkerDoor } from "../worker/remote/backend.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { RefusedJob } from "../jobs/reply.ts";

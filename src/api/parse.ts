@@ -13,7 +13,7 @@ import { policyFields, propertyFields, valuesOf } from "../definition/table.ts";
 import type { FieldValues } from "../definition/table.ts";
 import { usualOverlap } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
-import { isEncoding } from "../worker/decoding.ts";
+import { isEncoding } from "../worker/output/encoding.ts";
 import { changedNeeds, containerNeeds } from "./job-input/container-resources.ts";
 import { afterOf, alertOf, checkUnchanged } from "./job-input/dependencies.ts";
 import type { WholeChange } from "./job-input/merge-patch.ts";

@@ -20,7 +20,7 @@ import type { ScheduleBody } from "./schemas.ts";
 import { changedWhenSaved } from "../schedule/resaved.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { presentTimes } from "./job-input/schedule.ts";
-import { newsForm } from "../worker/news.ts";
+import { newsForm } from "../worker/alerts/message.ts";
 import type { SkipView } from "../jobs/onerun.ts";
 import { presentEveryNode } from "./job-input/every-node.ts";
 

@@ -1,5 +1,5 @@
 // The request bodies of the chat and paging services that alerts can go to, and Discord's addresses.
-// Stored alerts contain these bodies, and a node recognizes them when it sends a message (worker/http/telling.ts). If you change one,
+// Stored alerts contain these bodies, and a node recognizes them when it sends a message (worker/alerts/webhook.ts). If you change one,
 // the stored alerts lose their details. They use only places that every released Pawl fills.
 
 export const serviceBodies = {
@@ -30,7 +30,7 @@ export const serviceBodies = {
   /** Nobody is mentioned, whatever the text says. */
   discord: () => ({ content: "{{text}}", allowed_mentions: { parse: [] } }),
 
-  /** `key`: of an integration with the Events API v2. The sender sets the action and dedup key (worker/http/incidents.ts). */
+  /** `key`: of an integration with the Events API v2. The sender sets the action and dedup key (worker/alerts/pagerduty.ts). */
   pagerduty: (key: unknown) => ({
     routing_key: key,
     event_action: "trigger",

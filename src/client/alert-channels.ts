@@ -1,6 +1,6 @@
 // Owns: the jobs that carry an alert to where people are: type and payload for each, out of the URL or key that the service gives them.
 // Who needs something else writes the payload by hand.
-// - Each is what the service documents. The places in it ({{text}}, ...) are filled when there is news (worker/templates.ts).
+// - Each is what the service documents. The places in it ({{text}}, ...) are filled when there is news (worker/alerts/templates.ts).
 // - An error may hold anything: nobody is called by it, and where the service can, it is shown as it is.
 
 import { serviceBodies, withDiscordVersion } from "../base/alertservices.ts";

@@ -6,7 +6,7 @@ import { parseDuration } from "../base/time.ts";
 import type { System } from "../system.ts";
 import type { Executor, RunContext, RunOutcome } from "../worker/executor.ts";
 import { failedWith, succeeded } from "../worker/executor.ts";
-import { checkOrder } from "../worker/container/order.ts";
+import { checkOrder } from "../worker/container/payload.ts";
 import { parseEmail } from "../worker/email/message.ts";
 import { noopExecutor } from "../worker/noop.ts";
 import { pluginExecutor } from "../worker/plugin.ts";

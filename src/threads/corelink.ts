@@ -28,7 +28,7 @@ import type { System } from "../system.ts";
 import { actorOf, keyOf } from "./asking.ts";
 import { findOutput } from "./outputsearch.ts";
 import type { FoundOutput, OutputSources } from "./outputsearch.ts";
-import type { Investigate } from "../worker/briefing.ts";
+import type { Investigate } from "../worker/alerts/context.ts";
 import type { Executor } from "../worker/executor.ts";
 import { usageIn } from "../worker/executors.ts";
 import type { OutputStore } from "../worker/outputs.ts";
@@ -37,7 +37,7 @@ import type { TlsMaterial } from "../net/certificates.ts";
 import { checkReferences } from "../worker/secrets/references.ts";
 import type { ResultBatch } from "../worker/types.ts";
 import type { CallReply } from "../worker/remote/calls.ts";
-import type { WorkerDoor } from "../worker/remote/door.ts";
+import type { WorkerDoor } from "../worker/remote/backend.ts";
 import type { ToWorker } from "../worker/remote/messages.ts";
 import { NONCE_BYTES, Vault } from "../worker/secrets/vault.ts";
 

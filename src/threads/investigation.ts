@@ -6,9 +6,9 @@
 import { PawlError } from "../base/errors.ts";
 import type { ExecutionView, JobView } from "../jobs/views.ts";
 import type { System } from "../system.ts";
-import { NOT_FETCHED, detailedEvents } from "../worker/briefing.ts";
-import type { FailedEvent, FailedRun, Findings, Investigate } from "../worker/briefing.ts";
-import { tailOf } from "../worker/tail.ts";
+import { NOT_FETCHED, detailedEvents } from "../worker/alerts/context.ts";
+import type { FailedEvent, FailedRun, Findings, Investigate } from "../worker/alerts/context.ts";
+import { tailOf } from "../worker/alerts/output-tail.ts";
 import { memberIds } from "./outputsearch.ts";
 import type { FoundOutput, OutputSources } from "./outputsearch.ts";
 

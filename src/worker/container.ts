@@ -1,12 +1,12 @@
 // Owns: running the image of a "container" job by the Docker or Podman of this machine, from making the container to its removal. How that
 // is spoken to, what a payload may say, and what an earlier process left are in container/.
-// (D1) A container has no capabilities, no network of its machine, a bound of processes, and of disks what order.ts lets through.
+// (D1) A container has no capabilities, no network of its machine, a bound of processes, and of disks what payload.ts lets through.
 // (D2) None outlives its attempt: TERM at the abort, KILL after limits.killGraceMs, and only once it is removed does the attempt end.
 // (D3) What it writes is read from before it starts, and is on no disk of the engine.
 
 import type { System } from "../system.ts";
 import type { Engine } from "./container/engine.ts";
-import type { ContainerOrder } from "./container/order.ts";
+import type { ContainerOrder } from "./container/payload.ts";
 import type { Owner } from "./container/owner.ts";
 import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
 import { messageOf } from "../base/errors.ts";
@@ -15,16 +15,16 @@ import { EngineError, read } from "./container/engine.ts";
 import { StepError, pullReasonOf, step } from "./container/failures.ts";
 import { ContainerFiles, fileNamesFor } from "./container/files.ts";
 import { OutputDemuxer } from "./container/frames.ts";
-import { Meter } from "./container/meter.ts";
-import { checkOrder, openedMounts, parseOrder } from "./container/order.ts";
+import { Meter } from "./container/usage.ts";
+import { checkOrder, openedMounts, parseOrder } from "./container/payload.ts";
 import { labelsOf, randomId, removeContainer, removeIfOwn } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
-import { Rounds } from "./container/rounds.ts";
+import { Rounds } from "./container/poll-timer.ts";
 import { failedWith } from "./executor.ts";
 import { missingSecret } from "./secrets/references.ts";
 import { environmentOf } from "./shell/environment.ts";
-import { Usages } from "./shell/usages.ts";
-import { exitOutcome } from "./verdicts.ts";
+import { Usages } from "./shell/usage.ts";
+import { exitOutcome } from "./exit-codes.ts";
 
 /** The exit code of what a KILL has ended. */
 const KILLED = 137;

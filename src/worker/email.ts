@@ -24,7 +24,7 @@ import { Recipients } from "./email/recipients.ts";
 import { greetingName, requiresTls } from "./email/session.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import { failedWith, succeeded } from "./executor.ts";
-import { allAuthorities, isUnknownAuthority } from "./http/authorities.ts";
+import { allAuthorities, isUnknownAuthority } from "./http/trusted-cas.ts";
 import { Mask } from "./secrets/mask.ts";
 
 export type EmailOptions = {

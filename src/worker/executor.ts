@@ -5,7 +5,7 @@
 
 import type { UpstreamRun } from "../jobs/about.ts";
 import type { Usage } from "../jobs/views.ts";
-import type { Briefing } from "./briefing.ts";
+import type { Briefing } from "./alerts/context.ts";
 import type { SecretOf } from "./secrets/references.ts";
 
 export const outputStreams = ["stdout", "stderr", "response", "log"] as const;

@@ -7,8 +7,8 @@ import type { Executor, Logger } from "./executor.ts";
 import type { Handler, PluginRow } from "./plugin.ts";
 import { inheritanceWarning, withholdCapabilities } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
-import type { ContainerSettings } from "./container/engines.ts";
-import { checkOrder } from "./container/order.ts";
+import type { ContainerSettings } from "./container/discovery.ts";
+import { checkOrder } from "./container/payload.ts";
 import type { EmailOptions } from "./email.ts";
 import type { InboxSettings } from "./email/inbox.ts";
 import { Journal } from "./journal.ts";
@@ -19,7 +19,7 @@ import { handlerExecutor, loadPlugins } from "./plugin.ts";
 import { shellExecutor } from "./shell.ts";
 import { Cgroups } from "./shell/cgroups.ts";
 import type { Account } from "../base/children.ts";
-import { killLeftovers } from "./shell/leftovers.ts";
+import { killLeftovers } from "./shell/orphans.ts";
 import { Pipes } from "./shell/pipes.ts";
 import { processTable } from "./shell/processes.ts";
 import type { ProcessTable } from "./shell/processes.ts";
@@ -149,7 +149,7 @@ async function containerOf({ container, dataDir, system, logger }: ExecutorOptio
   if (container === undefined || dataDir === undefined) {
     return own.some(({ type }) => type === "container") ? [] : [disabledContainer(`container jobs are off: ${setting}`)];
   }
-  const { openEngine } = await import("./container/engines.ts");
+  const { openEngine } = await import("./container/discovery.ts");
   const opened = await openEngine(container, dataDir, system, logger);
   return [typeof opened === "string" ? disabledContainer(`container jobs are off: ${opened}`) : opened];
 }

@@ -11,10 +11,10 @@ import type { buildConnector } from "undici";
 import type { System, Timer } from "../system.ts";
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { Authorities, isUnknownAuthority } from "./http/authorities.ts";
-import { NoAnswerError } from "./http/circuits.ts";
+import { Authorities, isUnknownAuthority } from "./http/trusted-cas.ts";
+import { NoAnswerError } from "./http/circuit-breaker.ts";
 import type { Resolver } from "./http/namehelper.ts";
-import { NameResolver, systemNames } from "./http/names.ts";
+import { NameResolver, systemNames } from "./http/dns.ts";
 
 const REFUSED_V4 = [
   "0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.0.0.0/24", "192.0.2.0/24",

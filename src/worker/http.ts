@@ -17,11 +17,11 @@ import { limits } from "../limits.ts";
 import { checkpointText } from "./checkpoints.ts";
 import { failedWith, succeeded } from "./executor.ts";
 import { Guard } from "./guard.ts";
-import { Circuits } from "./http/circuits.ts";
+import { Circuits } from "./http/circuit-breaker.ts";
 import { KeptConnections, singleConnection, unneeded } from "./http/connections.ts";
 import { Exchange } from "./http/exchange.ts";
-import { signatureHeaders } from "./http/signing.ts";
-import { toldPayloads } from "./http/telling.ts";
+import { signatureHeaders } from "./http/signatures.ts";
+import { toldPayloads } from "./alerts/webhook.ts";
 import { parseRequest } from "./request.ts";
 import { missingSecret } from "./secrets/references.ts";
 

@@ -1,5 +1,5 @@
 // Owns: what is shown of what attempts wrote: the beginning and the end of each stream, in memory for as long as there is room, and from
-// files after that (outputfiles.ts). It stays on the node that ran the attempt; the log and the replicated state never see it.
+// files after that (output/files.ts). It stays on the node that ran the attempt; the log and the replicated state never see it.
 // (O1) One stream of one attempt holds at most limits.outputMaxBytes; what is left out lies in the middle and is counted.
 // (O2) All captures together hold at most `keptMaxBytes`: the executions whose newest attempt wrote first are dropped first.
 // (O3) One execution keeps its newest limits.outputAttemptsMax attempts that wrote something.
@@ -11,8 +11,8 @@ import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
 import type { System } from "../system.ts";
 import type { OutputSink, OutputStream } from "./executor.ts";
-import type { OutputFiles } from "./outputfiles.ts";
-import { expiryOf } from "./outputsegments.ts";
+import type { OutputFiles } from "./output/files.ts";
+import { expiryOf } from "./output/segments.ts";
 
 export type AttemptOutput = {
   readonly attempt: number;

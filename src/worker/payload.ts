@@ -3,7 +3,7 @@
 import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/nearest.ts";
 import { limits } from "../limits.ts";
-import { payloadForms } from "./payloadforms.ts";
+import { payloadForms } from "./payload-schemas.ts";
 
 export function unprocessable(field: string, message: string): PawlError {
   return new PawlError("unprocessable", `${field}: ${message}`, { field });

@@ -1,21 +1,21 @@
 // Owns: executors that users write: modules named in the configuration, and handlers of a process that embeds Pawl. They run on the
 // face's thread, never on the core's; what they throw fails their attempt only.
-// (U1) What user code gets is a plain object of its own; what it returns is kept only where its job says so (kept.ts).
+// (U1) What user code gets is a plain object of its own; what it returns is kept only where its job says so (output/result.ts).
 
 import path from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Briefing, FailedRun, Late } from "./briefing.ts";
+import type { Briefing, FailedRun, Late } from "./alerts/context.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
 import type { StoredNewsEvent, Undelivered } from "../jobs/about.ts";
 import { checkpointText } from "./checkpoints.ts";
 import { succeeded } from "./executor.ts";
-import { succeededWith } from "./kept.ts";
+import { succeededWith } from "./output/result.ts";
 import { unprocessable } from "./payload.ts";
-import { Template, wordsOf } from "./templates.ts";
-import type { TemplateValues } from "./templates.ts";
-import { thrownOutcome, thrownText } from "./thrown.ts";
+import { Template, wordsOf } from "./alerts/templates.ts";
+import type { TemplateValues } from "./alerts/templates.ts";
+import { thrownOutcome, thrownText } from "./handler-errors.ts";
 import { followedRun } from "./upstream.ts";
 import type { FollowedRun } from "./upstream.ts";
 import { payloadWith } from "./inputs.ts";

@@ -13,9 +13,9 @@
 // (R6) A start without details of an instant type costs no promise, no timer and no object.
 
 import type { System, Timer } from "../system.ts";
-import { latenessOf, withoutFindings } from "./briefing.ts";
-import type { Investigate } from "./briefing.ts";
-import { DecodedOutput } from "./decoding.ts";
+import { latenessOf, withoutFindings } from "./alerts/context.ts";
+import type { Investigate } from "./alerts/context.ts";
+import { DecodedOutput } from "./output/encoding.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { SendCheckpoint } from "./checkpoints.ts";
 import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
@@ -33,7 +33,7 @@ import { warnedText } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
 import { failedWith } from "./executor.ts";
 import { ResultColumns } from "./results.ts";
-import { OpenedSecrets } from "./secrets/opened.ts";
+import { OpenedSecrets } from "./secrets/attempt-secrets.ts";
 import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 
 export type RunnerOptions = {

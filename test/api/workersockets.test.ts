@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { admin } from "../../src/api/access/authentication.ts";
 import { WORKERS_PATH, WorkerSockets } from "../../src/api/workers/websockets.ts";
 import { realSystem } from "../../src/system.ts";
-import type { WorkerDoor } from "../../src/worker/remote/door.ts";
+import type { WorkerDoor } from "../../src/worker/remote/backend.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 
 test("a worker is told that members are to be upgraded, while there is no key of the cluster", () => {

@@ -14,7 +14,7 @@ import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes, specFrom, specText } from "../../src/definition/stored.ts";
 import { allFields, leavesOf } from "../../src/definition/table.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
-import { lineOf, newsForm, textOf } from "../../src/worker/news.ts";
+import { lineOf, newsForm, textOf } from "../../src/worker/alerts/message.ts";
 
 const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };
 const made = (fields: object): JobSpec => jobSpecOf({ job_type: "noop", schedule: { every: "PT1S" }, ...fields } as NewJobBody, known, 0);

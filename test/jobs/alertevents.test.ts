@@ -8,7 +8,7 @@ import { merged, subjectOf, unlistedCount, withEvent } from "../../src/jobs/tabl
 import type { Listing } from "../../src/jobs/tables/alertevents.ts";
 import type { AlertRow } from "../../src/jobs/tables/alerts.ts";
 import { limits } from "../../src/limits.ts";
-import { lineOf } from "../../src/worker/news.ts";
+import { lineOf } from "../../src/worker/alerts/message.ts";
 import { everySecond, Machine, SECOND, spec } from "./machine.ts";
 
 type Watched = {

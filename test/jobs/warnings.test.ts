@@ -13,8 +13,8 @@ import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { emptyHistoryRow, endings } from "../../src/jobs/history.ts";
 import { limits } from "../../src/limits.ts";
-import { detailedEvents } from "../../src/worker/briefing.ts";
-import { severityOf, titleOf } from "../../src/worker/news.ts";
+import { detailedEvents } from "../../src/worker/alerts/context.ts";
+import { severityOf, titleOf } from "../../src/worker/alerts/message.ts";
 import { Crashable } from "../storage/bench.ts";
 import { at, everySecond, Machine, NOON, SECOND, spec } from "./machine.ts";
 

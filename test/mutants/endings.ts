@@ -28,7 +28,7 @@ export const verdicting: readonly Mutant[] = [
     put: ") tell",
   }),
   mutant("H6i", "a command that Pawl stopped succeeds by its exit code", verdicts, {
-    file: "src/worker/verdicts.ts",
+    file: "src/worker/exit-codes.ts",
     find: " || (wasStopped && !isSuccess)",
     put: "",
   }),

@@ -115,7 +115,7 @@ export const working: readonly Mutant[] = [
     put: "nowMs + Math.min(waitMs, limits.givenBackMaxMs)",
   }),
   mutant("H6k", "all waiting attempts probe a failing target at once", "test/worker/circuits.test.ts", {
-    file: "src/worker/http/circuits.ts",
+    file: "src/worker/http/circuit-breaker.ts",
     find: "    circuit.untilMs = nowMs + limits.circuitRestMinMs;\n",
     put: "",
   }),

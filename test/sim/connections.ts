@@ -1,11 +1,11 @@
 // Owns: simulated connections of workers that are no members: in order each way, slow, stalled, broken, or cut so that neither end hears of
-// it. The worker's end looks as a WebSocket does to worker/remote/line.ts; the other end does what api/workers/websockets.ts does.
+// it. The worker's end looks as a WebSocket does to worker/remote/connection.ts; the other end does what api/workers/websockets.ts does.
 
 import { EventEmitter } from "node:events";
 import { WebSocket } from "ws";
 import { limits } from "../../src/limits.ts";
 import type { FromWorker, MemberFrame, ToWorker } from "../../src/worker/remote/messages.ts";
-import type { Socket } from "../../src/worker/remote/line.ts";
+import type { Socket } from "../../src/worker/remote/connection.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { SimNode } from "./node.ts";
 import type { Process, World } from "./world.ts";

@@ -4,8 +4,8 @@
 
 import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
-import { MemberLine } from "../../src/worker/remote/line.ts";
-import type { Socket } from "../../src/worker/remote/line.ts";
+import { MemberLine } from "../../src/worker/remote/connection.ts";
+import type { Socket } from "../../src/worker/remote/connection.ts";
 import { decodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { ToWorker } from "../../src/worker/remote/messages.ts";
 import { CallingWorkers } from "./calling.ts";

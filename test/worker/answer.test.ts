@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { BodyText, askedWaitMs, statusError } from "../../src/worker/http/answer.ts";
+import { BodyText, askedWaitMs, statusError } from "../../src/worker/http/response.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { contextOf } from "./fixtures.ts";
 

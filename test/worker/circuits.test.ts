@@ -8,7 +8,7 @@ import { test } from "node:test";
 import type { buildConnector } from "undici";
 import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
-import { Circuits, NoAnswerError } from "../../src/worker/http/circuits.ts";
+import { Circuits, NoAnswerError } from "../../src/worker/http/circuit-breaker.ts";
 import { TestSystem, contextOf, runnerWith, startBatch } from "./fixtures.ts";
 
 const { circuitFailures, circuitForgetMs, circuitRestMaxMs, circuitRestMinMs } = limits;

@@ -9,11 +9,11 @@ import type { Answer } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { investigator } from "../../src/threads/investigation.ts";
 import type { OutputSources } from "../../src/threads/outputsearch.ts";
-import { latenessOf } from "../../src/worker/briefing.ts";
-import type { Briefing, FailedRun } from "../../src/worker/briefing.ts";
-import { detailedText, discordStyle, plainStyle, slackStyle } from "../../src/worker/details.ts";
-import { toldPayload } from "../../src/worker/http/telling.ts";
-import { tailOf } from "../../src/worker/tail.ts";
+import { latenessOf } from "../../src/worker/alerts/context.ts";
+import type { Briefing, FailedRun } from "../../src/worker/alerts/context.ts";
+import { detailedText, discordStyle, plainStyle, slackStyle } from "../../src/worker/alerts/details.ts";
+import { toldPayload } from "../../src/worker/alerts/webhook.ts";
+import { tailOf } from "../../src/worker/alerts/output-tail.ts";
 import { HandMade, TestSystem, runnerWith, settled, startBatch, stopBatch } from "./fixtures.ts";
 
 const atMs = Date.UTC(2026, 11, 20, 2, 10);

@@ -2,7 +2,7 @@
 
 import fs from "node:fs";
 import type { System, Timer } from "../../src/system.ts";
-import type { Investigate } from "../../src/worker/briefing.ts";
+import type { Investigate } from "../../src/worker/alerts/context.ts";
 import type { Executor, Logger, OutputStream, RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import type { DetailColumns, StartDetails } from "../../src/worker/startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../../src/worker/types.ts";

@@ -11,7 +11,7 @@ import type { Resolver } from "../../src/worker/http/namehelper.ts";
 import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { singleConnection } from "../../src/worker/http/connections.ts";
-import { handingBack } from "../../src/worker/remote/unfit.ts";
+import { handingBack } from "../../src/worker/remote/hand-back.ts";
 import { TestSystem, contextOf, settled } from "./fixtures.ts";
 
 const system = new TestSystem();

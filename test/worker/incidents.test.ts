@@ -9,12 +9,12 @@ import { after, test } from "node:test";
 import { alertForms } from "../../src/client/alert-channels.ts";
 import type { AlertForm } from "../../src/client/alert-channels.ts";
 import type { StoredNewsEvent } from "../../src/jobs/about.ts";
-import type { Briefing } from "../../src/worker/briefing.ts";
+import type { Briefing } from "../../src/worker/alerts/context.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
-import { incidentEvents } from "../../src/worker/http/incidents.ts";
-import { toldPayload } from "../../src/worker/http/telling.ts";
-import { severityOf } from "../../src/worker/news.ts";
+import { incidentEvents } from "../../src/worker/alerts/pagerduty.ts";
+import { toldPayload } from "../../src/worker/alerts/webhook.ts";
+import { severityOf } from "../../src/worker/alerts/message.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
 

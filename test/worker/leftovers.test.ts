@@ -10,7 +10,7 @@ import path from "node:path";
 import { after, test } from "node:test";
 import { Journal } from "../../src/worker/journal.ts";
 import type { CommandRecord } from "../../src/worker/journal.ts";
-import { killLeftovers } from "../../src/worker/shell/leftovers.ts";
+import { killLeftovers } from "../../src/worker/shell/orphans.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { linux, requires } from "../support/requires.ts";
 import { ProcessSystem, isAlive } from "./fixtures.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
-import { openEngine } from "../../src/worker/container/engines.ts";
+import { openEngine } from "../../src/worker/container/discovery.ts";
 import { labelsOf, ownerIn } from "../../src/worker/container/owner.ts";
 import type { Logger } from "../../src/worker/executor.ts";
 import { folder } from "../cli/helpers.ts";

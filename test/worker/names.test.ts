@@ -6,7 +6,7 @@ import type { LookupAddress } from "node:dns";
 import { limits } from "../../src/limits.ts";
 import { startNamesApart } from "../../src/worker/http/namehelper.ts";
 import type { Resolved } from "../../src/worker/http/namehelper.ts";
-import { NameResolver } from "../../src/worker/http/names.ts";
+import { NameResolver } from "../../src/worker/http/dns.ts";
 import { TestSystem } from "./fixtures.ts";
 
 const OWN_MAX = 2;

@@ -5,9 +5,9 @@ import { test } from "node:test";
 import { alertForms } from "../../src/client/alert-channels.ts";
 import type { News, StoredNewsEvent } from "../../src/jobs/about.ts";
 import { limits } from "../../src/limits.ts";
-import { toldPayload } from "../../src/worker/http/telling.ts";
-import { newsForm, severityOf, textOf, titleOf } from "../../src/worker/news.ts";
-import { Template, wordsOf } from "../../src/worker/templates.ts";
+import { toldPayload } from "../../src/worker/alerts/webhook.ts";
+import { newsForm, severityOf, textOf, titleOf } from "../../src/worker/alerts/message.ts";
+import { Template, wordsOf } from "../../src/worker/alerts/templates.ts";
 
 const atMs = Date.UTC(2026, 11, 20, 2, 10);
 const failed: StoredNewsEvent = {

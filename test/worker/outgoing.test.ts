@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { OutgoingOutputs } from "../../src/worker/remote/outgoing.ts";
+import { OutgoingOutputs } from "../../src/worker/remote/output-upload.ts";
 import type { OutputFrame } from "../../src/worker/remote/messages.ts";
 import { TestSystem } from "./fixtures.ts";
 

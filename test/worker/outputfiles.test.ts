@@ -1,4 +1,4 @@
-// Checks: F1-F3 of outputfiles.ts, and that what memory lacks is read from there.
+// Checks: F1-F3 of output/files.ts, and that what memory lacks is read from there.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";
@@ -6,8 +6,8 @@ import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { OutputFiles, openOutputFiles } from "../../src/worker/outputfiles.ts";
-import type { OutputFilesOptions } from "../../src/worker/outputfiles.ts";
+import { OutputFiles, openOutputFiles } from "../../src/worker/output/files.ts";
+import type { OutputFilesOptions } from "../../src/worker/output/files.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { ProcessSystem, silent } from "./fixtures.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { Rounds } from "../../src/worker/container/rounds.ts";
+import { Rounds } from "../../src/worker/container/poll-timer.ts";
 import { TestSystem, settled } from "./fixtures.ts";
 
 test("one is looked at after the other, and an engine that takes long gets its rest", async () => {

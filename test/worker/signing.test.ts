@@ -5,7 +5,7 @@ import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { Webhook } from "standardwebhooks";
 import { limits } from "../../src/limits.ts";
-import { signatureHeaders } from "../../src/worker/http/signing.ts";
+import { signatureHeaders } from "../../src/worker/http/signatures.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 
 const secretOf = (name: string): string => `whsec_${Buffer.from(name.repeat(32).slice(0, 32)).toString("base64")}`;

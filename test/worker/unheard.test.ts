@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { UnheardOutputs } from "../../src/worker/remote/unheard.ts";
+import { UnheardOutputs } from "../../src/worker/remote/unacked-output.ts";
 
 class Line {
   isOpen = true;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { toldPayload } from "../../src/worker/http/telling.ts";
+import { toldPayload } from "../../src/worker/alerts/webhook.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { commandOf } from "../../src/worker/shell/command.ts";
 import { checkReferences } from "../../src/worker/secrets/references.ts";

@@ -2,7 +2,7 @@
 // instead of the same shape again and again, headers, and where the API is.
 
 import type { TSchema } from "typebox";
-import { payloadForms } from "../../worker/payloadforms.ts";
+import { payloadForms } from "../../worker/payload-schemas.ts";
 import * as answers from "../answers.ts";
 import { PREFIX } from "../registry.ts";
 import type { Route } from "../registry.ts";

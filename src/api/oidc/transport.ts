@@ -6,7 +6,7 @@ import { Agent, ProxyAgent, request } from "undici";
 import { isProtected } from "../../base/address.ts";
 import type { CompanySettings } from "../../base/companylogin.ts";
 import { limits } from "../../limits.ts";
-import { allAuthorities } from "../../worker/http/authorities.ts";
+import { allAuthorities } from "../../worker/http/trusted-cas.ts";
 
 /** The provider gave no usable answer. The message contains no code, token or secret. */
 export class ProviderAway extends Error {}

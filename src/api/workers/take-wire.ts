@@ -6,14 +6,14 @@ import { parseDuration } from "../../base/time.ts";
 import { parseToken, tokenText } from "../../base/token.ts";
 import { isNodeTag } from "../../definition/copies.ts";
 import { limits } from "../../limits.ts";
-import { latenessOf, withoutFindings } from "../../worker/briefing.ts";
+import { latenessOf, withoutFindings } from "../../worker/alerts/context.ts";
 import { hasFields, payloadWith } from "../../worker/inputs.ts";
 import type { CallResult, CallVerdict, CallingWorker, TakeCall } from "../../worker/remote/calls.ts";
-import { succeededWith } from "../../worker/kept.ts";
+import { succeededWith } from "../../worker/output/result.ts";
 import { presentUpstreamRun } from "../../worker/upstream.ts";
 import { cut } from "../../worker/results.ts";
 import { detailsOf } from "../../worker/startdetails.ts";
-import { Template, wordsOf } from "../../worker/templates.ts";
+import { Template, wordsOf } from "../../worker/alerts/templates.ts";
 import type { StartBatch } from "../../worker/types.ts";
 import type { TakeBody, TakeReply } from "./take-schemas.ts";
 

@@ -2,7 +2,7 @@
 // (A1) What a container wrote is not believed: a size is held against its bound before anything is read.
 
 import { limits } from "../../limits.ts";
-import type { WrittenText } from "../written.ts";
+import type { WrittenText } from "../output/job-files.ts";
 
 /** Without a text it is a folder. */
 export type ArchiveEntry = { readonly name: string; readonly mode: number; readonly text?: string };

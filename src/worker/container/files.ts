@@ -1,14 +1,14 @@
-// Owns: the files $PAWL_RESULT and $PAWL_CHECKPOINT of one attempt in its container. What becomes of their text is written.ts's business.
+// Owns: the files $PAWL_RESULT and $PAWL_CHECKPOINT of one attempt in its container. What becomes of their text is output/job-files.ts's business.
 // - They are in the container itself, and the engine carries them in and out: it may be anywhere, and they go with the container.
 // (P2) Whoever the program runs as may write them, and put another file in their place.
 
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
-import { resultOmitted } from "../kept.ts";
+import { resultOmitted } from "../output/result.ts";
 import type { OwnFiles } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
-import { keepingWarning } from "../verdicts.ts";
-import { ProgressSaver, resultIn, textOfCheckpoint } from "../written.ts";
+import { keepingWarning } from "../exit-codes.ts";
+import { ProgressSaver, resultIn, textOfCheckpoint } from "../output/job-files.ts";
 import { archiveOf, firstFileIn } from "./archive.ts";
 import type { ArchivedFile } from "./archive.ts";
 import { EngineError } from "./engine.ts";

@@ -4,7 +4,7 @@
 import type { RunContext } from "../executor.ts";
 import type { Engine } from "./engine.ts";
 import { EngineError, linesOf } from "./engine.ts";
-import type { RegistryLogin } from "./order.ts";
+import type { RegistryLogin } from "./payload.ts";
 
 /** Resolves when it is there. Throws EngineError; ends at once when the attempt does. */
 export async function pull(engine: Engine, image: string, login: RegistryLogin | undefined, context: RunContext): Promise<void> {

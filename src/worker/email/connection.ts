@@ -7,7 +7,7 @@ import type { LookupFunction, Socket } from "node:net";
 import type { Address } from "../../base/address.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
-import { NameResolver } from "../http/names.ts";
+import { NameResolver } from "../http/dns.ts";
 
 type Connected = (error: Error | null, opened?: { readonly connection: Socket }) => void;
 

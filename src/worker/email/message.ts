@@ -8,7 +8,7 @@ import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { RunContext } from "../executor.ts";
 import { payloadFields, textOf, unprocessable } from "../payload.ts";
-import { Template, wordsOf } from "../templates.ts";
+import { Template, wordsOf } from "../alerts/templates.ts";
 
 export type Email = {
   readonly to: readonly MailAddress[];

@@ -5,7 +5,7 @@ import { Agent, request } from "undici";
 import type { MailOAuth } from "../../base/mailoauth.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { allAuthorities } from "../http/authorities.ts";
+import { allAuthorities } from "../http/trusted-cas.ts";
 import { failureText } from "../http/failures.ts";
 import { Mask } from "../secrets/mask.ts";
 import { quotedReply } from "./failures.ts";

@@ -8,12 +8,12 @@ import { failedWith, succeeded } from "../executor.ts";
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { headerList, pawlHeaders } from "../request.ts";
 import type { HttpRequest } from "../request.ts";
-import { keepingWarning } from "../verdicts.ts";
-import { BodyText, BodyValue, answerOutcome, askedWaitMs } from "./answer.ts";
-import type { AnswerHeaders } from "./answer.ts";
-import type { Circuits } from "./circuits.ts";
+import { keepingWarning } from "../exit-codes.ts";
+import { BodyText, BodyValue, answerOutcome, askedWaitMs } from "./response.ts";
+import type { AnswerHeaders } from "./response.ts";
+import type { Circuits } from "./circuit-breaker.ts";
 import { failureText } from "./failures.ts";
-import { BodyReason } from "./reasons.ts";
+import { BodyReason } from "../alerts/receiver-errors.ts";
 
 export type Sending = {
   readonly request: HttpRequest;

@@ -1,9 +1,9 @@
 // Owns: the words for requests that did not get a whole answer: where it happened, what it was, and what to do. What a whole answer means
-// is answer.ts's business.
+// is response.ts's business.
 // - Of the URL only host and port are told: its path and query may hold a secret. A library's words are not passed on, since they may.
 
 import { PawlError, messageOf } from "../../base/errors.ts";
-import { isUnknownAuthority } from "./authorities.ts";
+import { isUnknownAuthority } from "./trusted-cas.ts";
 
 const WORDS: Readonly<Record<string, string>> = {
   ENOTFOUND: "host not found",

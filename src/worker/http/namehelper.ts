@@ -1,5 +1,5 @@
 // Owns: the process apart that looks names up, with a pool of threads of its own: what hangs there is nobody's business here, and ends when
-// the process is killed. When it is needed, and what is asked of it, is decided by names.ts.
+// the process is killed. When it is needed, and what is asked of it, is decided by dns.ts.
 // - It ends with this process, however that ends: it sees its channel close. Signals that are meant for all of a terminal do not end it.
 
 import { spawn } from "node:child_process";

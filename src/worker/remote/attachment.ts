@@ -1,5 +1,5 @@
 // Owns: the worker's end of its attachment to the cluster: its lease, what it runs, and results until they are in the log. The connection
-// itself is line.ts's, the other end cluster/attachedworkers.ts's. Pure but for the clock that it is handed: simulated workers use it too.
+// itself is connection.ts's, the other end cluster/attachedworkers.ts's. Pure but for the clock that it is handed: simulated workers use it too.
 // (T1) It obeys only the connection of its last hello, from the moment it says it: what an earlier member still sends starts nothing.
 // (T2) Its lease counts from when it sent the beat that was answered, by its own clock: it lapses before the leader's does. Without one
 //      nothing begins; what runs goes on (H6, H7).

@@ -5,9 +5,9 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { realSystem } from "../../system.ts";
-import { removeAllOf } from "../container/engines.ts";
+import { removeAllOf } from "../container/discovery.ts";
 import { Journal } from "../journal.ts";
-import { killLeftovers } from "../shell/leftovers.ts";
+import { killLeftovers } from "../shell/orphans.ts";
 import { removeResults } from "../shell/pipes.ts";
 import { processTable } from "../shell/processes.ts";
 

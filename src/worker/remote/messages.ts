@@ -4,7 +4,7 @@
 import type { ErrorCode } from "../../base/errors.ts";
 import type { SavedProgress } from "../../jobs/about.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
-import type { Findings } from "../briefing.ts";
+import type { Findings } from "../alerts/context.ts";
 import type { OutputStream } from "../executor.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 

@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
-import { MemberLine } from "./line.ts";
+import { MemberLine } from "./connection.ts";
 
 type Asked = { readonly servers: readonly string[]; readonly token: string; readonly ca?: string | undefined };
 

@@ -7,10 +7,10 @@ import { tokenInFile } from "../../config/admin-token.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
 import { Attachment } from "./attachment.ts";
-import { MemberLine } from "./line.ts";
+import { MemberLine } from "./connection.ts";
 import type { MemberFrame } from "./messages.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./port.ts";
-import { UnheardOutputs } from "./unheard.ts";
+import { UnheardOutputs } from "./unacked-output.ts";
 import { decodeMemberFrame } from "./wire.ts";
 
 const { servers, token, tokenFile, ca, about } = workerData as ThreadOptions;

@@ -1,5 +1,5 @@
 // Owns: control groups (version 2 of Linux), one for each run of a command, where this process may make them. Nothing leaves one by
-// itself, and all of it ends in one step. Where there are none, family.ts finds what it can.
+// itself, and all of it ends in one step. Where there are none, process-tree.ts finds what it can.
 // - A real process tests once whether there are any. Later failures are silent: processes are then found by their environment.
 
 import { spawnSync } from "node:child_process";

@@ -7,7 +7,7 @@ import { limits } from "../../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "../payload.ts";
 import { missingSecret, revealed, uncheckedSecret } from "../secrets/references.ts";
 import type { SecretOf } from "../secrets/references.ts";
-import { Template, placeIn, wordsOf } from "../templates.ts";
+import { Template, placeIn, wordsOf } from "../alerts/templates.ts";
 import type { RunContext } from "../executor.ts";
 import { userOfProcess } from "./environment.ts";
 import type { Environment } from "./environment.ts";

@@ -5,8 +5,8 @@ import fs from "node:fs";
 import os from "node:os";
 import { formatInstant } from "../../base/time.ts";
 import type { RunContext } from "../executor.ts";
-import { messageForm } from "../news.ts";
-import { wordsOf } from "../templates.ts";
+import { messageForm } from "../alerts/message.ts";
+import { wordsOf } from "../alerts/templates.ts";
 import { upstreamText } from "../upstream.ts";
 
 export type Environment = Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 // Owns: reading the table of the machine's processes, as far as it tells what a command has started. Which command that was is said by
-// family.ts.
+// process-tree.ts.
 // - Where there is /proc, a process also tells its environment, so that one that left session and parents is still known.
 
 import fs from "node:fs";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { wholeJob } from "../../../src/cli/import/compare.ts";
-import { checkOrder } from "../../../src/worker/container/order.ts";
+import { checkOrder } from "../../../src/worker/container/payload.ts";
 import { NOW_MS } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason, read } from "./translated.ts";
 

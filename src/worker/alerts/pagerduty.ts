@@ -4,7 +4,7 @@
 import { digest } from "../../base/checksum.ts";
 import { subjectOf, unlistedCount } from "../../jobs/tables/alertevents.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";
-import type { Briefing } from "../briefing.ts";
+import type { Briefing } from "./context.ts";
 
 export type IncidentEvent =
   | { readonly action: "trigger"; readonly key: string; readonly news: Briefing }

@@ -4,14 +4,14 @@ import { isDeepStrictEqual } from "node:util";
 import { isDiscordUrl, serviceBodies, withDiscordVersion } from "../../base/alertservices.ts";
 import type { Service } from "../../base/alertservices.ts";
 import { limits } from "../../limits.ts";
-import type { Briefing } from "../briefing.ts";
-import { detailedText, discordStyle, plainStyle, slackStyle } from "../details.ts";
-import type { TextStyle } from "../details.ts";
+import type { Briefing } from "./context.ts";
+import { detailedText, discordStyle, plainStyle, slackStyle } from "./details.ts";
+import type { TextStyle } from "./details.ts";
 import { isJson } from "../request.ts";
-import { cutTo, messageForm } from "../news.ts";
-import { Template, wordsOf } from "../templates.ts";
-import type { TemplateValues } from "../templates.ts";
-import { incidentEvents } from "./incidents.ts";
+import { cutTo, messageForm } from "./message.ts";
+import { Template, wordsOf } from "./templates.ts";
+import type { TemplateValues } from "./templates.ts";
+import { incidentEvents } from "./pagerduty.ts";
 
 const styles: Readonly<Record<Service, TextStyle>> = { slack: slackStyle, teams: plainStyle, discord: discordStyle, pagerduty: plainStyle };
 

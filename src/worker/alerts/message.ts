@@ -3,12 +3,12 @@
 // - Title and text are short enough for every place that people send them to, however much there is to tell.
 // - An error may hold anything. In the text it has no line breaks and no control characters, in the title it is not at all.
 
-import { formatInstant } from "../base/time.ts";
-import type { News, StoredNewsEvent, Undelivered } from "../jobs/about.ts";
-import { unlistedCount } from "../jobs/tables/alertevents.ts";
-import { limits } from "../limits.ts";
-import { isOfRun } from "./briefing.ts";
-import type { Briefing } from "./briefing.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
+import { unlistedCount } from "../../jobs/tables/alertevents.ts";
+import { limits } from "../../limits.ts";
+import { isOfRun } from "./context.ts";
+import type { Briefing } from "./context.ts";
 
 /** Whether there is something to do about it. */
 export function severityOf(news: News): "error" | "warning" | "info" {

@@ -1,9 +1,9 @@
 // The last lines of an attempt's output, made safe for a message. A job can write anything, so escape sequences, control characters and
 // characters that reorder text are removed, and long lines are cut. Secrets were already masked when the output was written.
 
-import { limits } from "../limits.ts";
-import type { OutputStream } from "./executor.ts";
-import { cutTo } from "./news.ts";
+import { limits } from "../../limits.ts";
+import type { OutputStream } from "../executor.ts";
+import { cutTo } from "./message.ts";
 
 type Part = { readonly stream: OutputStream; readonly text: string };
 

@@ -4,9 +4,9 @@
 import { limits } from "../../limits.ts";
 import { failedWith } from "../executor.ts";
 import type { RunContext, RunOutcome } from "../executor.ts";
-import { cutTo, plain } from "../news.ts";
+import { cutTo, plain } from "./message.ts";
 import type { HttpRequest } from "../request.ts";
-import { serviceOf } from "./telling.ts";
+import { serviceOf } from "./webhook.ts";
 
 /** The Teams connectors refuse with status 200. */
 const TEAMS_REFUSAL = /Microsoft Teams endpoint returned HTTP error|^Webhook message delivery failed/;

@@ -7,7 +7,7 @@
 import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";
 import { killCgroup } from "./cgroups.ts";
-import type { Families, Run } from "./family.ts";
+import type { Families, Run } from "./process-tree.ts";
 
 /** A run, and the control group that it is in, if any. */
 export type Endable = Run & { readonly cgroup: string | undefined };

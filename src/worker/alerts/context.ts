@@ -1,13 +1,13 @@
 // An alert's news together with what is found out when its message is sent: where the failed runs ran, their last output, and whether
 // the message is late. None of this goes through the log, so two attempts to deliver a message can differ.
 
-import type { News, StoredNewsEvent } from "../jobs/about.ts";
-import { limits } from "../limits.ts";
+import type { News, StoredNewsEvent } from "../../jobs/about.ts";
+import { limits } from "../../limits.ts";
 
 export type FailedRun = {
   readonly executionId: string;
   readonly nodeId?: string | undefined;
-  /** The last lines, safe to show (tail.ts). Empty if the run wrote nothing; absent if there is an error or the setting is off. */
+  /** The last lines, safe to show (output-tail.ts). Empty if the run wrote nothing; absent if there is an error or the setting is off. */
   readonly output?: string | undefined;
   /** Why there is no output. It completes "The output ...". */
   readonly outputError?: string | undefined;

@@ -1,7 +1,7 @@
 // Owns: what the connections of workers need of the node behind them, as api/workers/websockets.ts is handed it.
 
 import type { SavedProgress } from "../../jobs/about.ts";
-import type { Investigate } from "../briefing.ts";
+import type { Investigate } from "../alerts/context.ts";
 import type { OutputSink } from "../executor.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 

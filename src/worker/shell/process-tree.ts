@@ -1,4 +1,4 @@
-// Owns: which processes belong to which run of a command. Ending them is the business of ending.ts.
+// Owns: which processes belong to which run of a command. Ending them is the business of kill.ts.
 // (F1) A process is a run's when it is in the session that the run began, or its parent is the run's. When its parent ends, a process gets
 //      another: one of those that this node descends from, or the node itself. Of a child of these its environment tells whose it is.
 //      What has left session, parents and environment is known only by its control group (cgroups.ts).

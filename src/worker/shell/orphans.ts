@@ -7,9 +7,9 @@ import type { System } from "../../system.ts";
 import type { RunLogFields } from "../executor.ts";
 import type { CommandRecord, Journal } from "../journal.ts";
 import { killCgroup, removeCgroup } from "./cgroups.ts";
-import { Endings } from "./ending.ts";
-import type { Endable } from "./ending.ts";
-import { Families } from "./family.ts";
+import { Endings } from "./kill.ts";
+import type { Endable } from "./kill.ts";
+import { Families } from "./process-tree.ts";
 import type { ProcessTable } from "./processes.ts";
 
 /** The runs that were killed, and those that could not be. */

@@ -1,7 +1,7 @@
 // Owns: turning the stdout and stderr of a job that names an `output_encoding` into UTF-8, before anything stores or shows them.
 
 import { TextDecoder } from "node:util";
-import type { OutputSink, OutputStream } from "./executor.ts";
+import type { OutputSink, OutputStream } from "../executor.ts";
 
 /** Whether `label` is a name from the WHATWG Encoding Standard that this build can decode. */
 export function isEncoding(label: string): boolean {

@@ -1,8 +1,8 @@
-// Which files of output a node has, which one is written next, and which one goes. It touches no disk: outputfiles.ts does.
+// Which files of output a node has, which one is written next, and which one goes. It touches no disk: files.ts does.
 // Output of a job with `keep_output` lies in timed segments, whose names say when they expire. All other output lies in plain ones.
 // When room is short, the oldest plain segment goes. Timed ones go early only while they take more than half of the room.
 
-import { limits } from "../limits.ts";
+import { limits } from "../../limits.ts";
 
 /** `untilMs` is 0 in a plain segment. Nothing more is written to one that `isClosed`. */
 export type OutputSegment = { readonly number: number; readonly untilMs: number; bytes: number; isClosed: boolean };

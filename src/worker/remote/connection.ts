@@ -10,7 +10,7 @@ import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { AttachRefusal, WorkerFrame } from "./messages.ts";
-import { STATE_VERSION_HEADER } from "./olderworkers.ts";
+import { STATE_VERSION_HEADER } from "./older-workers.ts";
 import { encodeWorkerFrame } from "./wire.ts";
 import { bootId } from "../../base/bootid.ts";
 

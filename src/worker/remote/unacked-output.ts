@@ -1,4 +1,4 @@
-// Owns: what a worker has sent of its attempts' output and no member has taken yet. Who writes it, and how much of it, is outgoing.ts's.
+// Owns: what a worker has sent of its attempts' output and no member has taken yet. Who writes it, and how much of it, is output-upload.ts's.
 // (U1) A member answers a ping once it has taken all that came before it. What it has not goes to the next one: a member that loses its
 //      power is noticed only seconds later. What it took and could not answer any more is there twice.
 // (U2) Beyond what a member keeps the oldest goes: being alone costs this machine no memory without end.

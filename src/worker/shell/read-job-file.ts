@@ -4,7 +4,7 @@
 
 import fs from "node:fs";
 import { limits } from "../../limits.ts";
-import type { WrittenText } from "../written.ts";
+import type { WrittenText } from "../output/job-files.ts";
 
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 

@@ -1,13 +1,13 @@
 // Owns: the file by which a command tells how far it has got, and hears how far the attempt before it did. Where it lies is pipes.ts's,
-// what becomes of its text written.ts's.
+// what becomes of its text output/job-files.ts's.
 
 import fs from "node:fs";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { RunContext } from "../executor.ts";
-import { ProgressSaver, textOfCheckpoint } from "../written.ts";
+import { ProgressSaver, textOfCheckpoint } from "../output/job-files.ts";
 import type { Account } from "../../base/children.ts";
-import { readOwnFile, writeOwnFile } from "./ownfile.ts";
+import { readOwnFile, writeOwnFile } from "./read-job-file.ts";
 
 export class CheckpointFile {
   readonly name: string;

@@ -1,11 +1,11 @@
 // The detailed text of an alert's message, for people: readable times, and for failed runs the node, the last output and the next step.
 // The text never exceeds its style's length. Output lines are set apart, so they can't pass for the message's own words.
 
-import { limits } from "../limits.ts";
-import type { StoredNewsEvent } from "../jobs/about.ts";
-import { isOfRun } from "./briefing.ts";
-import type { Briefing, FailedRun } from "./briefing.ts";
-import { counted, cutTo, lineOf, linkTo, logsCommand, notesOf } from "./news.ts";
+import { limits } from "../../limits.ts";
+import type { StoredNewsEvent } from "../../jobs/about.ts";
+import { isOfRun } from "./context.ts";
+import type { Briefing, FailedRun } from "./context.ts";
+import { counted, cutTo, lineOf, linkTo, logsCommand, notesOf } from "./message.ts";
 
 /** How a destination takes text. */
 export type TextStyle = {

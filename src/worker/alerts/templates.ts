@@ -1,13 +1,13 @@
 // Owns: the places in a payload that an alert fills: {{text}}, {{details}}, {{title}}, {{severity}} and {{execution_id}}. Their texts
-// come from news.ts and details.ts. Each executor decides which fields can have such places.
+// come from message.ts and details.ts. Each executor decides which fields can have such places.
 // - All are filled at once: what comes from an event is never read as a place itself.
 // - Each field says how a word must be written there, so that none ends what it stands in.
 
-import { limits } from "../limits.ts";
-import type { Briefing } from "./briefing.ts";
+import { limits } from "../../limits.ts";
+import type { Briefing } from "./context.ts";
 import { detailedText } from "./details.ts";
-import { severityOf, textOf, titleOf } from "./news.ts";
-import { unprocessable } from "./payload.ts";
+import { severityOf, textOf, titleOf } from "./message.ts";
+import { unprocessable } from "../payload.ts";
 
 const PLACES = /\{\{\s*(text|details|title|severity|execution_id)\s*\}\}/g;
 

@@ -10,7 +10,7 @@ import { revealed, uncheckedSecret } from "../secrets/references.ts";
 import type { SecretOf } from "../secrets/references.ts";
 import { parseEnvironment, passedText } from "../shell/command.ts";
 import type { Environment } from "../shell/environment.ts";
-import { placeIn } from "../templates.ts";
+import { placeIn } from "../alerts/templates.ts";
 
 export type Mount = { readonly source: string; readonly target: string; readonly isReadOnly: boolean };
 export type RegistryLogin = { readonly user: string; readonly password: string };

@@ -1,11 +1,11 @@
-// Owns: the file into which a command writes what it gives back. Where it lies is pipes.ts's business, how it is read ownfile.ts's.
+// Owns: the file into which a command writes what it gives back. Where it lies is pipes.ts's business, how it is read read-job-file.ts's.
 
 import fs from "node:fs";
 import { messageOf } from "../../base/errors.ts";
 import type { RunContext, RunOutcome } from "../executor.ts";
-import { resultOmitted } from "../kept.ts";
-import { resultIn } from "../written.ts";
-import { readOwnFile } from "./ownfile.ts";
+import { resultOmitted } from "../output/result.ts";
+import { resultIn } from "../output/job-files.ts";
+import { readOwnFile } from "./read-job-file.ts";
 
 /** The outcome with what the file says; the file is gone then. */
 export function takeResult(file: string, outcome: RunOutcome, context: RunContext, owner?: number): RunOutcome {

@@ -9,9 +9,9 @@ import type { Dispatcher } from "undici";
 import { limits } from "../../limits.ts";
 import { failedWith, succeeded } from "../executor.ts";
 import type { OutputSink, RunOutcome } from "../executor.ts";
-import { jsonOrText, resultOmitted, succeededWith } from "../kept.ts";
+import { jsonOrText, resultOmitted, succeededWith } from "../output/result.ts";
 import type { HttpRequest } from "../request.ts";
-import { statusOutcome } from "../verdicts.ts";
+import { statusOutcome } from "../exit-codes.ts";
 
 export type AnswerHeaders = Dispatcher.ResponseData["headers"];
 

@@ -1,9 +1,9 @@
 // Owns: what an execution gives back, where its job keeps that: as JSON, within its bound. What that is, is each executor's business.
 // - Work that is done stays done: a result that cannot be kept is left out, and the run gets a warning that says so.
 
-import { omissionWarning } from "../jobs/warnings.ts";
-import { limits } from "../limits.ts";
-import type { RunContext, RunOutcome } from "./executor.ts";
+import { omissionWarning } from "../../jobs/warnings.ts";
+import { limits } from "../../limits.ts";
+import type { RunContext, RunOutcome } from "../executor.ts";
 
 type Success = Extract<RunOutcome, { ok: true }>;
 

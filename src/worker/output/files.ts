@@ -2,22 +2,22 @@
 // shown is outputs.ts's.
 // (F1) Files are segments of frames, each with its checksum. Nothing is synced: a power cut may take the last seconds, and a frame that it
 //      tore, with whatever stands behind it in its segment, is cut off at the start, or passed over by readers.
-// (F2) Together they have at most `maxBytes`: segments go whole, as outputsegments.ts decides, before more is written.
+// (F2) Together they have at most `maxBytes`: segments go whole, as segments.ts decides, before more is written.
 // (F3) Nobody waits for a disk. What it does not take in time, or has no room for, is dropped and counted; the work goes on.
 // (F4) One reader at a time, since each has a whole segment in memory, and few that wait. Frames of others are passed over unchecked.
 
 import fs from "node:fs";
 import path from "node:path";
-import { freeSpaceOf, shortageOf, unlimitedSpace } from "../base/freespace.ts";
-import type { FreeSpace } from "../base/freespace.ts";
-import { ByteReader, ByteWriter } from "../base/bytes.ts";
-import { checksum } from "../base/checksum.ts";
-import { messageOf, PawlError } from "../base/errors.ts";
-import { diskReserveEnd, limits } from "../limits.ts";
-import type { System, Timer } from "../system.ts";
-import type { Logger, OutputStream } from "./executor.ts";
-import { OutputSegments, segmentName, segmentNamed } from "./outputsegments.ts";
-import type { OutputSegment } from "./outputsegments.ts";
+import { freeSpaceOf, shortageOf, unlimitedSpace } from "../../base/freespace.ts";
+import type { FreeSpace } from "../../base/freespace.ts";
+import { ByteReader, ByteWriter } from "../../base/bytes.ts";
+import { checksum } from "../../base/checksum.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
+import { diskReserveEnd, limits } from "../../limits.ts";
+import type { System, Timer } from "../../system.ts";
+import type { Logger, OutputStream } from "../executor.ts";
+import { OutputSegments, segmentName, segmentNamed } from "./segments.ts";
+import type { OutputSegment } from "./segments.ts";
 
 export type StoredOutputFrame = {
   readonly executionId: string;

@@ -2,10 +2,10 @@
 // (F1) A program reads what the one before it wrote, to the letter, but for white space around JSON.
 // - An empty file is one that is being written.
 
-import { messageOf } from "../base/errors.ts";
-import { checkpointText } from "./checkpoints.ts";
-import type { RunContext, RunOutcome } from "./executor.ts";
-import { jsonOrText, resultOmitted, succeededWith } from "./kept.ts";
+import { messageOf } from "../../base/errors.ts";
+import { checkpointText } from "../checkpoints.ts";
+import type { RunContext, RunOutcome } from "../executor.ts";
+import { jsonOrText, resultOmitted, succeededWith } from "./result.ts";
 
 /** The text of a file, or what is wrong with it. */
 export type WrittenText = { readonly text: string } | { readonly problem: string };
