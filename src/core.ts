@@ -4,7 +4,7 @@
 import { parentPort } from "node:worker_threads";
 import { assert, PawlError } from "./base/errors.ts";
 import { Host } from "./cluster/host.ts";
-import { CertificateTerms } from "./cluster/members/certificateterms.ts";
+import { CertificateTerms } from "./cluster/members/certificateexpiry.ts";
 import { ClusterKey } from "./cluster/members/clusterkey.ts";
 import { sendable } from "./cluster/port.ts";
 import type { CoreOptions, CoreToFace, FaceToCore } from "./cluster/port.ts";

@@ -24,7 +24,7 @@ import { AdminTokenWatch } from "./threads/admintokenwatch.ts";
 import { CertificateWatch } from "./threads/certificatewatch.ts";
 import { ExposureWatch } from "./threads/exposurewatch.ts";
 import { clusterKeyFile } from "./threads/clusterkeyfile.ts";
-import { investigator } from "./threads/investigation.ts";
+import { investigator } from "./threads/alertcontext.ts";
 import { LogOutput } from "./threads/logoutput.ts";
 import { CoreLink } from "./threads/corelink.ts";
 import { FaceMetrics } from "./threads/facemetrics.ts";

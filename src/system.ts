@@ -4,7 +4,7 @@
 import { uptime } from "node:os";
 import { PerformanceObserver, performance } from "node:perf_hooks";
 import { withSleep } from "./base/awake.ts";
-import { untilMoment } from "./base/moments.ts";
+import { untilMoment } from "./base/ticks.ts";
 import { FairQueue } from "./base/fairqueue.ts";
 
 export type Timer = { cancel(): void };
@@ -18,7 +18,7 @@ export interface System {
   random(): number;
   /**
    * Calls `run` once after `delayMs`; delays beyond 2^31-1 ms are cut to it, so the callee must look at the clock. Roughly: together with
-   * what else recurs in this process (moments.ts).
+   * what else recurs in this process (ticks.ts).
    */
   after(delayMs: number, run: () => void, when?: "roughly"): Timer;
   /** Calls `run` in a later turn of the loop, after pending input has been read. */

@@ -5,7 +5,7 @@
 import { extname } from "node:path";
 import { gzipSync } from "node:zlib";
 import Type from "typebox";
-import { COMPANY_RETURN_PATH } from "../base/companylogin.ts";
+import { COMPANY_RETURN_PATH } from "../base/oidc.ts";
 import { ownFilesIn, readOwn } from "../base/packed.ts";
 import { route } from "./registry.ts";
 import type { Result, Route } from "./registry.ts";

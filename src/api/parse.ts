@@ -3,7 +3,7 @@
 // (A10) A spec that leaves here is complete and can be done: its type is known, its payload fits the type, its schedule fires.
 
 import { PawlError } from "../base/errors.ts";
-import { nearest } from "../base/nearest.ts";
+import { nearest } from "../base/didyoumean.ts";
 import { parseInstant } from "../base/time.ts";
 import { checkCodes } from "../definition/codes.ts";
 import { parseFields } from "../definition/convert.ts";

@@ -2,7 +2,7 @@
 // PAWL_SERVICE_HOST and others for a service called pawl.
 
 import type { Command } from "commander";
-import { nearest } from "../base/nearest.ts";
+import { nearest } from "../base/didyoumean.ts";
 import type { Io } from "./output.ts";
 
 const EDITS_MAX = 2;

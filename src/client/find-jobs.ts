@@ -1,7 +1,7 @@
 // Owns: many jobs by their ids: how many go into one request, and several requests at once. How one is sent is client.ts's business.
 // - A server that is older and knows no lists by ids is asked for one job after the other.
 
-import { atOnce } from "../base/atonce.ts";
+import { atOnce } from "../base/concurrency.ts";
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { Job } from "./types.ts";

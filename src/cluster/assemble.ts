@@ -25,7 +25,7 @@ import type { LogBounds } from "./upkeep/checkpointer.ts";
 import type { Reached } from "./members/members.ts";
 import { DiskSpace } from "./upkeep/diskspace.ts";
 import { EndedReader } from "./answers/endedreader.ts";
-import { FirstSpaceReader } from "./answers/firstspacereader.ts";
+import { FirstSpaceReader } from "./answers/namespaces/legacyreader.ts";
 import { LogWriter } from "./leading/logwriter.ts";
 import { VersionCheck } from "./leading/versioncheck.ts";
 import { encodePlace } from "./members/members.ts";

@@ -38,9 +38,9 @@ import { RidingResults } from "./leading/riding.ts";
 import { StateHashes } from "./upkeep/statehashes.ts";
 import { Steward } from "./leading/steward.ts";
 import { timed } from "./figures/timings.ts";
-import { watching } from "./watching.ts";
+import { watching } from "./watchers.ts";
 import { WakeTimer } from "./leading/waketimer.ts";
-import { WorkerMail } from "./workermail.ts";
+import { WorkerMail } from "./workerrelay.ts";
 
 export class Replica {
   readonly id: string;

@@ -11,7 +11,7 @@ import { PawlError, messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { formatAddress, isLoopback, isUnspecified } from "../base/address.ts";
 import type { Address } from "../base/address.ts";
-import type { CompanySettings } from "../base/companylogin.ts";
+import type { CompanySettings } from "../base/oidc.ts";
 import { usableMemoryBytes } from "../base/machine.ts";
 import { parseMailAddress } from "../base/mailaddress.ts";
 import type { MailAddress } from "../base/mailaddress.ts";

@@ -1,6 +1,6 @@
 // Reads the [login] settings, which turn company login on.
 
-import type { CompanySettings } from "../base/companylogin.ts";
+import type { CompanySettings } from "../base/oidc.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { readAuthorities } from "./authorities.ts";

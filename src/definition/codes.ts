@@ -2,7 +2,7 @@
 // Stored jobs keep the text as it was typed, so a text that is accepted once must keep its meaning.
 
 import { PawlError } from "../base/errors.ts";
-import { nearest } from "../base/nearest.ts";
+import { nearest } from "../base/didyoumean.ts";
 
 export const codeMeanings = ["ok", "warn", "retry", "give-up"] as const;
 export type CodeMeaning = (typeof codeMeanings)[number];

@@ -167,7 +167,7 @@ function ruleFrom(stored: StoredRule): RuleSpec {
 
 /**
  * The text under which equal schedules are interned; "" for a one-shot. An interval's phase is in each row's due time, not here. What runs
- * after others, or tells of events, has a text too, by which it is linked with them (apply/following.ts); that is not interned.
+ * after others, or tells of events, has a text too, by which it is linked with them (apply/dependencies.ts); that is not interned.
  */
 export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";

@@ -14,7 +14,7 @@
 
 import type { Command, HeldAttempt } from "../jobs/command.ts";
 import { ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
-import { retryBeyondLast } from "../jobs/patience.ts";
+import { retryBeyondLast } from "../jobs/alertretry.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { splitWarned } from "../jobs/warnings.ts";

@@ -144,7 +144,7 @@ export type Command =
   | { readonly kind: "grow"; readonly key: KeyUse | undefined; readonly jobs: number }
   /** Nothing changes: that somebody did something is written down before it is done. */
   | { readonly kind: "record"; readonly key: KeyUse | undefined }
-  /** Those who run after others and have not heard of all their ends hear of more (apply/following.ts). */
+  /** Those who run after others and have not heard of all their ends hear of more (apply/dependencies.ts). */
   | { readonly kind: "tell" }
   /** Up to so many finished jobs get their cold rows (tables/endedrows.ts). */
   | { readonly kind: "archive"; readonly most: number }

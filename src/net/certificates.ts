@@ -60,7 +60,7 @@ export async function makeCertificates(
   return { ca: options.authority ?? pemOf(authority), nodes };
 }
 
-/** Not wording: certificates that are in use carry it in their subject, and madecertificates.ts reads it back. */
+/** Not wording: certificates that are in use carry it in their subject, and certificatefolder.ts reads it back. */
 const CA_NAME_SUFFIX = "authority";
 
 export function authorityName(clusterName: string): string {

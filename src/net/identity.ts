@@ -4,7 +4,7 @@
 // (I2) Only an accepted handshake raises the highest incarnation seen of a node; a refused one leaves no trace but a count.
 // (I3) A node that is no member here is believed only when it is of the same cluster id and goes by a newer membership than this node
 //      does: else a node that was away while members were added could not be brought up to date by them, and one that joins by nobody.
-//      It may say so after it was removed, too: the members that can be asked have the last word (vouching.ts).
+//      It may say so after it was removed, too: the members that can be asked have the last word (peerconfirmation.ts).
 // (I4) One process at a time is a node. The births that processes draw tell them apart: while one is connected, another one runs on a copy
 //      of its directory and is refused, however often either has started. A node that starts again has ended before.
 // (I5) Where a node says that it is reached is believed once it was reached there: what decides is the connection, not the word.
@@ -221,7 +221,7 @@ function text(value: string | string[] | undefined): string | undefined {
 
 /**
  * Why the acceptor `own` refuses `hello`, or undefined if it takes it. `uri` is the certificate's URI, or "no_tls" on loopback
- * without TLS, where neighbours.ts has a say too.
+ * without TLS, where localpeers.ts has a say too.
  */
 export function whyRefuseHello(
   own: LinkIdentity,

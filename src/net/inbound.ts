@@ -12,7 +12,7 @@ import type { Socket } from "node:net";
 import { Server as TlsServer, TLSSocket } from "node:tls";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { cannotListen } from "../base/listening.ts";
+import { cannotListen } from "../base/listenerrors.ts";
 import type { Address } from "../base/address.ts";
 import { hangsOn } from "./certificatecheck.ts";
 import { BACKDATED_MS } from "./certificates.ts";

@@ -21,10 +21,10 @@ import type { Hello, Lane, LinkIdentity } from "./identity.ts";
 import { Acceptor } from "./inbound.ts";
 import type { InboundStats } from "./inbound.ts";
 import { Outbound } from "./outbound.ts";
-import { Neighbours } from "./neighbours.ts";
-import type { NeighbourOptions } from "./neighbours.ts";
+import { Neighbours } from "./localpeers.ts";
+import type { NeighbourOptions } from "./localpeers.ts";
 import type { LinkContext, LinkLog, OutboundHooks, OutboundStats } from "./outbound.ts";
-import { Vouching } from "./vouching.ts";
+import { Vouching } from "./peerconfirmation.ts";
 
 export interface LinkEvents {
   /**

@@ -28,7 +28,7 @@ import type { PeerAddress } from "./address.ts";
 import type { TlsMaterial } from "./certificates.ts";
 import { encodeFrame } from "./frame.ts";
 import { certificateUri, helloHeaders, readIdentity, refusals, serverUri, whyRefuseAnswer } from "./identity.ts";
-import type { Neighbours } from "./neighbours.ts";
+import type { Neighbours } from "./localpeers.ts";
 import type { Acquaintances, Lane, LinkIdentity, RefusalReason } from "./identity.ts";
 
 /** Where notes for the operator go; a pino logger fits. */

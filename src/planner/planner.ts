@@ -35,7 +35,7 @@ import { isMisfire, misfireItems, servedSince, staysDue, unsureItem } from "./mi
 import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
-import { releasedBy } from "./released.ts";
+import { releasedBy } from "./unblocked.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import { waitsIn } from "./waits.ts";
 import { SkipAwareWriter } from "./skips.ts";

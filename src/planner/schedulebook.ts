@@ -12,7 +12,7 @@ import type { WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { CalendarRow } from "../jobs/tables/calendars.ts";
 import { limits } from "../limits.ts";
-import { calendarFor, withDays } from "./calendared.ts";
+import { calendarFor, withDays } from "./calendars.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
 import { afterEndRule } from "../jobs/apply/afterend.ts";
 

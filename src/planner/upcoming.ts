@@ -15,7 +15,7 @@ import { isUsedUp } from "../jobs/tables/runcounts.ts";
 import { NEXT_RUN } from "../jobs/tables/skips.ts";
 import type { SkipRow } from "../jobs/tables/skips.ts";
 import { scheduleOfJob } from "../schedule/schedule.ts";
-import { withDays } from "./calendared.ts";
+import { withDays } from "./calendars.ts";
 
 /** The due times that one job has yet to record. */
 class Upcoming {

@@ -11,7 +11,7 @@
 //  Z5 From 2101 on the rules of today go on for ever, so that years of one length that begin on the same weekday are alike, in every zone.
 
 import { PawlError } from "../base/errors.ts";
-import { nearest } from "../base/nearest.ts";
+import { nearest } from "../base/didyoumean.ts";
 import { limits } from "../limits.ts";
 import { DAY_SECONDS, monthStart, yearOf } from "./civil.ts";
 

@@ -3,11 +3,11 @@
 import type { Backend, OutputPart } from "../api/backend.ts";
 import { PawlError } from "../base/errors.ts";
 import { version } from "../base/version.ts";
-import { answerFor } from "../cluster/standing.ts";
+import { answerFor } from "../cluster/overview.ts";
 import { Bulk } from "../jobs/bulk.ts";
 import type { RefusedJob } from "../jobs/reply.ts";
 import type { Answered, Change, ChangeOrigin, ChangeReply, Query } from "../jobs/views.ts";
-import { actorOf, keyOf } from "../threads/asking.ts";
+import { actorOf, keyOf } from "../threads/requester.ts";
 import type { Executor } from "../worker/executor.ts";
 import { checkReferences } from "../worker/secrets/references.ts";
 import type { Vault } from "../worker/secrets/vault.ts";

@@ -2,7 +2,7 @@
 // (P1) A name that fits no job by the end is a mistake of the test, which would else pass for the wrong reason.
 
 import { PawlError } from "../base/errors.ts";
-import { nearest } from "../base/nearest.ts";
+import { nearest } from "../base/didyoumean.ts";
 import { parseDuration, parseInstant } from "../base/time.ts";
 
 /** ISO 8601, like "PT5M". Of two, each attempt lasts something between them, by the seed. */

@@ -25,7 +25,7 @@ import { backupBytes } from "../storage/copies/backup.ts";
 import { decodeChunk } from "../storage/state/copychunk.ts";
 import type { Chunk } from "../storage/state/copychunk.ts";
 import type { System } from "../system.ts";
-import { actorOf, keyOf } from "./asking.ts";
+import { actorOf, keyOf } from "./requester.ts";
 import { findOutput } from "./outputsearch.ts";
 import type { FoundOutput, OutputSources } from "./outputsearch.ts";
 import type { Investigate } from "../worker/alerts/context.ts";

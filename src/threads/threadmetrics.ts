@@ -5,7 +5,7 @@ import { Exposition } from "../base/exposition.ts";
 import { Histogram } from "../base/histogram.ts";
 import { LoopDelay } from "../cluster/figures/loopdelay.ts";
 import { limits } from "../limits.ts";
-import { RestingHeap, ownHeap } from "./restingheap.ts";
+import { RestingHeap, ownHeap } from "./idlegc.ts";
 import { watchCollections } from "../system.ts";
 import type { System, Timer } from "../system.ts";
 

@@ -1,7 +1,7 @@
 // Owns: the checks that payloads of the built-in executors share. Which fields there are is each executor's business.
 
 import { PawlError } from "../base/errors.ts";
-import { nearest } from "../base/nearest.ts";
+import { nearest } from "../base/didyoumean.ts";
 import { limits } from "../limits.ts";
 import { payloadForms } from "./payload-schemas.ts";
 

@@ -11,7 +11,7 @@ import { pino } from "pino";
 import { generate } from "selfsigned";
 import { createApi } from "../../src/api/server.ts";
 import type { Api } from "../../src/api/server.ts";
-import type { CompanySettings } from "../../src/base/companylogin.ts";
+import type { CompanySettings } from "../../src/base/oidc.ts";
 import { limits } from "../../src/limits.ts";
 import { until } from "../support/processes.ts";
 import { CLIENT_SECRET, TestProvider, Visitor, newKey } from "../support/provider.ts";

@@ -7,7 +7,7 @@ import fc from "../support/fc.ts";
 import { mismatches } from "../../src/api/http/schema-errors.ts";
 import { jobChange, jobsQuery, newJob, newMember, preview } from "../../src/api/schemas.ts";
 import { limits } from "../../src/limits.ts";
-import { nearest } from "../../src/base/nearest.ts";
+import { nearest } from "../../src/base/didyoumean.ts";
 import { ask, face } from "./harness.ts";
 
 const misspelt = {

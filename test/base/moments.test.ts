@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { untilMoment } from "../../src/base/moments.ts";
+import { untilMoment } from "../../src/base/ticks.ts";
 
 test("whoever begins when comes to the same moments, and stays with them though timers are late or early", () => {
   const atOf = (startMs: number, wantedMs: number): number[] => {

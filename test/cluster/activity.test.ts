@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ActivityRing } from "../../src/cluster/answers/activity.ts";
+import { ActivityRing } from "../../src/cluster/answers/stats/activity.ts";
 import { eventCode, eventTypes } from "../../src/jobs/tables/eventlog.ts";
 import { Groups } from "../../src/jobs/tables/groups.ts";
 import type { EventType } from "../../src/jobs/views.ts";

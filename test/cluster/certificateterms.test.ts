@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CertificateTerms } from "../../src/cluster/members/certificateterms.ts";
+import { CertificateTerms } from "../../src/cluster/members/certificateexpiry.ts";
 import type { CertificateEnd } from "../../src/jobs/views.ts";
 
 const first: CertificateEnd = { file: "node.pem", expiresAtMs: 1_000 };

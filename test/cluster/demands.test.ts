@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { answerFor } from "../../src/cluster/standing.ts";
+import { answerFor } from "../../src/cluster/overview.ts";
 import type { AttachFields } from "../../src/jobs/attach.ts";
 import type { DemandView } from "../../src/jobs/views/demand.ts";
 import type { ExecutionView, NodeView, Page, Waits } from "../../src/jobs/views.ts";

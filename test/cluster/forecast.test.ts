@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ForecastMaker } from "../../src/cluster/answers/forecast.ts";
-import type { ComputedForecast } from "../../src/cluster/answers/forecast.ts";
+import { ForecastMaker } from "../../src/cluster/answers/forecast/forecast.ts";
+import type { ComputedForecast } from "../../src/cluster/answers/forecast/forecast.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { at, daily, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Forecasts } from "../../src/cluster/answers/forecasts.ts";
+import { Forecasts } from "../../src/cluster/answers/forecast/forecastcache.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
 import { limits } from "../../src/limits.ts";
 import { everySecond, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";

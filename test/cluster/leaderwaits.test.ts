@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LeaderWaits } from "../../src/cluster/answers/leaderwaits.ts";
+import { LeaderWaits } from "../../src/cluster/answers/stats/leaderwaits.ts";
 import type { Waits } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { TestSystem } from "../api/harness.ts";

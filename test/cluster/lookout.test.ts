@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Lookout } from "../../src/cluster/leading/lookout.ts";
+import { Lookout } from "../../src/cluster/leading/alertmonitor.ts";
 import { usualPace } from "../../src/cluster/time/pace.ts";
 import type { HousekeepingParts } from "../../src/cluster/upkeep/housekeeping.ts";
 import type { Command } from "../../src/jobs/command.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keepOffer } from "../../src/cluster/upkeep/offer.ts";
+import { keepOffer } from "../../src/cluster/upkeep/resources.ts";
 import type { CoreOptions } from "../../src/cluster/port.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Change } from "../../src/jobs/views.ts";

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
-import { RestingHeap } from "../../src/threads/restingheap.ts";
+import { RestingHeap } from "../../src/threads/idlegc.ts";
 import { collectGarbage } from "../../src/threads/v8settings.ts";
 
 const MIB = 2 ** 20;

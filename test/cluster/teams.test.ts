@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FirstSpaceReader } from "../../src/cluster/answers/firstspacereader.ts";
-import { LeaderWaits } from "../../src/cluster/answers/leaderwaits.ts";
-import { within } from "../../src/cluster/answers/sight.ts";
-import { figuresFor, queuesFor } from "../../src/cluster/standing.ts";
+import { FirstSpaceReader } from "../../src/cluster/answers/namespaces/legacyreader.ts";
+import { LeaderWaits } from "../../src/cluster/answers/stats/leaderwaits.ts";
+import { within } from "../../src/cluster/answers/namespaces/visibility.ts";
+import { figuresFor, queuesFor } from "../../src/cluster/overview.ts";
 import type { Answer, Query } from "../../src/jobs/views.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodePlace } from "../../src/cluster/members/members.ts";
-import { peersOf, Whereabouts } from "../../src/cluster/members/whereabouts.ts";
+import { peersOf, Whereabouts } from "../../src/cluster/members/addressbook.ts";
 import type { LinkIdentity } from "../../src/net/identity.ts";
 import { someone } from "../net/harness.ts";
 

@@ -13,7 +13,7 @@ import { upgradePending } from "../../src/jobs/versions.ts";
 import type { StepChange } from "../../src/jobs/views.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
-import { judge } from "../../src/planner/judge.ts";
+import { judge } from "../../src/planner/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { at, hourly, Machine, NOON, SECOND, spec } from "./machine.ts";
 

@@ -8,7 +8,7 @@ import { ResultCursor, ResultWriter, resultOutcome } from "../../src/jobs/items.
 import { aboutOf } from "../../src/jobs/views/abouts.ts";
 import { showRecord } from "../../src/jobs/views/show.ts";
 import { WARNED_BIT, warnedText } from "../../src/jobs/warnings.ts";
-import { releasedBy } from "../../src/planner/released.ts";
+import { releasedBy } from "../../src/planner/unblocked.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { emptyHistoryRow, endings } from "../../src/jobs/history.ts";

@@ -18,12 +18,12 @@ export const access: readonly Mutant[] = [
     put: "new Rights(row.grants)",
   }),
   mutant("H19c", "a personal token is audited as admin of everything", judging, {
-    file: "src/planner/judge.ts",
+    file: "src/planner/authorization.ts",
     find: "isUnlimited ? principals.rows.get(row.owner) : row",
     put: "row",
   }),
   mutant("H19b", "the retry of a successful change is forbidden", judging, {
-    file: "src/planner/judge.ts",
+    file: "src/planner/authorization.ts",
     find: "number === 0 || isRepeated ? everything",
     put: "number === 0 ? everything",
   }),
@@ -43,7 +43,7 @@ export const access: readonly Mutant[] = [
     put: "key?.nameScope === undefined || version <= 1",
   }),
   mutant("H19b", "a key that expires in flight bypasses permissions", judging, {
-    file: "src/planner/judge.ts",
+    file: "src/planner/authorization.ts",
     find: "isRepeated ? UNJUDGED : ",
     put: "",
   }),

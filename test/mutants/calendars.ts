@@ -28,7 +28,7 @@ export const calendars: readonly Mutant[] = [
     put: "    if (isUsed && index < 0) return refused",
   }),
   mutant("H16.8", "a job finishes although its calendar could still be fixed", refresh, {
-    file: "src/jobs/apply/following.ts",
+    file: "src/jobs/apply/dependencies.ts",
     find: " || isStopped(state, job)) return false;",
     put: ") return false;",
   }),

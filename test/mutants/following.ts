@@ -17,7 +17,7 @@ export const followers: readonly Mutant[] = [
     put: "common === undefined ? edge.ends : edge.ends.filter",
   }),
   mutant("H18a", "a later failure doesn't clear earlier ends", following, {
-    file: "src/jobs/apply/following.ts",
+    file: "src/jobs/apply/dependencies.ts",
     find: "isGood === undefined || isReleased ? ends : noEnds",
     put: "ends",
   }),
@@ -37,7 +37,7 @@ export const followers: readonly Mutant[] = [
     put: "  const from = Math.min(1, input.u32());\n  const ends",
   }),
   mutant("H18c", "a failed job is removed although others wait for it", following, {
-    file: "src/jobs/apply/following.ts",
+    file: "src/jobs/apply/dependencies.ts",
     find: "if (isLast && !awaitsRedrive(state, edge)) links.detach",
     put: "if (isLast) links.detach",
   }),
@@ -102,7 +102,7 @@ export const followers: readonly Mutant[] = [
     put: "carried",
   }),
   mutant("H18e", "a message is given up after three attempts", outage, {
-    file: "src/jobs/patience.ts",
+    file: "src/jobs/alertretry.ts",
     find: "maxAttempts: limits.attemptsMax",
     put: "maxAttempts: 3",
   }),

@@ -5,7 +5,7 @@ import type { Mutant } from "./mutant.ts";
 
 const jobsGrow = "test/jobs/grow.test.ts";
 const simGrow = "test/sim/grow.test.ts";
-const jobRoom = "src/cluster/members/jobroom.ts";
+const jobRoom = "src/cluster/members/jobcapacity.ts";
 
 export const growing: readonly Mutant[] = [
   mutant("H2c", "a node accepts jobs up to its own room, not the cluster's limit", jobsGrow, {

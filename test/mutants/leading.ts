@@ -115,12 +115,12 @@ export const leading: readonly Mutant[] = [
     put: "startsFirst ? undefined",
   }),
   mutant("H14", "a new cluster begins with what its first leader understands", "test/sim/versions.test.ts", {
-    file: "src/cluster/leading/founding.ts",
+    file: "src/cluster/leading/bootstrap.ts",
     find: "return Math.min(state.versions.max, ...this.others.flatMap((id) => this.heard.get(id) ?? []));",
     put: "return state.versions.max;",
   }),
   mutant("H14", "a new cluster begins without having heard of all its members", "test/sim/versions.test.ts", {
-    file: "src/cluster/leading/founding.ts",
+    file: "src/cluster/leading/bootstrap.ts",
     find: "if (this.silent.length > 0 && nowMs < this.untilMs) return undefined;",
     put: "",
   }),
@@ -200,7 +200,7 @@ export const leading: readonly Mutant[] = [
     put: "    return agreeing >= 0;",
   }),
   mutant("H13a", "a single node stops until its clock is right", clusterClock, {
-    file: "src/cluster/time/alone.ts",
+    file: "src/cluster/time/singlenode.ts",
     find: "Math.floor(fromMs + elapsedMs * rate)",
     put: "fromMs",
   }),
@@ -355,7 +355,7 @@ export const leading: readonly Mutant[] = [
     put: "",
   }),
   mutant("H16.15", "a page begins one row behind its cursor", clusterQueries, {
-    file: "src/cluster/answers/tablesearch.ts",
+    file: "src/cluster/answers/search/tablesearch.ts",
     find: "    return this.at - 1;",
     put: "    return this.at;",
   }),

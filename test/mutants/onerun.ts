@@ -32,7 +32,7 @@ export const oneRun: readonly Mutant[] = [
     file: executions, find: "  startInterval(state, job, 0);\n", put: "",
   }),
   mutant("H27d", "a running job is mistaken for a finished one", afterEnd, {
-    file: "src/jobs/apply/following.ts", find: "  if (awaitsEnd(state, job)) return false;\n", put: "",
+    file: "src/jobs/apply/dependencies.ts", find: "  if (awaitsEnd(state, job)) return false;\n", put: "",
   }),
   mutant("H27e", "a job is due while its triggered run is going", SEEDS, {
     file: executions, find: "  holdInterval(state, job);\n", put: "",
@@ -53,6 +53,6 @@ export const oneRun: readonly Mutant[] = [
     file: "src/jobs/apply/applyonerun.ts", find: "!Object.hasOwn(declared, name)", put: "!(name in declared)",
   }),
   mutant("H27f", "a command gets new inputs without shell:write", inputs, {
-    file: "src/planner/judge.ts", find: " || isOtherInputs(spec.inputs, inputs)", put: "",
+    file: "src/planner/authorization.ts", find: " || isOtherInputs(spec.inputs, inputs)", put: "",
   }),
 ];

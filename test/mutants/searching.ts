@@ -22,17 +22,17 @@ export const searching: readonly Mutant[] = [
     put: "payloadsIn.length === 0",
   }),
   mutant("H22e", "callers with different rights share what a search found", model, {
-    file: "src/cluster/answers/foundnames.ts",
+    file: "src/cluster/answers/search/matchcache.ts",
     find: "[payloadsIn, namespaces, jobType, queue]",
     put: "[namespaces, jobType, queue]",
   }),
   mutant("H22e", "a search builds on one for another text", model, {
-    file: "src/cluster/answers/foundnames.ts",
+    file: "src/cluster/answers/search/matchcache.ts",
     find: " && isWithin(text, each.text)",
     put: "",
   }),
   mutant("H22e", "a search trusts what it learned before a job changed", model, {
-    file: "src/cluster/answers/namedparts.ts",
+    file: "src/cluster/answers/search/namefilter.ts",
     find: "this.isKnown(part) ? this.filters[part] : undefined",
     put: "this.filters[part]",
   }),

@@ -7,7 +7,7 @@ import type { Address } from "../../src/base/address.ts";
 import type { PeerAddress } from "../../src/net/address.ts";
 import type { ExitEvidence } from "../../src/net/exits.ts";
 import type { Lane, LinkIdentity } from "../../src/net/identity.ts";
-import type { NeighbourOptions } from "../../src/net/neighbours.ts";
+import type { NeighbourOptions } from "../../src/net/localpeers.ts";
 import { Links } from "../../src/net/links.ts";
 import { realSystem } from "../../src/system.ts";
 import type { System } from "../../src/system.ts";

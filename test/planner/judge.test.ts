@@ -13,7 +13,7 @@ import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { startAbout } from "../../src/jobs/views/abouts.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
-import { judge } from "../../src/planner/judge.ts";
+import { judge } from "../../src/planner/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { limits } from "../../src/limits.ts";
 import type { ClassSpec, WhenSpec } from "../../src/definition/spec.ts";

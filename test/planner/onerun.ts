@@ -6,7 +6,7 @@ import type { Command } from "../../src/jobs/command.ts";
 import { limits } from "../../src/limits.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
-import { judge } from "../../src/planner/judge.ts";
+import { judge } from "../../src/planner/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";

@@ -373,7 +373,7 @@ export class Simulation implements Field {
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
   }
 
-  /** As each real member does for itself (src/cluster/upkeep/offer.ts). */
+  /** As each real member does for itself (src/cluster/upkeep/resources.ts). */
   private tellOffers(): void {
     const { settings, version } = this.judge.reference.state;
     for (const { id, up, assembled } of this.nodes) {

@@ -7,7 +7,7 @@ import { alertForms } from "../../src/client/alert-channels.ts";
 import type { News, StoredNewsEvent } from "../../src/jobs/about.ts";
 import type { Answer } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
-import { investigator } from "../../src/threads/investigation.ts";
+import { investigator } from "../../src/threads/alertcontext.ts";
 import type { OutputSources } from "../../src/threads/outputsearch.ts";
 import { latenessOf } from "../../src/worker/alerts/context.ts";
 import type { Briefing, FailedRun } from "../../src/worker/alerts/context.ts";

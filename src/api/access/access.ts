@@ -8,7 +8,7 @@ import type { EventEmitter } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import type { FastifyRequest } from "fastify";
-import type { CompanySettings } from "../../base/companylogin.ts";
+import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
 import { refuseCrossSite } from "../auth.ts";

@@ -1,5 +1,5 @@
 // Owns: where a new job goes whose maker names no namespace, and which lines of a list he may not make. Of one job alone the core decides
-// (planner/judge.ts): it would refuse a list as a whole.
+// (planner/authorization.ts): it would refuse a list as a whole.
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms } from "../../jobs/access.ts";

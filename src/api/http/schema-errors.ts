@@ -4,7 +4,7 @@
 
 import type { TSchema } from "typebox";
 import { Value } from "typebox/value";
-import { nearest } from "../../base/nearest.ts";
+import { nearest } from "../../base/didyoumean.ts";
 import { limits } from "../../limits.ts";
 import type { FieldError } from "../problem.ts";
 

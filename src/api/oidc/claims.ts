@@ -1,6 +1,6 @@
 // Reads a person's name and groups from the claims that a provider sends.
 
-import type { CompanySettings } from "../../base/companylogin.ts";
+import type { CompanySettings } from "../../base/oidc.ts";
 
 type Claims = Readonly<Record<string, unknown>>;
 

@@ -3,7 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import type { Static } from "typebox";
-import type { CompanySettings } from "../../base/companylogin.ts";
+import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";

@@ -2,8 +2,8 @@
 // Metadata and keys are fetched anew for each step, so rotated keys work at once and a browser is never sent to a provider that is down.
 
 import * as oidc from "openid-client";
-import { COMPANY_RETURN_PATH } from "../../base/companylogin.ts";
-import type { CompanySettings } from "../../base/companylogin.ts";
+import { COMPANY_RETURN_PATH } from "../../base/oidc.ts";
+import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";

@@ -1,6 +1,6 @@
 // The routes of company login, and its metric. Everything behind them is loaded at the first login (flows.ts).
 
-import type { CompanySettings } from "../../base/companylogin.ts";
+import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import { Exposition } from "../../base/exposition.ts";
 import { PREFIX, route } from "../registry.ts";

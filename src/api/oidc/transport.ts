@@ -4,7 +4,7 @@ import { createSecureContext } from "node:tls";
 import type { CustomFetch } from "openid-client";
 import { Agent, ProxyAgent, request } from "undici";
 import { isProtected } from "../../base/address.ts";
-import type { CompanySettings } from "../../base/companylogin.ts";
+import type { CompanySettings } from "../../base/oidc.ts";
 import { limits } from "../../limits.ts";
 import { allAuthorities } from "../../worker/http/trusted-cas.ts";
 

@@ -1,6 +1,6 @@
 // Owns: the routes of calendars: which days are days off. What they do to schedules is src/schedule/holidays.ts's.
 
-import { nearest } from "../../base/nearest.ts";
+import { nearest } from "../../base/didyoumean.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Answer, ChangeOrigin, Consistency } from "../../jobs/views.ts";

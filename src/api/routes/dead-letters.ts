@@ -2,7 +2,7 @@
 // (D1) Of many that are redriven in one request each is decided once, also when the request comes again under its key. So when the cluster
 //      takes no changes the request fails as a whole: those that are left are not tried, and it can be sent again.
 
-import { atOnce } from "../../base/atonce.ts";
+import { atOnce } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Change, ChangeOrigin, DeadLetterQuery, DeadLetterView, FailureView } from "../../jobs/views.ts";

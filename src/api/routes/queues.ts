@@ -3,7 +3,7 @@
 // (Q1) A queue is there when a job is in it or somebody has set something of it. To set something makes it; to pause one that is not there
 //      is refused, since its name is misspelt.
 
-import { nearest } from "../../base/nearest.ts";
+import { nearest } from "../../base/didyoumean.ts";
 import { PawlError } from "../../base/errors.ts";
 import { parseDuration } from "../../base/time.ts";
 import type { QueueSettings, Rate } from "../../jobs/tables/groups.ts";

@@ -1,6 +1,6 @@
 // Splits the items of an apply into requests that a server takes, and orders jobs so that each finds its upstream jobs.
 
-import { atOnce } from "../../base/atonce.ts";
+import { atOnce } from "../../base/concurrency.ts";
 import type { ApplyItem, PlannedItem } from "../../client/index.ts";
 import { upstreamsFirst } from "../../client/dependency-order.ts";
 import { limits } from "../../limits.ts";

@@ -1,7 +1,7 @@
 // Owns: `pawl job backfill`, for one job or for many. The cluster backfills one job per operation, so many are begun from here.
 
 import type { Command } from "commander";
-import { atOnce } from "../../base/atonce.ts";
+import { atOnce } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Client } from "../../client/index.ts";

@@ -12,8 +12,8 @@ import { keys } from "../../config/keys.ts";
 import { variableOf } from "../../config/place.ts";
 import { makeCertificates } from "../../net/certificates.ts";
 import type { Certificate, CertificateMember } from "../../net/certificates.ts";
-import { madeBefore } from "../../net/madecertificates.ts";
-import type { MadeBefore } from "../../net/madecertificates.ts";
+import { madeBefore } from "../../net/certificatefolder.ts";
+import type { MadeBefore } from "../../net/certificatefolder.ts";
 import type { Context } from "../context.ts";
 
 type Options = {

@@ -4,7 +4,7 @@
 // (E2) Of a job that several lines name the last one wins, as if they had been sent one by one.
 
 import { checkNotWidened } from "../../api/access/new-jobs.ts";
-import { atOnce } from "../../base/atonce.ts";
+import { atOnce } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Job, NewJob, RefusedLine } from "../../client/index.ts";
 import { Rights } from "../../jobs/access.ts";

@@ -9,7 +9,7 @@ import { makeAdminToken } from "../../config/admin-token.ts";
 import { writeDurably } from "../../config/durable.ts";
 import { makeCertificates } from "../../net/certificates.ts";
 import type { Certificate, CertificateMember } from "../../net/certificates.ts";
-import { madeBefore } from "../../net/madecertificates.ts";
+import { madeBefore } from "../../net/certificatefolder.ts";
 import { INSTALLED_FILES, SERVERS_FILE, serversOf, settingsFiles } from "./cluster-plan.ts";
 import type { ClusterPlan, MachineAddress } from "./cluster-plan.ts";
 import type { Program } from "./service.ts";

@@ -3,7 +3,7 @@
 
 import type { Command, Option } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { nearest } from "../../base/nearest.ts";
+import { nearest } from "../../base/didyoumean.ts";
 import { checkQuoted } from "./unquoted-cron.ts";
 import { pathOf } from "./help.ts";
 import { plain } from "../output.ts";

@@ -1,6 +1,6 @@
 // Follows the jobs of a restored cluster until they have caught up, and makes up for the regular runs that they skip meanwhile.
 
-import { atOnce } from "../../base/atonce.ts";
+import { atOnce } from "../../base/concurrency.ts";
 import type { Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isBackfillable, nextPoll } from "../operations/backfiller.ts";

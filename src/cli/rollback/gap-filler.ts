@@ -1,6 +1,6 @@
 // Adds the runs that fell between a pause and the restored cluster's start.
 
-import { atOnce } from "../../base/atonce.ts";
+import { atOnce } from "../../base/concurrency.ts";
 import type { ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isBackfillable, nextPoll } from "../operations/backfiller.ts";

@@ -2,7 +2,7 @@
 // It uses only routes that older releases have, because the restored cluster may run one.
 // (T1) Whatever in the backup would repeat work is cancelled or paused before anything can start.
 
-import { atOnce } from "../../base/atonce.ts";
+import { atOnce } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Cluster } from "../../client/index.ts";
 import { limits } from "../../limits.ts";

@@ -12,7 +12,7 @@ import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { DueTimesAsked, DueTimesView } from "../../jobs/manyjobs.ts";
 import { limits } from "../../limits.ts";
-import { withDays } from "../../planner/calendared.ts";
+import { withDays } from "../../planner/calendars.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
 import type { DueTimes } from "../../schedule/schedule.ts";
 import type { Slices } from "./slices.ts";

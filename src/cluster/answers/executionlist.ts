@@ -24,7 +24,7 @@ import type { Found } from "../../storage/history/historysearch.ts";
 import { cursorOf } from "./cursor.ts";
 import type { Owners } from "./owners.ts";
 import type { HistoryReader } from "./stores.ts";
-import { SeenRecords } from "./seenrecords.ts";
+import { SeenRecords } from "./namespaces/historyfilter.ts";
 import type { Read } from "./slices.ts";
 
 /** Rows of the live table, and links of one job's list, that one step looks at. */

@@ -17,8 +17,8 @@ import { findEnded } from "../../jobs/tables/endedrows.ts";
 import type { AlertView, DeadLetterQuery, DeadLetterView, FailureView, Page } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { Rested } from "./rested.ts";
-import type { TimedValue } from "./rested.ts";
+import { Rested } from "./cachedquery.ts";
+import type { TimedValue } from "./cachedquery.ts";
 import type { Read, Slices } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 

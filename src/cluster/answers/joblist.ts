@@ -1,5 +1,5 @@
 // Owns: one job, jobs by their ids, and lists of jobs page by page: those in the table by number, then those that ended by id. How the
-// table is looked through is tablesearch.ts's, how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes slices.ts's.
+// table is looked through is search/tablesearch.ts's, how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes slices.ts's.
 // (J1) A page is short, even empty, before the end, when its read has had its share (slices.ts, S2) or many rows did not fit: its cursor
 //      says how far it came.
 // (J2) A cursor is a place: a number of the table, which stays a job's for as long as it is there, or an id. One that was made up begins
@@ -24,12 +24,12 @@ import type { State } from "../../jobs/state.ts";
 import type { JobFilter, JobView, Page } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { cursorOf } from "./cursor.ts";
-import { EndedSearch } from "./endedsearch.ts";
-import { mayHaveTraits } from "./namedparts.ts";
+import { EndedSearch } from "./search/endedsearch.ts";
+import { mayHaveTraits } from "./search/namefilter.ts";
 import { isLastPage } from "./stores.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import type { Read } from "./slices.ts";
-import { asksForTraits, hasTraits, TableSearch } from "./tablesearch.ts";
+import { asksForTraits, hasTraits, TableSearch } from "./search/tablesearch.ts";
 import { skippingOf } from "../../planner/upcoming.ts";
 import { bootlessOf, parentBlockers, withCopies } from "../../jobs/views/copies.ts";
 

@@ -5,7 +5,7 @@
 // (D2) After a very long stop, of the machine for instance, what is counted is bounded.
 
 import type { Histogram } from "../../base/histogram.ts";
-import { untilMoment } from "../../base/moments.ts";
+import { untilMoment } from "../../base/ticks.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 

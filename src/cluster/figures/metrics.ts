@@ -13,7 +13,7 @@ import { setCount } from "../../jobs/tables/managedrows.ts";
 import { limits } from "../../limits.ts";
 import type { PeerStatus } from "../../raft/types.ts";
 import type { Assembled } from "../assemble.ts";
-import { dueWaiting } from "./standing.ts";
+import { dueWaiting } from "./livestats.ts";
 import type { Timings } from "./timings.ts";
 
 export function coreMetrics(core: Assembled): string {

@@ -18,7 +18,7 @@ import type { Raft } from "../../raft/raft.ts";
 import type { Membership, PeerStatus } from "../../raft/types.ts";
 import type { TrustedClock } from "../time/clock.ts";
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
-import { hasRoom } from "../members/jobroom.ts";
+import { hasRoom } from "../members/jobcapacity.ts";
 import { planMoves, planRequest, planUpkeep } from "../members/members.ts";
 import type { Reached, Target, Vitals } from "../members/members.ts";
 import type { Proposals, Waiting } from "./proposals.ts";

@@ -12,7 +12,7 @@ import type { Capabilities } from "../../net/identity.ts";
 import type { PawlError } from "../../base/errors.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { Change } from "../../jobs/views.ts";
-import { oldLeaderRefusal } from "../members/jobroom.ts";
+import { oldLeaderRefusal } from "../members/jobcapacity.ts";
 import type { Order } from "./proposals.ts";
 
 export class VersionCheck {

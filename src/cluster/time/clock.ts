@@ -1,5 +1,5 @@
 // Owns: which time the leader may propose. Wall clocks decide when a job is due and nothing else; one wrong clock must not move the
-// replicated one (H13). Which time a node goes by that has no others is alone.ts's.
+// replicated one (H13). Which time a node goes by that has no others is singlenode.ts's.
 // (T1) The leader's time goes on with its monotonic clock from the newest entry; further ahead only when a majority of wall clocks
 //      agree with its own.
 // (T2) While they do not, nothing is fired and no due time is computed; nor while its own clock is far from the median of all, behind
@@ -13,7 +13,7 @@
 
 import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
-import { clockDoubt, timeAlone } from "./alone.ts";
+import { clockDoubt, timeAlone } from "./singlenode.ts";
 import { offsetsOf, SkewAlarm } from "./skew.ts";
 
 export type Reading = { readonly nowMs: number; readonly trusted: boolean };

@@ -14,7 +14,7 @@ export type Pace = {
   /** How often a leader looks at retention and versions, and reads a page of rows that may be too old. */
   readonly stateUpkeepMs: number;
   readonly agingPageMs: number;
-  /** As in src/cluster/leading/lookout.ts. */
+  /** As in src/cluster/leading/alertmonitor.ts. */
   readonly lookoutMs: number;
   readonly troubleMs: number;
   /** As in src/cluster/leading/copykeeper.ts. */

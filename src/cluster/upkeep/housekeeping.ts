@@ -4,7 +4,7 @@
 // (K1) Its times are those of this leadership's monotonic clock: a wrong wall clock makes nothing come early (H13).
 // (K2) The version is raised only when every member, learners too, is linked and says that it understands the new one: a member that is
 //      away holds it back, since nobody knows what it runs (H14).
-//      What a new cluster begins with is founding.ts's.
+//      What a new cluster begins with is bootstrap.ts's.
 // (K3) A lost proposal is made again when its time comes again.
 // (K4) When days of history have gone, all rows of jobs that are gone are looked through until a whole round finds none that is too old;
 //      then none is looked at until the next day goes. Ids that tell how young they are are passed over. It takes as long as the pace of

@@ -35,7 +35,7 @@ import { ResumedDue, resumedAt } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
-import { hasTraits, TableSearch } from "../answers/tablesearch.ts";
+import { hasTraits, TableSearch } from "../answers/search/tablesearch.ts";
 
 /** Found for the next step; `jobs` are those whose due times may have passed by then. */
 type Lot = { readonly command: Extract<Command, { kind: "step" | "finish" }>; readonly jobs: readonly number[]; readonly count: number };

@@ -17,7 +17,7 @@ import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore } from "../past.ts";
 import type { Turn } from "../past.ts";
 import { undoOf } from "../undo.ts";
-import { isMessage } from "../patience.ts";
+import { isMessage } from "../alertretry.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
@@ -31,7 +31,7 @@ import { addAbout } from "./chains.ts";
 import {
   cancelLive, closeIfOver, dropVersion, ending, leaveIfDone, makeExecution, origin, recordUnrun, retire, unlink,
 } from "./executions.ts";
-import { release, spansByHand } from "./following.ts";
+import { release, spansByHand } from "./dependencies.ts";
 import { tie, tieProblem } from "./linking.ts";
 import { moveRunning } from "../tables/occupancy.ts";
 import { jobFlags } from "../tables/jobtable.ts";

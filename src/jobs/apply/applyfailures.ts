@@ -18,7 +18,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { findJob } from "./applychanges.ts";
 import { addAbout } from "./chains.ts";
 import { leaveIfDone, makeExecution, origin, tellFollowers } from "./executions.ts";
-import { spansByHand } from "./following.ts";
+import { spansByHand } from "./dependencies.ts";
 import { takeNow, wasPutBack } from "./messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";

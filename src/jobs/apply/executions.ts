@@ -35,7 +35,7 @@ import { noEnd, unnumbered } from "../spans.ts";
 import type { End } from "../spans.ts";
 import { isWarned } from "../warnings.ts";
 import { spanOf } from "./chains.ts";
-import { hear, isOver } from "./following.ts";
+import { hear, isOver } from "./dependencies.ts";
 import { noteExecution, noteUnrun } from "./outcomes.ts";
 import { limits } from "../../limits.ts";
 import { assert } from "../../base/errors.ts";

@@ -20,7 +20,7 @@ import type { Edge } from "../tables/linkrows.ts";
 import { limits } from "../../limits.ts";
 import { newChain } from "./chains.ts";
 import { closeIfOver } from "./executions.ts";
-import { edgeAfter, isOver, release } from "./following.ts";
+import { edgeAfter, isOver, release } from "./dependencies.ts";
 import { revive, reviveProblem } from "./revive.ts";
 
 /** The number of the job with this id, 0 when the table has none. */

@@ -7,7 +7,7 @@ import { limits } from "../../limits.ts";
 import { countOf } from "../about.ts";
 import type { News } from "../about.ts";
 import { endings } from "../history.ts";
-import { messageOf } from "../patience.ts";
+import { messageOf } from "../alertretry.ts";
 import type { State } from "../state.ts";
 import type { AlertRow } from "../tables/alerts.ts";
 import { coldKeys } from "../tables/cold.ts";

@@ -1,5 +1,5 @@
 // Owns: which jobs run after which, and what they still wait for. Kept in memory whole, since each end of a job asks for it; a row of a job
-// that runs after others is a cold row besides, from which all of it is laid back. What the ends do is apply/following.ts's.
+// that runs after others is a cold row besides, from which all of it is laid back. What the ends do is apply/dependencies.ts's.
 // - A job is told of each end of those before it once, in the order of the ends, and remembers those that count until a run uses
 //   them: the newest of each, or a few of each if it is a join, which waits for ends that are for the same run (spans.ts).
 // - Many are told by several entries: how far they are is a row too, and followers stand in the order of their numbers, which no restart

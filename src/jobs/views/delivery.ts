@@ -5,7 +5,7 @@ import { countOf } from "../about.ts";
 import type { News } from "../about.ts";
 import { lastErrorOf } from "../apply/messages.ts";
 import type { AlertView } from "../followups.ts";
-import { messageOf } from "../patience.ts";
+import { messageOf } from "../alertretry.ts";
 import type { State } from "../state.ts";
 import type { AlertRow } from "../tables/alerts.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";

@@ -3,7 +3,7 @@
 
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../apply/applychanges.ts";
-import { isOver } from "../apply/following.ts";
+import { isOver } from "../apply/dependencies.ts";
 import { lastEndingOf, specOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import { endFor } from "../spans.ts";

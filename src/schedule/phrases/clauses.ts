@@ -1,7 +1,7 @@
 // The grammar of typed schedules: a phrase is a series of clauses in any order, and each clause fills in some fields of `Stated`.
 // What the fields mean together is decided in rules.ts. A word that no clause matches is refused by name.
 
-import { nearest } from "../../base/nearest.ts";
+import { nearest } from "../../base/didyoumean.ts";
 import { WEEKDAYS } from "../expression.ts";
 import { zoneNamed } from "../zone.ts";
 import {

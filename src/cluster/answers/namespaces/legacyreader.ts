@@ -1,14 +1,14 @@
 // Owns: reading in which namespaces jobs of the first version are, slowly after a start, for who may see some namespaces only
-// (jobs/tables/firstspaces.ts).
+// (jobs/tables/legacynamespaces.ts).
 // - It takes a twentieth of the time, in slices that it shares with reads, and none while nobody but the admin may come in.
 
-import { PawlError } from "../../base/errors.ts";
-import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import { specOf } from "../../jobs/definition.ts";
-import type { State } from "../../jobs/state.ts";
-import { limits } from "../../limits.ts";
-import type { System, Timer } from "../../system.ts";
-import type { Slices } from "./slices.ts";
+import { PawlError } from "../../../base/errors.ts";
+import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import { specOf } from "../../../jobs/definition.ts";
+import type { State } from "../../../jobs/state.ts";
+import { limits } from "../../../limits.ts";
+import type { System, Timer } from "../../../system.ts";
+import type { Slices } from "../slices.ts";
 
 /** Of one step: rows that are looked at, and definitions that are read. */
 const STEP_ROWS = 4_096;

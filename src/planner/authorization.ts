@@ -20,9 +20,9 @@ import type { Principal, PrincipalFields } from "../jobs/tables/principals.ts";
 import { settingNames } from "../jobs/tables/settings.ts";
 import type { Change } from "../jobs/views.ts";
 import type { Plannable } from "./changes.ts";
-import { judgeManaging } from "./managing.ts";
+import { judgeManaging } from "./managed.ts";
 import { selectionText } from "./operations.ts";
-import { auditedDetails, isOtherInputs } from "./onerunjudge.ts";
+import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
 
 export type Judged = { readonly actor: Actor; readonly event: AuditTold };
 

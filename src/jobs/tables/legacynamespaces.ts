@@ -1,5 +1,5 @@
 // Owns: the namespaces of jobs of the first version, whose classes do not tell them. Their definitions are read once after a start, slowly
-// (src/cluster/answers/firstspacereader.ts). Memory of this process, not state: nothing that apply decides may read it.
+// (src/cluster/answers/namespaces/legacyreader.ts). Memory of this process, not state: nothing that apply decides may read it.
 // - A job of which it is not known yet is in no namespace: it is counted for nobody but those who see all.
 // - A job that has taken the number of one of these since is newer, and its class tells: its generation is another one.
 

@@ -1,12 +1,12 @@
 // Owns: which records of the history are of jobs in some namespaces, so that a page for who may see these alone is filled with them.
 // - Most records are of few jobs: what was found of a number's present holder serves for all of its records on the page.
-// (S2) One whose owner only stored rows would tell is taken, and judged with the whole page (sight.ts).
+// (S2) One whose owner only stored rows would tell is taken, and judged with the whole page (visibility.ts).
 
-import type { HistoryRow } from "../../jobs/history.ts";
-import type { State } from "../../jobs/state.ts";
-import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import type { Owners } from "./owners.ts";
-import { namespaceOf } from "./sight.ts";
+import type { HistoryRow } from "../../../jobs/history.ts";
+import type { State } from "../../../jobs/state.ts";
+import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import type { Owners } from "../owners.ts";
+import { namespaceOf } from "./visibility.ts";
 
 type Holder = { readonly createdAtMs: number; readonly isSeen: boolean };
 

@@ -1,18 +1,18 @@
 // Owns: what the live figures say about runs that wait: what for, how late the runs are that nothing held back, and which jobs are due
 // with no node that can run them.
-// - The job table is searched only while the leader reports such a job, and one search serves all callers for a while (rested.ts).
+// - The job table is searched only while the leader reports such a job, and one search serves all callers for a while (cachedquery.ts).
 
-import type { State } from "../../jobs/state.ts";
-import type { QueueRow } from "../../jobs/tables/groups.ts";
-import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import type { WaitReason, Waits } from "../../jobs/views.ts";
-import type { HeldBackView } from "../../jobs/views/heldbackview.ts";
-import { blockersOf, rightNodes } from "../../jobs/views/waiting.ts";
-import { limits } from "../../limits.ts";
-import type { System } from "../../system.ts";
-import { Rested } from "./rested.ts";
-import type { TimedValue } from "./rested.ts";
-import type { Slices } from "./slices.ts";
+import type { State } from "../../../jobs/state.ts";
+import type { QueueRow } from "../../../jobs/tables/groups.ts";
+import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import type { WaitReason, Waits } from "../../../jobs/views.ts";
+import type { HeldBackView } from "../../../jobs/views/heldbackview.ts";
+import { blockersOf, rightNodes } from "../../../jobs/views/waiting.ts";
+import { limits } from "../../../limits.ts";
+import type { System } from "../../../system.ts";
+import { Rested } from "../cachedquery.ts";
+import type { TimedValue } from "../cachedquery.ts";
+import type { Slices } from "../slices.ts";
 
 const STEP_CLASSES = 32;
 const STEP_ROWS = 2_048;

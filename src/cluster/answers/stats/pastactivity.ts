@@ -2,18 +2,18 @@
 // - Records in the state that the node started from are counted here. Entries applied since then are counted by the ring (activity.ts).
 // - Reading goes backwards and is bounded in time and memory. `sinceMs` of an answer says how far it got.
 
-import { PawlError } from "../../base/errors.ts";
-import { endings } from "../../jobs/history.ts";
-import type { HistoryRow } from "../../jobs/history.ts";
-import type { State } from "../../jobs/state.ts";
-import type { ActivityView, Query } from "../../jobs/views.ts";
-import { limits } from "../../limits.ts";
+import { PawlError } from "../../../base/errors.ts";
+import { endings } from "../../../jobs/history.ts";
+import type { HistoryRow } from "../../../jobs/history.ts";
+import type { State } from "../../../jobs/state.ts";
+import type { ActivityView, Query } from "../../../jobs/views.ts";
+import { limits } from "../../../limits.ts";
 import { activityKinds, countsOf } from "./activity.ts";
 import type { ActivityRing } from "./activity.ts";
-import type { Owners } from "./owners.ts";
-import { namespaceOf } from "./sight.ts";
-import type { Slices } from "./slices.ts";
-import type { HistoryReader } from "./stores.ts";
+import type { Owners } from "../owners.ts";
+import { namespaceOf } from "../namespaces/visibility.ts";
+import type { Slices } from "../slices.ts";
+import type { HistoryReader } from "../stores.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;

@@ -1,14 +1,14 @@
 // Owns: how the cluster and its queues stand, for who may see all namespaces or some. Of all it is counted as it changes. Of some, what
-// runs and fails is known by a look through the tables a moment ago (answers/spacecounts.ts), and what waits by the leader's word.
+// runs and fails is known by a look through the tables a moment ago (answers/namespaces/counts.ts), and what waits by the leader's word.
 
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
 import { queuesIn, waitsOfSome } from "../jobs/views/queues.ts";
-import type { LeaderWaits } from "./answers/leaderwaits.ts";
+import type { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
-import { figuresOf, lateIn, slotsIn } from "./figures/standing.ts";
-import { within } from "./answers/sight.ts";
-import type { Counted } from "./figures/standing.ts";
+import { figuresOf, lateIn, slotsIn } from "./figures/livestats.ts";
+import { within } from "./answers/namespaces/visibility.ts";
+import type { Counted } from "./figures/livestats.ts";
 
 type Core = Counted & { readonly queries: Queries };
 type Leader = Pick<LeaderWaits, "now" | "forTeams">;

@@ -1,15 +1,15 @@
 // Owns: what runs, waits for its next attempt and fails now, by namespace, for who may not see all of them: of all together it is counted
 // as it changes (src/cluster/figures).
-// - One look through the tables serves all who ask, whatever each may see (rested.ts).
+// - One look through the tables serves all who ask, whatever each may see (cachedquery.ts).
 
-import type { State } from "../../jobs/state.ts";
-import { liveState } from "../../jobs/tables/livetable.ts";
-import { JobScan } from "../../jobs/views/jobscan.ts";
-import { limits } from "../../limits.ts";
-import type { System } from "../../system.ts";
-import { Rested } from "./rested.ts";
-import type { TimedValue } from "./rested.ts";
-import type { Slices, Step } from "./slices.ts";
+import type { State } from "../../../jobs/state.ts";
+import { liveState } from "../../../jobs/tables/livetable.ts";
+import { JobScan } from "../../../jobs/views/jobscan.ts";
+import { limits } from "../../../limits.ts";
+import type { System } from "../../../system.ts";
+import { Rested } from "../cachedquery.ts";
+import type { TimedValue } from "../cachedquery.ts";
+import type { Slices, Step } from "../slices.ts";
 
 /** Of one step: rows that are passed over, and rows that are counted. */
 const STEP_ROWS = 8_192;

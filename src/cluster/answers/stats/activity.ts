@@ -2,15 +2,15 @@
 // (A1) Nothing is counted anew: the events are counted anyway, and once a minute what has come since the last one is kept. So it costs the
 //      same whatever runs, and the history is never read for it.
 // (A2) What an entry did counts for the minute of the cluster's clock. A restart begins anew: `sinceMs` says from when on it is known.
-// What happened in some namespaces alone is known by spaceactivity.ts, and what happened before the start by pastactivity.ts.
+// What happened in some namespaces alone is known by namespaces/activity.ts, and what happened before the start by pastactivity.ts.
 
-import { eventCode } from "../../jobs/tables/eventlog.ts";
-import type { Space } from "../../jobs/tables/groups.ts";
-import type { ActivityCounts, ActivityView } from "../../jobs/views.ts";
-import { limits } from "../../limits.ts";
-import type { System, Timer } from "../../system.ts";
-import type { Step } from "./slices.ts";
-import { SpaceActivity } from "./spaceactivity.ts";
+import { eventCode } from "../../../jobs/tables/eventlog.ts";
+import type { Space } from "../../../jobs/tables/groups.ts";
+import type { ActivityCounts, ActivityView } from "../../../jobs/views.ts";
+import { limits } from "../../../limits.ts";
+import type { System, Timer } from "../../../system.ts";
+import type { Step } from "../slices.ts";
+import { SpaceActivity } from "../namespaces/activity.ts";
 
 export const activityKinds = ["started", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const satisfies
   readonly (keyof ActivityCounts)[];

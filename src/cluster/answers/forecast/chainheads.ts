@@ -2,9 +2,9 @@
 // - A forecast assumes that runs succeed, so it leaves out what runs only after a failure, and what comes behind a paused job.
 // - A job that waits for several schedules follows the one that is due last, which is usually the rarest.
 
-import { countingEnds } from "../../definition/spec.ts";
-import type { State } from "../../jobs/state.ts";
-import { jobFlags } from "../../jobs/tables/jobtable.ts";
+import { countingEnds } from "../../../definition/spec.ts";
+import type { State } from "../../../jobs/state.ts";
+import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 
 const ON_FAILURE = countingEnds.indexOf("failure");
 const NONE = 0xffff_ffff;

@@ -1,11 +1,11 @@
 // Owns: how many executions started and ended in each minute in each namespace, for who may see some of them only. All together they are
-// activity.ts's.
+// stats/activity.ts's.
 // - Executions count themselves in their namespace (jobs/tables/groups.ts). Once a minute what has come since the last one is kept, of
 //   those namespaces alone in which something happened.
 // (S2) What is kept is bounded in all: the more namespaces are busy, the fewer days are known.
 
-import type { Space } from "../../jobs/tables/groups.ts";
-import { limits } from "../../limits.ts";
+import type { Space } from "../../../jobs/tables/groups.ts";
+import { limits } from "../../../limits.ts";
 
 export class SpaceActivity {
   private readonly spaces: ReadonlyMap<string, Space>;

@@ -1,12 +1,12 @@
 // Owns: the busiest minutes of a forecast, with the jobs that make them so. What is found of a minute is kept with the forecast, since
 // those who look again, or at another span, mostly see the same minutes.
 
-import { withDays } from "../../planner/calendared.ts";
-import { scheduleOnce } from "../../schedule/schedule.ts";
-import type { State } from "../../jobs/state.ts";
-import type { BusyMinute } from "../../jobs/views.ts";
+import { withDays } from "../../../planner/calendars.ts";
+import { scheduleOnce } from "../../../schedule/schedule.ts";
+import type { State } from "../../../jobs/state.ts";
+import type { BusyMinute } from "../../../jobs/views.ts";
 import type { ComputedForecast } from "./forecast.ts";
-import type { Slices } from "./slices.ts";
+import type { Slices } from "../slices.ts";
 
 const MINUTE_MS = 60_000;
 const TOLD = 5;

@@ -2,11 +2,11 @@
 // A range remembers the last ids that were archived in it, so what was learned stays useful while jobs keep ending.
 // Invariant: `candidates` never omits a job that matches. It may name jobs that don't match, or that are gone.
 
-import { isWithin } from "../../jobs/views/searchtext.ts";
-import type { Search } from "../../jobs/views/searchtext.ts";
-import { limits } from "../../limits.ts";
+import { isWithin } from "../../../jobs/views/searchtext.ts";
+import type { Search } from "../../../jobs/views/searchtext.ts";
+import { limits } from "../../../limits.ts";
 import { mayContain } from "./textfilter.ts";
-import type { TextFilters } from "./namedparts.ts";
+import type { TextFilters } from "./namefilter.ts";
 
 /** Sorts after every id. */
 export const LAST_ID = "\u{10ffff}";

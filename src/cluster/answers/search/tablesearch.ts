@@ -1,25 +1,25 @@
 // Owns: one search through the table of jobs, in steps: which rows it passes over, and which definitions it reads. Which rows fit by their
-// columns is src/jobs/views/jobscan.ts's, which parts cannot have a name or label namedparts.ts's, what was found before foundnames.ts's.
+// columns is src/jobs/views/jobscan.ts's, which parts cannot have a name or label namefilter.ts's, what was found before matchcache.ts's.
 // (S1) Every step gets further, so that whoever follows the cursors comes to an end.
 // (S2) Ids and labels are in definitions, which are not in memory. Where names of a part are not known yet, all its definitions are read,
 //      and the next search knows them.
 
-import { specOf } from "../../jobs/definition.ts";
-import type { Definition } from "../../jobs/definition.ts";
-import { BLOCK_JOBS, DefinitionWalk } from "../../jobs/tables/definitionrows.ts";
-import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { PART_ROWS, partOf } from "../../jobs/tables/tableparts.ts";
-import type { TableParts } from "../../jobs/tables/tableparts.ts";
-import { JobScan } from "../../jobs/views/jobscan.ts";
-import type { State } from "../../jobs/state.ts";
-import type { JobFilter, JobView } from "../../jobs/views.ts";
-import { containsText, searchOf, storedTexts } from "../../jobs/views/searchtext.ts";
-import type { Search, SearchedTexts } from "../../jobs/views/searchtext.ts";
-import { limits } from "../../limits.ts";
-import { FoundNames } from "./foundnames.ts";
-import type { FoundJobs, Seen } from "./foundnames.ts";
-import { hashesOf, mayHaveTraits, NamedParts, TextParts } from "./namedparts.ts";
-import type { Learning, NameHashes } from "./namedparts.ts";
+import { specOf } from "../../../jobs/definition.ts";
+import type { Definition } from "../../../jobs/definition.ts";
+import { BLOCK_JOBS, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
+import { jobFlags } from "../../../jobs/tables/jobtable.ts";
+import { PART_ROWS, partOf } from "../../../jobs/tables/tableparts.ts";
+import type { TableParts } from "../../../jobs/tables/tableparts.ts";
+import { JobScan } from "../../../jobs/views/jobscan.ts";
+import type { State } from "../../../jobs/state.ts";
+import type { JobFilter, JobView } from "../../../jobs/views.ts";
+import { containsText, searchOf, storedTexts } from "../../../jobs/views/searchtext.ts";
+import type { Search, SearchedTexts } from "../../../jobs/views/searchtext.ts";
+import { limits } from "../../../limits.ts";
+import { FoundNames } from "./matchcache.ts";
+import type { FoundJobs, Seen } from "./matchcache.ts";
+import { hashesOf, mayHaveTraits, NamedParts, TextParts } from "./namefilter.ts";
+import type { Learning, NameHashes } from "./namefilter.ts";
 import { searchHashes } from "./textfilter.ts";
 
 /** Rows of the table, and parts of it, that one step passes over. */

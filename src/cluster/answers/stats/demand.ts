@@ -1,16 +1,16 @@
 // Owns: answering how many slots are wanted of machines with some tags (jobs/views/demand.ts), for those who make machines come and go.
 // (D1) An answer serves all who ask for the same within a while: scalers ask all the time, and what they ask for takes minutes.
 // (D2) What waits is the leader's to say. Where it is silent there is no answer: a guess would send machines away that are needed.
-// (D3) What is coming is a forecast's (forecasts.ts), by whole minutes from the next one on: what is due before that waits or runs soon.
+// (D3) What is coming is a forecast's (forecast/forecastcache.ts), by whole minutes from the next one on: what is due before that waits or runs soon.
 
-import { PawlError } from "../../base/errors.ts";
-import type { State } from "../../jobs/state.ts";
-import type { Query, Waits } from "../../jobs/views.ts";
-import { isWanted, machinesFor, runsOf, slotsFor } from "../../jobs/views/demand.ts";
-import type { DemandView } from "../../jobs/views/demand.ts";
-import { limits } from "../../limits.ts";
-import type { System } from "../../system.ts";
-import type { Forecasts } from "./forecasts.ts";
+import { PawlError } from "../../../base/errors.ts";
+import type { State } from "../../../jobs/state.ts";
+import type { Query, Waits } from "../../../jobs/views.ts";
+import { isWanted, machinesFor, runsOf, slotsFor } from "../../../jobs/views/demand.ts";
+import type { DemandView } from "../../../jobs/views/demand.ts";
+import { limits } from "../../../limits.ts";
+import type { System } from "../../../system.ts";
+import type { Forecasts } from "../forecast/forecastcache.ts";
 
 const MINUTE_MS = 60_000;
 

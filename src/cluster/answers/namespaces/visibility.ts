@@ -3,18 +3,18 @@
 // (V1) What is counted, and pages of lists, are made of what he may see (`within`). Events keep their positions, and pages of them become
 //      short.
 
-import { PawlError } from "../../base/errors.ts";
-import { everything } from "../../jobs/access.ts";
-import type { Permission, Rights } from "../../jobs/access.ts";
-import { findJob } from "../../jobs/apply/applychanges.ts";
-import { decodeDefinition, specOf } from "../../jobs/definition.ts";
-import type { CalendarView } from "../../jobs/followups.ts";
-import type { State } from "../../jobs/state.ts";
-import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import { findEnded } from "../../jobs/tables/endedrows.ts";
-import type { Answer, OperationView, Page, Query } from "../../jobs/views.ts";
-import type { GraphView } from "../../jobs/views/chainviews.ts";
-import { searchBy, WORDS_VERSION } from "../../jobs/views/searchtext.ts";
+import { PawlError } from "../../../base/errors.ts";
+import { everything } from "../../../jobs/access.ts";
+import type { Permission, Rights } from "../../../jobs/access.ts";
+import { findJob } from "../../../jobs/apply/applychanges.ts";
+import { decodeDefinition, specOf } from "../../../jobs/definition.ts";
+import type { CalendarView } from "../../../jobs/followups.ts";
+import type { State } from "../../../jobs/state.ts";
+import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import { findEnded } from "../../../jobs/tables/endedrows.ts";
+import type { Answer, OperationView, Page, Query } from "../../../jobs/views.ts";
+import type { GraphView } from "../../../jobs/views/chainviews.ts";
+import { searchBy, WORDS_VERSION } from "../../../jobs/views/searchtext.ts";
 
 const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   job: "jobs:read", jobs: "jobs:read", graph: "jobs:read", alerts: "jobs:read", operations: "jobs:read", due_times: "jobs:read",

@@ -1,6 +1,6 @@
 // Owns: who will be due once the results that an entry begins with are applied: those that run after what has completed. They are started
 // by the same entry, so that a chain does not wait for one entry more at each of its links.
-// - It is a guess at what apply does (jobs/apply/following.ts): a wrong one has no effect, and who is released is found due like any
+// - It is a guess at what apply does (jobs/apply/dependencies.ts): a wrong one has no effect, and who is released is found due like any
 //   other.
 
 import type { ResultCursor } from "../jobs/items.ts";

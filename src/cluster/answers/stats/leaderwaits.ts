@@ -3,9 +3,9 @@
 //   does, leaves it unknown.
 // (W2) Of many teams each wants to know its part: for these the leader looks again only after many times as long as a look takes.
 
-import type { Waits } from "../../jobs/views.ts";
-import { limits } from "../../limits.ts";
-import type { System, Timer } from "../../system.ts";
+import type { Waits } from "../../../jobs/views.ts";
+import { limits } from "../../../limits.ts";
+import type { System, Timer } from "../../../system.ts";
 
 const ASK = "waits?";
 const TOLD = "waits!";

@@ -1,17 +1,17 @@
 // Owns: which jobs searches by prefix, label or text found, so that who asks the same again reads the definitions of what is shown,
-// and no others. How the table is looked through is tablesearch.ts's; what parts of it can have is namedparts.ts's.
+// and no others. How the table is looked through is tablesearch.ts's; what parts of it can have is namefilter.ts's.
 // (F1) What is kept of a part holds until a definition is written there (tableparts.ts). Whether a job still fits by its columns, or is
 //      there at all, is looked at each time.
 // (F2) A part is kept from its first row on, as far as a search came: one whose page was full stops in the midst of it.
 // (F3) A job that contains "repo" contains "rep", so a search starts from what one for a part of its text found, if all else is equal.
 
-import { Kept } from "../../base/kept.ts";
-import { PART_ROWS, partOf } from "../../jobs/tables/tableparts.ts";
-import type { TableParts } from "../../jobs/tables/tableparts.ts";
-import type { JobFilter } from "../../jobs/views.ts";
-import { isWithin, searchOf } from "../../jobs/views/searchtext.ts";
-import type { Search as Text } from "../../jobs/views/searchtext.ts";
-import { limits } from "../../limits.ts";
+import { Kept } from "../../../base/kept.ts";
+import { PART_ROWS, partOf } from "../../../jobs/tables/tableparts.ts";
+import type { TableParts } from "../../../jobs/tables/tableparts.ts";
+import type { JobFilter } from "../../../jobs/views.ts";
+import { isWithin, searchOf } from "../../../jobs/views/searchtext.ts";
+import type { Search as Text } from "../../../jobs/views/searchtext.ts";
+import { limits } from "../../../limits.ts";
 
 /** Of one part: the jobs that are named so among its rows before `upTo`. */
 export type Seen = { readonly jobs: readonly number[]; readonly upTo: number };

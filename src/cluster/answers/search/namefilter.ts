@@ -5,15 +5,15 @@
 // - Each part has a Bloom filter of the beginnings of its ids and of its labels, as large as there are different ones: some ten bytes
 //   where ids count on, a kilobyte where each is unlike all others. A search for a text learns other filters (textfilter.ts).
 
-import { hashText } from "../../base/checksum.ts";
-import { Kept } from "../../base/kept.ts";
-import { specOf } from "../../jobs/definition.ts";
-import type { Definition } from "../../jobs/definition.ts";
-import type { TableParts } from "../../jobs/tables/tableparts.ts";
-import type { JobFilter } from "../../jobs/views.ts";
-import { storedTexts } from "../../jobs/views/searchtext.ts";
-import type { SearchedTexts } from "../../jobs/views/searchtext.ts";
-import { limits } from "../../limits.ts";
+import { hashText } from "../../../base/checksum.ts";
+import { Kept } from "../../../base/kept.ts";
+import { specOf } from "../../../jobs/definition.ts";
+import type { Definition } from "../../../jobs/definition.ts";
+import type { TableParts } from "../../../jobs/tables/tableparts.ts";
+import type { JobFilter } from "../../../jobs/views.ts";
+import { storedTexts } from "../../../jobs/views/searchtext.ts";
+import type { SearchedTexts } from "../../../jobs/views/searchtext.ts";
+import { limits } from "../../../limits.ts";
 import { mayContain, TextFilterWriter } from "./textfilter.ts";
 
 const TRAIT_KEYS = [Buffer.from('"labels":{'), Buffer.from('"owner":"')];

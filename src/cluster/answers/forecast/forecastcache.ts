@@ -7,17 +7,17 @@
 // (F3) With millions of jobs one takes some tenths of a second. The first is then made a moment after the start, so that who looks first
 //      waits no longer than all others.
 
-import { PawlError } from "../../base/errors.ts";
-import type { State } from "../../jobs/state.ts";
-import type { Space } from "../../jobs/tables/groups.ts";
-import type { ForecastView } from "../../jobs/views.ts";
-import type { Wanted } from "../../jobs/views/demand.ts";
-import { limits } from "../../limits.ts";
-import type { System } from "../../system.ts";
+import { PawlError } from "../../../base/errors.ts";
+import type { State } from "../../../jobs/state.ts";
+import type { Space } from "../../../jobs/tables/groups.ts";
+import type { ForecastView } from "../../../jobs/views.ts";
+import type { Wanted } from "../../../jobs/views/demand.ts";
+import { limits } from "../../../limits.ts";
+import type { System } from "../../../system.ts";
 import { BusyMinutes } from "./busyminutes.ts";
 import { ForecastMaker } from "./forecast.ts";
 import type { ComputedForecast } from "./forecast.ts";
-import type { Slices } from "./slices.ts";
+import type { Slices } from "../slices.ts";
 
 const MINUTE_MS = 60_000;
 
