@@ -9,7 +9,7 @@ const under = (folder, names) => names.split(" ").map((name) => `${folder}/${nam
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
   simulator: ["sim/sim.", "sim/"],
-  browser: ["dashboard/pages.", "process/company.", ...under("dashboard", "forms finding runs night storypage")],
+  browser: ["dashboard/pages.", "process/oidc.", ...under("dashboard", "forms search runs night timeline-page")],
   manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
   processes: ["process/", "api/passwords."],
   released: ["released/"],

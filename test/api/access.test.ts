@@ -1,5 +1,5 @@
 // Users, tokens and logins before the fake backend: who gets in, with what, and what ends it. What the core judges again is in
-// test/planner/judge.test.ts and, with real nodes, in test/process/access.test.ts.
+// test/planner/authorization.test.ts and, with real nodes, in test/process/access.test.ts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

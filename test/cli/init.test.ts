@@ -16,7 +16,7 @@ import { removalOf } from "../../src/cli/install/uninstall.ts";
 import type { Config } from "../../src/config/config.ts";
 import { NOW_MS, folder, ranWith, stillSystem } from "./helpers.ts";
 import type { Ran } from "./helpers.ts";
-import { Played } from "./played.ts";
+import { Played } from "./fake-machine.ts";
 
 const THREE = ["web1=10.0.0.1", "web2=10.0.0.2", "web3=10.0.0.3"];
 const MAIL = ["--email-url", "smtp://pawl:it's$ecret@mail.example.com", "--email-from", "Pawl <pawl@example.com>"];

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { variablesIn } from "../../src/cli/install/service.ts";
 import { loadConfig } from "../../src/config/config.ts";
 import { folder, ranWith } from "./helpers.ts";
-import { Played } from "./played.ts";
+import { Played } from "./fake-machine.ts";
 
 const UNIT = "/etc/systemd/system/pawl.service";
 

@@ -16,7 +16,7 @@ import { places, variablesIn } from "../../src/cli/install/service.ts";
 import { output } from "../../src/cli/output.ts";
 import type { WorkerOptions } from "../../src/workernode.ts";
 import { folder, stillSystem } from "./helpers.ts";
-import { Played } from "./played.ts";
+import { Played } from "./fake-machine.ts";
 import { requires, rootUser } from "../support/requires.ts";
 
 const GOOD = "a-good-token-0123456789";

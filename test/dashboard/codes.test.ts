@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { layOut, until } from "../support/processes.ts";
 import { WITHIN_MS, pageWithoutBrowser } from "./browsing.ts";
-import { signIn } from "./ways.ts";
+import { signIn } from "./user-flows.ts";
 
 test("codes are typed into the form, and a run with a warning is shown and found", async (t) => {
   const { nodes: [node], client } = await layOut(t, ["a"], "[shell]\nenabled = true\n");

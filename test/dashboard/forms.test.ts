@@ -8,8 +8,8 @@ import type { Client, NewJob } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
-import { findingsOn } from "./looks.ts";
-import { signIn } from "./ways.ts";
+import { findingsOn } from "./visual-checks.ts";
+import { signIn } from "./user-flows.ts";
 
 const TARGET = "http://127.0.0.1:1/report";
 const YEARLY = { cron: "0 0 1 1 *" };

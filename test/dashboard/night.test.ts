@@ -10,7 +10,7 @@ import { layOut, TOKEN, until } from "../support/processes.ts";
 import type { RealNode } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
-import { findingsOn } from "./looks.ts";
+import { findingsOn } from "./visual-checks.ts";
 
 type Scene = { readonly page: BrowserPage; readonly nodes: readonly RealNode[]; readonly client: Client; readonly home: RealNode };
 

@@ -13,13 +13,13 @@ import type { Page } from "./browsing.ts";
 import { awaitRun } from "./chain.ts";
 import { findChromium, withChromium, launch } from "./chromium.ts";
 import { submitHostile } from "./hostile.ts";
-import { findingsBeforeMidnight, findingsOn } from "./looks.ts";
+import { findingsBeforeMidnight, findingsOn } from "./visual-checks.ts";
 import { seeManager } from "./managed.ts";
 import { differ } from "./onerun.ts";
 import { admit } from "./people.ts";
 import { byLink } from "./signedin.ts";
-import * as trouble from "./troubles.ts";
-import { act, byKeyboard, decide, edit, many, pagesWith, share, signIn, tell } from "./ways.ts";
+import * as trouble from "./outages.ts";
+import { act, byKeyboard, decide, edit, many, pagesWith, share, signIn, tell } from "./user-flows.ts";
 
 /** Tabs that look at pages side by side. */
 const ABREAST = 3;

@@ -8,8 +8,8 @@ import { duration } from "../../src/dashboard/format/humanize.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
-import { findingsOn } from "./looks.ts";
-import { signIn } from "./ways.ts";
+import { findingsOn } from "./visual-checks.ts";
+import { signIn } from "./user-flows.ts";
 
 const YEARLY = { cron: "0 0 1 1 *" };
 const FULL = "echo copying; echo 'cp: <b>No space left on device</b>' >&2; exit 1";

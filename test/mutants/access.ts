@@ -3,7 +3,7 @@
 import { mutant, SEEDS } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
-const judging = "test/planner/judge.test.ts";
+const judging = "test/planner/authorization.test.ts";
 const sessions = "test/api/sessions.test.ts";
 
 export const access: readonly Mutant[] = [

@@ -4,7 +4,7 @@ import { SEEDS, mutant } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
 const state = "test/planner/groups.test.ts";
-const logins = "test/api/company.test.ts";
+const logins = "test/api/oidc.test.ts";
 const apply = "src/jobs/apply/applyaccess.ts";
 
 export const company: readonly Mutant[] = [

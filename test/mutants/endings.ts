@@ -4,7 +4,7 @@ import { mutant, SEEDS } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
 const warnings = "test/jobs/warnings.test.ts";
-const verdicts = "test/worker/verdicts.test.ts";
+const verdicts = "test/worker/exit-codes.test.ts";
 
 export const verdicting: readonly Mutant[] = [
   mutant("H18a", "a warning is lost when its run's end is applied", SEEDS, {

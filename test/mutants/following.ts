@@ -3,7 +3,7 @@
 import { mutant, SEEDS } from "./mutant.ts";
 import type { Mutant } from "./mutant.ts";
 
-const following = "test/jobs/following.test.ts";
+const following = "test/jobs/dependencies.test.ts";
 const outcomes = "test/jobs/outcomes.test.ts";
 const messages = "test/jobs/messages.test.ts";
 const listing = "test/jobs/alertevents.test.ts";
@@ -21,7 +21,7 @@ export const followers: readonly Mutant[] = [
     find: "isGood === undefined || isReleased ? ends : noEnds",
     put: "ends",
   }),
-  mutant("H18a", "a run released by its upstream job is missed when late", "test/planner/released.test.ts", {
+  mutant("H18a", "a run released by its upstream job is missed when late", "test/planner/unblocked.test.ts", {
     file: "src/planner/misfire.ts",
     find: " && !jobs.has(job, jobFlags.follows)",
     put: "",

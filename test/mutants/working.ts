@@ -8,7 +8,7 @@ const apiJobs = "test/api/jobs.test.ts";
 const jobsExecutions = "test/jobs/executions.test.ts";
 const plannerSuspects = "test/planner/suspects.test.ts";
 const workerHttp = "test/worker/http.test.ts";
-const workerLeftovers = "test/worker/leftovers.test.ts";
+const workerLeftovers = "test/worker/orphans.test.ts";
 const workerRunner = "test/worker/runner.test.ts";
 const workerSession = "test/worker/session.test.ts";
 
@@ -114,7 +114,7 @@ export const working: readonly Mutant[] = [
     find: "Math.ceil(nowMs + Math.min(waitMs, limits.givenBackMaxMs))",
     put: "nowMs + Math.min(waitMs, limits.givenBackMaxMs)",
   }),
-  mutant("H6k", "all waiting attempts probe a failing target at once", "test/worker/circuits.test.ts", {
+  mutant("H6k", "all waiting attempts probe a failing target at once", "test/worker/circuit-breaker.test.ts", {
     file: "src/worker/http/circuit-breaker.ts",
     find: "    circuit.untilMs = nowMs + limits.circuitRestMinMs;\n",
     put: "",

@@ -162,7 +162,7 @@ export function checkFolders(files: readonly SourceFile[]): Finding[] {
 }
 
 function folderOf(path: string): string | undefined {
-  return /^src\/([^/]+\/[^/]+)\/[^/]+$/.exec(path)?.[1];
+  return /^src\/([^/]+\/[^/]+)\//.exec(path)?.[1];
 }
 
 /** Cycles of imports. In src types count too: who reads one file must not need the other first. */

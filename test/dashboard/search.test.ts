@@ -7,8 +7,8 @@ import type { Client } from "../../src/client/index.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
-import { findingsOn, topsOf } from "./looks.ts";
-import { signIn } from "./ways.ts";
+import { findingsOn, topsOf } from "./visual-checks.ts";
+import { signIn } from "./user-flows.ts";
 
 const JOBS = 100_000;
 /** Every 70th job belongs to one customer. */

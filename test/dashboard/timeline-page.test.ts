@@ -7,7 +7,7 @@ import type { Client } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
-import { findingsOn, topsOf } from "./looks.ts";
+import { findingsOn, topsOf } from "./visual-checks.ts";
 
 async function runOnce({ jobs, executions }: Client, status: string): Promise<void> {
   const { execution_id: id } = await jobs.trigger("report");

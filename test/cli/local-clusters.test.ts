@@ -10,7 +10,7 @@ import { findConnection, findPlace } from "../../src/cli/connection.ts";
 import { removeDevNote, writeClusterNote, writeDevNote, writeNodeNote } from "../../src/cli/devfile.ts";
 import { keepLogin } from "../../src/cli/auth/login-file.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
-import { Played } from "./played.ts";
+import { Played } from "./fake-machine.ts";
 
 const urlOf = (port: number): string => `http://127.0.0.1:${port}`;
 
