@@ -1,4 +1,4 @@
-// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|check|lint|sim|mutants|chaos|docs|pictures|bench|bench:docs|bench:peers [arguments]`.
+// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|check|lint|format|sim|mutants|chaos|docs|pictures|bench|bench:docs|bench:peers [arguments]`.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, dirname } from "node:path";
@@ -19,6 +19,7 @@ const tasks = {
   "build:binary": () => [node, [join(root, "bin", "binary.mjs"), ...rest]],
   check: () => [node, [tsc, "-p", join(root, "test", "tsconfig.json"), ...rest]],
   lint: () => [node, [join(root, "bin", "lint.mjs")]],
+  format: () => [node, [join(root, "bin", "format.mjs"), ...rest]],
   sim: () => [node, [join(root, "test", "sim", "main.ts"), ...rest]],
   mutants: () => [node, [join(root, "test", "mutants", "main.ts"), ...rest]],
   chaos: () => [node, [join(root, "test", "chaos", "main.ts"), ...rest]],

@@ -43,6 +43,11 @@ test("files that are newer than the linter have no findings", () => {
   assert.deepEqual(lint(root), { code: 0, found: [] });
 });
 
+test("files that are newer than the linter are formatted", () => {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, "bin", "format.mjs"), "--check"], { encoding: "utf8" });
+  assert.equal(status, 0, `run \`npm run format\`\n${stdout}${stderr}`);
+});
+
 test("the list of older files has those that stood, where they are now, and no other", () => {
   const entries = entriesOf(readFileSync(join(root, LIST), "utf8"));
   for (const { from, now } of entries) {
