@@ -3,8 +3,7 @@
 import { spawn } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BenchCluster, WORK } from "./cluster.ts";
-import type { BenchNode } from "./cluster.ts";
+import { BenchCluster, WORK, type BenchNode } from "./cluster.ts";
 import { cpuOf } from "./cpu.ts";
 import { type BenchOptions, type Figure, figuresOf, known, progress, type Scale } from "./figure.ts";
 

@@ -76,7 +76,7 @@ async function writeRows({ bareRows, target }: Task, port: NonNullable<typeof pa
   }
   port.postMessage(count);
   await once(port, "message");
-  for (let at = 0; at < count; ) {
+  for (let at = 0; at < count;) {
     const batch = level.batch();
     for (let bytes = 0; at < count && bytes < limits.checkpointMaxBytes; at++) {
       const [key, value] = rowAt(at);

@@ -3,8 +3,7 @@
 
 import { limits } from "../src/limits.ts";
 import { nameOf } from "./figure.ts";
-import { readRecord } from "./record.ts";
-import type { BenchRecord } from "./record.ts";
+import { readRecord, type BenchRecord } from "./record.ts";
 import { refuse, taskArguments } from "./taskarguments.ts";
 
 const DAY_SECONDS = 86_400;
@@ -48,7 +47,11 @@ export function needsOf(workload: Workload, records: Records = readRecord): Need
   const clusters = Math.ceil(Math.max(workload.jobs / limits.jobsGrownMax, load));
   const { jobs, runsPerDay, oneShotsPerDay, peak } = workload;
   const share = {
-    ...workload, jobs: jobs / clusters, runsPerDay: runsPerDay / clusters, oneShotsPerDay: oneShotsPerDay / clusters, peak: peak / clusters,
+    ...workload,
+    jobs: jobs / clusters,
+    runsPerDay: runsPerDay / clusters,
+    oneShotsPerDay: oneShotsPerDay / clusters,
+    peak: peak / clusters,
   };
   const ready = "the node is killed: ready again, able to lead";
   const large = ["scale-1", "grown"].map((bench): Point => [read(bench, "schedules"), read(bench, ready)]);
@@ -79,7 +82,10 @@ function largeMemory(read: Read): Point[] {
   const moreJobs = read("grown", "schedules") - before;
   const moreMib = read("grown", firing) - (before / MILLION) * read("grown", "before growing: memory for a million");
   const [jobs, mib] = [read("scale-1", "schedules"), read("scale-1", firing)];
-  return [[jobs, mib], [jobs + moreJobs, mib + moreMib]];
+  return [
+    [jobs, mib],
+    [jobs + moreJobs, mib + moreMib],
+  ];
 }
 
 /** Straight lines between measured points; the last one continues beyond them. */
@@ -174,9 +180,10 @@ function countOf(option: string, text: string | undefined): number | undefined {
 
 function askedWorkload(): Workload {
   const text = { type: "string" } as const;
-  const { values } = taskArguments({
-    jobs: text, "runs-per-day": text, "one-shots-per-day": text, peak: text, "payload-bytes": text, "retention-days": text,
-  }, []);
+  const { values } = taskArguments(
+    { jobs: text, "runs-per-day": text, "one-shots-per-day": text, peak: text, "payload-bytes": text, "retention-days": text },
+    [],
+  );
   const count = (option: keyof typeof values): number | undefined => countOf(option, values[option]);
   const peak = count("peak") ?? 0;
   const jobs = Math.max(count("jobs") ?? 0, peak);

@@ -7,8 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { ask } from "./asking.ts";
-import { BenchCluster, WORK } from "./cluster.ts";
-import type { BenchNode } from "./cluster.ts";
+import { BenchCluster, WORK, type BenchNode } from "./cluster.ts";
 import { type BenchOptions, type Figure, known, quantile, say, type Scale } from "./figure.ts";
 import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestHoldsMs } from "./holds.ts";
 
@@ -36,9 +35,10 @@ type Execution = {
 type Line = Readonly<Record<string, unknown>>;
 
 export async function benchChains(scale: Scale, { nodes: count = 1, jobs = 10_000 }: BenchOptions): Promise<Figure[]> {
-  const plan: Plan = scale === "full"
-    ? { customers: jobs, seconds: 20, rounds: 3, fan: 100_000, leadMs: LEAD_MS }
-    : { customers: 20, seconds: 1, rounds: 1, fan: 50, leadMs: 500 };
+  const plan: Plan =
+    scale === "full"
+      ? { customers: jobs, seconds: 20, rounds: 3, fan: 100_000, leadMs: LEAD_MS }
+      : { customers: 20, seconds: 1, rounds: 1, fan: 50, leadMs: 500 };
   const holds = mkdtempSync(join(tmpdir(), "pawl-holds-"));
   const env = { [HOLDS_FOLDER]: holds, NODE_OPTIONS: `--import ${new URL("holds.ts", import.meta.url).href}` };
   const cluster = await BenchCluster.start({ nodes: count, env });
@@ -50,7 +50,10 @@ export async function benchChains(scale: Scale, { nodes: count = 1, jobs = 10_00
       chainedMs.push(quantile(await chained(cluster, leader, plan, round), 0.95));
       say(`round ${round + 1}: plain ${plainMs.at(-1)} ms, chained ${chainedMs.at(-1)} ms`);
     }
-    const ratio = quantile(plainMs.map((ms, at) => (chainedMs[at] as number) / Math.max(1, ms)), 0.5);
+    const ratio = quantile(
+      plainMs.map((ms, at) => (chainedMs[at] as number) / Math.max(1, ms)),
+      0.5,
+    );
     return [
       ...known([
         { figure: "runs in chains of three", value: LINKS.length * plan.customers, unit: "runs" },
@@ -71,7 +74,11 @@ async function plain(cluster: BenchCluster, node: BenchNode, { customers, second
   const count = LINKS.length * customers;
   const fromMs = Date.now() + leadMs;
   const named = Array.from({ length: count }, (_, at) => [`plain-${round}-${at}`, fromMs + (at * 1_000 * seconds) / count] as const);
-  await send(cluster, node, named.map(([id, atMs]) => once(id, atMs)));
+  await send(
+    cluster,
+    node,
+    named.map(([id, atMs]) => once(id, atMs)),
+  );
   return (await done(cluster, node, `plain-${round}-`, count)).map(({ lateness_ms: ms }) => ms);
 }
 
@@ -119,7 +126,10 @@ function once(jobId: string, atMs: number): Line {
 async function send(cluster: BenchCluster, node: BenchNode, lines: readonly Line[]): Promise<void> {
   const headers = { authorization: `Bearer ${cluster.token}`, "content-type": "application/x-ndjson" };
   for (let at = 0; at < lines.length; at += LINES_PER_REQUEST) {
-    const body = lines.slice(at, at + LINES_PER_REQUEST).map((line) => JSON.stringify(line)).join("\n");
+    const body = lines
+      .slice(at, at + LINES_PER_REQUEST)
+      .map((line) => JSON.stringify(line))
+      .join("\n");
     const response = await fetch(`${node.api}/api/v1/jobs/batch?results=errors`, { method: "POST", headers, body });
     const answer = (await response.text()).trim();
     if (!response.ok || !answer.includes('"refused":0')) throw new Error(`jobs were not taken: ${answer.slice(0, 500)}`);
@@ -137,7 +147,7 @@ async function done(cluster: BenchCluster, node: BenchNode, prefix: string, coun
   }
   const found: Execution[] = [];
   const headers = { authorization: `Bearer ${cluster.token}` };
-  for (let next: string | undefined = `/api/v1/executions?job_type=${WORK}&limit=${PAGE}`; next !== undefined && found.length < count; ) {
+  for (let next: string | undefined = `/api/v1/executions?job_type=${WORK}&limit=${PAGE}`; next !== undefined && found.length < count;) {
     const response: Response = await fetch(node.api + next, { headers });
     if (!response.ok) throw new Error(`${next}: ${response.status} ${await response.text()}`);
     found.push(...((await response.json()) as Execution[]).filter(({ job_id: id }) => id.startsWith(prefix)));

@@ -13,15 +13,12 @@ import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
 import { ask, latencyOf } from "./asking.ts";
 import { load } from "./bulkload.ts";
-import { BenchCluster, WORK } from "./cluster.ts";
-import type { BenchNode } from "./cluster.ts";
+import { BenchCluster, WORK, type BenchNode } from "./cluster.ts";
 import { coreRanOf, cpuOf, memoryOf } from "./cpu.ts";
 import { type BenchOptions, type Figure, figuresOf, known, progress, quantile, say, type Scale } from "./figure.ts";
 import { fill } from "./filled.ts";
-import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestHoldsMs } from "./holds.ts";
-import type { Thread } from "./holds.ts";
-import { burden } from "./onlookers.ts";
-import type { Looking } from "./onlookers.ts";
+import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestHoldsMs, type Thread } from "./holds.ts";
+import { burden, type Looking } from "./onlookers.ts";
 import { opened } from "./opening.ts";
 import { firstSearch, laterSearches, searchText } from "./searching.ts";
 import { caughtUp } from "./ticking.ts";
@@ -75,14 +72,17 @@ const searches: readonly (readonly [name: string, path: string])[] = [
 export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate = 50_000 }: BenchOptions): Promise<Figure[]> {
   const few = { dashboards: 3, rounds: 1, seconds: 0.3 };
   const looking = { dashboards: 50, rounds: 5, seconds: 10, perSecond: rate };
-  const plan: Plan = scale === "full"
-    ? { jobs, perSecond: rate, asks: 100, settleMs: 30_000, openings: 20, looking }
-    : { jobs: 500, perSecond: 100, asks: 3, settleMs: 1_000, openings: 1, looking: { ...few, perSecond: 100 } };
+  const plan: Plan =
+    scale === "full"
+      ? { jobs, perSecond: rate, asks: 100, settleMs: 30_000, openings: 20, looking }
+      : { jobs: 500, perSecond: 100, asks: 3, settleMs: 1_000, openings: 1, looking: { ...few, perSecond: 100 } };
   const holds = mkdtempSync(join(tmpdir(), "pawl-holds-"));
   const env = { [HOLDS_FOLDER]: holds, NODE_OPTIONS: `--import ${new URL("holds.ts", import.meta.url).href}` };
   const mixed = { jobs: plan.jobs - plan.perSecond - 1, fired: 0, unsaved: 30_000, logKeepMib: 16, atMs: Date.now(), said: say };
   const cluster = await BenchCluster.start({
-    nodes: 1, env, fills: (dataDir, member) => fill(dataDir, { cluster: "bench", node: member.id, members: [member], ...mixed }),
+    nodes: 1,
+    env,
+    fills: (dataDir, member) => fill(dataDir, { cluster: "bench", node: member.id, members: [member], ...mixed }),
   });
   try {
     const place = { cluster, node: cluster.nodes[0] as BenchNode, holds };
@@ -151,15 +151,18 @@ async function timed({ node, holds }: Place, times: number, name: string, once: 
   await wait(HOLDS_WRITTEN_MS);
   const held = (thread: Thread): number[] => longestHoldsMs(holds, thread, spans);
   const { p50Ms, p99Ms } = latencyOf(tookMs);
-  return figuresOf(name, known([
-    { figure: "p50", value: p50Ms, unit: "ms" },
-    { figure: "p99", value: p99Ms, unit: "ms", aim: "<= 50" },
-    ...(["core", "face"] as const).flatMap((thread) => [
-      { figure: `${thread}, processor time`, value: usedMs(thread), unit: "ms" },
-      { figure: `${thread} held, p50`, value: quantile(held(thread), 0.5), unit: "ms", aim: "<= 4" },
-      { figure: `${thread} held, longest`, value: quantile(held(thread), 1), unit: "ms" },
+  return figuresOf(
+    name,
+    known([
+      { figure: "p50", value: p50Ms, unit: "ms" },
+      { figure: "p99", value: p99Ms, unit: "ms", aim: "<= 50" },
+      ...(["core", "face"] as const).flatMap((thread) => [
+        { figure: `${thread}, processor time`, value: usedMs(thread), unit: "ms" },
+        { figure: `${thread} held, p50`, value: quantile(held(thread), 0.5), unit: "ms", aim: "<= 4" },
+        { figure: `${thread} held, longest`, value: quantile(held(thread), 1), unit: "ms" },
+      ]),
     ]),
-  ]));
+  );
 }
 
 /** From the first page until something is found, or to the last one. */
@@ -178,11 +181,14 @@ async function searched({ cluster, node }: Place, name: string, path: string): P
   }
   const isWanted = name.endsWith("last of all");
   if (found !== Number(isWanted)) throw new Error(`${path}: found ${found}`);
-  return figuresOf(`${name}, first search`, known([
-    { figure: "pages", value: pages, unit: "pages" },
-    { figure: "time", value: performance.now() - sinceMs, unit: "ms" },
-    { figure: "core", value: 1000 * ((coreRanOf(node.pid) ?? Number.NaN) - ranS), unit: "ms" },
-  ]));
+  return figuresOf(
+    `${name}, first search`,
+    known([
+      { figure: "pages", value: pages, unit: "pages" },
+      { figure: "time", value: performance.now() - sinceMs, unit: "ms" },
+      { figure: "core", value: 1000 * ((coreRanOf(node.pid) ?? Number.NaN) - ranS), unit: "ms" },
+    ]),
+  );
 }
 
 /** The last job of the table, which has a label and has failed. */

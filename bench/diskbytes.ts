@@ -1,7 +1,6 @@
 // Owns: how much a folder holds, while a running node makes and removes what is in it.
 
-import { readdirSync, statSync } from "node:fs";
-import type { Dirent } from "node:fs";
+import { readdirSync, statSync, type Dirent } from "node:fs";
 import { join } from "node:path";
 
 /** Bytes of all files below a folder; what goes meanwhile counts as none. */

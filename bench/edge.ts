@@ -2,8 +2,7 @@
 
 import { setTimeout as wait } from "node:timers/promises";
 import { load } from "./bulkload.ts";
-import { BenchCluster } from "./cluster.ts";
-import type { BenchNode } from "./cluster.ts";
+import { BenchCluster, type BenchNode } from "./cluster.ts";
 import { type BenchOptions, type Figure, known, say, type Scale } from "./figure.ts";
 import { scrape } from "./scrape.ts";
 import { SmallMachine } from "./smallmachine.ts";

@@ -28,9 +28,10 @@ const SAID = 20;
 type Plan = { readonly perSecond: number; readonly seconds: number; readonly daySeconds: number; readonly retentionDays: number };
 
 export async function benchEnded(scale: Scale, { rate = 2_000, minutes = 60 }: BenchOptions): Promise<Figure[]> {
-  const plan: Plan = scale === "full"
-    ? { perSecond: rate, seconds: minutes * 60, daySeconds: 10, retentionDays: 30 }
-    : { perSecond: 100, seconds: 16, daySeconds: 1, retentionDays: 2 };
+  const plan: Plan =
+    scale === "full"
+      ? { perSecond: rate, seconds: minutes * 60, daySeconds: 10, retentionDays: 30 }
+      : { perSecond: 100, seconds: 16, daySeconds: 1, retentionDays: 2 };
   const dataDir = mkdtempSync(join(tmpdir(), "pawl-ended-"));
   const clock = new MovedClock(START_MS);
   const pace = { historyDropMs: plan.daySeconds * 900, stateUpkeepMs: Math.min(10_000, plan.daySeconds * 500) };
@@ -133,11 +134,16 @@ function figures(samples: readonly Sample[], { perSecond }: Plan): Figure[] {
   const [, second, , last] = quarters;
   const ratio = last && second && last.mib / second.mib;
   return [
-    ...quarters.flatMap(({ mib, kept, forgotten }, at) => figuresOf(`quarter ${at + 1}`, known([
-      { figure: "disk", value: mib, unit: "MiB" },
-      { figure: "finished jobs kept", value: kept, unit: "jobs" },
-      { figure: "forgotten", value: forgotten, unit: "jobs/s" },
-    ]))),
+    ...quarters.flatMap(({ mib, kept, forgotten }, at) =>
+      figuresOf(
+        `quarter ${at + 1}`,
+        known([
+          { figure: "disk", value: mib, unit: "MiB" },
+          { figure: "finished jobs kept", value: kept, unit: "jobs" },
+          { figure: "forgotten", value: forgotten, unit: "jobs/s" },
+        ]),
+      ),
+    ),
     ...known([
       { figure: "one-off jobs created and finished", value: perSecond, unit: "/s" },
       { figure: "disk, quarter 4 / quarter 2", value: ratio, unit: "times", aim: "<= 1.15" },

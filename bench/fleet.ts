@@ -36,15 +36,18 @@ export class Fleet {
     const offer = { types: [type], namespaces: [], version: "", cpuMilli: 1_000, memoryMib: 1_024 };
     const birth = 1 + Math.floor(realSystem.random() * 1e9);
     const about = { node, birth, slots: limits.workerSlots, tags: [], lostAfterMs: limits.workerLostMinMs, offer };
-    const line: MemberLine = new MemberLine({ servers, ca: undefined, system: realSystem, token: () => token }, {
-      connected: () => attachment.connected(),
-      disconnected: () => attachment.disconnected(),
-      received: (data) => attachment.received(decodeMemberFrame(data)),
-      failed: (error) => {
-        throw error;
+    const line: MemberLine = new MemberLine(
+      { servers, ca: undefined, system: realSystem, token: () => token },
+      {
+        connected: () => attachment.connected(),
+        disconnected: () => attachment.disconnected(),
+        received: (data) => attachment.received(decodeMemberFrame(data)),
+        failed: (error) => {
+          throw error;
+        },
+        warn: () => undefined,
       },
-      warn: () => undefined,
-    });
+    );
     const attachment: Attachment = new Attachment(about, realSystem, {
       send: (frame) => line.send(frame),
       start: (batch) => attachment.results(this.ran(batch)),

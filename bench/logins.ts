@@ -23,9 +23,10 @@ type Plan = {
 };
 
 export function benchLogins(scale: Scale, { rate = 1_000 }: BenchOptions): Promise<Figure[]> {
-  const plan: Plan = scale === "full"
-    ? { perSecond: rate, logins: 200, rounds: 6, seconds: 10, leadSeconds: 1 }
-    : { perSecond: 100, logins: 4, rounds: 1, seconds: 0.5, leadSeconds: 0.1 };
+  const plan: Plan =
+    scale === "full"
+      ? { perSecond: rate, logins: 200, rounds: 6, seconds: 10, leadSeconds: 1 }
+      : { perSecond: 100, logins: 4, rounds: 1, seconds: 0.5, leadSeconds: 0.1 };
   return Ticking.with({ nodes: 1 }, plan.perSecond, plan.seconds * 1000, async ({ cluster, nodes }) => {
     const [node] = nodes as [BenchNode];
     const spans = { alone: [] as Pair[], refused: [] as Pair[], wrong: [] as Pair[] };
@@ -85,11 +86,13 @@ function askOnce({ api }: BenchNode, { path, prefix, answers }: Ask, at: number)
     const from = process.platform === "linux" ? { localAddress: `127.0.0.${1 + (at % ADDRESSES)}` } : {};
     const headers = { "content-type": "application/json" };
     const sent = request(`${api}${path}`, { method: "POST", headers, agent: false, ...from });
-    sent.on("error", reject).on("response", (response) => response.resume().on("end", () => {
-      const status = response.statusCode ?? 0;
-      answers.set(status, (answers.get(status) ?? 0) + 1);
-      resolve();
-    }));
+    sent.on("error", reject).on("response", (response) =>
+      response.resume().on("end", () => {
+        const status = response.statusCode ?? 0;
+        answers.set(status, (answers.get(status) ?? 0) + 1);
+        resolve();
+      }),
+    );
     sent.end(JSON.stringify({ name: `${prefix}-${at}`, password: "not the right one" }));
   });
 }

@@ -1,10 +1,8 @@
 // Owns: a node without others, without an HTTP API and without executors, whose clock is the benchmark's: the real replica on its real
 // disk. What it starts has completed at once.
 
-import { assemble } from "../src/cluster/assemble.ts";
-import type { Assembled } from "../src/cluster/assemble.ts";
-import { usualPace } from "../src/cluster/time/pace.ts";
-import type { Pace } from "../src/cluster/time/pace.ts";
+import { assemble, type Assembled } from "../src/cluster/assemble.ts";
+import { usualPace, type Pace } from "../src/cluster/time/pace.ts";
 import { makeDataDir } from "../src/config/identity.ts";
 import { resultOutcome } from "../src/jobs/items.ts";
 import type { Change } from "../src/jobs/views.ts";
@@ -49,16 +47,20 @@ export class LoneNode {
     };
     let node: LoneNode | undefined;
     const assembled = await assemble({
-      id: SELF, birth: 1, founders: [{ id: SELF, peer: "127.0.0.1:1", api: "127.0.0.1:2" }], joining: false, system, disk, retentionDays,
+      id: SELF,
+      birth: 1,
+      founders: [{ id: SELF, peer: "127.0.0.1:1", api: "127.0.0.1:2" }],
+      joining: false,
+      system,
+      disk,
+      retentionDays,
       transport: { send: () => false },
       capacity: { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax },
       logBounds: { keepBytes: LOG_BYTES, maxBytes: LOG_BYTES * limits.logKeepForSlowTimes },
       pace: { ...usualPace, ...pace },
       votes: () => Promise.resolve(),
       capabilitiesOf: () => undefined,
-      events: {
-        fatal: failed, role: ignored, members: ignored, events: ignored, alarm: ignored, replaced: ignored,
-      },
+      events: { fatal: failed, role: ignored, members: ignored, events: ignored, alarm: ignored, replaced: ignored },
     });
     const { replica } = assembled;
     node = new LoneNode(assembled, disk);

@@ -1,7 +1,6 @@
 // Owns: a clock that a benchmark moves, for what takes a node hours: its timers go by it, and days pass when the benchmark says so.
 
-import { realSystem } from "../src/system.ts";
-import type { System, Timer } from "../src/system.ts";
+import { realSystem, type System, type Timer } from "../src/system.ts";
 
 type Waiting = { readonly atMs: number; readonly run: () => void };
 

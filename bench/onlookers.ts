@@ -130,7 +130,10 @@ export async function burden(cluster: BenchCluster, node: BenchNode, looking: Lo
     const eachS = (before.usedS + after.usedS) / (before.completed + after.completed);
     more.push((watched.usedS - eachS * watched.completed) / seconds);
   }
-  const eachS = quantile(alone.map(({ usedS, completed }) => usedS / completed), 0.5);
+  const eachS = quantile(
+    alone.map(({ usedS, completed }) => usedS / completed),
+    0.5,
+  );
   const moreS = Math.max(0, quantile(more, 0.5));
   return [
     ...known([
@@ -141,7 +144,10 @@ export async function burden(cluster: BenchCluster, node: BenchNode, looking: Lo
     ]),
     ...[...tookMs].flatMap(([name, took]) => {
       const { p50Ms, p99Ms } = latencyOf(took);
-      const told = [{ figure: "p50", value: p50Ms, unit: "ms" }, { figure: "p99", value: p99Ms, unit: "ms" }];
+      const told = [
+        { figure: "p50", value: p50Ms, unit: "ms" },
+        { figure: "p99", value: p99Ms, unit: "ms" },
+      ];
       return figuresOf(`while jobs fire: ${name}`, known(told));
     }),
   ];

@@ -32,10 +32,7 @@ export async function opened(cluster: BenchCluster, node: BenchNode, times: numb
     const first = await open(browser, cluster, node);
     const later: Opened[] = [];
     while (later.length < times) later.push(await open(browser, cluster, node));
-    return [
-      ...told("dashboard in a browser, the first time", [first]),
-      ...told(`dashboard in a browser, ${times} times more`, later),
-    ];
+    return [...told("dashboard in a browser, the first time", [first]), ...told(`dashboard in a browser, ${times} times more`, later)];
   } finally {
     await browser.close();
   }
@@ -56,11 +53,18 @@ async function open(browser: Browser, cluster: BenchCluster, node: BenchNode): P
 }
 
 function told(name: string, all: readonly Opened[]): Figure[] {
-  const of = (which: 0 | 1, share: number): number => quantile(all.map((each) => each[which]), share);
-  return figuresOf(name, known([
-    { figure: "headline and figures, p50", value: of(0, 0.5), unit: "ms", aim: "<= 1000" },
-    { figure: "headline and figures, longest", value: of(0, 1), unit: "ms", aim: "<= 1000" },
-    { figure: "all of the overview, p50", value: of(1, 0.5), unit: "ms", aim: "<= 1000" },
-    { figure: "all of the overview, longest", value: of(1, 1), unit: "ms", aim: "<= 1000" },
-  ]));
+  const of = (which: 0 | 1, share: number): number =>
+    quantile(
+      all.map((each) => each[which]),
+      share,
+    );
+  return figuresOf(
+    name,
+    known([
+      { figure: "headline and figures, p50", value: of(0, 0.5), unit: "ms", aim: "<= 1000" },
+      { figure: "headline and figures, longest", value: of(0, 1), unit: "ms", aim: "<= 1000" },
+      { figure: "all of the overview, p50", value: of(1, 0.5), unit: "ms", aim: "<= 1000" },
+      { figure: "all of the overview, longest", value: of(1, 1), unit: "ms", aim: "<= 1000" },
+    ]),
+  );
 }

@@ -4,8 +4,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
 import { ask } from "./asking.ts";
-import { BenchCluster, WORK } from "./cluster.ts";
-import type { BenchNode } from "./cluster.ts";
+import { BenchCluster, WORK, type BenchNode } from "./cluster.ts";
 import { type BenchOptions, type Figure, figuresOf, known, progress, say, type Scale } from "./figure.ts";
 import { fill } from "./filled.ts";
 import { percentiles, scrape } from "./scrape.ts";
@@ -22,12 +21,14 @@ type Operation = { readonly operation_id: string; readonly status: string; reado
 type Lateness = { readonly meanMs: number; readonly p99Ms: number };
 
 export async function benchOperations(scale: Scale, { jobs = limits.jobsMax, rate = 1_000 }: BenchOptions): Promise<Figure[]> {
-  const plan: Plan = scale === "full"
-    ? { jobs, perSecond: rate, settleMs: 30_000, besideMs: 30_000 }
-    : { jobs: 2_000, perSecond: 20, settleMs: 500, besideMs: 1_500 };
+  const plan: Plan =
+    scale === "full"
+      ? { jobs, perSecond: rate, settleMs: 30_000, besideMs: 30_000 }
+      : { jobs: 2_000, perSecond: 20, settleMs: 500, besideMs: 1_500 };
   const mixed = { jobs: plan.jobs - plan.perSecond, fired: 0, unsaved: 0, logKeepMib: 16, atMs: Date.now(), said: say };
   const cluster = await BenchCluster.start({
-    nodes: 1, fills: (dataDir, member) => fill(dataDir, { cluster: "bench", node: member.id, members: [member], ...mixed }),
+    nodes: 1,
+    fills: (dataDir, member) => fill(dataDir, { cluster: "bench", node: member.id, members: [member], ...mixed }),
   });
   try {
     const [node] = (await cluster.leaderFirst()) as [BenchNode];
@@ -48,9 +49,14 @@ export async function benchOperations(scale: Scale, { jobs = limits.jobsMax, rat
 
 /** Recurring jobs of one second, whose lateness is told: the others have longer periods, and are few at a time. */
 async function addOthers(cluster: BenchCluster, node: BenchNode, count: number): Promise<void> {
-  const lines = Array.from({ length: count }, (_, at) => JSON.stringify({
-    job_id: `other-${at}`, job_type: WORK, queue: QUEUE, schedule: { every: "PT1S", anchor: new Date((at * 1_000) / count).toISOString() },
-  }));
+  const lines = Array.from({ length: count }, (_, at) =>
+    JSON.stringify({
+      job_id: `other-${at}`,
+      job_type: WORK,
+      queue: QUEUE,
+      schedule: { every: "PT1S", anchor: new Date((at * 1_000) / count).toISOString() },
+    }),
+  );
   const headers = { authorization: `Bearer ${cluster.token}`, "content-type": "application/x-ndjson" };
   const send = (): Promise<Response> => {
     return fetch(`${node.api}/api/v1/jobs/batch?results=errors`, { method: "POST", headers, body: lines.join("\n") });
@@ -81,15 +87,18 @@ async function beside(cluster: BenchCluster, node: BenchNode, plan: Plan, action
   const { done = 0, refused = 0 } = ended ?? {};
   if (refused > 0) throw new Error(`${action}: ${refused} jobs were refused`);
   const ratio = (2 * meanwhile.meanMs) / (before.meanMs + after.meanMs);
-  return figuresOf(action, known([
-    { figure: "jobs", value: done, unit: "jobs" },
-    { figure: "time", value: seconds, unit: "s" },
-    { figure: "lateness of others, mean", value: meanwhile.meanMs, unit: "ms" },
-    { figure: "lateness of others, p99", value: meanwhile.p99Ms, unit: "ms" },
-    { figure: "lateness before and after, mean", value: (before.meanMs + after.meanMs) / 2, unit: "ms" },
-    { figure: "lateness before and after, p99", value: (before.p99Ms + after.p99Ms) / 2, unit: "ms" },
-    { figure: "mean lateness, during / before and after", value: ratio, unit: "times", aim: "<= 1.2" },
-  ]));
+  return figuresOf(
+    action,
+    known([
+      { figure: "jobs", value: done, unit: "jobs" },
+      { figure: "time", value: seconds, unit: "s" },
+      { figure: "lateness of others, mean", value: meanwhile.meanMs, unit: "ms" },
+      { figure: "lateness of others, p99", value: meanwhile.p99Ms, unit: "ms" },
+      { figure: "lateness before and after, mean", value: (before.meanMs + after.meanMs) / 2, unit: "ms" },
+      { figure: "lateness before and after, p99", value: (before.p99Ms + after.p99Ms) / 2, unit: "ms" },
+      { figure: "mean lateness, during / before and after", value: ratio, unit: "times", aim: "<= 1.2" },
+    ]),
+  );
 }
 
 async function latenessDuring(cluster: BenchCluster, node: BenchNode, run: () => Promise<unknown>): Promise<Lateness> {

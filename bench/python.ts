@@ -6,8 +6,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as wait } from "node:timers/promises";
-import { createClient } from "../src/client/index.ts";
-import type { Client } from "../src/client/index.ts";
+import { createClient, type Client } from "../src/client/index.ts";
 import { BenchCluster } from "./cluster.ts";
 import { type BenchOptions, type Figure, figuresOf, known, type Scale } from "./figure.ts";
 import { during, totalUs } from "./window.ts";
@@ -35,8 +34,11 @@ export async function benchPython(scale: Scale, { jobs = scale === "full" ? 100_
 async function measure(cluster: BenchCluster, client: Client, kind: string, jobs: number): Promise<Figure[]> {
   const nodes = await cluster.leaderFirst();
   const env = {
-    PATH: process.env["PATH"], PYTHONPATH: join(import.meta.dirname, "..", "clients", "python", "src"), PYTHONDONTWRITEBYTECODE: "1",
-    PAWL_SERVER: nodes.map((node) => node.api).join(","), PAWL_TOKEN: cluster.token,
+    PATH: process.env["PATH"],
+    PYTHONPATH: join(import.meta.dirname, "..", "clients", "python", "src"),
+    PYTHONDONTWRITEBYTECODE: "1",
+    PAWL_SERVER: nodes.map((node) => node.api).join(","),
+    PAWL_TOKEN: cluster.token,
   };
   const worker = spawn(python, [join(import.meta.dirname, "python_worker.py"), kind], { env, stdio: ["pipe", "pipe", "inherit"] });
   const [closed, lines] = [once(worker, "close"), createInterface(worker.stdout)[Symbol.asyncIterator]()];
@@ -67,11 +69,14 @@ async function measure(cluster: BenchCluster, client: Client, kind: string, jobs
       });
     });
     const workerUs = (((await cpuSeconds()) - beforeSeconds) * 1e6) / jobs;
-    return figuresOf(kind, known([
-      { figure: "no-ops completed", value: window.completedPerSecond, unit: "/s", aim: ">= 5,000" },
-      { figure: "processor time per run, Python", value: workerUs, unit: "us" },
-      { figure: "processor time per run, all members", value: totalUs(window), unit: "us" },
-    ]));
+    return figuresOf(
+      kind,
+      known([
+        { figure: "no-ops completed", value: window.completedPerSecond, unit: "/s", aim: ">= 5,000" },
+        { figure: "processor time per run, Python", value: workerUs, unit: "us" },
+        { figure: "processor time per run, all members", value: totalUs(window), unit: "us" },
+      ]),
+    );
   } finally {
     worker.stdin.end();
     await closed;

@@ -21,11 +21,32 @@ function groupsFor({ memoryMib, cores }: Size, name: string): readonly Group[] {
   const cpu = ["cpu", "cpu,cpuacct"].find((each) => existsSync(join(ROOT, each, "cpu.cfs_quota_us"))) ?? "cpu";
   if (existsSync(join(ROOT, "memory", "memory.limit_in_bytes"))) {
     return [
-      { folder: join(ROOT, "memory", name), bounds: [["memory.limit_in_bytes", bytes], ["memory.swappiness", 0]] },
-      { folder: join(ROOT, cpu, name), bounds: [["cpu.cfs_period_us", PERIOD_US], ["cpu.cfs_quota_us", quotaUs]] },
+      {
+        folder: join(ROOT, "memory", name),
+        bounds: [
+          ["memory.limit_in_bytes", bytes],
+          ["memory.swappiness", 0],
+        ],
+      },
+      {
+        folder: join(ROOT, cpu, name),
+        bounds: [
+          ["cpu.cfs_period_us", PERIOD_US],
+          ["cpu.cfs_quota_us", quotaUs],
+        ],
+      },
     ];
   }
-  return [{ folder: join(ROOT, name), bounds: [["memory.max", bytes], ["memory.swap.max", 0], ["cpu.max", `${quotaUs} ${PERIOD_US}`]] }];
+  return [
+    {
+      folder: join(ROOT, name),
+      bounds: [
+        ["memory.max", bytes],
+        ["memory.swap.max", 0],
+        ["cpu.max", `${quotaUs} ${PERIOD_US}`],
+      ],
+    },
+  ];
 }
 
 export class SmallMachine {

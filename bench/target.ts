@@ -2,8 +2,7 @@
 // connections open, counts requests and answers each with 200. It understands only what Pawl sends: HTTP/1.1 with a content-length.
 
 import { once } from "node:events";
-import { createServer } from "node:net";
-import type { AddressInfo, Socket } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 import { Worker, parentPort, workerData } from "node:worker_threads";
 
 export type Target = { readonly url: string; requests(): Promise<number>; stop(): Promise<void> };

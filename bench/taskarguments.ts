@@ -1,8 +1,7 @@
 // Owns: what is typed behind `npm run TASK --`, read alike for all of the project's tasks. What a task does not know is refused in one line
 // that says what there is, with 2.
 
-import { parseArgs } from "node:util";
-import type { ParseArgsOptionsConfig } from "node:util";
+import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
 export function refuse(why: string): never {
   process.stderr.write(`${why}\n`);

@@ -9,9 +9,10 @@ import { latenessMs, loopFigures, totalUs, watch } from "./window.ts";
 const PER_SECOND = 1_000;
 
 export async function benchWaiting(scale: Scale, { jobs = 1_000_000, nodes = 1 }: BenchOptions): Promise<Figure[]> {
-  const plan = scale === "full"
-    ? { jobs, perSecond: PER_SECOND, seconds: 30, settleMs: 15_000 }
-    : { jobs: 300, perSecond: 20, seconds: 1, settleMs: 0 };
+  const plan =
+    scale === "full"
+      ? { jobs, perSecond: PER_SECOND, seconds: 30, settleMs: 15_000 }
+      : { jobs: 300, perSecond: 20, seconds: 1, settleMs: 0 };
   return Ticking.with({ nodes }, plan.perSecond, plan.settleMs, async ({ cluster, nodes: all }) => {
     const alone = await watch(cluster, all, plan.seconds);
     await load(cluster, all, { kind: "absent", count: plan.jobs });

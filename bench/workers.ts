@@ -3,13 +3,11 @@
 // (W1) The same load is run by the members, and by workers, one after the other in one run. Processor time is that of the members.
 
 import { setTimeout as wait } from "node:timers/promises";
-import type { BenchCluster, BenchNode } from "./cluster.ts";
-import { WORK } from "./cluster.ts";
+import { WORK, type BenchCluster, type BenchNode } from "./cluster.ts";
 import { type BenchOptions, type Figure, known, quantile, type Scale } from "./figure.ts";
 import { Fleet } from "./fleet.ts";
 import { Ticking } from "./ticking.ts";
-import { during, latenessMs, totalUs, watch } from "./window.ts";
-import type { Window } from "./window.ts";
+import { during, latenessMs, totalUs, watch, type Window } from "./window.ts";
 
 const REMOTE = "remote";
 const CHUNK_MS = 100;
@@ -24,9 +22,10 @@ type Plan = {
 };
 
 export function benchWorkers(scale: Scale, { rate = 2_000 }: BenchOptions): Promise<Figure[]> {
-  const plan: Plan = scale === "full"
-    ? { idle: 1_000, busy: 100, ticks: 200, perSecond: rate, seconds: 20 }
-    : { idle: 5, busy: 2, ticks: 20, perSecond: 40, seconds: 1 };
+  const plan: Plan =
+    scale === "full"
+      ? { idle: 1_000, busy: 100, ticks: 200, perSecond: rate, seconds: 20 }
+      : { idle: 5, busy: 2, ticks: 20, perSecond: 40, seconds: 1 };
   return Ticking.with({ nodes: scale === "full" ? 3 : 1 }, plan.ticks, plan.seconds * 1_000, async ({ cluster, nodes }) => {
     const alone = await watch(cluster, nodes, plan.seconds);
     const idle = await Fleet.start(cluster, nodes, plan.idle, "idle");

@@ -4,7 +4,18 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -23,7 +34,10 @@ const node = at("node_modules", "node", "bin", "node");
 const target = resolve(process.argv[2] ?? at("dist.binary", "pawl"));
 /** Of what it was made; without a stamp beside it, it is made anew. */
 const stamp = `${target}.built`;
-const wanted = createHash("sha256").update(readFileSync(at("dist", ".built"))).update(readFileSync(fileURLToPath(import.meta.url))).digest("hex");
+const wanted = createHash("sha256")
+  .update(readFileSync(at("dist", ".built")))
+  .update(readFileSync(fileURLToPath(import.meta.url)))
+  .digest("hex");
 if (existsSync(target) && existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) process.exit(0);
 mkdirSync(dirname(target), { recursive: true });
 const work = mkdtempSync(`${target}-`);
@@ -37,7 +51,10 @@ const addons = { "classic-level.node": ["node-gyp-build", "classic-level"] };
 const insteadOfAddons = {
   name: "addons",
   setup: ({ onLoad }) => {
-    for (const [filter, name] of [[/classic-level[\\/]binding\.js$/, "classic-level"], [/node_modules[\\/]koffi[\\/]/, "koffi"]]) {
+    for (const [filter, name] of [
+      [/classic-level[\\/]binding\.js$/, "classic-level"],
+      [/node_modules[\\/]koffi[\\/]/, "koffi"],
+    ]) {
       onLoad({ filter }, () => ({ contents: `module.exports = globalThis.pawlPacked.addon("${name}");` }));
     }
   },
@@ -51,7 +68,14 @@ function addonOf([chooser, name]) {
 /** `noted`: what becomes of a script that was loaded. */
 async function bootOf(noted) {
   const file = join(work, "boot.js");
-  await build({ ...common, bundle: true, format: "cjs", entryPoints: [at("src", "packed", "boot.ts")], outfile: file, banner: { js: `const noted = ${noted};` } });
+  await build({
+    ...common,
+    bundle: true,
+    format: "cjs",
+    entryPoints: [at("src", "packed", "boot.ts")],
+    outfile: file,
+    banner: { js: `const noted = ${noted};` },
+  });
   return { "boot.js": file };
 }
 
@@ -70,7 +94,17 @@ const noting = (folder) => `(name, script) => {
 async function code() {
   const folder = join(work, "code");
   const entryPoints = parts.map((part) => ({ in: at("src", `${part}.ts`), out: part.replaceAll("/", "-") }));
-  const { metafile } = await build({ ...common, bundle: true, metafile: true, splitting: true, format: "esm", entryPoints, outdir: folder, chunkNames: "[hash]", plugins: [insteadOfAddons] });
+  const { metafile } = await build({
+    ...common,
+    bundle: true,
+    metafile: true,
+    splitting: true,
+    format: "esm",
+    entryPoints,
+    outdir: folder,
+    chunkNames: "[hash]",
+    plugins: [insteadOfAddons],
+  });
   const made = {};
   for (const name of readdirSync(folder)) {
     // `import.meta` is left in packages that do without it here.
@@ -84,8 +118,12 @@ async function code() {
 
 /** Their licences ask that the text goes with every copy. */
 function licencesOf(inputs) {
-  const folders = inputs.map((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(file)?.[0]).filter((folder) => folder !== undefined);
-  const packages = [...new Set([...folders, "node_modules/classic-level"])].sort().map((folder) => [folder.replace(/^.*node_modules\//, ""), at(folder)]);
+  const folders = inputs
+    .map((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(file)?.[0])
+    .filter((folder) => folder !== undefined);
+  const packages = [...new Set([...folders, "node_modules/classic-level"])]
+    .sort()
+    .map((folder) => [folder.replace(/^.*node_modules\//, ""), at(folder)]);
   const archive = `node_modules/node/node_modules/node-${process.platform}-${process.arch}`;
   const texts = [["Pawl", root], ["Node.js", at(archive)], ...packages].map(([name, folder]) => {
     const file = existsSync(folder) && readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
@@ -132,7 +170,14 @@ async function runNode(file) {
   const token = join(work, "token");
   writeFileSync(token, "of-this-build-alone-and-never-used", { mode: 0o600 });
   const [api, peer] = [await freePort(), await freePort()];
-  const settings = { NODE_ID: "a", CLUSTER_NAME: "build", NODE_DATA_DIR: join(work, "data"), AUTH_ADMIN_TOKEN_FILE: token, API_LISTEN: `127.0.0.1:${api}`, PEER_LISTEN: `127.0.0.1:${peer}` };
+  const settings = {
+    NODE_ID: "a",
+    CLUSTER_NAME: "build",
+    NODE_DATA_DIR: join(work, "data"),
+    AUTH_ADMIN_TOKEN_FILE: token,
+    API_LISTEN: `127.0.0.1:${api}`,
+    PEER_LISTEN: `127.0.0.1:${peer}`,
+  };
   const env = Object.fromEntries(Object.entries(settings).map(([name, value]) => [`PAWL_${name}`, value]));
   const child = spawn(file, ["start"], { env: { ...env, HOME: work }, stdio: ["ignore", "ignore", "inherit"] });
   const ended = once(child, "exit");
@@ -152,7 +197,13 @@ strip(bare);
 const assets = { ...(await code()), ...filesIn("dist/dashboard"), "package.json": at("package.json") };
 for (const [name, packages] of Object.entries(addons)) assets[name] = addonOf(packages);
 /** Where there is none for this kind of machine, freedmemory.ts does without. */
-const caller = at("node_modules", "@koromix", `koffi-${process.platform}-${process.arch}`, `${process.platform}_${process.arch}`, "koffi.node");
+const caller = at(
+  "node_modules",
+  "@koromix",
+  `koffi-${process.platform}-${process.arch}`,
+  `${process.platform}_${process.arch}`,
+  "koffi.node",
+);
 if (existsSync(caller)) assets["koffi.node"] = caller;
 const forkHandler = at("src", "base", "native", `children-${process.arch}.node`);
 if (existsSync(forkHandler)) assets["children.node"] = forkHandler;

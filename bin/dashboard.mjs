@@ -15,6 +15,7 @@ if (folder === undefined) {
 }
 mkdirSync(folder, { recursive: true });
 
+// oxfmt-ignore
 const { outputFiles } = await build({
   entryPoints: [join(source, "main.tsx"), join(source, "pawl.css")],
   outdir: folder, entryNames: "[name]-[hash]", write: false, bundle: true, minify: true, format: "iife", target: ["es2022"],
@@ -29,7 +30,10 @@ writeFileSync(join(folder, iconName), icon);
 const named = (ending) => basename(outputFiles.find(({ path }) => path.endsWith(ending)).path);
 const page = readFileSync(join(source, "index.html"), "utf8");
 const names = { "main.js": named(".js"), "pawl.css": named(".css"), "icon.svg": iconName };
-writeFileSync(join(folder, "index.html"), page.replace(/(?<="\/)(main\.js|pawl\.css|icon\.svg)(?=")/g, (name) => names[name]));
+writeFileSync(
+  join(folder, "index.html"),
+  page.replace(/(?<="\/)(main\.js|pawl\.css|icon\.svg)(?=")/g, (name) => names[name]),
+);
 
 // Their licences ask that the text goes with every copy.
 const licences = ["preact", "@preact/signals", "@preact/signals-core"].map(

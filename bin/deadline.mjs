@@ -10,11 +10,13 @@ function descendantsOf(pid) {
   const { stdout } = spawnSync("ps", ["-Aww", "-o", "pid=,ppid=,etime=,args="], { encoding: "utf8", timeout: LIST_MAX_MS });
   const all = (stdout ?? "").split("\n").map((line) => line.trim().split(/\s+/));
   const below = (parent, indent) =>
-    all.filter(([, ppid]) => ppid === parent).flatMap(([own, , age, ...words]) => {
-      // The runner hands each file dozens of Node's options.
-      const command = words.filter((word) => indent !== "" || !word.startsWith("-")).join(" ");
-      return [{ pid: Number(own), line: `${indent}${own}, for ${age}: ${command.slice(0, 200)}` }, ...below(own, `${indent}  `)];
-    });
+    all
+      .filter(([, ppid]) => ppid === parent)
+      .flatMap(([own, , age, ...words]) => {
+        // The runner hands each file dozens of Node's options.
+        const command = words.filter((word) => indent !== "" || !word.startsWith("-")).join(" ");
+        return [{ pid: Number(own), line: `${indent}${own}, for ${age}: ${command.slice(0, 200)}` }, ...below(own, `${indent}  `)];
+      });
   return below(String(pid), "");
 }
 

@@ -27,7 +27,9 @@ const isQuick = (file) => partOf(file) === undefined || rankIn(quick, file) >= 0
 const hasSizes = (file) => readFileSync(join(testFolder, file), "utf8").includes('/depth.ts";');
 
 function allFiles() {
-  return readdirSync(testFolder, { recursive: true }).filter((file) => file.endsWith(".test.ts")).sort();
+  return readdirSync(testFolder, { recursive: true })
+    .filter((file) => file.endsWith(".test.ts"))
+    .sort();
 }
 
 function eachAlone(files, prefixes) {

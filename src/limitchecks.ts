@@ -29,7 +29,10 @@ export function checkLimits(): void {
   assert(limits.entryChangesMinBytes < limits.entryChangesMaxBytes, "entries have room to shrink");
   assert(limits.entriesInFlightUsual <= limits.entriesInFlightMax, "what is usual is allowed");
   const chunks = [limits.bulkChunkLinesMax, limits.bulkKeylessLinesMax];
-  assert(chunks.every((lines) => limits.bulkLinesMax % lines === 0), "a list that ends at its bound ends with a whole chunk");
+  assert(
+    chunks.every((lines) => limits.bulkLinesMax % lines === 0),
+    "a list that ends at its bound ends with a whole chunk",
+  );
   assert(limits.bodyMaxBytes < limits.entryMaxBytes && limits.bulkChunkMaxBytes < limits.entryMaxBytes, "a chunk must fit into an entry");
   assert(limits.noQuorumPatienceMs + 2 * limits.heartbeatMs < limits.noQuorumAnswerMs, "who lacks a quorum is told of it in time");
   // A job that is due within minutes is moved three times until then: out of two slots that hold many times, and to those that are due.

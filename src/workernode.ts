@@ -8,11 +8,9 @@ import { availableParallelism, hostname, tmpdir, totalmem } from "node:os";
 import { Socket } from "node:net";
 import { join, resolve as absolute } from "node:path";
 import type { Worker } from "node:worker_threads";
-import { pino } from "pino";
-import type { Logger } from "pino";
+import { pino, type Logger } from "pino";
 import { isLoopback } from "./base/address.ts";
-import { withholdDescriptors } from "./base/children.ts";
-import type { Account } from "./base/children.ts";
+import { withholdDescriptors, type Account } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
 import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
@@ -22,8 +20,7 @@ import type { SavedProgress } from "./jobs/about.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
 import type { Findings } from "./worker/alerts/context.ts";
-import { usualSocket } from "./worker/container/discovery.ts";
-import type { ContainerSettings } from "./worker/container/discovery.ts";
+import { usualSocket, type ContainerSettings } from "./worker/container/discovery.ts";
 import type { InboxSettings } from "./worker/email/inbox.ts";
 import type { Executor } from "./worker/executor.ts";
 import { buildExecutors, offeredTypes } from "./worker/executors.ts";
@@ -133,8 +130,17 @@ export async function startWorker(
   }
   const folder = shellEnabled || container !== undefined ? guardedFolder(container?.socket) : undefined;
   const executors = await buildExecutors({
-    system: realSystem, logger, handlers: options.handlers, plugins: options.plugins ?? [], baseDir: process.cwd(),
-    httpAllow: options.httpAllowAddresses ?? [], shellEnabled, shellAccount, container, dataDir: folder, inbox: options.inbox,
+    system: realSystem,
+    logger,
+    handlers: options.handlers,
+    plugins: options.plugins ?? [],
+    baseDir: process.cwd(),
+    httpAllow: options.httpAllowAddresses ?? [],
+    shellEnabled,
+    shellAccount,
+    container,
+    dataDir: folder,
+    inbox: options.inbox,
   });
   if (options.http === false) executors.delete("http");
   for (const [type, executor] of executors) {
@@ -162,8 +168,14 @@ function shellAccountOf(name: string): Account {
 }
 
 function usualName(): string {
-  const digits = Math.floor(realSystem.random() * 65_536).toString(16).padStart(4, "0");
-  return `${hostname().replaceAll(/[^A-Za-z0-9._-]/g, "-").slice(0, 50) || "worker"}-${digits}`;
+  const digits = Math.floor(realSystem.random() * 65_536)
+    .toString(16)
+    .padStart(4, "0");
+  return `${
+    hostname()
+      .replaceAll(/[^A-Za-z0-9._-]/g, "-")
+      .slice(0, 50) || "worker"
+  }-${digits}`;
 }
 
 function checkOptions(options: WorkerOptions, name: string): void {
@@ -201,7 +213,8 @@ function containerOf({ container = false }: WorkerOptions): (ContainerSettings &
 function guardedFolder(socket = ""): string {
   const folder = mkdtempSync(join(runtimeFolder() ?? tmpdir(), "pawl-worker-"));
   const guardian = spawn(process.execPath, [...processArguments("worker/remote/guardian"), folder, socket], {
-    detached: true, stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
   });
   guardian.unref();
   // The pipe is a socket, which would keep this process alive.
@@ -241,7 +254,11 @@ class RemoteWorker implements RunningWorker {
     this.ended = new Promise((resolve) => (this.settleEnded = resolve));
     this.thread = this.startThread();
     this.runner = new Runner({
-      executors, logger, system: realSystem, shard: 0, slots: options.slots ?? limits.workerSlots,
+      executors,
+      logger,
+      system: realSystem,
+      shard: 0,
+      slots: options.slots ?? limits.workerSlots,
       // What is secret comes opened: this machine has no key of the cluster.
       vault: { isOpen: true, decrypt: (_namespace, _name, value) => value },
       outputs: this.outputs,
@@ -260,11 +277,18 @@ class RemoteWorker implements RunningWorker {
   private startThread(): Worker {
     const { servers, token = "", tokenFile, ca, tags = [], namespaces = [], cpu, memoryMb, exitWhenIdleMs } = this.options;
     const offer = {
-      types: offeredTypes(this.executors), namespaces, version, cpuMilli: 1_000 * (cpu ?? availableParallelism()),
-      memoryMib: memoryMb ?? Math.floor((0.8 * totalmem()) / 2 ** 20), ...(exitWhenIdleMs === undefined ? {} : { leavesIdle: true }),
+      types: offeredTypes(this.executors),
+      namespaces,
+      version,
+      cpuMilli: 1_000 * (cpu ?? availableParallelism()),
+      memoryMib: memoryMb ?? Math.floor((0.8 * totalmem()) / 2 ** 20),
+      ...(exitWhenIdleMs === undefined ? {} : { leavesIdle: true }),
     };
     const about = {
-      node: this.name, slots: this.options.slots ?? limits.workerSlots, tags, offer,
+      node: this.name,
+      slots: this.options.slots ?? limits.workerSlots,
+      tags,
+      offer,
       lostAfterMs: this.options.lostAfterMs ?? limits.workerLostMinMs,
     };
     const workerData: ThreadOptions = { servers, token, tokenFile, ca, about };

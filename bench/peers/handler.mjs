@@ -7,10 +7,7 @@ import { join } from "node:path";
 
 const latenessMs = [];
 
-export const handled = {
-  type: "handled",
-  run: async ({ scheduledAtMs }) => void latenessMs.push(Math.max(0, Date.now() - scheduledAtMs)),
-};
+export const handled = { type: "handled", run: async ({ scheduledAtMs }) => void latenessMs.push(Math.max(0, Date.now() - scheduledAtMs)) };
 
 createServer((socket) => socket.end(JSON.stringify({ latenessMs: latenessMs.splice(0) })))
   .listen(join(process.env.BENCH_NOTES, `${process.pid}.sock`))

@@ -7,20 +7,26 @@ import { gzipSync } from "node:zlib";
 import Type from "typebox";
 import { COMPANY_RETURN_PATH } from "../base/oidc.ts";
 import { ownFilesIn, readOwn } from "../base/packed.ts";
-import { route } from "./registry.ts";
-import type { Result, Route } from "./registry.ts";
+import { route, type Result, type Route } from "./registry.ts";
 import { anyQuery } from "./schemas.ts";
 
+// oxfmt-ignore
 const POLICY = [
   "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self'", "connect-src 'self'", "base-uri 'none'",
   "form-action 'self'", "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'",
 ].join("; ");
 
 const types: Readonly<Record<string, string>> = {
-  ".html": "text/html; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8",
-  ".svg": "image/svg+xml", ".png": "image/png", ".ico": "image/x-icon", ".json": "application/json",
+  ".html": "text/html; charset=utf-8",
+  ".js": "text/javascript; charset=utf-8",
+  ".css": "text/css; charset=utf-8",
+  ".svg": "image/svg+xml",
+  ".png": "image/png",
+  ".ico": "image/x-icon",
+  ".json": "application/json",
 };
 
+// oxfmt-ignore
 /** Addresses that show the page, which reads from them what it is to show. */
 const pages = [
   "/", "/jobs", "/jobs/{job_id}", "/jobs/{job_id}/edit", "/new", "/executions", "/executions/{execution_id}", "/failures", "/queues",
@@ -61,8 +67,16 @@ function fileRoute(path: string, file: string): Route {
     return { body: gzipped, contentType, headers: { ...headers, "content-encoding": "gzip" } };
   };
   return route({
-    method: "GET", path, permission: "public", reach: "any", change: false, summary: "The dashboard", query: anyQuery, isPage: true,
-    answers: { 200: Type.String() }, contentType,
+    method: "GET",
+    path,
+    permission: "public",
+    reach: "any",
+    change: false,
+    summary: "The dashboard",
+    query: anyQuery,
+    isPage: true,
+    answers: { 200: Type.String() },
+    contentType,
     handle: ({ header }) => (TAKES_GZIP.test(header("accept-encoding") ?? "") ? packed() : plain()),
   });
 }

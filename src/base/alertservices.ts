@@ -4,27 +4,26 @@
 
 export const serviceBodies = {
   /** An incoming webhook. Only a plain_text object shows <, > and & as they are; the title has none of them. */
-  slack: () => ({
-    text: "{{title}}",
-    blocks: [{ type: "section", text: { type: "plain_text", text: "{{text}}", emoji: false } }],
-  }),
+  slack: () => ({ text: "{{title}}", blocks: [{ type: "section", text: { type: "plain_text", text: "{{text}}", emoji: false } }] }),
 
   /** A workflow that begins "when a Teams webhook request is received". A TextRun has no Markdown. */
   teams: () => ({
     type: "message",
-    attachments: [{
-      contentType: "application/vnd.microsoft.card.adaptive",
-      contentUrl: null,
-      content: {
-        $schema: "http://adaptivecards.io/schemas/adaptive-card.json",
-        type: "AdaptiveCard",
-        version: "1.2",
-        body: [
-          { type: "RichTextBlock", inlines: [{ type: "TextRun", text: "{{title}}", weight: "bolder", size: "medium" }] },
-          { type: "RichTextBlock", inlines: [{ type: "TextRun", text: "{{text}}" }] },
-        ],
+    attachments: [
+      {
+        contentType: "application/vnd.microsoft.card.adaptive",
+        contentUrl: null,
+        content: {
+          $schema: "http://adaptivecards.io/schemas/adaptive-card.json",
+          type: "AdaptiveCard",
+          version: "1.2",
+          body: [
+            { type: "RichTextBlock", inlines: [{ type: "TextRun", text: "{{title}}", weight: "bolder", size: "medium" }] },
+            { type: "RichTextBlock", inlines: [{ type: "TextRun", text: "{{text}}" }] },
+          ],
+        },
       },
-    }],
+    ],
   }),
 
   /** Nobody is mentioned, whatever the text says. */

@@ -1,7 +1,6 @@
 // Owns: why this machine does not let a program listen, as its owner is told.
 
-import { formatAddress } from "./address.ts";
-import type { Address } from "./address.ts";
+import { formatAddress, type Address } from "./address.ts";
 import { PawlError, messageOf } from "./errors.ts";
 
 const advice: Readonly<Record<string, string>> = {

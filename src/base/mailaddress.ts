@@ -17,5 +17,8 @@ export function parseMailAddress(text: string): MailAddress | undefined {
 
 /** The addresses of a text with commas between them, as they are written. */
 export function splitMailAddresses(text: string): string[] {
-  return text.split(BETWEEN).map((part) => part.trim()).filter((part) => part !== "");
+  return text
+    .split(BETWEEN)
+    .map((part) => part.trim())
+    .filter((part) => part !== "");
 }

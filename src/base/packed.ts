@@ -4,8 +4,7 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Worker } from "node:worker_threads";
-import type { WorkerOptions } from "node:worker_threads";
+import { Worker, type WorkerOptions } from "node:worker_threads";
 
 /** Parts that run in threads or processes of their own, by the names of their files. */
 export type Part = "core" | "cli/main" | "api/access/passwordthread" | "worker/remote/thread" | "worker/remote/guardian";

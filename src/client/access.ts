@@ -1,8 +1,7 @@
 // Owns: the calls about who may do what: users, tokens, logins, the audit log, and what they send and get.
 
 import type { Caller, ClientCall } from "./caller.ts";
-import { companyCalls } from "./oidc.ts";
-import type { CompanyCalls } from "./oidc.ts";
+import { companyCalls, type CompanyCalls } from "./oidc.ts";
 import type { ChangeOptions, Page, PageOptions } from "./types.ts";
 
 const API = "/api/v1";
@@ -160,9 +159,6 @@ export function accessCalls({ caller, json, page, pages }: AccessParts): AccessC
       setPassword: (password, next) => post("/auth/password", { password, new_password: next }),
       me: () => get("/auth/me"),
     },
-    audit: {
-      list: (filter = {}) => pages(caller, `${API}/audit`, filter),
-      page: (filter = {}) => page(caller, `${API}/audit`, filter),
-    },
+    audit: { list: (filter = {}) => pages(caller, `${API}/audit`, filter), page: (filter = {}) => page(caller, `${API}/audit`, filter) },
   };
 }

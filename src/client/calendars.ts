@@ -8,7 +8,11 @@ export type Weekday = "SUN" | "MON" | "TUE" | "WED" | "THU" | "FRI" | "SAT";
 export type Holiday = { date: string; name?: string | undefined };
 export type NewCalendar = { readonly dates?: readonly Holiday[] | undefined; readonly weekend?: readonly Weekday[] | undefined };
 export type Calendar = {
-  name: string; weekend: Weekday[]; dates: Holiday[]; updated_at: string; updated_by: string;
+  name: string;
+  weekend: Weekday[];
+  dates: Holiday[];
+  updated_at: string;
+  updated_by: string;
   /** Jobs that are never due any more, as all their times are on its days off; the first of them by id. */
   never_due?: { count: number; job_ids: string[] };
 };
@@ -17,10 +21,7 @@ export type ListedCalendar = Omit<Calendar, "dates"> & { days: number; next: Hol
 
 const CALENDARS = "/api/v1/calendars";
 
-type Parts = {
-  readonly json: <T>(call: ClientCall) => Promise<T>;
-  readonly queryOf: (read: ReadOptions) => string;
-};
+type Parts = { readonly json: <T>(call: ClientCall) => Promise<T>; readonly queryOf: (read: ReadOptions) => string };
 
 export type CalendarCalls = {
   list(read?: ReadOptions): Promise<ListedCalendar[]>;

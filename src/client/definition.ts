@@ -4,6 +4,7 @@
 import { usualQueue } from "../definition/spec.ts";
 import type { NewJob } from "./types.ts";
 
+// oxfmt-ignore
 /** Fields that tell how a job fares. The others define it. */
 export const stateFields = [
   "status", "detail", "next_run", "last_run", "start_time", "end_time", "retries", "execution_id", "error", "running", "revision", "recent",

@@ -17,8 +17,15 @@ export type NodeState = "up" | "draining" | "leaving" | "down";
  * `reserved`: what those have that run there. All three are absent in answers of a server that is older.
  */
 export type Node = {
-  node_id: string; state: NodeState; session: number; slots: number; running: number; tags: string[]; draining?: Halt | null;
-  offered?: Required<Resources> | null; reserved?: Required<Resources>;
+  node_id: string;
+  state: NodeState;
+  session: number;
+  slots: number;
+  running: number;
+  tags: string[];
+  draining?: Halt | null;
+  offered?: Required<Resources> | null;
+  reserved?: Required<Resources>;
   // Absent in answers of a server that is older.
   kind?: "member" | "worker";
   /** Of jobs that it runs; null while it has not told. */
@@ -73,7 +80,10 @@ export function nodeCalls({ json, queryOf }: Parts): NodeCalls {
     resume: async (id) => json({ method: "POST", path: path(id, "/resume"), change: true }),
     take: async (name, body, { signal } = {}) =>
       json({
-        method: "POST", path: `${API}/workers/${encodeURIComponent(name)}/take`, body, signal,
+        method: "POST",
+        path: `${API}/workers/${encodeURIComponent(name)}/take`,
+        body,
+        signal,
         waitMs: parseDuration(body.wait ?? "0s", "wait"),
       }),
     demand: async ({ tags, types, ahead } = {}) =>

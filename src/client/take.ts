@@ -47,5 +47,10 @@ export type TakenAttempt = {
 };
 
 export type TakeAnswer = {
-  attempts: TakenAttempt[]; newest: string; confirmed: string[]; cancel: string[]; leave: boolean; valid_for_ms?: number;
+  attempts: TakenAttempt[];
+  newest: string;
+  confirmed: string[];
+  cancel: string[];
+  leave: boolean;
+  valid_for_ms?: number;
 };

@@ -22,8 +22,23 @@ export type Why = {
 };
 
 export type WhyCode =
-  | "ran" | "running" | "cancelled" | "skipped" | "missed" | "unknown" | "waiting" | "will_run" | "not_made" | "ended" | "deleted"
-  | "paused" | "clock_change" | "outside_window" | "holiday" | "not_due" | "aged_out";
+  | "ran"
+  | "running"
+  | "cancelled"
+  | "skipped"
+  | "missed"
+  | "unknown"
+  | "waiting"
+  | "will_run"
+  | "not_made"
+  | "ended"
+  | "deleted"
+  | "paused"
+  | "clock_change"
+  | "outside_window"
+  | "holiday"
+  | "not_due"
+  | "aged_out";
 
 export type WhyOptions = ReadOptions & {
   /** An instant, or what the clocks of the zone show: "09:00" is today's. Absent: why does it not run now? */

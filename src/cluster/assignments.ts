@@ -10,8 +10,7 @@ import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
-import { fanInBytes } from "../jobs/views/abouts.ts";
-import type { RecordOf } from "../jobs/views/abouts.ts";
+import { fanInBytes, type RecordOf } from "../jobs/views/abouts.ts";
 import { joinedWarnings, warnedText } from "../jobs/warnings.ts";
 import { formatDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
@@ -93,11 +92,16 @@ export class Assignments {
     if (slot === undefined || definition === undefined) return [];
     const { live, idSpace } = this.state;
     const spec = specFrom(definition.specJson);
-    return [{
-      token, executionId: executionId(idSpace, live.sequence[slot] as number), attempt: live.attempt[slot] as number,
-      keepOutputMs: spec.keepOutputMs || undefined, keepsResult: spec.keepsResult === true,
-      needsHeartbeats: spec.class.heartbeatMs !== undefined,
-    }];
+    return [
+      {
+        token,
+        executionId: executionId(idSpace, live.sequence[slot] as number),
+        attempt: live.attempt[slot] as number,
+        keepOutputMs: spec.keepOutputMs || undefined,
+        keepsResult: spec.keepsResult === true,
+        needsHeartbeats: spec.class.heartbeatMs !== undefined,
+      },
+    ];
   }
 
   /**

@@ -13,11 +13,9 @@ import type { HistoryRow } from "../jobs/history.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
-import { WorkerSession } from "../worker/session.ts";
-import type { SessionMessage } from "../worker/session.ts";
+import { WorkerSession, type SessionMessage } from "../worker/session.ts";
 import type { Beat, FromWorker, ToWorker, WorkerHello } from "../worker/remote/messages.ts";
-import { HttpWorkers } from "./httpworkers.ts";
-import type { CallingHost } from "./httpworkers.ts";
+import { HttpWorkers, type CallingHost } from "./httpworkers.ts";
 
 export type FromWorkers = readonly (readonly [worker: string, message: WorkerMessage])[];
 export type ToWorkers = readonly (readonly [worker: string, message: LeaderMessage | Refused])[];
@@ -69,7 +67,9 @@ export class AttachedWorkers {
   private toWorkers: ToWorker[] = [];
 
   constructor(
-    system: Pick<System, "monotonicMs" | "soon">, behind: () => Behind | undefined, toWorkers: (messages: readonly ToWorker[]) => void,
+    system: Pick<System, "monotonicMs" | "soon">,
+    behind: () => Behind | undefined,
+    toWorkers: (messages: readonly ToWorker[]) => void,
   ) {
     this.system = system;
     this.behind = behind;
@@ -150,7 +150,11 @@ export class AttachedWorkers {
   }
 
   private gone(one: Attached, isOver: boolean): void {
-    const { session: { number }, hello: { node, birth }, connection } = one;
+    const {
+      session: { number },
+      hello: { node, birth },
+      connection,
+    } = one;
     // Also one that is about to be replaced: nobody else ends it soon.
     const row = this.behind()?.replica.state.nodes.find(node);
     if (isOver && row?.worker?.birth === birth && row.session !== 0) this.say(node, { kind: "bye", session: row.session });

@@ -10,8 +10,7 @@ import type { RecordOf } from "../jobs/views/abouts.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { CallMessage, CallReply, CallVerdict, CallingWorker, TakeCall } from "../worker/remote/calls.ts";
-import { Assignments } from "./assignments.ts";
-import type { CallClocks } from "./assignments.ts";
+import { Assignments, type CallClocks } from "./assignments.ts";
 
 export type CallingHost = {
   readonly system: Pick<System, "monotonicMs" | "wallMs">;
@@ -192,7 +191,11 @@ export class HttpWorkers {
   }
 
   private beat(caller: Caller, session: number, { nowMs, wallMs }: CallClocks): void {
-    const { about: { node }, newest, leavingSinceMs } = caller;
+    const {
+      about: { node },
+      newest,
+      leavingSinceMs,
+    } = caller;
     caller.sentAtMs = nowMs;
     this.io.toLeader(node, { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest });
   }
@@ -254,8 +257,10 @@ export class HttpWorkers {
 
   /** Returns whether the message was for an HTTP worker. */
   fromLeader(worker: string, message: LeaderMessage | Refused): boolean {
-    const caller = message.kind === "refused" ? this.callers.get(keyOf({ node: worker, birth: message.connection }))
-      : this.bySession.get(message.session);
+    const caller =
+      message.kind === "refused"
+        ? this.callers.get(keyOf({ node: worker, birth: message.connection }))
+        : this.bySession.get(message.session);
     if (caller === undefined) return false;
     if (message.kind === "refused") this.refuse(caller, message);
     else if (message.kind === "reconcile") caller.reconcile = message;

@@ -6,9 +6,8 @@ import type { Answer, FiguresView, NodeView, Page, Query, QueueView, Waits } fro
 import { queuesIn, waitsOfSome } from "../jobs/views/queues.ts";
 import type { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
-import { figuresOf, lateIn, slotsIn } from "./figures/livestats.ts";
+import { figuresOf, lateIn, slotsIn, type Counted } from "./figures/livestats.ts";
 import { within } from "./answers/namespaces/visibility.ts";
-import type { Counted } from "./figures/livestats.ts";
 
 type Core = Counted & { readonly queries: Queries };
 type Leader = Pick<LeaderWaits, "now" | "forTeams">;
@@ -25,7 +24,10 @@ export async function figuresFor(query: Asked<"cluster">, core: Core, leader: Le
 }
 
 async function countedFor(query: Asked<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
-  const { replica: { state }, queries: { spaceCounts, followUps } } = core;
+  const {
+    replica: { state },
+    queries: { spaceCounts, followUps },
+  } = core;
   const { namespaces: names } = within(state, query);
   if (names === undefined) return figuresOf(core);
   const { jobs, running, queued, retrying, failing } = await spaceCounts.of(names);
@@ -50,10 +52,16 @@ async function countedFor(query: Asked<"cluster">, core: Core, leader: Leader): 
 
 /** What is not of the cluster itself, some of it by the leader's word. */
 export async function answerFor(
-  query: Exclude<Query, { readonly kind: "cluster" }>, core: Core, leader: Leader, versionOf: (id: string) => string | undefined,
+  query: Exclude<Query, { readonly kind: "cluster" }>,
+  core: Core,
+  leader: Leader,
+  versionOf: (id: string) => string | undefined,
   isMember: (id: string) => boolean = () => true,
 ): Promise<Answer> {
-  const { queries, replica: { state } } = core;
+  const {
+    queries,
+    replica: { state },
+  } = core;
   if (query.kind === "queues") return { kind: "queues", page: await queuesFor(query, core, leader) };
   if (query.kind === "demand") return { kind: "demand", demand: await queries.demands.of(query, leader) };
   const answer = await queries.answer(query);
@@ -71,7 +79,10 @@ export async function answerFor(
 
 /** Of some namespaces: the queues in which their jobs are, and those that are named like one of them. */
 export async function queuesFor(query: Asked<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
-  const { replica: { state }, queries: { spaceCounts } } = core;
+  const {
+    replica: { state },
+    queries: { spaceCounts },
+  } = core;
   const { namespaces: names } = within(state, query);
   if (names === undefined) return queuesIn(state, await leader.now(), query);
   const { queues: running } = await spaceCounts.of(names);

@@ -11,9 +11,7 @@ export type Listeners = {
   readonly leadership: { readonly desk: LeaderDesk } | undefined;
 };
 
-export function watching(
-  replica: Listeners, monotonicMs: () => number, marked: NonNullable<Watcher["marked"]>,
-): Watcher {
+export function watching(replica: Listeners, monotonicMs: () => number, marked: NonNullable<Watcher["marked"]>): Watcher {
   return {
     started: (slot, session) => {
       replica.session?.started(slot, session);

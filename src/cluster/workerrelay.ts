@@ -2,8 +2,7 @@
 // is attached to (attachedworkers.ts).
 // (M1) What one side says in a turn is one message for each member: hundreds of workers live by it each second.
 
-import { ResultCounts } from "../dispatch/desk.ts";
-import type { LeaderDesk } from "../dispatch/desk.ts";
+import { ResultCounts, type LeaderDesk } from "../dispatch/desk.ts";
 import type { LeaderMessage, Refused } from "../dispatch/messages.ts";
 import type { RaftStatus } from "../raft/types.ts";
 import type { System } from "../system.ts";

@@ -1,8 +1,7 @@
 // Owns: the system user as whom shell jobs run: whether there is one of that name, and whether this process may become it.
 
 import { readFileSync } from "node:fs";
-import { withholdDescriptors } from "../base/children.ts";
-import type { Account } from "../base/children.ts";
+import { withholdDescriptors, type Account } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
 
 /** Of Linux: to signal, and to take another group and user. */
@@ -25,7 +24,11 @@ function rowOf(name: string): string {
   withholdDescriptors();
   const { status, stdout } = spawnSync("getent", ["passwd", "--", name], { encoding: "utf8" });
   if (status !== null) return (stdout.split("\n", 1)[0] ?? "").trim();
-  return readFileSync("/etc/passwd", "utf8").split("\n").find((line) => line.startsWith(`${name}:`)) ?? "";
+  return (
+    readFileSync("/etc/passwd", "utf8")
+      .split("\n")
+      .find((line) => line.startsWith(`${name}:`)) ?? ""
+  );
 }
 
 function mayBecomeOthers(): boolean {

@@ -4,12 +4,10 @@ import type { CompanySettings } from "../base/oidc.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { readAuthorities } from "./authorities.ts";
-import { keys } from "./keys.ts";
-import type { KeySpec } from "./keys.ts";
+import { keys, type KeySpec } from "./keys.ts";
 import { isLoginOrigin, sessionMsIn } from "./loginvalues.ts";
 import { refuse } from "./place.ts";
-import { placeIn, settingOf } from "./settings.ts";
-import type { Setting, Sources } from "./settings.ts";
+import { placeIn, settingOf, type Setting, type Sources } from "./settings.ts";
 
 export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => string): { readonly login?: CompanySettings } {
   const text = (key: KeySpec): string | undefined => settingOf<string>(sources, key)?.value;
@@ -25,11 +23,16 @@ export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => 
   if (deviceId === undefined && deviceSecret !== undefined) missing(keys.loginDeviceClientId, keys.loginDeviceClientSecret);
   const caFile = settingOf<string>(sources, keys.loginCaFile);
   const login = {
-    issuer, clientId, clientSecret: text(keys.loginClientSecret), dashboardUrl: new URL(url).origin,
+    issuer,
+    clientId,
+    clientSecret: text(keys.loginClientSecret),
+    dashboardUrl: new URL(url).origin,
     sessionMaxMs: sessionMsIn(text(keys.loginSessionMax) ?? "") ?? limits.companySessionDefaultMs,
-    groupsClaim: text(keys.loginGroupsClaim) ?? "groups", nameClaim: text(keys.loginNameClaim),
+    groupsClaim: text(keys.loginGroupsClaim) ?? "groups",
+    nameClaim: text(keys.loginNameClaim),
     scopes: settingOf<readonly string[]>(sources, keys.loginScopes)?.value,
-    proxy: text(keys.loginProxy), ca: caFile && authoritiesIn(pathOf(caFile), caFile),
+    proxy: text(keys.loginProxy),
+    ca: caFile && authoritiesIn(pathOf(caFile), caFile),
     ...(deviceId !== undefined && { deviceClient: { clientId: deviceId, clientSecret: deviceSecret } }),
   };
   return { login };

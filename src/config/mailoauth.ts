@@ -1,15 +1,17 @@
 // Reads the email.oauth_* settings, with which a node logs in to its mail server by an access token instead of a password.
 
 import type { MailAddress } from "../base/mailaddress.ts";
-import { keys } from "./keys.ts";
-import type { KeySpec } from "./keys.ts";
+import { keys, type KeySpec } from "./keys.ts";
 import type { MailServer } from "./mailserver.ts";
 import { refuse } from "./place.ts";
-import { placeIn, settingOf } from "./settings.ts";
-import type { Sources } from "./settings.ts";
+import { placeIn, settingOf, type Sources } from "./settings.ts";
 
 const OAUTH_KEYS: readonly KeySpec[] = [
-  keys.emailOauthTokenUrl, keys.emailOauthClientId, keys.emailOauthClientSecret, keys.emailOauthRefreshToken, keys.emailOauthScope,
+  keys.emailOauthTokenUrl,
+  keys.emailOauthClientId,
+  keys.emailOauthClientSecret,
+  keys.emailOauthRefreshToken,
+  keys.emailOauthScope,
   keys.emailOauthUser,
 ];
 

@@ -1,8 +1,7 @@
 // Owns: the page around the pages: the bar at the top, what is said of the connection, and the table of pages. A new page is one file in
 // pages/ and one row here.
 
-import { render } from "preact";
-import type { ComponentType } from "preact";
+import { render, type ComponentType } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import { signedOut } from "./app/api.ts";
 import { handOverTo } from "./access/oidc.ts";

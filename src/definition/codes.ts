@@ -19,11 +19,21 @@ export type CodeField = {
 };
 
 export const exitCodeField: CodeField = {
-  name: "exit_codes", key: "exitCodes", jobTypes: ["shell", "container"], noun: "an exit code", min: 0, max: 255,
+  name: "exit_codes",
+  key: "exitCodes",
+  jobTypes: ["shell", "container"],
+  noun: "an exit code",
+  min: 0,
+  max: 255,
   example: "1=warn 64-78=give-up other=retry",
 };
 export const statusCodeField: CodeField = {
-  name: "status_codes", key: "statusCodes", jobTypes: ["http"], noun: "a status", min: 200, max: 599,
+  name: "status_codes",
+  key: "statusCodes",
+  jobTypes: ["http"],
+  noun: "a status",
+  min: 200,
+  max: 599,
   example: "404=ok 400-499=give-up other=retry",
 };
 export const codeFields: readonly CodeField[] = [exitCodeField, statusCodeField];
@@ -35,7 +45,12 @@ export type CodeRules = { readonly ranges: readonly Range[]; readonly other: Cod
 
 /** Words that other tools use. They only make a refusal more helpful. */
 const lookalikes: ReadonlyMap<string, CodeMeaning> = new Map([
-  ["success", "ok"], ["ignore", "ok"], ["warning", "warn"], ["stop", "give-up"], ["abort", "give-up"], ["fatal", "give-up"],
+  ["success", "ok"],
+  ["ignore", "ok"],
+  ["warning", "warn"],
+  ["stop", "give-up"],
+  ["abort", "give-up"],
+  ["fatal", "give-up"],
 ]);
 
 /** Throws PawlError("unprocessable"), which quotes the first word that is wrong. */
@@ -62,7 +77,10 @@ export function meaningOf({ ranges, other }: CodeRules, code: number, isSuccess:
 
 /** A comma after a meaning separates two rules. Any other comma separates the codes of one rule. */
 function rulesIn(text: string, field: CodeField): readonly string[] {
-  const spaced = text.toLowerCase().replaceAll(/\s*([=,])\s*/g, "$1").replaceAll(/(=[^\s,=]*),/g, "$1 ");
+  const spaced = text
+    .toLowerCase()
+    .replaceAll(/\s*([=,])\s*/g, "$1")
+    .replaceAll(/(=[^\s,=]*),/g, "$1 ");
   const rules = spaced.split(/\s+/).filter((rule) => rule !== "");
   if (rules.length === 0) throw notARule(text, field);
   return rules;

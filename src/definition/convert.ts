@@ -3,10 +3,8 @@
 import { PawlError } from "../base/errors.ts";
 import { formatDuration, parseDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
-import { DEFAULT_QUEUE, keyIn } from "./spec.ts";
-import type { JobSpec } from "./spec.ts";
-import { isOmitted, shownFields } from "./table.ts";
-import type { Field, FieldValues, ShownFields } from "./table.ts";
+import { DEFAULT_QUEUE, keyIn, type JobSpec } from "./spec.ts";
+import { isOmitted, shownFields, type Field, type FieldValues, type ShownFields } from "./table.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -8,6 +8,7 @@ import type { FieldRows } from "./row.ts";
 export const QUEUE_NAME = "^(?!\\.{1,2}$)[A-Za-z0-9._-]{1,63}$";
 export const NAMESPACE = "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$";
 
+// oxfmt-ignore
 /** What decides when and where a job runs. Stored once for all jobs that agree on all of them. */
 export const policyRows = {
   /** Which jobs start first when there aren't enough slots. */
@@ -133,6 +134,7 @@ export const policyRows = {
   },
 } as const satisfies FieldRows;
 
+// oxfmt-ignore
 /** What is stored with each job. */
 export const propertyRows = {
   /** The job's namespace, which decides who may see and change it. */

@@ -57,15 +57,18 @@ export type FieldRows = Readonly<Record<string, FieldRow>>;
 
 type Plain<Row, Side extends 0 | 1> = Row extends { words: readonly (infer Word)[] }
   ? Word
-  : Row extends { kind: infer Of extends keyof Forms } ? Forms[Of][Side] : never;
+  : Row extends { kind: infer Of extends keyof Forms }
+    ? Forms[Of][Side]
+    : never;
 type Flat<T> = { [Name in keyof T]: T[Name] } & {};
 type Optional = { optional: true };
 
 type Value<Row> = Row extends { parts: infer Parts extends FieldRows } ? Values<Parts> : Plain<Row, 1>;
 /** The fields as they are held inside. */
 export type Values<T extends FieldRows> = Flat<
-  { readonly [Name in keyof T as T[Name] extends Optional ? never : T[Name]["key"]]: Value<T[Name]> } &
-  { readonly [Name in keyof T as T[Name] extends Optional ? T[Name]["key"] : never]?: Value<T[Name]> | undefined }
+  { readonly [Name in keyof T as T[Name] extends Optional ? never : T[Name]["key"]]: Value<T[Name]> } & {
+    readonly [Name in keyof T as T[Name] extends Optional ? T[Name]["key"] : never]?: Value<T[Name]> | undefined;
+  }
 >;
 
 type Input<Row> = Row extends { parts: infer Parts } ? Inputs<Parts> : Plain<Row, 0>;
@@ -74,8 +77,9 @@ export type Inputs<T> = Flat<{ -readonly [Name in keyof T]?: Input<T[Name]> }>;
 
 /** The fields as answers show them. */
 export type Shown<T> = Flat<
-  { -readonly [Name in keyof T as T[Name] extends Optional ? never : Name]: Required<Input<T[Name]>> } &
-  { -readonly [Name in keyof T as T[Name] extends Optional ? Name : never]?: Input<T[Name]> }
+  { -readonly [Name in keyof T as T[Name] extends Optional ? never : Name]: Required<Input<T[Name]>> } & {
+    -readonly [Name in keyof T as T[Name] extends Optional ? Name : never]?: Input<T[Name]>;
+  }
 >;
 
 /** The rows that a change may name. */

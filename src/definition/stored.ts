@@ -5,10 +5,20 @@
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
 import type {
-  AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec, DaysSpec, EverySpec, JobSpec, RetrySpec, RuleSpec, WhenSpec,
+  AfterSpec,
+  AlertSpec,
+  AnySpec,
+  ClassSpec,
+  CountingEnd,
+  CronSpec,
+  DaysSpec,
+  EverySpec,
+  JobSpec,
+  RetrySpec,
+  RuleSpec,
+  WhenSpec,
 } from "./spec.ts";
-import { isOmitted, policyFields, propertyFields, valuesOf } from "./table.ts";
-import type { Field, FieldValues } from "./table.ts";
+import { isOmitted, policyFields, propertyFields, valuesOf, type Field, type FieldValues } from "./table.ts";
 
 const usual = { timezone: "UTC", gap: "run_at_gap_end", overlap: "first" } as const;
 const usualClass = { jobType: "", ...valuesOf(policyFields, "omitted"), hasPayload: false };
@@ -196,6 +206,7 @@ function inOrder(rule: RuleSpec): RuleSpec {
   return { kind: rule.kind, expression: rule.expression, timezone, gap, overlap, days: rule.days };
 }
 
+// oxfmt-ignore
 /** The keys of released classes in their order. Those of newer fields follow. */
 const classKeys = [
   "jobType", "priority", "overlap", "misfire", "retry", "timeoutMs", "delivery", "placement", "hasPayload", "maxConcurrent",

@@ -52,16 +52,16 @@ function inOrder(names: string): readonly Field[] {
 
 export const inputFields: readonly Field[] = inOrder(
   "keep_result priority description labels retry timeout heartbeat_timeout overlap max_concurrent concurrency_key queue resources " +
-  "misfire delivery placement namespace paused",
+    "misfire delivery placement namespace paused",
 );
 export const shownFields: readonly Field[] = inOrder(
   "priority namespace description labels overlap delivery timeout heartbeat_timeout retry misfire placement queue max_concurrent " +
-  "concurrency_key resources keep_result",
+    "concurrency_key resources keep_result",
 ).filter(({ name }) => name !== "paused");
 /** An Idempotency-Key belongs to the bytes of a body, so the same flags must keep making the same body. */
 export const typedFields: readonly Field[] = inOrder(
   "priority description labels timeout heartbeat_timeout overlap misfire delivery placement max_concurrent concurrency_key queue " +
-  "namespace resources retry paused keep_result",
+    "namespace resources retry paused keep_result",
 );
 
 /** With each group replaced by its parts. */

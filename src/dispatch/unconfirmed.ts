@@ -13,7 +13,8 @@ export function unconfirmedStarts(state: State, newest: ReadonlyMap<number, numb
   const { live } = state;
   const given = rowsBySession(live);
   return [...newest].flatMap(([session, token]) =>
-    (given.get(session) ?? []).filter((slot) => (live.token[slot] as number) > token && mayRunAgain(state, slot)));
+    (given.get(session) ?? []).filter((slot) => (live.token[slot] as number) > token && mayRunAgain(state, slot)),
+  );
 }
 
 function mayRunAgain(state: State, slot: number): boolean {

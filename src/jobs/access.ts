@@ -2,6 +2,7 @@
 // Instead of a role it may name a single permission, and * for every namespace. Who has which grants is tables/principals.ts's.
 // (G1) Nobody can grant what he lacks, in a namespace that he lacks.
 
+// oxfmt-ignore
 export const permissions = [
   "jobs:read", "jobs:write", "jobs:trigger", "executions:read", "executions:cancel", "logs:read",
   "schedules:preview", "events:read", "cluster:read", "cluster:admin", "metrics:read", "api:read",
@@ -10,12 +11,18 @@ export const permissions = [
 ] as const;
 export type Permission = (typeof permissions)[number];
 
+// oxfmt-ignore
 const viewer: readonly Permission[] = [
   "jobs:read", "executions:read", "executions:verify", "logs:read", "events:read", "schedules:preview", "cluster:read", "metrics:read",
   "api:read",
 ];
 const submitter: readonly Permission[] = [
-  ...viewer, "jobs:write", "jobs:payload", "jobs:trigger", "executions:cancel", "executions:report",
+  ...viewer,
+  "jobs:write",
+  "jobs:payload",
+  "jobs:trigger",
+  "executions:cancel",
+  "executions:report",
 ];
 const operator: readonly Permission[] = [...submitter, "settings:write", "secrets:write", "cluster:operate"];
 const admin: readonly Permission[] = [...operator, "access:admin", "audit:read"];

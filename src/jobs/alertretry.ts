@@ -2,15 +2,12 @@
 // of three attempts. This is derived, never stored, so it also holds for alerts that older versions created.
 
 import { limits } from "../limits.ts";
-import { decodeAbout } from "./about.ts";
-import type { News } from "./about.ts";
+import { decodeAbout, type News } from "./about.ts";
 import { origins } from "./history.ts";
 import type { ClassSpec, RetrySpec } from "../definition/spec.ts";
 import type { Alerts } from "./tables/alerts.ts";
-import { coldKeys } from "./tables/cold.ts";
-import type { ColdRows } from "./tables/cold.ts";
-import { jobFlags } from "./tables/jobtable.ts";
-import type { JobTable } from "./tables/jobtable.ts";
+import { coldKeys, type ColdRows } from "./tables/cold.ts";
+import { jobFlags, type JobTable } from "./tables/jobtable.ts";
 import type { LiveTable } from "./tables/livetable.ts";
 import { isUsualRetry } from "../definition/stored.ts";
 

@@ -11,8 +11,7 @@ import { calendarProblem } from "./apply/applycalendars.ts";
 import { quotaProblem, roomFor, tableIsFull } from "./apply/newjob.ts";
 import type { DefinitionFields, JobRef } from "./command.ts";
 import { specOf } from "./definition.ts";
-import { refused, refusedField } from "./reply.ts";
-import type { Reply } from "./reply.ts";
+import { refused, refusedField, type Reply } from "./reply.ts";
 import type { State } from "./state.ts";
 import { definitionOf } from "./tables/definitionrows.ts";
 import { jobFlags } from "./tables/jobtable.ts";
@@ -60,8 +59,12 @@ export function copyFields(state: State, parent: number, node: string, paused?: 
   const definition = definitionOf(state, parent);
   const spec = copySpec(specOf(definition), node, paused ?? state.jobs.has(parent, jobFlags.paused));
   return {
-    jobId: copyId(definition.jobId, node), specJson: specBytes(spec), scheduleText: scheduleText(spec.schedule),
-    classText: classText(spec.class), oneShot: spec.schedule.kind === "at", paused: spec.paused,
+    jobId: copyId(definition.jobId, node),
+    specJson: specBytes(spec),
+    scheduleText: scheduleText(spec.schedule),
+    classText: classText(spec.class),
+    oneShot: spec.schedule.kind === "at",
+    paused: spec.paused,
   };
 }
 

@@ -29,12 +29,7 @@ export type DeadLetterView = {
 };
 
 /** Dead letters with one error; numbers in texts do not tell errors apart. `jobs`: some of them. */
-export type FailureView = {
-  readonly error: string;
-  readonly count: number;
-  readonly newestAtMs: number;
-  readonly jobs: readonly string[];
-};
+export type FailureView = { readonly error: string; readonly count: number; readonly newestAtMs: number; readonly jobs: readonly string[] };
 
 export type AlertView = {
   readonly jobId: string;

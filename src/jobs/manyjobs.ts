@@ -34,12 +34,7 @@ export type ManyJobsChange =
 export type DueTimesAsked = { readonly jobId: string; readonly fromMs: number; readonly toMs: number; readonly isAll: boolean };
 
 /** Oldest first, as many as one backfill may have; `count`: how many there are, or `isMore`. */
-export type DueTimesView = {
-  readonly uid: number;
-  readonly times: readonly number[];
-  readonly count: number;
-  readonly isMore: boolean;
-};
+export type DueTimesView = { readonly uid: number; readonly times: readonly number[]; readonly count: number; readonly isMore: boolean };
 
 /** `left`: jobs that it has yet to look at, whether they are selected or not; of a backfill due times, of a redrive failures. */
 export type OperationView = OperationRow & { readonly left: number };

@@ -85,7 +85,11 @@ export function* runsIn(items: Uint8Array): Generator<JobRun, void> {
   const input = new ByteReader(items);
   while (input.left > 0) {
     yield {
-      isForbidden: input.u8() === 1, first: input.u32(), count: input.u16(), generation: input.u16(), revision: input.u32(),
+      isForbidden: input.u8() === 1,
+      first: input.u32(),
+      count: input.u16(),
+      generation: input.u16(),
+      revision: input.u32(),
       value: input.f64(),
     };
   }

@@ -64,7 +64,11 @@ export function onlyRevision({ createdAtMs }: Changed, revision: number): Oldest
 
 /** The stored form with one more change, or with none, where nothing is to be remembered. */
 export function pastWith(
-  definition: Changed, revision: number, nowMs: number, turn: Omit<Turn, "atMs"> | undefined, keepsRevisions = false,
+  definition: Changed,
+  revision: number,
+  nowMs: number,
+  turn: Omit<Turn, "atMs"> | undefined,
+  keepsRevisions = false,
 ): string {
   const { sinceMs, turns, oldest } = pastOf(definition, revision) ?? { sinceMs: nowMs, turns: [] };
   const all = turn === undefined ? turns : [...turns, { atMs: nowMs, ...turn }];

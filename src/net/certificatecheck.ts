@@ -9,8 +9,7 @@ import { createSecureContext } from "node:tls";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
-import { loadTls } from "./certificates.ts";
-import type { TlsMaterial } from "./certificates.ts";
+import { loadTls, type TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 import { unusedCertificateWarning } from "./unusedcertificates.ts";
 
@@ -20,11 +19,7 @@ const GUIDE = "(see docs/certificates.md)";
 export type CertificateHolder = { readonly cluster: string; readonly node: string };
 
 /** When the first of the certificates expires, and what an operator should know of them now. */
-export type CertificateTerm = {
-  readonly file: "ca.pem" | "node.pem";
-  readonly expiresAtMs: number;
-  readonly warning: string | undefined;
-};
+export type CertificateTerm = { readonly file: "ca.pem" | "node.pem"; readonly expiresAtMs: number; readonly warning: string | undefined };
 
 const DAY_MS = 86_400_000;
 const CHAIN_MAX = 8;
@@ -118,12 +113,14 @@ function checkKey(own: X509Certificate, key: string, certFile: string, keyFile: 
 
 /** Who signed whom from the node's certificate up to an authority that is trusted; undefined when nobody did. */
 function chainOf(
-  own: X509Certificate, between: readonly X509Certificate[], authorities: readonly X509Certificate[],
+  own: X509Certificate,
+  between: readonly X509Certificate[],
+  authorities: readonly X509Certificate[],
 ): X509Certificate[] | undefined {
   const signed = (by: X509Certificate, certificate: X509Certificate): boolean =>
     certificate.checkIssued(by) && certificate.verify(by.publicKey);
   const chain: X509Certificate[] = [];
-  for (let last = own; chain.length <= between.length; ) {
+  for (let last = own; chain.length <= between.length;) {
     const authority = authorities.find((each) => signed(each, last));
     if (authority !== undefined) return [...chain, authority];
     const next = between.find((each) => !chain.includes(each) && signed(each, last));

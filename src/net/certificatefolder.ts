@@ -4,8 +4,7 @@ import { X509Certificate, createPrivateKey } from "node:crypto";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError, messageOf } from "../base/errors.ts";
-import { authorityName } from "./certificates.ts";
-import type { Certificate, CertificateMember } from "./certificates.ts";
+import { authorityName, type Certificate, type CertificateMember } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 
 export type MadeBefore = {
@@ -27,7 +26,8 @@ export function madeBefore(folder: string): MadeBefore {
   if (authority === undefined) throw refused("no ca.pem there matches ca-key.pem; use the folder that has both");
   const cluster = clusterOf(authority);
   if (cluster === undefined) throw refused("its CA was not created by `pawl cluster certs`");
-  const members = nodes.flatMap((name) => certificatesIn(textOf(join(folder, name, "node.pem"))).slice(0, 1))
+  const members = nodes
+    .flatMap((name) => certificatesIn(textOf(join(folder, name, "node.pem"))).slice(0, 1))
     .flatMap((certificate) => memberOf(certificate, cluster));
   return { cluster, authority: { cert: String(authority), key }, expiresAtMs: Date.parse(authority.validTo), members };
 }

@@ -6,8 +6,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http2";
 import { limits } from "../limits.ts";
-import { usersAt } from "./localusers.ts";
-import type { Ends } from "./localusers.ts";
+import { usersAt, type Ends } from "./localusers.ts";
 
 export type NeighbourOptions = {
   /** Whether all members can prove it: from the second version of the state on. */
@@ -86,5 +85,7 @@ function keyOf({ from, to, lane, part }: Way): string {
 }
 
 function signature(secret: string, drawn: string, way: Way): Buffer {
-  return createHmac("sha256", secret).update(`pawl link ${drawn} ${keyOf(way)}`).digest();
+  return createHmac("sha256", secret)
+    .update(`pawl link ${drawn} ${keyOf(way)}`)
+    .digest();
 }

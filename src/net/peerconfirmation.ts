@@ -6,8 +6,7 @@
 
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
-import { isLinkName } from "./identity.ts";
-import type { Word } from "./identity.ts";
+import { isLinkName, type Word } from "./identity.ts";
 
 const ASK = "member?";
 const TOLD = "member!";

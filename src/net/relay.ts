@@ -1,8 +1,7 @@
 // An HTTP server on loopback that hands each whole request to a function, which may also leave it unanswered.
 // `pawl worker check` puts it between a worker and the cluster.
 
-import { createServer } from "node:http";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { limits } from "../limits.ts";
 

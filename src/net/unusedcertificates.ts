@@ -40,7 +40,10 @@ function certificateIn(folder: string): X509Certificate | "denied" | undefined {
 /** Without hidden ones: Kubernetes prepares an update in those. */
 function entriesOf(directory: string): string[] {
   try {
-    return readdirSync(directory).filter((name) => !/^\.|\.pem$/.test(name)).slice(0, FOLDERS_MAX).map((name) => join(directory, name));
+    return readdirSync(directory)
+      .filter((name) => !/^\.|\.pem$/.test(name))
+      .slice(0, FOLDERS_MAX)
+      .map((name) => join(directory, name));
   } catch {
     return [];
   }

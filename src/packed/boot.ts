@@ -4,8 +4,7 @@
 // - Nothing but the plugins of the user is ever loaded from outside.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { registerHooks } from "node:module";
-import type { ResolveFnOutput, ResolveHookContext } from "node:module";
+import { registerHooks, type ResolveFnOutput, type ResolveHookContext } from "node:module";
 import { getAssetKeys, getRawAsset } from "node:sea";
 import { tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
@@ -104,7 +103,11 @@ function resolved(specifier: string, context: ResolveHookContext, next: NextReso
 
 const importing = new Script("(name) => import(name)", { importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER });
 const own: Packed = {
-  files, read, folders, addon, boot: isMainThread ? textOf("boot.js") : "",
+  files,
+  read,
+  folders,
+  addon,
+  boot: isMainThread ? textOf("boot.js") : "",
   importModule: (name) => {
     registerHooks({ resolve: resolved });
     return (importing.runInThisContext() as (name: string) => Promise<unknown>)(name);

@@ -5,8 +5,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { executionId, parseExecutionId } from "../base/token.ts";
-import type { Permission, Rights } from "../jobs/access.ts";
-import { everything, grantIn, runsPrograms } from "../jobs/access.ts";
+import { everything, grantIn, runsPrograms, type Permission, type Rights } from "../jobs/access.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import { Bulk } from "../jobs/bulk.ts";
 import type { Actor, AuditTold } from "../jobs/command.ts";

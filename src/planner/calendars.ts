@@ -4,8 +4,7 @@ import type { CalendarUse, WhenSpec } from "../definition/spec.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import type { State } from "../jobs/state.ts";
 import type { CalendarRow } from "../jobs/tables/calendars.ts";
-import { calendarDays } from "../schedule/holidays.ts";
-import type { CalendarDays } from "../schedule/holidays.ts";
+import { calendarDays, type CalendarDays } from "../schedule/holidays.ts";
 
 const daysOf = new WeakMap<CalendarRow, CalendarDays>();
 
@@ -18,7 +17,12 @@ export function calendarFor({ calendars }: State, schedule: WhenSpec | SharedSch
 export function withDays<T extends WhenSpec | SharedSchedule>(state: State, schedule: T): T {
   const calendar = calendarFor(state, schedule);
   if (calendar === undefined || schedule.kind !== "any") return schedule;
-  const days = daysOf.get(calendar) ?? calendarDays(calendar.dates.map(({ date }) => date), calendar.weekend);
+  const days =
+    daysOf.get(calendar) ??
+    calendarDays(
+      calendar.dates.map(({ date }) => date),
+      calendar.weekend,
+    );
   daysOf.set(calendar, days);
   return { ...schedule, calendar: { ...schedule.calendar, days } };
 }

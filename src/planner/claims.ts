@@ -7,8 +7,7 @@ import { sharedObstacle } from "../jobs/apply/admission.ts";
 import type { State } from "../jobs/state.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
-import { RunClaim } from "./line.ts";
-import type { Line, Want } from "./line.ts";
+import { RunClaim, type Line, type Want } from "./line.ts";
 import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
 

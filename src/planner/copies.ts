@@ -3,8 +3,7 @@
 
 import type { JobRef } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
-import { copyProblem, lacksCopy, refOfJob, selects } from "../jobs/everynode.ts";
-import type { CopiesOrder, MissedRuns } from "../jobs/everynode.ts";
+import { copyProblem, lacksCopy, refOfJob, selects, type CopiesOrder, type MissedRuns } from "../jobs/everynode.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { Reply } from "../jobs/reply.ts";
 import type { State } from "../jobs/state.ts";

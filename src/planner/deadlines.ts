@@ -1,8 +1,7 @@
 // Owns: the timeouts that a leader proposes for attempts past their deadline and grace, which their nodes should have ended (H7).
 
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
-import { lane } from "../jobs/state.ts";
-import type { State } from "../jobs/state.ts";
+import { lane, type State } from "../jobs/state.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { limits } from "../limits.ts";
 import { retryAt } from "./retry.ts";

@@ -30,7 +30,10 @@ export function operationCommand(state: State, change: Asked, key: KeyUse | unde
 }
 
 function backfillCommand(
-  state: State, change: Extract<Asked, { kind: "backfill" }>, of: Pick<OperationFields, "by" | "end">, key: KeyUse | undefined,
+  state: State,
+  change: Extract<Asked, { kind: "backfill" }>,
+  of: Pick<OperationFields, "by" | "end">,
+  key: KeyUse | undefined,
 ): Command {
   const { jobId, times, fromMs, toMs, most, isDry, uid } = change;
   const found = findJob(state, jobId);

@@ -134,7 +134,7 @@ export class Pools {
       fitting.last = byFullness.sort((one, other) => one.empty - other.empty).map(({ node }) => node);
     }
     const { last } = fitting;
-    for (let at = 0; at < last.length; ) {
+    for (let at = 0; at < last.length;) {
       const node = last[at] as NodeRow;
       if (reserved.freeOf(node) <= 0) last.splice(at, 1); // (O2)
       else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;

@@ -9,8 +9,7 @@ import type { QueueRow } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { Heap } from "./heap.ts";
-import { Flow, QueueShare } from "./line.ts";
-import type { FlowGroup, Line } from "./line.ts";
+import { Flow, QueueShare, type FlowGroup, type Line } from "./line.ts";
 
 const PRIORITY_WEIGHTS = [16, 4, 1] as const;
 

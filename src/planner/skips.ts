@@ -70,7 +70,7 @@ export class SkipAwareWriter extends PlanWriter {
     if (fromMs === toMs || !this.state.skips.has(job)) return [span];
     const instants = this.instants(job);
     const pieces: Span[] = [];
-    for (let atMs = fromMs; atMs !== 0 && atMs <= toMs; ) {
+    for (let atMs = fromMs; atMs !== 0 && atMs <= toMs;) {
       const skipMs = Math.min(...instants.filter((each) => each >= atMs));
       const { lastMs, count } = this.book.between(job, atMs, Math.max(atMs, Math.min(toMs, skipMs - 1)));
       const nextMs = lastMs === toMs ? nextDueMs : this.book.next(job, lastMs);

@@ -3,8 +3,7 @@
 // - It is a guess at what apply does (jobs/apply/dependencies.ts): a wrong one has no effect, and who is released is found due like any
 //   other.
 
-import type { ResultCursor } from "../jobs/items.ts";
-import { resultOutcome } from "../jobs/items.ts";
+import { resultOutcome, type ResultCursor } from "../jobs/items.ts";
 import { countingEnds } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";

@@ -3,8 +3,7 @@
 
 import { formatInstant } from "../base/time.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
-import { isTimed } from "../definition/spec.ts";
-import type { ScheduleSpec } from "../definition/spec.ts";
+import { isTimed, type ScheduleSpec } from "../definition/spec.ts";
 import { CopyTimes, isPending } from "../jobs/apply/copyskips.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
@@ -12,8 +11,7 @@ import type { SkipChange, SkipOrder, SkipView, SkipWindow, Skipping } from "../j
 import type { State } from "../jobs/state.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { isUsedUp } from "../jobs/tables/runcounts.ts";
-import { NEXT_RUN } from "../jobs/tables/skips.ts";
-import type { SkipRow } from "../jobs/tables/skips.ts";
+import { NEXT_RUN, type SkipRow } from "../jobs/tables/skips.ts";
 import { scheduleOfJob } from "../schedule/schedule.ts";
 import { withDays } from "./calendars.ts";
 
@@ -95,7 +93,10 @@ class UpcomingOfParent extends Upcoming {
   }
 
   override nextRun(nowMs: number): number | undefined {
-    return soonest(this.copies.map((copy) => new Upcoming(this.state, copy, this.schedule).nextRun(nowMs) ?? 0), nowMs);
+    return soonest(
+      this.copies.map((copy) => new Upcoming(this.state, copy, this.schedule).nextRun(nowMs) ?? 0),
+      nowMs,
+    );
   }
 
   override skips(nowMs: number): SkipRow[] {
@@ -106,8 +107,15 @@ class UpcomingOfParent extends Upcoming {
   }
 
   override timeOf(atMs: number, nowMs: number): number | undefined {
-    if (atMs !== NEXT_RUN) return soonest(this.shifts.map((shiftMs) => atMs + shiftMs), nowMs);
-    return soonest(this.copies.map((copy) => this.state.jobs.dueAtMs[copy] as number), nowMs);
+    if (atMs !== NEXT_RUN)
+      return soonest(
+        this.shifts.map((shiftMs) => atMs + shiftMs),
+        nowMs,
+      );
+    return soonest(
+      this.copies.map((copy) => this.state.jobs.dueAtMs[copy] as number),
+      nowMs,
+    );
   }
 }
 
@@ -121,7 +129,11 @@ function upcomingOf(state: State, job: number, schedule: ScheduleSpec): Upcoming
 }
 
 export function skipCommand(
-  state: State, change: SkipChange & { readonly principal: string }, ref: JobRef, key: KeyUse | undefined, nowMs: number,
+  state: State,
+  change: SkipChange & { readonly principal: string },
+  ref: JobRef,
+  key: KeyUse | undefined,
+  nowMs: number,
 ): Command {
   const order = ref.job === 0 ? { refusal: "no such job" } : orderOf(state, ref.job, change, nowMs);
   return { kind: "skip", key, ref, text: JSON.stringify(order) };

@@ -1,8 +1,7 @@
 // Owns: how many are due and wait, by queue and by what they wait for: a summary of the lines (lines.ts), for people.
 // - Lines are walked, not who stands in them: a look costs the same whether a hundred or a million wait for the same.
 
-import { needOf } from "../jobs/views/demand.ts";
-import type { WorkerNeed } from "../jobs/views/demand.ts";
+import { needOf, type WorkerNeed } from "../jobs/views/demand.ts";
 import { obstacleReason, rightNodes } from "../jobs/views/waiting.ts";
 import type { QueueRow, Space } from "../jobs/tables/groups.ts";
 import { runsMost, sharedObstacle } from "../jobs/apply/admission.ts";
@@ -11,8 +10,7 @@ import type { State } from "../jobs/state.ts";
 import { isSuspect } from "../jobs/suspects.ts";
 import type { QueueWaits, WaitReason, Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
-import { Line } from "./line.ts";
-import type { Flow, Standing } from "./line.ts";
+import { Line, type Flow, type Standing } from "./line.ts";
 import type { Lines } from "./lines.ts";
 import { readyNodeOf } from "../jobs/everynode.ts";
 

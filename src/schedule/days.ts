@@ -22,6 +22,7 @@ export const everyWeekday = 0x7f;
 const SHORTEST = 28;
 const SHAPES = 28;
 
+// oxfmt-ignore
 /** Nothing at all. */
 export const noDays: DayRules = {
   dates: 0, fromEnd: 0, nearDates: 0, nearFromEnd: 0, weekdays: 0, lastWeekdays: 0, partly: [], both: false,

@@ -2,8 +2,7 @@
 // everywhere is simply read (expression.ts).
 
 import { weekdayNames } from "./holidays.ts";
-import { cronFieldsIn, onceIn, rateIn, respelled, weekdaysByName } from "./quartz.ts";
-import type { Respelled } from "./quartz.ts";
+import { cronFieldsIn, onceIn, rateIn, respelled, weekdaysByName, type Respelled } from "./quartz.ts";
 
 type Refused = (reason: string) => Error;
 

@@ -4,10 +4,8 @@
 // - Of two day fields that are restricted one is enough; only `*` and `?` alone restrict nothing.
 // - What it does not read was refused then: no list names a value twice, no range passes the end, names have three letters.
 
-import { dayMasks, everyDate, everyWeekday, noDays, sevenDays } from "./days.ts";
-import type { DayRules } from "./days.ts";
-import { elapses, maskOf } from "./fields.ts";
-import type { CronFields } from "./fields.ts";
+import { dayMasks, everyDate, everyWeekday, noDays, sevenDays, type DayRules } from "./days.ts";
+import { elapses, maskOf, type CronFields } from "./fields.ts";
 
 const LOWEST = [0, 0, 0, 1, 1, 0];
 const HIGHEST = [59, 59, 23, 31, 12, 7];
@@ -62,13 +60,19 @@ function rulesOf(date: string, weekday: string, months: readonly (number | strin
   const within = nth === undefined ? everyDate : more.length === 0 && !/[,\-/L]/.test(weekday) ? partOf(Number(nth)) : 0;
   if (within === 0) return undefined;
   const [anyDate, anyWeekday] = [isAny(date), isAny(weekday)];
-  const each = maskOf(numbersIn(weekdays).map((value) => value % 7), 0);
+  const each = maskOf(
+    numbersIn(weekdays).map((value) => value % 7),
+    0,
+  );
   return {
     ...noDays,
     dates: anyDate ? everyDate : maskOf(numbersIn(dates ?? []), 1),
     fromEnd: date.includes("L") ? 1 : 0,
     weekdays: anyWeekday ? everyWeekday : nth === undefined ? each : 0,
-    lastWeekdays: maskOf(weekdays.filter((value) => typeof value === "string").map((value) => Number.parseInt(value, 10) % 7), 0),
+    lastWeekdays: maskOf(
+      weekdays.filter((value) => typeof value === "string").map((value) => Number.parseInt(value, 10) % 7),
+      0,
+    ),
     partly: nth === undefined ? [] : [{ weekdays: each, within }],
     both: anyDate || anyWeekday,
   };

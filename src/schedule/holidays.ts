@@ -17,8 +17,7 @@ import { DAY_SECONDS } from "./civil.ts";
 import { CronSchedule } from "./cron.ts";
 import type { DueTimes } from "./next.ts";
 import type { CalendarDays, HolidayPolicy } from "../definition/spec.ts";
-import { instantOfLocal, zoneOf } from "./zone.ts";
-import type { Zone } from "./zone.ts";
+import { instantOfLocal, zoneOf, type Zone } from "./zone.ts";
 
 export type { CalendarDays, HolidayPolicy };
 export const holidayPolicies = ["skip", "next", "previous"] as const satisfies readonly HolidayPolicy[];
@@ -43,10 +42,17 @@ export function calendarDays(dates: Iterable<string>, weekend: Iterable<string>)
 
 /** The same for who tells people of them. */
 export function namedCalendarDays(
-  dates: readonly { readonly date: string; readonly name?: string | undefined }[], weekend: Iterable<string>,
+  dates: readonly { readonly date: string; readonly name?: string | undefined }[],
+  weekend: Iterable<string>,
 ): CalendarDays {
   const names = dates.flatMap(({ date, name }) => (name === undefined ? [] : [[Date.parse(`${date}T00:00:00Z`) / DAY_MS, name] as const]));
-  return { ...calendarDays(dates.map(({ date }) => date), weekend), names: new Map(names) };
+  return {
+    ...calendarDays(
+      dates.map(({ date }) => date),
+      weekend,
+    ),
+    names: new Map(names),
+  };
 }
 
 /** A day off on which something would be due, and the working day to which that is moved; both counted from 1970-01-01. */

@@ -3,10 +3,8 @@
 
 import { formatDuration, formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
-import { statedIn } from "./phrases/clauses.ts";
-import type { Stated } from "./phrases/clauses.ts";
-import { instantOf, rulesOf } from "./phrases/rules.ts";
-import type { PhraseRule } from "./phrases/rules.ts";
+import { statedIn, type Stated } from "./phrases/clauses.ts";
+import { instantOf, rulesOf, type PhraseRule } from "./phrases/rules.ts";
 import { unreadable } from "./phrases/vocabulary.ts";
 import { instantOfLocal, localOf, localText, zoneNamed, zoneOf } from "./zone.ts";
 
@@ -40,7 +38,10 @@ const CRON = /^(@(?!reboot)\w+|(?:[\d*?][^ :]* ){2}(?:\S+ ){2,3}?[\w*?#,/-]+?)(?
 export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseSchedule {
   if (phrase.length > limits.phraseMaxChars) throw unreadable(`it has ${phrase.length} characters; the limit is ${limits.phraseMaxChars}`);
   if (context.timezone !== undefined) zoneOf(context.timezone);
-  const texts = phrase.split(";").map((part) => part.trim().replace(/\s+/g, " ")).filter((part) => part !== "");
+  const texts = phrase
+    .split(";")
+    .map((part) => part.trim().replace(/\s+/g, " "))
+    .filter((part) => part !== "");
   // Refused before they are read: hundreds of parts would hold up the node.
   const most = limits.schedulesPerJobMax;
   if (texts.length > most + BOUNDS.length) throw unreadable(`it has ${texts.length} parts, and a job can have up to ${most} schedules`);

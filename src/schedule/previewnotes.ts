@@ -1,16 +1,14 @@
 // Owns: what people must know of due times that they are shown before there is a job: which of them its calendar has left out or moved, and
 // that the id of the job decides them.
 
-import { aroundHolidays } from "./holidays.ts";
-import type { DayOff } from "./holidays.ts";
+import { aroundHolidays, type DayOff } from "./holidays.ts";
 import { compileSchedule, timezoneOf } from "./schedule.ts";
 import type { CalendarDays, ScheduleSpec } from "../definition/spec.ts";
 import { localText } from "./zone.ts";
 
 /** Whose times are shown where an H stands for a number, and nobody has said for which job. */
 export const EXAMPLE_ID = "example";
-export const exampleNote =
-  `H depends on the job's ID; these times are for a job named "${EXAMPLE_ID}"; set job_id to see yours`;
+export const exampleNote = `H depends on the job's ID; these times are for a job named "${EXAMPLE_ID}"; set job_id to see yours`;
 
 const DAY_MS = 86_400_000;
 const DAYS_TOLD = 5;
@@ -21,7 +19,11 @@ const DATE_CHARS = "Fri 2026-12-25".length;
 /** `lastMs`: the last due time that is shown, if there is one. Undefined where the calendar changes none up to then. */
 export function daysOffNote(spec: ScheduleSpec, afterMs: number, lastMs: number | undefined): string | undefined {
   if (spec.kind !== "any" || spec.calendar === undefined) return undefined;
-  const { calendar: { days, name, onHoliday }, of, startMs = 0 } = spec;
+  const {
+    calendar: { days, name, onHoliday },
+    of,
+    startMs = 0,
+  } = spec;
   if (days === undefined) return undefined;
   const fromMs = Math.max(afterMs, startMs - 1);
   const untilMs = Math.min(lastMs ?? Number.POSITIVE_INFINITY, fromMs + LOOKED_MS);

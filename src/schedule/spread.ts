@@ -35,11 +35,16 @@ export function filledIn(expression: string, idHash: number, refused: Refused): 
   const fields = expression.split(" ");
   const first = RANGES.length - fields.length;
   if (first < 0 || first > 1) return expression;
-  return fields.map((field, at) => {
-    const range = RANGES[first + at] as Range;
-    const hash = mix32(idHash + Math.imul(first + at + 1, NEXT));
-    return field.split(",").map((item) => (item.startsWith("H") ? numberFor(item, range, hash, refused) : item)).join(",");
-  }).join(" ");
+  return fields
+    .map((field, at) => {
+      const range = RANGES[first + at] as Range;
+      const hash = mix32(idHash + Math.imul(first + at + 1, NEXT));
+      return field
+        .split(",")
+        .map((item) => (item.startsWith("H") ? numberFor(item, range, hash, refused) : item))
+        .join(",");
+    })
+    .join(" ");
 }
 
 function numberFor(item: string, { name, lowest, highest }: Range, hash: number, refused: Refused): string {

@@ -3,8 +3,7 @@
 
 import { Kept } from "../base/kept.ts";
 import { limits } from "../limits.ts";
-import type { DayRules } from "./days.ts";
-import { everyDate, everyWeekday, sevenDays } from "./days.ts";
+import { everyDate, everyWeekday, sevenDays, type DayRules } from "./days.ts";
 import { WEEKDAYS } from "./expression.ts";
 import { fieldsOf, timezoneOf } from "./schedule.ts";
 import type { AnySpec, CronSpec, DaysSpec, RuleSpec, ScheduleSpec } from "../definition/spec.ts";
@@ -13,7 +12,13 @@ import { localText, zoneText } from "./zone.ts";
 const MONTHS = "January February March April May June July August September October November December".split(" ");
 const NTHS = ["first", "second", "third", "fourth", "fifth"];
 const DAY_MS = 86_400_000;
-const UNITS = [["week", 604_800_000], ["day", 86_400_000], ["hour", 3_600_000], ["minute", 60_000], ["second", 1000]] as const;
+const UNITS = [
+  ["week", 604_800_000],
+  ["day", 86_400_000],
+  ["hour", 3_600_000],
+  ["minute", 60_000],
+  ["second", 1000],
+] as const;
 /** More times of the day than these are told by their rule. */
 const TIMES_MAX = 6;
 
@@ -26,7 +31,9 @@ export function scheduleInWords(spec: ScheduleSpec): string {
 }
 
 const ON_HOLIDAY = {
-  skip: "not on days off", next: "on the working day after days off", previous: "on the working day before days off",
+  skip: "not on days off",
+  next: "on the working day after days off",
+  previous: "on the working day before days off",
 } as const;
 
 /** "At 09:00, Monday, Europe/Berlin; at 12:00, Saturday, Europe/Berlin; from Mon 2026-01-05 00:00 Europe/Berlin on". */
@@ -69,7 +76,13 @@ function daysInWords({ everyDays, anchorMs, timezone }: DaysSpec): string {
 
 function cronInWords(spec: CronSpec): string {
   const { seconds, minutes, hours, months, rules } = fieldsOf(spec);
-  const inMonths = months.length === 12 ? "" : `in ${listed(sorted(months).map((month) => month - 1), (month) => MONTHS[month] as string)}`;
+  const inMonths =
+    months.length === 12
+      ? ""
+      : `in ${listed(
+          sorted(months).map((month) => month - 1),
+          (month) => MONTHS[month] as string,
+        )}`;
   const parts = [timesText(sorted(seconds), sorted(minutes), sorted(hours)), daysText(rules), inMonths, zoneText(spec.timezone)];
   return parts.filter((part) => part !== "").join(", ");
 }

@@ -26,8 +26,7 @@ import { Wheel } from "../wheel/wheel.ts";
 import { OutputStore } from "../worker/outputs.ts";
 import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedClock } from "./clock.ts";
-import { SimulatedMember } from "./member.ts";
-import type { MemberIo, SimulatedMachine } from "./member.ts";
+import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.ts";
 import { MemoryHistory, MemoryRows } from "./memory.ts";
 
 const never = Number.POSITIVE_INFINITY;
@@ -35,7 +34,12 @@ const never = Number.POSITIVE_INFINITY;
 const SELDOM_MS = 2 ** 30 - 1;
 /** States are compared with nobody's, and all history is kept. */
 const pace = {
-  ...usualPace, firstMarkMs: SELDOM_MS, markMs: SELDOM_MS, agingPageMs: SELDOM_MS, historyDropMs: SELDOM_MS, lookoutMs: 60_000,
+  ...usualPace,
+  firstMarkMs: SELDOM_MS,
+  markMs: SELDOM_MS,
+  agingPageMs: SELDOM_MS,
+  historyDropMs: SELDOM_MS,
+  lookoutMs: 60_000,
 };
 const DAY_MS = 86_400_000;
 
@@ -104,7 +108,11 @@ export class SimulatedCluster {
   }
 
   private watch(): void {
-    const { state, members, options: { clock } } = this;
+    const {
+      state,
+      members,
+      options: { clock },
+    } = this;
     const each = (tell: (member: SimulatedMember) => void): void => members.forEach(tell);
     state.watcher = {
       ...ignoring,
@@ -150,7 +158,11 @@ export class SimulatedCluster {
     const incarnation = (this.incarnations.get(machine.id) ?? 0) + 1;
     this.incarnations.set(machine.id, incarnation);
     const io: MemberIo = {
-      clock, executorsOf, vault, state: this.state, outputs: this.outputs,
+      clock,
+      executorsOf,
+      vault,
+      state: this.state,
+      outputs: this.outputs,
       saveCheckpoint: async (executionId, token, progress) => {
         await this.change({ kind: "save", executionId, token, ...progress }, undefined);
       },
@@ -185,7 +197,13 @@ export class SimulatedCluster {
   }
 
   private elected(): Leadership {
-    const { state, history, cold, members, options: { clock, machines } } = this;
+    const {
+      state,
+      history,
+      cold,
+      members,
+      options: { clock, machines },
+    } = this;
     const self = machines[0]?.id ?? "";
     const membership = { voters: [machines.map(({ id }) => id)], learners: [], places: new Map<string, string>() };
     const failed = (error: unknown): never => {
@@ -194,7 +212,12 @@ export class SimulatedCluster {
     return new Leadership(state, clock, new AttendedClock(clock), this.proposals, this.wheel, ++this.term, {
       steward: { isLowering: false, tick: () => undefined },
       housekeeping: {
-        self, pace, state, history, cold, retentionDays: limits.historyRetentionMaxDays,
+        self,
+        pace,
+        state,
+        history,
+        cold,
+        retentionDays: limits.historyRetentionMaxDays,
         raft: { membership: () => ({ index: 0, membership }) },
         space: { isShort: () => false },
         capabilitiesOf: () => ({ stateVersion: maxStateVersion, entryKinds }),
@@ -272,7 +295,12 @@ export class SimulatedCluster {
   }
 
   private apply(): void {
-    const { state, term, proposals, options: { clock } } = this;
+    const {
+      state,
+      term,
+      proposals,
+      options: { clock },
+    } = this;
     const index = state.appliedIndex + 1;
     const replies = applyEntry(state, index, this.entry as Uint8Array);
     for (const member of this.members.values()) member.session.entryApplied(clock.monotonicMs());
@@ -281,7 +309,13 @@ export class SimulatedCluster {
 
   /** When there is something to do though no event comes. */
   nextLookMs(): number {
-    const { state, wheel, options: { clock: { nowMs } } } = this;
+    const {
+      state,
+      wheel,
+      options: {
+        clock: { nowMs },
+      },
+    } = this;
     if (this.leadership === undefined) return never;
     const { alerts, nodes, operations, groups } = state;
     const isLosing = nodes.rows.some(({ id, session }) => session !== 0 && !this.members.has(id)); // (S2)

@@ -5,10 +5,8 @@ import type { TSchema } from "typebox";
 import { admin } from "../api/access/authentication.ts";
 import { BodyStream } from "../api/bodystream.ts";
 import { problemOf } from "../api/problem.ts";
-import { callOf } from "../api/registry.ts";
-import type { Route } from "../api/registry.ts";
-import { bodyValidator, validator } from "../api/validation.ts";
-import type { Validator } from "../api/validation.ts";
+import { callOf, type Route } from "../api/registry.ts";
+import { bodyValidator, validator, type Validator } from "../api/validation.ts";
 import { PawlError } from "../base/errors.ts";
 import type { Transport, TransportRequest, TransportResponse } from "../client/index.ts";
 import { realSystem } from "../system.ts";
@@ -44,7 +42,10 @@ function patternOf(path: string): RegExp {
 }
 
 async function pass(
-  row: Route, { path: url, headers, body }: TransportRequest, found: Readonly<Record<string, string>>, search = "",
+  row: Route,
+  { path: url, headers, body }: TransportRequest,
+  found: Readonly<Record<string, string>>,
+  search = "",
 ): Promise<TransportResponse> {
   try {
     const params = Object.fromEntries(Object.entries(found).map(([name, value]) => [name, decodeURIComponent(value)]));

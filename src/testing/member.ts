@@ -6,10 +6,8 @@ import type { HistoryRow } from "../jobs/history.ts";
 import type { System } from "../system.ts";
 import type { Executor } from "../worker/executor.ts";
 import type { OutputStore } from "../worker/outputs.ts";
-import { Runner } from "../worker/runner.ts";
-import type { RunnerOptions } from "../worker/runner.ts";
-import { WorkerSession } from "../worker/session.ts";
-import type { SessionMessage } from "../worker/session.ts";
+import { Runner, type RunnerOptions } from "../worker/runner.ts";
+import { WorkerSession, type SessionMessage } from "../worker/session.ts";
 import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedClock } from "./clock.ts";
 
@@ -42,7 +40,13 @@ export class SimulatedMember {
     this.machine = machine;
     this.system = clock.systemOf(() => this.isAlive);
     this.runner = new Runner({
-      executors: io.executorsOf(id, this.system), slots, shard: 0, system: this.system, outputs, vault, logger: silent,
+      executors: io.executorsOf(id, this.system),
+      slots,
+      shard: 0,
+      system: this.system,
+      outputs,
+      vault,
+      logger: silent,
       saveCheckpoint: (...sent) => (this.isAlive ? saveCheckpoint(...sent) : new Promise(nothing)),
       report: (batch) => {
         if (this.isAlive) this.session.results(batch, this.system.monotonicMs());

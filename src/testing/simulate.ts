@@ -20,8 +20,7 @@ import { queueRoutes } from "../api/routes/queues.ts";
 import type { Route } from "../api/registry.ts";
 import { secretRoutes } from "../api/routes/secrets.ts";
 import { whyRoutes } from "../api/why/routes.ts";
-import { createClient } from "../client/index.ts";
-import type { Client, NewJob, Transport, Upstream } from "../client/index.ts";
+import { createClient, type Client, type NewJob, type Transport, type Upstream } from "../client/index.ts";
 import { upstreamsFirst } from "../client/dependency-order.ts";
 import { limits } from "../limits.ts";
 import { testingLimits } from "../limits/testing.ts";
@@ -34,12 +33,9 @@ import { SimulatedCluster } from "./cluster.ts";
 import { doorTo } from "./door.ts";
 import { seeded } from "./eventqueue.ts";
 import type { SimulatedMachine } from "./member.ts";
-import { gathered } from "./run.ts";
-import type { SimulatedRun } from "./run.ts";
-import { Script, spanOf, wrong } from "./script.ts";
-import type { Failure, Lasting, TimeSpan } from "./script.ts";
-import { standIns } from "./standins.ts";
-import type { SimulatedHandler } from "./standins.ts";
+import { gathered, type SimulatedRun } from "./run.ts";
+import { Script, spanOf, wrong, type Failure, type Lasting, type TimeSpan } from "./script.ts";
+import { standIns, type SimulatedHandler } from "./standins.ts";
 import { UserCodeRunner } from "./usercode.ts";
 
 export type SimulatedNode = { readonly slots?: number | undefined; readonly tags?: readonly string[] | undefined };
@@ -86,6 +82,7 @@ export async function simulate(options: SimulateOptions): Promise<SimulatedRun> 
   }
 }
 
+// oxfmt-ignore
 const names: Readonly<Record<keyof SimulateOptions, true>> = {
   jobs: true, handlers: true, from: true, for: true, takes: true, failures: true, seed: true, nodes: true, setTime: true, patience: true,
 };
@@ -124,9 +121,8 @@ class Simulation {
     this.userCode = new UserCodeRunner(patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"));
     const vault = new Vault();
     vault.take([CLUSTER_KEY]);
-    const executorsOf = (node: string, system: System): ReadonlyMap<string, Executor> => standIns({
-      system, handlers, script: this.script, userCode: this.userCode, begun: ({ jobId }) => this.begun(node, jobId),
-    });
+    const executorsOf = (node: string, system: System): ReadonlyMap<string, Executor> =>
+      standIns({ system, handlers, script: this.script, userCode: this.userCode, begun: ({ jobId }) => this.begun(node, jobId) });
     const executors = executorsOf("", this.clock);
     const machines = machinesOf(options.nodes);
     const jobsMax = Math.min(testingLimits.simulatedJobsMax, options.jobs.length + testingLimits.simulatedJobsMore);
@@ -163,7 +159,10 @@ class Simulation {
   }
 
   private async submit(): Promise<void> {
-    const { client, options: { jobs } } = this;
+    const {
+      client,
+      options: { jobs },
+    } = this;
     if (typeof jobs === "function") return this.userCode.setUp(() => jobs(client));
     // Definitions are sent as they are, so that one without a time is refused, as it is in a job file.
     for (const body of inOrder(jobs)) await client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
@@ -205,7 +204,11 @@ function inOrder(jobs: readonly NewJob[]): NewJob[] {
     seen.add(job.job_id);
     return { job, name: isFirst ? `=${job.job_id}` : `#${i}` };
   });
-  return upstreamsFirst(named, ({ name }) => name, ({ job }) => upstreamsOf(job)).map(({ job }) => job);
+  return upstreamsFirst(
+    named,
+    ({ name }) => name,
+    ({ job }) => upstreamsOf(job),
+  ).map(({ job }) => job);
 }
 
 function upstreamsOf({ depends_on: upstreams = [] }: NewJob): readonly string[] {
@@ -227,10 +230,21 @@ function machinesOf(nodes: SimulateOptions["nodes"] = 3): SimulatedMachine[] {
 
 function routesOf(backend: Backend, system: System): readonly Route[] {
   return [
-    ...jobRoutes(backend, system), ...bulkRoutes(backend, system),
-    ...executionRoutes(backend, new FollowedOutputs(backend, system)), ...progressRoutes(backend, system),
-    ...deadLetterRoutes(backend), ...alertRoutes(backend, system), ...occurrenceRoutes(backend), ...whyRoutes(backend, system),
-    ...previewRoutes(backend, system), ...queueRoutes(backend, system), ...namespaceRoutes(backend), ...operationRoutes(backend),
-    ...backfillRoutes(backend, system), ...haltRoutes(backend, system), ...secretRoutes(backend), ...calendarRoutes(backend, system),
+    ...jobRoutes(backend, system),
+    ...bulkRoutes(backend, system),
+    ...executionRoutes(backend, new FollowedOutputs(backend, system)),
+    ...progressRoutes(backend, system),
+    ...deadLetterRoutes(backend),
+    ...alertRoutes(backend, system),
+    ...occurrenceRoutes(backend),
+    ...whyRoutes(backend, system),
+    ...previewRoutes(backend, system),
+    ...queueRoutes(backend, system),
+    ...namespaceRoutes(backend),
+    ...operationRoutes(backend),
+    ...backfillRoutes(backend, system),
+    ...haltRoutes(backend, system),
+    ...secretRoutes(backend),
+    ...calendarRoutes(backend, system),
   ];
 }

@@ -4,17 +4,14 @@
 import { messageOf } from "../base/errors.ts";
 import { parseDuration } from "../base/time.ts";
 import type { System } from "../system.ts";
-import type { Executor, RunContext, RunOutcome } from "../worker/executor.ts";
-import { failedWith, succeeded } from "../worker/executor.ts";
+import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "../worker/executor.ts";
 import { checkOrder } from "../worker/container/payload.ts";
 import { parseEmail } from "../worker/email/message.ts";
 import { noopExecutor } from "../worker/noop.ts";
-import { pluginExecutor } from "../worker/plugin.ts";
-import type { HandlerContext } from "../worker/plugin.ts";
+import { pluginExecutor, type HandlerContext } from "../worker/plugin.ts";
 import { parseRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
-import { wrong } from "./script.ts";
-import type { Script } from "./script.ts";
+import { wrong, type Script } from "./script.ts";
 import type { UserCodeRunner } from "./usercode.ts";
 
 /** What a handler is given on a node, and simulated time. */
@@ -49,15 +46,17 @@ export function standIns(parts: StandInParts): ReadonlyMap<string, Executor> {
     email: [(payload) => void parseEmail(payload), done],
   };
   const types = new Set([...Object.keys(builtIn), ...Object.keys(parts.handlers)]);
-  return new Map([...types].map((type): [string, Executor] => {
-    const [validate, work] = builtIn[type] ?? [() => undefined, done];
-    const handler = parts.handlers[type];
-    if (handler !== undefined && typeof handler !== "function") {
-      throw wrong(`handlers.${type}`, "expected a function");
-    }
-    const own = handler === undefined ? work : (context: RunContext) => called(parts, type, handler, context);
-    return [type, { type, validate, run: (context) => attempt(parts, own, context) }];
-  }));
+  return new Map(
+    [...types].map((type): [string, Executor] => {
+      const [validate, work] = builtIn[type] ?? [() => undefined, done];
+      const handler = parts.handlers[type];
+      if (handler !== undefined && typeof handler !== "function") {
+        throw wrong(`handlers.${type}`, "expected a function");
+      }
+      const own = handler === undefined ? work : (context: RunContext) => called(parts, type, handler, context);
+      return [type, { type, validate, run: (context) => attempt(parts, own, context) }];
+    }),
+  );
 }
 
 function checkCommand(payload: unknown, isAlert?: boolean): void {

@@ -87,8 +87,10 @@ export class UserCodeRunner {
 
   private stuck(): PawlError {
     const within = `within ${formatDuration(this.patienceMs)} of real time, and simulated time is stopped until it does`;
-    const instead = this.setUpUntilMs !== undefined ? "No job runs before it returns, so it can't wait for one"
-      : "To let time pass, set the job's duration in `takes`, or await its context's `sleep`";
+    const instead =
+      this.setUpUntilMs !== undefined
+        ? "No job runs before it returns, so it can't wait for one"
+        : "To let time pass, set the job's duration in `takes`, or await its context's `sleep`";
     return new PawlError("timeout", `${this.busy?.what} didn't finish ${within}. ${instead}. To wait longer, raise \`patience\``);
   }
 }

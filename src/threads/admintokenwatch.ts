@@ -37,11 +37,15 @@ export class AdminTokenWatch {
 
   /** From now on `changed` is called after each change. */
   begin(changed: () => void): void {
-    this.timer = this.system.after(limits.adminTokenLookMs, () => {
-      void this.look(changed).then(() => {
-        if (this.timer !== undefined) this.begin(changed);
-      });
-    }, "roughly");
+    this.timer = this.system.after(
+      limits.adminTokenLookMs,
+      () => {
+        void this.look(changed).then(() => {
+          if (this.timer !== undefined) this.begin(changed);
+        });
+      },
+      "roughly",
+    );
   }
 
   private async look(changed: () => void): Promise<void> {

@@ -9,8 +9,7 @@ import type { System } from "../system.ts";
 import { NOT_FETCHED, detailedEvents } from "../worker/alerts/context.ts";
 import type { FailedEvent, FailedRun, Findings, Investigate } from "../worker/alerts/context.ts";
 import { tailOf } from "../worker/alerts/output-tail.ts";
-import { memberIds } from "./outputsearch.ts";
-import type { FoundOutput, OutputSources } from "./outputsearch.ts";
+import { memberIds, type FoundOutput, type OutputSources } from "./outputsearch.ts";
 
 export type AlertSettings = Pick<Findings, "dashboardUrl" | "timeZone"> & { readonly includesOutput: boolean };
 

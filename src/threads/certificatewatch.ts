@@ -6,10 +6,8 @@ import { dirname } from "node:path";
 import { PawlError } from "../base/errors.ts";
 import type { CertificateEnd } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
-import { checkCertificates } from "../net/certificatecheck.ts";
-import type { CertificateTerm } from "../net/certificatecheck.ts";
-import { loadTls } from "../net/certificates.ts";
-import type { TlsMaterial } from "../net/certificates.ts";
+import { checkCertificates, type CertificateTerm } from "../net/certificatecheck.ts";
+import { loadTls, type TlsMaterial } from "../net/certificates.ts";
 import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
 import type { System, Timer } from "../system.ts";
 
@@ -67,7 +65,10 @@ export class CertificateWatch {
       this.log.warn(messageOf(error)); // expired while it runs
     }
     if (this.unused !== undefined) this.log.warn(this.unused);
-    this.timers.set("day", this.system.after(limits.certificateCheckMs, () => this.tellDaily()));
+    this.timers.set(
+      "day",
+      this.system.after(limits.certificateCheckMs, () => this.tellDaily()),
+    );
   }
 
   /** From now on `replaced` is told of each set of files that takes the place of another one. */

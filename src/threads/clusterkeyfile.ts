@@ -29,7 +29,10 @@ export function clusterKeysIn(file: string, mayBeAbsent = false): readonly strin
     if (mayBeAbsent && error instanceof Error && "code" in error && error.code === "ENOENT") return [];
     throw new PawlError("config", `${file} cannot be read (${messageOf(error).split(":", 1)[0]})`, { cause: error });
   }
-  const keys = text.split("\n").map((line) => line.trim()).filter((line) => line !== "");
+  const keys = text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "");
   if (keys.length > 0 && keys.every((key) => IS_KEY.test(key))) return keys;
   throw new PawlError("config", `${file} is not a cluster key; restore this cluster's copy, or remove the file`);
 }

@@ -40,7 +40,8 @@ export async function findOutput(sources: OutputSources, executionId: string, al
   const ofRest = await Promise.all(rest.map((node) => sources.ask(node, executionId)));
   const keepers = [self, ...others, ...rest];
   const parts = [{ parts: own }, ...theirs, ...ofRest].flatMap((found, at) =>
-    (found.parts ?? []).map((part) => ({ ...part, keptBy: keepers[at] as string })));
+    (found.parts ?? []).map((part) => ({ ...part, keptBy: keepers[at] as string })),
+  );
   if (parts.length === 0 && away.length === 0) return undefined;
   if (parts.length === 0) throw new PawlError("unavailable", `the output is stored on ${away.join(" and ")}, which can't be reached`);
   const missing = attempts.flatMap(({ attempt, nodeId = "" }) => {

@@ -86,10 +86,12 @@ export class Checkpoints {
     const text = this.newest as string;
     this.newest = undefined;
     this.sentAtMs = this.system.monotonicMs();
-    this.sending = this.send({ text, serial: ++this.sent }).catch((error: unknown) => this.refused(text, error)).then(() => {
-      this.sending = undefined;
-      if (this.newest !== undefined && !this.isOver) this.sendSoon();
-    });
+    this.sending = this.send({ text, serial: ++this.sent })
+      .catch((error: unknown) => this.refused(text, error))
+      .then(() => {
+        this.sending = undefined;
+        if (this.newest !== undefined && !this.isOver) this.sendSoon();
+      });
     return this.sending;
   }
 

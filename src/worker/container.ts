@@ -5,22 +5,18 @@
 // (D3) What it writes is read from before it starts, and is on no disk of the engine.
 
 import type { System } from "../system.ts";
-import type { Engine } from "./container/engine.ts";
-import type { ContainerOrder } from "./container/payload.ts";
-import type { Owner } from "./container/owner.ts";
-import type { Executor, Logger, RunContext, RunOutcome } from "./executor.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { EngineError, read } from "./container/engine.ts";
+import { EngineError, read, type Engine } from "./container/engine.ts";
 import { StepError, pullReasonOf, step } from "./container/failures.ts";
 import { ContainerFiles, fileNamesFor } from "./container/files.ts";
 import { OutputDemuxer } from "./container/frames.ts";
 import { Meter } from "./container/usage.ts";
-import { checkOrder, openedMounts, parseOrder } from "./container/payload.ts";
-import { labelsOf, randomId, removeContainer, removeIfOwn } from "./container/owner.ts";
+import { checkOrder, openedMounts, parseOrder, type ContainerOrder } from "./container/payload.ts";
+import { labelsOf, randomId, removeContainer, removeIfOwn, type Owner } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
 import { Rounds } from "./container/poll-timer.ts";
-import { failedWith } from "./executor.ts";
+import { failedWith, type Executor, type Logger, type RunContext, type RunOutcome } from "./executor.ts";
 import { missingSecret } from "./secrets/references.ts";
 import { environmentOf } from "./shell/environment.ts";
 import { Usages } from "./shell/usage.ts";
@@ -161,7 +157,9 @@ class Containers {
   private async outcomeOf(name: string, { image, memoryMib }: ContainerOrder, context: RunContext): Promise<RunOutcome> {
     const { engine } = this.options;
     const inspect = async (): Promise<Inspected> => (await engine.ask(`/containers/${name}/json`)) as Inspected;
-    const { HostConfig: { NetworkMode: network } } = await step(`cannot start ${image}`, inspect());
+    const {
+      HostConfig: { NetworkMode: network },
+    } = await step(`cannot start ${image}`, inspect());
     if (network === "host") return failedWith("containers default to the host network on this node: change that in Docker or Podman");
     const reading = new AbortController();
     const written = await step(`cannot start ${image}`, this.read(name, context, reading.signal));
@@ -172,7 +170,9 @@ class Containers {
     } finally {
       reading.abort();
     }
-    const { State: { ExitCode: code, OOMKilled: wasShort } } = await step("the container was lost", inspect());
+    const {
+      State: { ExitCode: code, OOMKilled: wasShort },
+    } = await step("the container was lost", inspect());
     if (code === 0) return exitOutcome(code, context.codes, false);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
     if (memoryMib === undefined || (code !== KILLED && !wasShort)) return exitOutcome(code, context.codes, wasShort);

@@ -15,15 +15,12 @@ import { messageOf as reasonOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
 import { connector } from "./email/connection.ts";
-import { mailFailureText, quotedReply } from "./email/failures.ts";
-import type { MailFailure } from "./email/failures.ts";
-import { messageOf, parseEmail } from "./email/message.ts";
-import type { EmailMessage } from "./email/message.ts";
+import { mailFailureText, quotedReply, type MailFailure } from "./email/failures.ts";
+import { messageOf, parseEmail, type EmailMessage } from "./email/message.ts";
 import { AccessTokens, TokenFailure } from "./email/oauth.ts";
 import { Recipients } from "./email/recipients.ts";
 import { greetingName, requiresTls } from "./email/session.ts";
-import type { Executor, RunContext, RunOutcome } from "./executor.ts";
-import { failedWith, succeeded } from "./executor.ts";
+import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "./executor.ts";
 import { allAuthorities, isUnknownAuthority } from "./http/trusted-cas.ts";
 import { Mask } from "./secrets/mask.ts";
 
@@ -113,8 +110,11 @@ class Sender {
   }
 
   async send(message: Outgoing, signal: AbortSignal): Promise<SMTPSentMessageInfo> {
-    const { authorities, options: { server, ca } } = this;
-    const accessToken = this.tokens && await unlessAborted(this.tokens.get(), signal);
+    const {
+      authorities,
+      options: { server, ca },
+    } = this;
+    const accessToken = this.tokens && (await unlessAborted(this.tokens.get(), signal));
     try {
       return await this.transmit(message, accessToken, signal);
     } catch (error) {
@@ -130,7 +130,10 @@ class Sender {
   }
 
   private async transmit(message: Outgoing, accessToken: string | undefined, signal: AbortSignal): Promise<SMTPSentMessageInfo> {
-    const { authorities: ca, options: { server, from } } = this;
+    const {
+      authorities: ca,
+      options: { server, from },
+    } = this;
     const { login, oauth, name = greetingName(hostname(), from) } = server;
     const { createTransport } = await import("nodemailer");
     const transport = createTransport({
@@ -153,7 +156,12 @@ class Sender {
     });
     const { to, envelopeTo, subject, text, messageId } = message;
     return transport.sendMail({
-      from: { ...from }, to: to.map((each) => ({ ...each })), subject, text, messageId, signal,
+      from: { ...from },
+      to: to.map((each) => ({ ...each })),
+      subject,
+      text,
+      messageId,
+      signal,
       envelope: { from: { ...from }, to: envelopeTo.map((address) => ({ name: "", address })) },
       // So that no machine answers with "I am on holiday" (RFC 3834).
       headers: { "auto-submitted": "auto-generated" },

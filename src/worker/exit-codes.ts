@@ -1,10 +1,8 @@
 // What an exit code or an HTTP status means for an attempt, by the job's `exit_codes` or `status_codes`.
 
-import { exitCodeField, meaningOf, parseCodes, statusCodeField } from "../definition/codes.ts";
-import type { CodeMeaning } from "../definition/codes.ts";
+import { exitCodeField, meaningOf, parseCodes, statusCodeField, type CodeMeaning } from "../definition/codes.ts";
 import { joinedWarnings } from "../jobs/warnings.ts";
-import { failedWith, succeeded } from "./executor.ts";
-import type { RunOutcome } from "./executor.ts";
+import { failedWith, succeeded, type RunOutcome } from "./executor.ts";
 
 /**
  * `wasStopped`: Pawl ended the program, so its code says nothing about the work, and no rule can turn that into a success or use up the

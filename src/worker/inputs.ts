@@ -8,15 +8,20 @@ const NEEDS_ENCODING = /%|^ | $|[^ -~]/gu;
 
 /** The prefix keeps an input from becoming a header like Authorization. Proxies drop headers with underscores. */
 export function inputHeaders(inputs: InputValues): Record<string, string> {
-  return Object.fromEntries(Object.entries(inputs).map(([name, value]) => {
-    return [`pawl-input-${name.toLowerCase().replaceAll("_", "-")}`, value.replaceAll(NEEDS_ENCODING, encodeURIComponent)];
-  }));
+  return Object.fromEntries(
+    Object.entries(inputs).map(([name, value]) => {
+      return [`pawl-input-${name.toLowerCase().replaceAll("_", "-")}`, value.replaceAll(NEEDS_ENCODING, encodeURIComponent)];
+    }),
+  );
 }
 
 /** What a signature covers: one "name:value" line for each header, sorted by name. */
 export function signedInputs(inputs: InputValues): string {
   const headers = inputHeaders(inputs);
-  return Object.keys(headers).sort().map((name) => `${name}:${headers[name]}`).join("\n");
+  return Object.keys(headers)
+    .sort()
+    .map((name) => `${name}:${headers[name]}`)
+    .join("\n");
 }
 
 export function hasFields(payload: unknown): boolean {

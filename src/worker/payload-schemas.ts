@@ -62,11 +62,17 @@ export const payloadForms = {
     properties: {
       image: { type: "string", maxLength: limits.imageMaxChars, description: "Image name, like ghcr.io/acme/resize:3. Pulled if missing" },
       entrypoint: {
-        type: "array", items: { type: "string" }, minItems: 1, maxItems: limits.argvMax,
+        type: "array",
+        items: { type: "string" },
+        minItems: 1,
+        maxItems: limits.argvMax,
         description: "Replaces the image's entrypoint and its default command",
       },
       command: {
-        type: "array", items: { type: "string" }, minItems: 1, maxItems: limits.argvMax,
+        type: "array",
+        items: { type: "string" },
+        minItems: 1,
+        maxItems: limits.argvMax,
         description: "The command, or the arguments if the image has an entrypoint. Default: the image's command",
       },
       cwd: { type: "string", description: "Working directory, as an absolute path in the container. Default: the image's" },
@@ -87,12 +93,12 @@ export const payloadForms = {
         description: "Volumes and directories to mount. Default: none",
       },
       memory_mb: {
-        type: "integer", minimum: limits.containerMemoryMinMib, maximum: limits.memoryMaxMib,
+        type: "integer",
+        minimum: limits.containerMemoryMinMib,
+        maximum: limits.memoryMaxMib,
         description: "Memory limit in MiB. Same as the job's resources.memory_mb",
       },
-      cpu: {
-        type: "number", minimum: 0.001, maximum: 1_024, description: "CPU limit. Same as the job's resources.cpu",
-      },
+      cpu: { type: "number", minimum: 0.001, maximum: 1_024, description: "CPU limit. Same as the job's resources.cpu" },
       registry: { ...reference, description: "The secret used to pull the image, as user:password" },
     },
     required: ["image"],

@@ -32,7 +32,9 @@ type PresentedRun = { job_id: string; execution_id: string | null; status: strin
 /** As the API shows it. */
 export function presentUpstreamRun({ jobId, executionId, status, result, resultOmitted }: UpstreamRun): PresentedRun {
   return {
-    job_id: jobId, execution_id: executionId ?? null, status,
+    job_id: jobId,
+    execution_id: executionId ?? null,
+    status,
     ...(result !== undefined && { result: JSON.parse(result) as unknown }),
     ...(resultOmitted !== undefined && { result_omitted: resultOmitted }),
   };

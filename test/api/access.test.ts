@@ -11,13 +11,11 @@ import { Logins } from "../../src/api/access/login-tokens.ts";
 import { Signers } from "../../src/api/access/signers.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { HttpRefusal } from "../../src/api/problem.ts";
-import { createApi } from "../../src/api/server.ts";
-import type { Api } from "../../src/api/server.ts";
+import { createApi, type Api } from "../../src/api/server.ts";
 import { Sessions } from "../../src/api/http/session-cookie.ts";
 import { limits } from "../../src/limits.ts";
 import { FakeBackend } from "./fakebackend.ts";
-import { NOW_MS, TOKEN, TestSystem, ask, face } from "./harness.ts";
-import type { Face, Method } from "./harness.ts";
+import { NOW_MS, TOKEN, TestSystem, ask, face, type Face, type Method } from "./harness.ts";
 
 const PASSWORD = "correct horse battery";
 
@@ -56,10 +54,12 @@ test("a token has a form and a checksum of its own: one that was changed is nobo
   const { id, token } = newToken();
   assert.match(token, /^pawl_t_[0-9A-Za-z]{12}_[0-9A-Za-z]{49}$/);
   assert.equal(tokenIdIn(token), id);
-  fc.assert(fc.property(fc.nat({ max: token.length - 1 }), fc.constantFrom(..."09AZaz_ .é\n"), (at, other) => {
-    const changed = token.slice(0, at) + other + token.slice(at + 1);
-    assert.equal(tokenIdIn(changed), changed === token ? id : undefined);
-  }));
+  fc.assert(
+    fc.property(fc.nat({ max: token.length - 1 }), fc.constantFrom(..."09AZaz_ .é\n"), (at, other) => {
+      const changed = token.slice(0, at) + other + token.slice(at + 1);
+      assert.equal(tokenIdIn(changed), changed === token ? id : undefined);
+    }),
+  );
   fc.assert(fc.property(fc.nat({ max: token.length - 1 }), (length) => assert.equal(tokenIdIn(token.slice(0, length)), undefined)));
   fc.assert(fc.property(fc.string(), (text) => assert.equal(tokenIdIn(`pawl_t_${text}`), undefined)));
 });
@@ -72,10 +72,12 @@ test("a login is signed: any other text is none, nor is one of the other kind", 
   assert.equal(logins.read("terminal", text)?.number, 7);
   assert.equal(logins.read("browser", text.slice("pawl_s_".length)), undefined);
   assert.equal(logins.read("terminal", logins.begin("browser", user).text), undefined);
-  fc.assert(fc.property(fc.nat({ max: text.length - 1 }), fc.constantFrom(..."09AZaz-_."), (at, other) => {
-    const changed = text.slice(0, at) + other + text.slice(at + 1);
-    assert.equal(logins.read("terminal", changed) === undefined, changed !== text, changed);
-  }));
+  fc.assert(
+    fc.property(fc.nat({ max: text.length - 1 }), fc.constantFrom(..."09AZaz-_."), (at, other) => {
+      const changed = text.slice(0, at) + other + text.slice(at + 1);
+      assert.equal(logins.read("terminal", changed) === undefined, changed !== text, changed);
+    }),
+  );
 });
 
 test("a token does what it was granted, no more, and is told once", async () => {
@@ -112,10 +114,14 @@ test("of a list a line is refused alone", async () => {
   const lines = [noop, shell, { ...noop, namespace: "b" }, noop];
   const headers = { "content-type": "application/x-ndjson" };
   const answer = await by(all.api, token, "POST", "/jobs/batch", lines.map((line) => JSON.stringify(line)).join("\n"), headers);
-  const told = answer.payload.trim().split("\n").map((line) => JSON.parse(line));
-  assert.deepEqual(told.filter(({ line }) => line).map(({ status, error }) => status ?? error.message), [
-    "submitted", "ci lacks shell:write in a", "ci lacks jobs:write in b", "submitted",
-  ]);
+  const told = answer.payload
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(
+    told.filter(({ line }) => line).map(({ status, error }) => status ?? error.message),
+    ["submitted", "ci lacks shell:write in a", "ci lacks jobs:write in b", "submitted"],
+  );
   assert.equal(all.backend.jobs.size, 2);
 });
 
@@ -179,7 +185,11 @@ test("a logout ends one login, everywhere", async () => {
   const two = new Logins(new Signers(() => [TOKEN]), all.system).begin("terminal", all.backend.principals[0] ?? assert.fail()).text;
   await all.api.inject({ method: "POST", url: "/api/v1/auth/logout", headers: { authorization: `Bearer ${one}` } });
   const second = await createApi({
-    backend: all.backend, token: TOKEN, listen: { host: "127.0.0.1", port: 0 }, system: all.system, logger: false,
+    backend: all.backend,
+    token: TOKEN,
+    listen: { host: "127.0.0.1", port: 0 },
+    system: all.system,
+    logger: false,
   });
   for (const api of [all.api, second]) {
     assert.deepEqual([(await by(api, one, "GET", "/jobs")).statusCode, (await by(api, two, "GET", "/jobs")).statusCode], [401, 200]);
@@ -262,9 +272,13 @@ test("who is admin of one namespace sees and changes who has rights there alone"
   await userWith(all, "carla", "viewer@reports", "viewer@billing");
   await userWith(all, "dora", "viewer@billing");
   const seen = (await by(all.api, ben, "GET", "/users")).json();
-  assert.deepEqual(seen.map(({ name, grants }: { name: string; grants: string[] }) => [name, grants]), [
-    ["ben", ["admin@reports"]], ["carla", ["viewer@reports"]],
-  ]);
+  assert.deepEqual(
+    seen.map(({ name, grants }: { name: string; grants: string[] }) => [name, grants]),
+    [
+      ["ben", ["admin@reports"]],
+      ["carla", ["viewer@reports"]],
+    ],
+  );
   const put = (name: string) => by(all.api, ben, "PUT", `/users/${name}`, { grants: [] });
   assert.deepEqual([(await put("carla")).statusCode, (await put("dora")).json().detail], [403, "there is no user or token dora"]);
 });
@@ -276,7 +290,10 @@ test("a followed stream ends when whoever reads it has lost his right", async ()
   const urls = ["/api/v1/events", "/api/v1/live"];
   const answers = await Promise.all(urls.map((url) => all.api.inject({ url, headers, payloadAsStream: true })));
   const ended = answers.map(async (answer) => {
-    const stream = answer.stream().on("error", () => undefined).resume();
+    const stream = answer
+      .stream()
+      .on("error", () => undefined)
+      .resume();
     await new Promise((resolve) => stream.once("close", resolve));
   });
   await ask(all.api, "DELETE", "/api/v1/tokens/ci");
@@ -300,9 +317,10 @@ test("orders are written down before they are done, also while an older member k
   const system = new TestSystem();
   const api = await createApi({ backend, token: TOKEN, listen: { host: "127.0.0.1", port: 0 }, system, logger: false });
   await ask(api, "POST", "/api/v1/cluster/members", { id: "n4", peer: "127.0.0.1:1", api: "127.0.0.1:2" });
-  assert.deepEqual(backend.changes.map(({ change }) => change), [
-    { kind: "record", action: "member.add", target: "n4", permission: "cluster:admin" },
-  ]);
+  assert.deepEqual(
+    backend.changes.map(({ change }) => change),
+    [{ kind: "record", action: "member.add", target: "n4", permission: "cluster:admin" }],
+  );
   assert.equal(backend.membership.length, 1);
   const change = backend.change.bind(backend);
   const add = { id: "n5", peer: "127.0.0.1:1", api: "127.0.0.1:2" };

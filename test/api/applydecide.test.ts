@@ -2,14 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decide } from "../../src/api/apply/decide.ts";
-import type { ItemDecision } from "../../src/api/apply/decide.ts";
+import { decide, type ItemDecision } from "../../src/api/apply/decide.ts";
 import { fieldChanges } from "../../src/api/apply/field-diff.ts";
-import { jobFields, wantedOf } from "../../src/api/apply/desired-state.ts";
-import type { WantedItem } from "../../src/api/apply/desired-state.ts";
+import { jobFields, wantedOf, type WantedItem } from "../../src/api/apply/desired-state.ts";
 import type { Requester } from "../../src/api/access/authentication.ts";
-import { patched } from "../../src/definition/spec.ts";
-import type { JobPatch, JobSpec } from "../../src/definition/spec.ts";
+import { patched, type JobPatch, type JobSpec } from "../../src/definition/spec.ts";
 import { classText } from "../../src/definition/stored.ts";
 import { everything } from "../../src/jobs/access.ts";
 import type { JobStanding } from "../../src/jobs/managed.ts";
@@ -26,7 +23,9 @@ function wanted(fields: object): WantedItem {
 
 function decided(present: object, file: object, job: Partial<JobStanding> = {}, applied = present): ItemDecision | undefined {
   const standing = {
-    fingerprint: "1.1", text: wanted(present).text, isManaged: true,
+    fingerprint: "1.1",
+    text: wanted(present).text,
+    isManaged: true,
     row: { set: "s", namespace: "shop", text: wanted(applied).text, uid: 1 },
     job: { uid: 1, hasEnded: false, isPaused: false, lastScheduledAtMs: 0, followers: 0, isFollower: false, ...job },
   };
@@ -34,6 +33,7 @@ function decided(present: object, file: object, job: Partial<JobStanding> = {}, 
   return decide({ set: "s", item, wanted: wanted(file), standing, mayAdopt: false, nowMs: NOON });
 }
 
+// oxfmt-ignore
 const samples: readonly object[] = [
   { priority: "high" }, { overlap: "queue" }, { misfire: { policy: "skip" } }, { retry: { max_attempts: 7 } }, { timeout: "PT1S" },
   { delivery: "at_most_once" }, { placement: { tags: ["gpu"] } }, { max_concurrent: 3 }, { concurrency_key: "k" }, { queue: "default" },
@@ -56,7 +56,10 @@ test("whatever is added to a file or taken out of it, one update makes the job w
 
 test("only the fields that were set by hand are drift", () => {
   const { plan } = decided({ timeout: "PT5M", owner: "ann" }, { owner: "bob" }, {}, { owner: "ann" }) ?? assert.fail();
-  assert.deepEqual(plan.changes, [{ field: "timeout", from: "PT5M", to: "PT1H", drift: true }, { field: "owner", from: "ann", to: "bob" }]);
+  assert.deepEqual(plan.changes, [
+    { field: "timeout", from: "PT5M", to: "PT1H", drift: true },
+    { field: "owner", from: "ann", to: "bob" },
+  ]);
   assert.equal(decided({ owner: "bob" }, { owner: "bob" }, {}, { owner: "ann" })?.plan.action, "record");
 });
 
@@ -64,8 +67,15 @@ test("the order of keys and of upstream jobs means nothing", () => {
   const after = (...ids: string[]): object => ({ schedule: undefined, depends_on: ids.map((id) => ({ job_id: id })) });
   assert.deepEqual(decided({ payload: { a: 1, b: 2 } }, { payload: { b: 2, a: 1 } })?.changes, []);
   assert.deepEqual(decided(after("x", "y"), after("y", "x"))?.changes, []);
-  const replaced = [[after("x"), after("y")], [after("x"), {}], [{}, { namespace: "other" }]] as const;
-  assert.deepEqual(replaced.map(([from, to]) => decided(from, to)?.plan.action), ["replace", "replace", "replace"]);
+  const replaced = [
+    [after("x"), after("y")],
+    [after("x"), {}],
+    [{}, { namespace: "other" }],
+  ] as const;
+  assert.deepEqual(
+    replaced.map(([from, to]) => decided(from, to)?.plan.action),
+    ["replace", "replace", "replace"],
+  );
 });
 
 test("a pause by hand stays unless the file speaks of it, and one from the file ends when it leaves the file", () => {

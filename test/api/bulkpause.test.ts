@@ -19,14 +19,20 @@ function lines(count: number, from = 0): string {
 async function pausedAfter(first: string, whole: number, rest: string): Promise<Paused> {
   const { api, backend, system } = await face();
   let goOn: () => void = () => undefined;
-  const payload = Readable.from((async function* () {
-    yield first;
-    await new Promise<void>((resolve) => (goOn = resolve));
-    if (rest !== "") yield rest;
-  })(), { objectMode: false });
+  const payload = Readable.from(
+    (async function* () {
+      yield first;
+      await new Promise<void>((resolve) => (goOn = resolve));
+      if (rest !== "") yield rest;
+    })(),
+    { objectMode: false },
+  );
   const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/x-ndjson" };
   const answer = api.inject({ method: "POST", url: "/api/v1/jobs/batch?results=errors", headers, payload });
-  void answer.then(() => undefined, () => undefined);
+  void answer.then(
+    () => undefined,
+    () => undefined,
+  );
   const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
   // Two waits: for more of the body, and for an end of the pause.
   for (let turns = 0; system.timersLeft < 2 || backend.jobs.size < whole; turns++) {
@@ -38,14 +44,23 @@ async function pausedAfter(first: string, whole: number, rest: string): Promise<
   const known = backend.jobs.size;
   goOn();
   const { body } = await answer;
-  return { known, said: body.trimEnd().split("\n").map((line) => JSON.parse(line) as Said) };
+  return {
+    known,
+    said: body
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line) as Said),
+  };
 }
 
 test("who waits for an answer in the midst of a list gets it", async () => {
   const count = limits.bulkChunkLinesMax;
   const { known, said } = await pausedAfter(lines(count), 0, lines(count, count));
   assert.equal(known, count);
-  assert.deepEqual(said.map(({ cursor }) => cursor), [count, 2 * count, 2 * count].map(String));
+  assert.deepEqual(
+    said.map(({ cursor }) => cursor),
+    [count, 2 * count, 2 * count].map(String),
+  );
   assert.equal(said.at(-1)?.done, true);
 });
 

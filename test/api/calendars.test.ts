@@ -12,9 +12,14 @@ test("a calendar is set whole, listed with its next holidays, and deleted", asyn
   const dates = [{ date: "2027-01-01", name: "New Year" }, ...christmas];
   const set = await ask(api, "PUT", path, { dates, weekend: ["SUN", "SAT"] });
   const whole = {
-    name: "de-by", weekend: ["SUN", "SAT"],
-    dates: [{ date: "2026-12-25", name: "Christmas, Closed" }, { date: "2027-01-01", name: "New Year" }],
-    updated_at: "1970-01-01T00:00:00.000Z", updated_by: "admin",
+    name: "de-by",
+    weekend: ["SUN", "SAT"],
+    dates: [
+      { date: "2026-12-25", name: "Christmas, Closed" },
+      { date: "2027-01-01", name: "New Year" },
+    ],
+    updated_at: "1970-01-01T00:00:00.000Z",
+    updated_by: "admin",
   };
   assert.deepEqual([set.statusCode, set.json()], [200, whole]);
   assert.deepEqual((await ask(api, "GET", path)).json(), whole);

@@ -7,8 +7,15 @@ import { ask, face } from "./harness.ts";
 test("known words in other letters, and null for what may be left out", async () => {
   const { api } = await face();
   const body = {
-    job_id: "a", job_type: "noop", priority: "HIGH", overlap: " Allow ", delivery: "At-Least-Once", description: null, labels: null,
-    retry: { backoff: "Fixed", max_delay: null }, schedule_time: null,
+    job_id: "a",
+    job_type: "noop",
+    priority: "HIGH",
+    overlap: " Allow ",
+    delivery: "At-Least-Once",
+    description: null,
+    labels: null,
+    retry: { backoff: "Fixed", max_delay: null },
+    schedule_time: null,
     schedule: { cron: "0 9 * * *", timezone: null, dst: { gap: "SKIP" } },
     payload: { kept: null },
   };

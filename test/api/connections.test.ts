@@ -3,8 +3,7 @@
 
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
-import { connect } from "node:net";
-import type { Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { test } from "node:test";
 import { boundConnections, decideUpgrades } from "../../src/net/connections.ts";
 import { limits } from "../../src/limits.ts";
@@ -48,8 +47,14 @@ test("when there is no room, the oldest connection without a good credential mak
   const spoke = Array.from({ length: limits.connectionsMax - 2 }, () => server.connect("10.0.0.1", true));
   const silent = [server.connect("10.0.0.2", false), server.connect("10.0.0.3", false)];
   const next = [server.connect("10.0.0.4", true), server.connect("10.0.0.4", true), server.connect("10.0.0.4", true)];
-  assert.deepEqual(silent.map(({ destroyed }) => destroyed), [true, true]);
-  assert.deepEqual(next.map(({ destroyed }) => destroyed), [false, false, true]);
+  assert.deepEqual(
+    silent.map(({ destroyed }) => destroyed),
+    [true, true],
+  );
+  assert.deepEqual(
+    next.map(({ destroyed }) => destroyed),
+    [false, false, true],
+  );
   assert.equal(ended(spoke), 0);
   await undefined;
   spoke[0]?.destroy();
@@ -108,7 +113,9 @@ test("a thousand connections without a good credential shut out nobody who has o
   const { hostname, port } = new URL(await api.listen());
   const sockets: Socket[] = [];
   const begin = async (text: string): Promise<Socket> => {
-    const socket = connect(Number(port), hostname).on("error", () => undefined).resume();
+    const socket = connect(Number(port), hostname)
+      .on("error", () => undefined)
+      .resume();
     sockets.push(socket);
     await once(socket, "connect");
     socket.write(`GET /api/v1/jobs HTTP/1.1\r\nHost: a\r\n${text}`);
@@ -124,7 +131,11 @@ test("a thousand connections without a good credential shut out nobody who has o
   while (sockets.length < limits.connectionsMax) await once(await begin("\r\n"), "data");
   const request = `GET /api/v1/jobs HTTP/1.1\r\nHost: a\r\n${authorized}Connection: close\r\n\r\n`;
   assert.match(await answerTo(`http://${hostname}:${port}`, request), /^HTTP\/1.1 200 /);
-  assert.equal(callers.some(({ readableEnded, destroyed }) => readableEnded || destroyed), false, "they are kept for their next request");
+  assert.equal(
+    callers.some(({ readableEnded, destroyed }) => readableEnded || destroyed),
+    false,
+    "they are kept for their next request",
+  );
   for (const socket of sockets) socket.destroy();
 });
 

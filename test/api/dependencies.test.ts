@@ -5,8 +5,7 @@ import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { limits } from "../../src/limits.ts";
 import type { DeadLetterView } from "../../src/jobs/views.ts";
-import { ask, face, NOW_MS } from "./harness.ts";
-import type { Face, Method } from "./harness.ts";
+import { ask, face, NOW_MS, type Face, type Method } from "./harness.ts";
 
 const AT = new Date(NOW_MS).toISOString();
 
@@ -24,10 +23,21 @@ test("a job that runs after others says so, and waits", async () => {
   const own = await face();
   assert.equal((await asked(own, "POST", "/jobs", { ...load, keep_result: true })).status, 201);
   const { status, depends_on, keep_result, overlap, schedule_time, schedule, schedule_text } = (await asked(own, "GET", "/jobs/load")).body;
-  assert.deepEqual({ status, depends_on, keep_result, overlap, schedule_time, schedule, schedule_text }, {
-    status: "waiting", depends_on: [{ job_id: "extract", on: "success" }, { job_id: "cleanup", on: "completion" }], keep_result: true,
-    overlap: "queue", schedule_time: null, schedule: null, schedule_text: "After extract and cleanup",
-  });
+  assert.deepEqual(
+    { status, depends_on, keep_result, overlap, schedule_time, schedule, schedule_text },
+    {
+      status: "waiting",
+      depends_on: [
+        { job_id: "extract", on: "success" },
+        { job_id: "cleanup", on: "completion" },
+      ],
+      keep_result: true,
+      overlap: "queue",
+      schedule_time: null,
+      schedule: null,
+      schedule_text: "After extract and cleanup",
+    },
+  );
 });
 
 test("what the cluster finds wrong with the jobs before one is told as a fault of that field", async () => {
@@ -66,7 +76,10 @@ test("an alert is changed in parts, as other objects are", async () => {
   const changes: readonly (readonly [object, object])[] = [
     [{ at_most_every: "PT1H" }, { ...page.alert, at_most_every: "PT1H" }],
     [{ match: { namespace: "prod" } }, { ...page.alert, match: { namespace: "prod", job_id: "etl-*" }, at_most_every: "PT1H" }],
-    [{ match: { job_id: null }, at_most_every: null }, { ...page.alert, match: { namespace: "prod" }, at_most_every: "PT5M" }],
+    [
+      { match: { job_id: null }, at_most_every: null },
+      { ...page.alert, match: { namespace: "prod" }, at_most_every: "PT5M" },
+    ],
     [{ on: ["missed"] }, { on: ["missed"], match: { namespace: "prod" }, at_most_every: "PT5M" }],
     [{ match: null }, { on: ["missed"], match: {}, at_most_every: "PT5M" }],
   ];
@@ -95,7 +108,11 @@ test("a job is deleted with those that run after it when that is asked for, in a
   const said = await asked(own, "DELETE", "/jobs/load?dependants=cancel", undefined, { "idempotency-key": "k" });
   assert.deepEqual(said, { status: 200, body: { status: "cancelled", job_id: "load" } });
   const steps = own.backend.changes.slice(1).map(({ change, origin }) => [change.kind === "cancel" && change.dependants, origin.key]);
-  assert.deepEqual(steps, [["cancel", "k"], ["cancel", "k#1"], ["cancel", "k#2"]]);
+  assert.deepEqual(steps, [
+    ["cancel", "k"],
+    ["cancel", "k#1"],
+    ["cancel", "k#2"],
+  ]);
 });
 
 test("the graph of a job is shown with what is met in it", async () => {
@@ -121,8 +138,17 @@ test("the graph of a job is shown with what is met in it", async () => {
 
 function letter(jobId: string): DeadLetterView {
   return {
-    jobId, executionId: `fake-${jobId}`, jobType: "noop", namespace: "default", status: "failed", error: "no such host", attempts: 3,
-    scheduledAtMs: NOW_MS, endedAtMs: NOW_MS, failures: 2, sinceMs: NOW_MS,
+    jobId,
+    executionId: `fake-${jobId}`,
+    jobType: "noop",
+    namespace: "default",
+    status: "failed",
+    error: "no such host",
+    attempts: 3,
+    scheduledAtMs: NOW_MS,
+    endedAtMs: NOW_MS,
+    failures: 2,
+    sinceMs: NOW_MS,
   };
 }
 
@@ -142,12 +168,26 @@ test("dead letters are listed and counted with what is needed to decide", async 
   own.backend.failures = [{ error: "no such host", count: 3, newestAtMs: NOW_MS, jobs: ["j0"] }];
   const answer = await ask(own.api, "GET", "/api/v1/dead-letters?limit=1&error=HOST&namespace=default&prefix=j");
   assert.deepEqual([answer.headers["pawl-total"], /cursor=1/.test(String(answer.headers["link"]))], ["3", true]);
-  assert.deepEqual(answer.json(), [{
-    job_id: "j0", execution_id: null, job_type: "noop", namespace: "default", status: "failed", error: "no such host", attempts: 3,
-    scheduled_at: AT, ended_at: AT, failures: 2, failing_since: AT,
-  }]);
+  assert.deepEqual(answer.json(), [
+    {
+      job_id: "j0",
+      execution_id: null,
+      job_type: "noop",
+      namespace: "default",
+      status: "failed",
+      error: "no such host",
+      attempts: 3,
+      scheduled_at: AT,
+      ended_at: AT,
+      failures: 2,
+      failing_since: AT,
+    },
+  ]);
   assert.deepEqual(own.backend.queries.at(-1)?.query, {
-    kind: "dead_letters", filter: { namespace: "default", error: "HOST", prefix: "j" }, limit: 1, cursor: undefined,
+    kind: "dead_letters",
+    filter: { namespace: "default", error: "HOST", prefix: "j" },
+    limit: 1,
+    cursor: undefined,
   });
   const { body } = await asked(own, "GET", "/dead-letters/errors");
   assert.deepEqual(body, { count: 3, errors: [{ error: "no such host", count: 3, newest_at: AT, jobs: ["j0"] }] });
@@ -206,10 +246,20 @@ test("an alert is muted for a while, tried, and listed with how it fares", async
   const until = new Date(NOW_MS + 3_600_000).toISOString();
   const muted = (time: string | null): Promise<Said> => asked(own, "POST", "/alerts/page/mute", { for: time });
   assert.deepEqual((await muted("PT1H")).body, { status: "muted", job_id: "page", muted_until: until });
-  assert.deepEqual((await asked(own, "GET", "/alerts")).body, [{
-    job_id: "page", job_type: "noop", ...page.alert, at_most_every: "PT5M", paused: false, pending: 0, next_at: null, told_at: null,
-    muted_until: until, error: null,
-  }]);
+  assert.deepEqual((await asked(own, "GET", "/alerts")).body, [
+    {
+      job_id: "page",
+      job_type: "noop",
+      ...page.alert,
+      at_most_every: "PT5M",
+      paused: false,
+      pending: 0,
+      next_at: null,
+      told_at: null,
+      muted_until: until,
+      error: null,
+    },
+  ]);
   assert.deepEqual((await muted(null)).body, { status: "muted", job_id: "page", muted_until: null });
   assert.equal((await muted("P31D")).status, 422);
   assert.deepEqual((await asked(own, "POST", "/alerts/page/test")).body, { status: "triggered", job_id: "page", execution_id: "fake-1" });
@@ -221,29 +271,50 @@ test("an alert is listed with what is stuck, what was late and what was dropped"
   const own = await face();
   await asked(own, "POST", "/jobs", page);
   own.backend.delivery = {
-    error: "HTTP 503", undelivered: { count: 2, sinceMs: NOW_MS, nextAttemptAtMs: NOW_MS }, late: { atMs: NOW_MS, waitedMs: 7 }, dropped: 3,
+    error: "HTTP 503",
+    undelivered: { count: 2, sinceMs: NOW_MS, nextAttemptAtMs: NOW_MS },
+    late: { atMs: NOW_MS, waitedMs: 7 },
+    dropped: 3,
   };
   const { error, undelivered, late, dropped } = (await asked(own, "GET", "/alerts")).body[0] as Record<string, unknown>;
-  assert.deepEqual({ error, undelivered, late, dropped }, {
-    error: "HTTP 503", undelivered: { count: 2, since: AT, next_attempt_at: AT },
-    late: { delivered_at: AT, waited_ms: 7, error: null }, dropped: 3,
-  });
+  assert.deepEqual(
+    { error, undelivered, late, dropped },
+    {
+      error: "HTTP 503",
+      undelivered: { count: 2, since: AT, next_attempt_at: AT },
+      late: { delivered_at: AT, waited_ms: 7, error: null },
+      dropped: 3,
+    },
+  );
 });
 
 test("what few executions have is told with them", async () => {
   const own = await face();
   own.backend.executions.set("fake-1", {
-    executionId: "fake-1", jobId: "load", jobType: "noop", kind: "redrive", scheduledAtMs: NOW_MS, status: "completed", attempt: 1,
-    redriveOf: "fake-0", upstream: [{ jobId: "extract", executionId: "fake-9", status: "completed", result: '{"rows":3}' }],
+    executionId: "fake-1",
+    jobId: "load",
+    jobType: "noop",
+    kind: "redrive",
+    scheduledAtMs: NOW_MS,
+    status: "completed",
+    attempt: 1,
+    redriveOf: "fake-0",
+    upstream: [{ jobId: "extract", executionId: "fake-9", status: "completed", result: '{"rows":3}' }],
     news: { events: [{ event: "failed", atMs: NOW_MS, jobId: "a", text: "no such host" }], more: 2 },
-    result: "[1]", aside: { atMs: NOW_MS, by: "admin", reason: "known" },
+    result: "[1]",
+    aside: { atMs: NOW_MS, by: "admin", reason: "known" },
   });
   const { body } = await asked(own, "GET", "/executions/fake-1");
   const { kind, redrive_of, upstream, news, result, put_aside } = body;
-  assert.deepEqual({ kind, redrive_of, upstream, news, result, put_aside }, {
-    kind: "redrive", redrive_of: "fake-0",
-    upstream: [{ job_id: "extract", execution_id: "fake-9", status: "completed", result: { rows: 3 } }],
-    news: { events: [{ event: "failed", at: AT, job_id: "a", text: "no such host" }], more: 2 },
-    result: [1], put_aside: { by: "admin", at: AT, reason: "known" },
-  });
+  assert.deepEqual(
+    { kind, redrive_of, upstream, news, result, put_aside },
+    {
+      kind: "redrive",
+      redrive_of: "fake-0",
+      upstream: [{ job_id: "extract", execution_id: "fake-9", status: "completed", result: { rows: 3 } }],
+      news: { events: [{ event: "failed", at: AT, job_id: "a", text: "no such host" }], more: 2 },
+      result: [1],
+      put_aside: { by: "admin", at: AT, reason: "known" },
+    },
+  );
 });

@@ -6,23 +6,39 @@ import fc from "../support/fc.ts";
 import { upstreamsFirst } from "../../src/client/dependency-order.ts";
 
 type Item = { readonly id: string; readonly after: readonly string[] };
-const ordered = (items: readonly Item[]): string[] => upstreamsFirst(items, ({ id }) => id, ({ after }) => after).map(({ id }) => id);
+const ordered = (items: readonly Item[]): string[] =>
+  upstreamsFirst(
+    items,
+    ({ id }) => id,
+    ({ after }) => after,
+  ).map(({ id }) => id);
 
 test("each job comes behind those that it runs after, and all are there", () => {
   const graph = fc.array(fc.array(fc.nat(30), { maxLength: 4 }), { maxLength: 30 }).chain((lists) => {
     const items = lists.map((list, at) => ({ id: `${at}`, after: list.filter((other) => other < at).map(String) }));
     return fc.shuffledSubarray(items, { minLength: items.length });
   });
-  fc.assert(fc.property(graph, (items) => {
-    const places = new Map(ordered(items).map((id, at) => [id, at]));
-    assert.equal(places.size, items.length);
-    for (const { id, after } of items) for (const other of after) assert.ok((places.get(other) ?? 0) < (places.get(id) ?? 0));
-  }));
+  fc.assert(
+    fc.property(graph, (items) => {
+      const places = new Map(ordered(items).map((id, at) => [id, at]));
+      assert.equal(places.size, items.length);
+      for (const { id, after } of items) for (const other of after) assert.ok((places.get(other) ?? 0) < (places.get(id) ?? 0));
+    }),
+  );
 });
 
 test("what is in order stays as it is; a long chain and a circle end", () => {
   const chain = Array.from({ length: 100_000 }, (_, at) => ({ id: `${at}`, after: [`${at - 1}`] }));
-  assert.deepEqual(ordered(chain), chain.map(({ id }) => id));
+  assert.deepEqual(
+    ordered(chain),
+    chain.map(({ id }) => id),
+  );
   assert.equal(ordered([...chain].reverse())[0], "0");
-  assert.deepEqual(ordered([{ id: "a", after: ["b"] }, { id: "b", after: ["a"] }]).sort(), ["a", "b"]);
+  assert.deepEqual(
+    ordered([
+      { id: "a", after: ["b"] },
+      { id: "b", after: ["a"] },
+    ]).sort(),
+    ["a", "b"],
+  );
 });

@@ -2,20 +2,24 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { typedJob } from "../../src/cli/jobbody.ts";
-import type { JobFlags } from "../../src/cli/jobbody.ts";
+import { typedJob, type JobFlags } from "../../src/cli/jobbody.ts";
 import type { Client, NewJob } from "../../src/client/index.ts";
-import { simulate } from "../../src/testing/index.ts";
-import type { SimulateOptions } from "../../src/testing/index.ts";
+import { simulate, type SimulateOptions } from "../../src/testing/index.ts";
 
 const rotate: NewJob = {
-  job_id: "rotate", job_type: "work", schedule: { cron: "0 * * * *" }, every_node: true, retry: { max_attempts: 1 },
+  job_id: "rotate",
+  job_type: "work",
+  schedule: { cron: "0 * * * *" },
+  every_node: true,
+  retry: { max_attempts: 1 },
 };
 
 /** Three nodes for two and a half hours. The work fails on node-2. */
 function play(jobs: SimulateOptions["jobs"], told: string[] = []): ReturnType<typeof simulate> {
   return simulate({
-    from: "2026-03-02T00:10:00Z", for: "PT2H30M", jobs,
+    from: "2026-03-02T00:10:00Z",
+    for: "PT2H30M",
+    jobs,
     handlers: {
       work: ({ jobId }) => assert.notEqual(jobId.split("@")[1], "node-2", "disk full"),
       page: ({ news }) => void told.push(...(news?.events ?? []).map((event) => `${event.jobId}`)),
@@ -37,21 +41,36 @@ test("the parent sums up its copies in get, ls and why, and an alert that names 
   assert.deepEqual([copies?.text, copies?.completed, copies?.total, next], ["2 of 3, node-2 failed", 2, 3, "2026-03-02T03:00:00.000Z"]);
   assert.deepEqual(copies?.nodes?.[1], { node_id: "node-2", job_id: "rotate@node-2", status: "failed" });
   const listed = await all(client.jobs.list({ prefix: "rotate" }));
-  assert.deepEqual(listed.map((job) => job.copies?.text ?? job.copy_of), [copies?.text, "rotate", "rotate", "rotate"]);
+  assert.deepEqual(
+    listed.map((job) => job.copies?.text ?? job.copy_of),
+    [copies?.text, "rotate", "rotate", "rotate"],
+  );
   assert.match((await client.jobs.why("rotate")).text, /next run is at 03:00.* On its nodes: 2 of 3, node-2 failed\.$/);
   const then = await client.jobs.why("rotate", { at: "01:00" });
   assert.match(then.text, /^It completed on 2 of 3 nodes\. node-2: It ran.* failed: .*disk full/);
   assert.equal((await client.jobs.why("rotate", { at: "01:30" })).code, "not_due");
   assert.deepEqual(told, ["rotate@node-2", "rotate@node-2"]);
   const runs = await all(client.executions.list({ job_id: "rotate@node-3" }));
-  assert.deepEqual(runs.map(({ node_id: node }) => node), ["node-3", "node-3"]);
+  assert.deepEqual(
+    runs.map(({ node_id: node }) => node),
+    ["node-3", "node-3"],
+  );
 });
 
 test("an export has the parents only, and makes the same jobs again", async () => {
   const long = "j".repeat(128);
-  const first = await play([{ ...rotate, job_id: long }, { job_id: "warm", job_type: "work", schedule: { at_boot: true } }]);
+  const first = await play([
+    { ...rotate, job_id: long },
+    { job_id: "warm", job_type: "work", schedule: { at_boot: true } },
+  ]);
   const exported = await all(first.client.jobs.export());
-  assert.deepEqual(exported.map((job) => [job.job_id, job.every_node]), [[long, true], ["warm", true]]);
+  assert.deepEqual(
+    exported.map((job) => [job.job_id, job.every_node]),
+    [
+      [long, true],
+      ["warm", true],
+    ],
+  );
   const second = await play(exported);
   assert.deepEqual(await all(second.client.jobs.export()), exported);
   assert.equal((await second.client.jobs.get(`${long}@node-1`)).copy_of, long);
@@ -84,7 +103,8 @@ test("what can't be combined with running on every node is refused", async () =>
 test("an operation on many jobs reaches each copy once, through its parent", async () => {
   let operations: Client["operations"] | undefined;
   const run = await simulate({
-    from: "2026-03-02T00:10:00Z", for: "PT10M",
+    from: "2026-03-02T00:10:00Z",
+    for: "PT10M",
     handlers: {
       work: () => undefined,
       operate: async () => void (await operations?.begin({ action: "trigger", select: { prefix: "rotate" } })),
@@ -103,7 +123,8 @@ test("--node is short for a tag, and --at-boot is a schedule", async () => {
     return (await typedJob(flags, { argv: [], nowMs: 0, readInput: () => Promise.resolve(new Uint8Array()) })).fields;
   };
   assert.deepEqual(await typed({ node: ["web1"], tag: ["gpu"], atBoot: true }), {
-    schedule: { at_boot: true }, placement: { tags: ["gpu", "node:web1"], mode: "all" },
+    schedule: { at_boot: true },
+    placement: { tags: ["gpu", "node:web1"], mode: "all" },
   });
   assert.deepEqual(await typed({ node: ["a,b"] }), { placement: { tags: ["node:a", "node:b"], mode: "any" } });
   await assert.rejects(typed({ node: ["a", "b"], tag: ["gpu"] }), /not with several/);

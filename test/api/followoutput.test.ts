@@ -7,9 +7,9 @@ import type { ExecutionView } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import fc from "../support/fc.ts";
-import { ask, face, NOW_MS, TOKEN } from "./harness.ts";
-import type { Face } from "./harness.ts";
+import { ask, face, NOW_MS, TOKEN, type Face } from "./harness.ts";
 
+// oxfmt-ignore
 const execution: ExecutionView = {
   executionId: "c-1", jobId: "a", jobType: "shell", kind: "scheduled", scheduledAtMs: NOW_MS, status: "running", attempt: 1, nodeId: "n2",
 };
@@ -71,7 +71,10 @@ async function following({ api, system }: Face): Promise<{ next: () => Promise<s
     const text = reader.next();
     // The step comes when the one before is through.
     let isThere = false;
-    void text.then(() => (isThere = true), () => (isThere = true));
+    void text.then(
+      () => (isThere = true),
+      () => (isThere = true),
+    );
     while (!isThere) {
       await new Promise((resolve) => setImmediate(resolve));
       system.advance(limits.followStepMs);

@@ -1,19 +1,23 @@
 // The routes of the inbox and `pawl inbox`, on a node that has one and on a node that doesn't.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { Value } from "typebox/value";
 import { listedMails, wholeMail } from "../../src/api/routes/inbox.ts";
 import type { System } from "../../src/system.ts";
 import { Inbox } from "../../src/worker/email/inbox.ts";
-import { folder, ranWith, stillSystem } from "../cli/helpers.ts";
-import type { Ran, RunOptions } from "../cli/helpers.ts";
+import { folder, ranWith, stillSystem, type Ran, type RunOptions } from "../cli/helpers.ts";
 import { TOKEN, ask, face } from "./harness.ts";
 
 const mail = {
-  received_at: "2026-11-21T09:30:00.000Z", job_id: "ops", execution_id: "c-1", from: "pawl@localhost", to: ["a@example.com"],
-  subject: "first", text: "one\ntwo\n", truncated: false,
+  received_at: "2026-11-21T09:30:00.000Z",
+  job_id: "ops",
+  execution_id: "c-1",
+  from: "pawl@localhost",
+  to: ["a@example.com"],
+  subject: "first",
+  text: "one\ntwo\n",
+  truncated: false,
 };
 
 async function commandLine(t: TestContext, inbox?: Inbox): Promise<(line: string, options?: RunOptions) => Promise<Ran>> {
@@ -55,7 +59,10 @@ test("the API lists and returns mails as its document says, and only with a toke
 
 test("a node without an inbox has no such routes, and the command says where there is one", async (t) => {
   const { api } = await face();
-  assert.deepEqual(api.routes.filter(({ path }) => path.includes("inbox")), []);
+  assert.deepEqual(
+    api.routes.filter(({ path }) => path.includes("inbox")),
+    [],
+  );
   assert.equal("inbox" in (await ask(api, "GET", "/api/v1/auth/me")).json<object>(), false);
   const { code, stderr } = await (await commandLine(t))("inbox latest --wait 1h");
   assert.deepEqual([code, stderr], [4, "pawl: this cluster has no inbox; `pawl dev` has one, unless PAWL_EMAIL_URL is set\n"]);

@@ -15,11 +15,12 @@ test("the place is named, and what to write there", () => {
     ['{"a": True}', ' at character 7, "True}": write true, false or null'],
     ['{"a": 007}', ' at character 7, "007}": expected a number like 0.5 or 12'],
     ['{"a" 1}', ' at character 6, "1}": a colon is missing before it'],
-    ['{\u201ca\u201d: 1}', ' at character 2, "\u201ca\u201d: 1}": use a straight " instead of a curly quote'],
+    ["{\u201ca\u201d: 1}", ' at character 2, "\u201ca\u201d: 1}": use a straight " instead of a curly quote'],
     ['{"a": "x}', ' at character 7, "\\"x}": this string has no closing quote, or an unescaped line break or backslash'],
     ["// x\n{}", ' at character 1, "// x\\n{}": JSON has no comments'],
     ["{} {}", ' at character 4, "{}": unexpected text after the end'],
-    ['{"a": [1', ": it ends early, with an unclosed bracket"], ["\n", ": it is empty"],
+    ['{"a": [1', ": it ends early, with an unclosed bracket"],
+    ["\n", ": it is empty"],
   ];
   for (const [text, said] of cases) assert.equal(mistakeIn(text), said, text);
 });
@@ -27,13 +28,16 @@ test("the place is named, and what to write there", () => {
 test("a text that the parser takes has no mistake, and one that it refuses has", () => {
   const parts = ["{", "}", "[", "]", ",", ":", '"a"', "1", "-0.5e3", "true", " ", "\n", '"\\u00e4"', "x", "01"];
   const pieces = fc.array(fc.constantFrom(...parts), { maxLength: 12 }).map((some) => some.join(""));
-  fc.assert(fc.property(fc.oneof(pieces, fc.json()), (text) => {
-    let isJson = true;
-    try {
-      JSON.parse(text);
-    } catch {
-      isJson = false;
-    }
-    assert.equal(mistakeIn(text) === "", isJson, text);
-  }), { numRuns: 3_000 });
+  fc.assert(
+    fc.property(fc.oneof(pieces, fc.json()), (text) => {
+      let isJson = true;
+      try {
+        JSON.parse(text);
+      } catch {
+        isJson = false;
+      }
+      assert.equal(mistakeIn(text) === "", isJson, text);
+    }),
+    { numRuns: 3_000 },
+  );
 });

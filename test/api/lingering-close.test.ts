@@ -2,13 +2,10 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect } from "node:net";
-import type { Socket } from "node:net";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { connect, type Socket } from "node:net";
+import { test, type TestContext } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { TOKEN, face } from "./harness.ts";
-import type { TestSystem } from "./harness.ts";
+import { TOKEN, face, type TestSystem } from "./harness.ts";
 
 const PIECE = Buffer.alloc(2 ** 20, " ");
 
@@ -32,7 +29,11 @@ async function sent(socket: Socket, bytes: number): Promise<number> {
   return count;
 }
 
-for (const [status, headers] of [[413, `Authorization: Bearer ${TOKEN}`], [401, "Connection: close"], [401, "Accept: */*"]] as const) {
+for (const [status, headers] of [
+  [413, `Authorization: Bearer ${TOKEN}`],
+  [401, "Connection: close"],
+  [401, "Accept: */*"],
+] as const) {
   test(`after a ${status} (${headers.split(":", 1)[0]}) the body is dropped, up to a size and a time`, async (t) => {
     const { lingerMaxBytes: max } = limits;
     const large = await refused(t, headers, max / 2);

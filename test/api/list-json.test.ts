@@ -13,7 +13,10 @@ test("lists of any length, a few items in a turn", async () => {
     };
     const items = Array.from({ length }, (_, i) => i);
     const { body } = await writeList(items, (item) => ({ item, name: `ü,${item}` }), { soon });
-    assert.deepEqual(JSON.parse(String(body)), items.map((item) => ({ item, name: `ü,${item}` })));
+    assert.deepEqual(
+      JSON.parse(String(body)),
+      items.map((item) => ({ item, name: `ü,${item}` })),
+    );
     assert.equal(turns, Math.max(1, Math.ceil(length / 16)));
   }
 });

@@ -3,14 +3,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { connect } from "node:net";
-import type { AddressInfo } from "node:net";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { connect, type AddressInfo } from "node:net";
+import { test, type TestContext } from "node:test";
 import { pino } from "pino";
 import { generate } from "selfsigned";
-import { createApi } from "../../src/api/server.ts";
-import type { Api } from "../../src/api/server.ts";
+import { createApi, type Api } from "../../src/api/server.ts";
 import type { CompanySettings } from "../../src/base/oidc.ts";
 import { limits } from "../../src/limits.ts";
 import { until } from "../support/processes.ts";
@@ -19,7 +16,10 @@ import { FakeBackend } from "./fakebackend.ts";
 import { TOKEN, TestSystem, ask } from "./harness.ts";
 
 type Answer = {
-  readonly status: number; readonly body: Record<string, string>; readonly cookies: readonly string[]; readonly cookie: string;
+  readonly status: number;
+  readonly body: Record<string, string>;
+  readonly cookies: readonly string[];
+  readonly cookie: string;
 };
 type Headers = Record<string, string>;
 
@@ -37,8 +37,17 @@ class Site {
 
   async open(changes: Partial<CompanySettings> = {}): Promise<void> {
     const login = {
-      issuer: this.provider.issuer, clientId: "pawl", clientSecret: CLIENT_SECRET, dashboardUrl: DASHBOARD, sessionMaxMs: HOUR_MS,
-      groupsClaim: "groups", nameClaim: undefined, scopes: undefined, proxy: undefined, ca: undefined, ...changes,
+      issuer: this.provider.issuer,
+      clientId: "pawl",
+      clientSecret: CLIENT_SECRET,
+      dashboardUrl: DASHBOARD,
+      sessionMaxMs: HOUR_MS,
+      groupsClaim: "groups",
+      nameClaim: undefined,
+      scopes: undefined,
+      proxy: undefined,
+      ca: undefined,
+      ...changes,
     };
     const logger = pino({ level: "trace" }, { write: (line) => void (this.written += line) });
     const listen = { host: "127.0.0.1", port: 0 };
@@ -217,7 +226,10 @@ test("the way back stays on this site, and abandoned logins don't pile up", asyn
     assert.equal((await at.logIn({ back })).body["back"], "/");
   }
   const cookie = Array.from({ length: limits.companyPendingCookiesMax }, (_, i) => `__Host-pawl-login-${i}=x`).join("; ");
-  assert.deepEqual((await at.begin({}, { cookie })).cookies.slice(1).map((each) => each.split("=", 1)[0]), ["__Host-pawl-login-0"]);
+  assert.deepEqual(
+    (await at.begin({}, { cookie })).cookies.slice(1).map((each) => each.split("=", 1)[0]),
+    ["__Host-pawl-login-0"],
+  );
   refused(await at.logIn({ silent: true }), 401, /login_required/);
 });
 
@@ -274,7 +286,11 @@ test("a login by code can have a client of its own, and follows the dialects of 
   };
   const { url = "", user_code: code = "", pending } = (await at.begin({ flow: "device" })).body;
   const poll = async (): Promise<Answer["body"]> => (await at.ask("POST /auth/company/finish", { pending })).body;
-  const replies = [[429, "slow_down", "slow_down"], [403, "slow_down", "slow_down"], [428, "authorization_pending", "pending"]] as const;
+  const replies = [
+    [429, "slow_down", "slow_down"],
+    [403, "slow_down", "slow_down"],
+    [428, "authorization_pending", "pending"],
+  ] as const;
   for (const [status, error, meant] of replies) {
     provider.canned.set("/token", [status, { error }]);
     assert.deepEqual(await poll(), { status: meant });
@@ -381,7 +397,10 @@ test("a provider with a private CA is reached through a proxy", async (t) => {
     logins.push(request.headers["proxy-authorization"]);
     const onward = connect(Number(new URL(at.provider.issuer).port), "127.0.0.1");
     socket.write("HTTP/1.1 200 OK\r\n\r\n");
-    socket.on("error", () => onward.destroy()).pipe(onward.on("error", () => socket.destroy())).pipe(socket);
+    socket
+      .on("error", () => onward.destroy())
+      .pipe(onward.on("error", () => socket.destroy()))
+      .pipe(socket);
   });
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   t.after(() => proxy.close());

@@ -34,7 +34,10 @@ test("each named schema is used, and what is named stands nowhere else", async (
   const unused = Object.keys(components.schemas).filter((name) => !text.includes(`"#/components/schemas/${name}"`));
   assert.deepEqual(unused, []);
   const inline = Object.entries(paths).filter(([, methods]) => JSON.stringify(methods).includes('"scheduled_at":'));
-  assert.deepEqual(inline.map(([path]) => path), []);
+  assert.deepEqual(
+    inline.map(([path]) => path),
+    [],
+  );
 });
 
 test("it names the values that are accepted", async () => {
@@ -77,7 +80,10 @@ test("headers that a caller needs are told", async () => {
     (paths[path]?.[method]?.parameters ?? []).filter((each) => each.in === "header").map(({ name }) => name);
   assert.ok(headers("/api/v1/jobs", "post").includes("Idempotency-Key"));
   assert.ok(!headers("/api/v1/jobs", "get").includes("Idempotency-Key"));
-  assert.deepEqual(headers("/api/v1/jobs/{job_id}", "put").filter((name) => name === "If-Match"), ["If-Match"]);
+  assert.deepEqual(
+    headers("/api/v1/jobs/{job_id}", "put").filter((name) => name === "If-Match"),
+    ["If-Match"],
+  );
   assert.deepEqual(headers("/api/v1/events", "get"), ["Last-Event-ID"]);
   const answered = paths["/api/v1/jobs"]?.["get"]?.responses["200"]?.headers ?? {};
   assert.deepEqual(Object.keys(answered), ["Link", "Pawl-Staleness-Ms"]);

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ask, face } from "./harness.ts";
-import type { Face, Method } from "./harness.ts";
+import { ask, face, type Face, type Method } from "./harness.ts";
 
 type Said = { readonly status: number; readonly body: Record<string, unknown> };
 
@@ -17,13 +16,33 @@ test("an operation is begun with what it selects, and answers for itself until i
   const select = { namespace: "prod", labels: { team: "a" }, status: "scheduled", job_type: "http" };
   const begun = await asked(own, "POST", "", { action: "pause", select, rate: 1_000 });
   const { operation_id: id, ...told } = begun.body;
-  assert.deepEqual([begun.status, told], [202, {
-    action: "pause", select, dry_run: false, rate: 1_000, status: "running", reason: null, began_by: "admin",
-    began_at: "1970-01-01T00:00:00.001Z", ended_at: null, done: 0, refused: 0, left: 0, refusals: [],
-  }]);
+  assert.deepEqual(
+    [begun.status, told],
+    [
+      202,
+      {
+        action: "pause",
+        select,
+        dry_run: false,
+        rate: 1_000,
+        status: "running",
+        reason: null,
+        began_by: "admin",
+        began_at: "1970-01-01T00:00:00.001Z",
+        ended_at: null,
+        done: 0,
+        refused: 0,
+        left: 0,
+        refusals: [],
+      },
+    ],
+  );
   const [change] = own.backend.changes;
   assert.deepEqual(change?.change.kind === "operate" && change.change.select, {
-    namespace: "prod", labels: { team: "a" }, status: "scheduled", jobType: "http",
+    namespace: "prod",
+    labels: { team: "a" },
+    status: "scheduled",
+    jobType: "http",
   });
   assert.deepEqual((await asked(own, "GET", "")).body, [begun.body]);
   assert.deepEqual(await asked(own, "GET", `/${String(id)}`), { status: 200, body: begun.body });

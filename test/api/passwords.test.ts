@@ -10,7 +10,10 @@ const IDLE = "5";
 /** The scheduling classes of the threads that hash, as Linux tells them. */
 function classes(): string[] {
   const stats = readdirSync("/proc/self/task").map((thread) => readFileSync(`/proc/self/task/${thread}/stat`, "utf8"));
-  return stats.filter((stat) => stat.includes("(pawl-passwords)")).map((stat) => stat.split(") ")[1]?.split(" ")[38] ?? "").sort();
+  return stats
+    .filter((stat) => stat.includes("(pawl-passwords)"))
+    .map((stat) => stat.split(") ")[1]?.split(" ")[38] ?? "")
+    .sort();
 }
 
 test("a password that comes alone is worked out soon, those that come while it is only with what other work leaves (S4)", async (t) => {

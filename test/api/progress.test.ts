@@ -31,7 +31,14 @@ test("an execution shows how far it has got", async () => {
   const { api, backend } = await face();
   const checkpoint = { token: 7, atMs: 2_000, text: '{"row":5}' };
   backend.executions.set("c-1", {
-    executionId: "c-1", jobId: "a", jobType: "http", kind: "scheduled", scheduledAtMs: 1_000, status: "running", attempt: 2, checkpoint,
+    executionId: "c-1",
+    jobId: "a",
+    jobType: "http",
+    kind: "scheduled",
+    scheduledAtMs: 1_000,
+    status: "running",
+    attempt: 2,
+    checkpoint,
   });
   const shown = (await ask(api, "GET", "/api/v1/executions/c-1")).json();
   assert.deepEqual([shown.checkpoint, shown.checkpoint_at], [{ row: 5 }, "1970-01-01T00:00:02.000Z"]);
@@ -40,8 +47,15 @@ test("an execution shows how far it has got", async () => {
 test("a heartbeat goes to the node that runs the attempt; who was replaced is told so", async () => {
   const { api, backend } = await face();
   const running = {
-    executionId: "c-1", jobId: "a", jobType: "http", kind: "scheduled", scheduledAtMs: 1_000, status: "running", attempt: 2,
-    fencingToken: "448", nodeId: "n2",
+    executionId: "c-1",
+    jobId: "a",
+    jobType: "http",
+    kind: "scheduled",
+    scheduledAtMs: 1_000,
+    status: "running",
+    attempt: 2,
+    fencingToken: "448",
+    nodeId: "n2",
   } as const;
   const beat = (token: string) => ask(api, "POST", "/api/v1/executions/c-1/heartbeat", undefined, { "pawl-fencing-token": token });
   assert.equal((await beat("448")).statusCode, 404);

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ask, face, NOW_MS } from "./harness.ts";
-import type { Face, Method } from "./harness.ts";
+import { ask, face, NOW_MS, type Face, type Method } from "./harness.ts";
 
 const AT = new Date(NOW_MS).toISOString();
+// oxfmt-ignore
 const bare = {
   weight: 1, max_concurrent: null, rate_limit: null, paused: null, running: 0, waiting: null, waiting_by_reason: null, oldest_due_at: null,
 };
@@ -22,9 +22,12 @@ test("what is set of a queue stays until it is taken back, each for itself", asy
   const table: readonly (readonly [Method, string, unknown, object])[] = [
     ["PUT", "/queues/etl", { weight: 3, rate_limit: { count: 100 } }, { weight: 3, rate_limit: { count: 100, per: "PT1M", burst: 0 } }],
     ["PUT", "/queues/etl", { max_concurrent: 50 }, { weight: 3, max_concurrent: 50, rate_limit: { count: 100, per: "PT1M", burst: 0 } }],
-    ["PUT", "/queues/etl", { weight: null, rate_limit: { per: "PT10S", burst: 5 } }, {
-      max_concurrent: 50, rate_limit: { count: 100, per: "PT10S", burst: 5 },
-    }],
+    [
+      "PUT",
+      "/queues/etl",
+      { weight: null, rate_limit: { per: "PT10S", burst: 5 } },
+      { max_concurrent: 50, rate_limit: { count: 100, per: "PT10S", burst: 5 } },
+    ],
     ["PUT", "/queues/etl", { rate_limit: null }, { max_concurrent: 50 }],
     ["GET", "/queues/etl", undefined, { max_concurrent: 50 }],
   ];
@@ -39,7 +42,10 @@ test("changes of a queue by several people at once are all there", async () => {
   const own = await face();
   const changes = [{ weight: 3 }, { max_concurrent: 50 }, { rate_limit: { count: 100 } }];
   const said = await Promise.all(changes.map((change) => asked(own, "PUT", "/queues/etl", change)));
-  assert.deepEqual(said.map(({ status }) => status), [200, 200, 200]);
+  assert.deepEqual(
+    said.map(({ status }) => status),
+    [200, 200, 200],
+  );
   const { body } = await asked(own, "GET", "/queues/etl");
   assert.deepEqual([body["weight"], body["max_concurrent"], body["rate_limit"]], [3, 50, { count: 100, per: "PT1M", burst: 0 }]);
 });
@@ -47,7 +53,8 @@ test("changes of a queue by several people at once are all there", async () => {
 test("a pause says who, when and why, with or without a body; it is over when it is said", async () => {
   const own = await face();
   assert.deepEqual(await asked(own, "POST", "/queues/default/pause", { reason: "a migration" }), {
-    status: 200, body: { status: "paused", queue: "default" },
+    status: 200,
+    body: { status: "paused", queue: "default" },
   });
   own.backend.waits = {
     queues: { default: { count: 7, oldestDueAtMs: NOW_MS, reasons: { paused: 6.6 } } },

@@ -17,7 +17,11 @@ test("who allows an age gets an answer of others, who does not gets its own", as
   const { api, backend, system } = await face();
   const ask = async (cacheControl?: string, url = URL): Promise<string | undefined> => {
     const headers = { authorization: `Bearer ${TOKEN}`, ...(cacheControl === undefined ? {} : { "cache-control": cacheControl }) };
-    const { statusCode, headers: { age, "content-type": type }, body } = await api.inject({ method: "GET", url, headers });
+    const {
+      statusCode,
+      headers: { age, "content-type": type },
+      body,
+    } = await api.inject({ method: "GET", url, headers });
     assert.deepEqual([statusCode, type], [200, "application/json; charset=utf-8"]);
     assert.deepEqual(JSON.parse(body), (await api.inject({ method: "GET", url, headers: { authorization: `Bearer ${TOKEN}` } })).json());
     backend.queries.pop();
@@ -45,7 +49,10 @@ test("a refusal is shared with those who wait for the same, and kept for nobody;
     api.inject({ method: "GET", url: URL, headers: { authorization, "cache-control": "max-age=5" } });
   const query = backend.query.bind(backend);
   backend.query = () => Promise.reject(new PawlError("unavailable", "no leader"));
-  assert.deepEqual((await Promise.all([ask(), ask()])).map(({ statusCode }) => statusCode), [503, 503]);
+  assert.deepEqual(
+    (await Promise.all([ask(), ask()])).map(({ statusCode }) => statusCode),
+    [503, 503],
+  );
   backend.query = query;
   assert.equal((await ask()).statusCode, 200);
   assert.equal((await ask("Bearer nobody")).statusCode, 401);
@@ -54,11 +61,20 @@ test("a refusal is shared with those who wait for the same, and kept for nobody;
 test("a long answer is shared too, as long as all together have room", async () => {
   const made: string[] = [];
   const long = "x".repeat(limits.sharedAnswersMaxBytes / 8);
-  const row = new SharedAnswers({ monotonicMs: () => 0 }).of(route({
-    method: "GET", path: "/long", permission: "jobs:read", reach: "any", change: false, isShared: true,
-    summary: "", query: Type.Object({}), answers: {},
-    handle: ({ url }) => ({ body: `${made.push(url)}${long}` }),
-  }));
+  const row = new SharedAnswers({ monotonicMs: () => 0 }).of(
+    route({
+      method: "GET",
+      path: "/long",
+      permission: "jobs:read",
+      reach: "any",
+      change: false,
+      isShared: true,
+      summary: "",
+      query: Type.Object({}),
+      answers: {},
+      handle: ({ url }) => ({ body: `${made.push(url)}${long}` }),
+    }),
+  );
   const origin = { principal: "", route: "" };
   const call = { body: undefined, query: {}, header: () => "max-age=5", param: () => "", origin, caller: admin };
   const ask = async (url: string): Promise<unknown> => row.handle({ ...call, url });

@@ -7,8 +7,7 @@ import { newFollowers, newJobs } from "../support/newjobs.ts";
 import { job } from "../../src/api/answers.ts";
 import { newJob } from "../../src/api/schemas.ts";
 import { stateFields } from "../../src/client/definition.ts";
-import { createClient } from "../../src/client/index.ts";
-import type { NewJob } from "../../src/client/index.ts";
+import { createClient, type NewJob } from "../../src/client/index.ts";
 import { embeddedTransport } from "../../src/api/embedded.ts";
 import type { Api } from "../../src/api/server.ts";
 import { limits } from "../../src/limits.ts";
@@ -27,29 +26,38 @@ async function submitted(api: Api, body: unknown): Promise<unknown> {
 
 test("a job that is made of its answer is the same job, alone or in a list", async () => {
   const { api, backend } = await face();
-  await fc.assert(fc.asyncProperty(fc.oneof(newJobs, newFollowers), async (definition) => {
-    backend.jobs.clear();
-    const answer = await submitted(api, { ...definition, job_id: "a" });
-    backend.jobs.clear();
-    assert.deepEqual(await submitted(api, answer), answer);
-    backend.jobs.clear();
-    const told = await ask(api, "POST", "/api/v1/jobs/batch", JSON.stringify(answer), { "content-type": "application/x-ndjson" });
-    assert.deepEqual(await shown(api), answer, told.body);
-  }));
+  await fc.assert(
+    fc.asyncProperty(fc.oneof(newJobs, newFollowers), async (definition) => {
+      backend.jobs.clear();
+      const answer = await submitted(api, { ...definition, job_id: "a" });
+      backend.jobs.clear();
+      assert.deepEqual(await submitted(api, answer), answer);
+      backend.jobs.clear();
+      const told = await ask(api, "POST", "/api/v1/jobs/batch", JSON.stringify(answer), { "content-type": "application/x-ndjson" });
+      assert.deepEqual(await shown(api), answer, told.body);
+    }),
+  );
 });
 
 test("the fields of an answer define the job or tell how it fares", () => {
   const defining = new Set(Object.keys(newJob.properties));
-  assert.deepEqual(Object.keys(job.properties).filter((name) => !defining.has(name)).sort(), [...stateFields].sort());
+  assert.deepEqual(
+    Object.keys(job.properties)
+      .filter((name) => !defining.has(name))
+      .sort(),
+    [...stateFields].sort(),
+  );
 });
 
 test("only an answer is read so, and none of a job that would run a second time", async () => {
   const { api, backend } = await face();
-  const answer = { ...(await submitted(api, good) as object), job_id: "b" };
+  const answer = { ...((await submitted(api, good)) as object), job_id: "b" };
   const cases: readonly (readonly [object, number, string])[] = [
-    [{ ...good, status: "scheduled" }, 400, "status"], [{ ...good, revision: 1 }, 400, "revision"],
+    [{ ...good, status: "scheduled" }, 400, "status"],
+    [{ ...good, revision: 1 }, 400, "revision"],
     [{ ...answer, prioritty: "low" }, 400, "prioritty"],
-    [{ ...answer, status: "completed" }, 422, "status"], [{ ...answer, status: "running" }, 422, "status"],
+    [{ ...answer, status: "completed" }, 422, "status"],
+    [{ ...answer, status: "running" }, 422, "status"],
   ];
   for (const [body, status, field] of cases) {
     const refused = await ask(api, "POST", "/api/v1/jobs", body);
@@ -63,8 +71,17 @@ test("a list that is only tried changes nothing, and tells what would be refused
   const { api, backend } = await face();
   const lines = [JSON.stringify(good), "{", JSON.stringify({ ...good, job_type: "cobol" })].join("\n");
   const answer = await ask(api, "POST", "/api/v1/jobs/batch?dry_run=true", lines, { "content-type": "application/x-ndjson" });
-  const told = answer.body.trimEnd().split("\n").map((line) => JSON.parse(line));
-  assert.deepEqual(told.slice(0, 2).map(({ line, error }) => [line, error.code]), [[2, "invalid"], [3, "unprocessable"]]);
+  const told = answer.body
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(
+    told.slice(0, 2).map(({ line, error }) => [line, error.code]),
+    [
+      [2, "invalid"],
+      [3, "unprocessable"],
+    ],
+  );
   assert.deepEqual(told.at(-1), { done: true, cursor: "3", submitted: 0, refused: 2 });
   assert.equal(backend.changes.length, 0);
 });
@@ -84,8 +101,15 @@ test("all jobs are listed with their payloads when that is asked for, and export
   assert.equal("payload" in (await ask(api, "GET", "/api/v1/jobs")).json()[0], false);
   const exported: NewJob[] = [];
   for await (const each of client.jobs.export()) exported.push(each);
-  assert.deepEqual(exported.splice(count).map(({ job_id: id }) => id), ["second", "third"], "each can be made when its line comes");
+  assert.deepEqual(
+    exported.splice(count).map(({ job_id: id }) => id),
+    ["second", "third"],
+    "each can be made when its line comes",
+  );
   const { job_id, schedule_time, payload, paused } = exported[3] ?? {};
   assert.deepEqual([job_id, schedule_time, payload, paused], ["j3", "2026-12-01T00:00:00.000Z", { at: 3 }, true]);
-  assert.deepEqual(Object.keys(exported[3] ?? {}).filter((name) => !(name in newJob.properties)), []);
+  assert.deepEqual(
+    Object.keys(exported[3] ?? {}).filter((name) => !(name in newJob.properties)),
+    [],
+  );
 });

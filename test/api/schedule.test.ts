@@ -12,11 +12,13 @@ const utc = { timezone: "UTC", dst: berlin.dst };
 /** As it is sent, and as GET tells it. */
 const taken: readonly (readonly [sent: object, told: object, words: RegExp])[] = [
   [
-    { every: "P2W", anchor: "2026-01-05T09:00", timezone: "Europe/Berlin" }, { every: "P2W", anchor: "2026-01-05T09:00", ...berlin },
+    { every: "P2W", anchor: "2026-01-05T09:00", timezone: "Europe/Berlin" },
+    { every: "P2W", anchor: "2026-01-05T09:00", ...berlin },
     /^Every 2 weeks on Monday at 09:00, beginning with 2026-01-05, Europe\/Berlin$/,
   ],
   [
-    { every: "P1D", anchor: "2026-01-05T08:00:00Z", timezone: "Europe/Berlin" }, { every: "P1D", anchor: "2026-01-05T09:00", ...berlin },
+    { every: "P1D", anchor: "2026-01-05T08:00:00Z", timezone: "Europe/Berlin" },
+    { every: "P1D", anchor: "2026-01-05T09:00", ...berlin },
     /^Every day at 09:00, beginning/,
   ],
   [
@@ -28,7 +30,9 @@ const taken: readonly (readonly [sent: object, told: object, words: RegExp])[] =
     { any_of: [{ cron: "0 9 * * MON-FRI" }, { cron: "0 12 * * SAT" }, { every: "PT6H" }], max_executions: 3 },
     {
       any_of: [
-        { cron: "0 9 * * MON-FRI", ...utc }, { cron: "0 12 * * SAT", ...utc }, { every: "PT6H", anchor: "1970-01-01T00:00:00.000Z" },
+        { cron: "0 9 * * MON-FRI", ...utc },
+        { cron: "0 12 * * SAT", ...utc },
+        { every: "PT6H", anchor: "1970-01-01T00:00:00.000Z" },
       ],
       max_executions: 3,
     },
@@ -94,11 +98,13 @@ describe("refused at once, with the way out", () => {
     [{ any_of: [{ cron: "0 9 * * *" }], timezone: "UTC" }, "timezone", /must be set on each schedule/],
     [{ any_of: [{ cron: "0 9 * * *", every: "PT1H" }] }, "any_of.0", /either cron or every/],
     [
-      { cron: "0 9 * * *", start_at: "2027-03-01T00:00:00Z", end_at: "2027-02-01T00:00:00Z" }, "end_at",
+      { cron: "0 9 * * *", start_at: "2027-03-01T00:00:00Z", end_at: "2027-02-01T00:00:00Z" },
+      "end_at",
       /ends at Mon 2027-02-01 00:00 UTC, before it starts at Mon 2027-03-01 00:00 UTC; set a later end/,
     ],
     [
-      { cron: "0 9 * * MON", start_at: "2027-03-02T00:00:00Z", end_at: "2027-03-08T08:59:59Z" }, "end_at",
+      { cron: "0 9 * * MON", start_at: "2027-03-02T00:00:00Z", end_at: "2027-03-08T08:59:59Z" },
+      "end_at",
       /no run is scheduled between .*; the first run after that would be Mon 2027-03-08 09:00 UTC/,
     ],
     [{ cron: "0 9 * * *", end_at: "2020-01-01T00:00:00Z" }, "end_at", /no runs are left, .* ends at Wed 2020-01-01 00:00 UTC; set a/],
@@ -132,13 +138,17 @@ test("a preview tells the next change of the clocks that its schedule meets", as
   const { api } = await face();
   const after = "2027-03-01T00:00:00Z";
   const schedules = [
-    { cron: "30 2 * * *", timezone: "Europe/Berlin", after }, { any_of: [{ cron: "0 9 * * *" }], after },
+    { cron: "30 2 * * *", timezone: "Europe/Berlin", after },
+    { any_of: [{ cron: "0 9 * * *" }], after },
     { every: "P2W", anchor: "2026-01-05T09:00", timezone: "America/New_York", after },
   ];
   const { results } = (await ask(api, "POST", "/api/v1/schedules/preview", { schedules })).json();
   assert.deepEqual(results[0].clock_change, {
-    at: "2027-03-28T01:00:00.000Z", minutes: 60, next: "2027-03-28T01:00:00.000Z",
-    text: "clocks go forward by 60 minutes to Sun 2027-03-28 03:00 Europe/Berlin; first due from then on: " +
+    at: "2027-03-28T01:00:00.000Z",
+    minutes: 60,
+    next: "2027-03-28T01:00:00.000Z",
+    text:
+      "clocks go forward by 60 minutes to Sun 2027-03-28 03:00 Europe/Berlin; first due from then on: " +
       "Sun 2027-03-28 03:00 Europe/Berlin, which is 01:00 UTC",
   });
   assert.equal("clock_change" in results[1], false);
@@ -185,7 +195,10 @@ test("a schedule in words is stored as an ordinary one, and a change in words ke
   };
   const jitter = "PT5M";
   assert.deepEqual((await ask(api, "GET", "/api/v1/jobs/a")).json().schedule, { cron: "30 9 * * 1-5", ...berlin, jitter });
-  const twice = [{ cron: "30 9 * * *", ...berlin }, { cron: "0 17 * * *", ...berlin }];
+  const twice = [
+    { cron: "30 9 * * *", ...berlin },
+    { cron: "0 17 * * *", ...berlin },
+  ];
   assert.deepEqual(await changed("daily at 9:30 and 5pm"), { any_of: twice, jitter });
   const days = { every: "P3D", anchor: "2027-01-04T09:00", ...berlin };
   assert.deepEqual(await changed("every 3 days at 9:00, beginning with 2027-01-04"), { ...days, jitter });

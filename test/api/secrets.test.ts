@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ask, face } from "./harness.ts";
-import type { Face, Method } from "./harness.ts";
+import { ask, face, type Face, type Method } from "./harness.ts";
 
 const VALUE = "t0p-s3cret-value";
 const path = "/api/v1/secrets";
@@ -23,7 +22,8 @@ async function said({ api }: Face, method: Method, url: string, body?: unknown, 
 test("a secret is set, told of without its value, set anew and deleted, each in its namespace", async () => {
   const own = await withKey();
   assert.deepEqual(await said(own, "PUT", `${path}/stripe`, { value: VALUE }), {
-    status: 200, body: { name: "stripe", namespace: "default", revision: 1 },
+    status: 200,
+    body: { name: "stripe", namespace: "default", revision: 1 },
   });
   assert.equal((await said(own, "PUT", `${path}/stripe`, { value: VALUE })).body.revision, 2);
   assert.equal((await said(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "reports" })).body.revision, 1);
@@ -42,8 +42,13 @@ test("a secret is set, told of without its value, set anew and deleted, each in 
 test("a refusal never shows what stood in the body", async () => {
   const own = await withKey();
   const bodies: readonly (readonly [unknown, number])[] = [
-    [`{"value": ${VALUE}}`, 400], [`{"value": "${VALUE}`, 400], [{ [VALUE]: "x" }, 400], [{ value: [VALUE] }, 400],
-    [{ value: VALUE, namespace: `${VALUE}!` }, 400], [{ value: VALUE.slice(0, 7) }, 422], [{ value: VALUE.repeat(1_000) }, 422],
+    [`{"value": ${VALUE}}`, 400],
+    [`{"value": "${VALUE}`, 400],
+    [{ [VALUE]: "x" }, 400],
+    [{ value: [VALUE] }, 400],
+    [{ value: VALUE, namespace: `${VALUE}!` }, 400],
+    [{ value: VALUE.slice(0, 7) }, 422],
+    [{ value: VALUE.repeat(1_000) }, 422],
     [undefined, 400],
   ];
   for (const [body, status] of bodies) {
@@ -75,7 +80,9 @@ test("a job refers to a secret of its namespace that is there, by itself, in a l
   const own = await withKey();
   await said(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "reports" });
   const job = (name: string, namespace = "reports") => ({
-    job_type: "http", schedule_time: "2040-01-01T00:00:00Z", namespace,
+    job_type: "http",
+    schedule_time: "2040-01-01T00:00:00Z",
+    namespace,
     payload: { url: "http://127.0.0.1/", headers: { authorization: { $secret: name } } },
   });
   const jobs = "/api/v1/jobs";

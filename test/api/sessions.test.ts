@@ -5,13 +5,11 @@ import { test } from "node:test";
 import type { LightMyRequestResponse } from "fastify";
 import { Logins } from "../../src/api/access/login-tokens.ts";
 import { Signers } from "../../src/api/access/signers.ts";
-import { createApi } from "../../src/api/server.ts";
-import type { Api } from "../../src/api/server.ts";
+import { createApi, type Api } from "../../src/api/server.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { epochOf, RESTORED_PREFIX } from "../../src/jobs/loginstate.ts";
 import { limits } from "../../src/limits.ts";
-import { NOW_MS, TOKEN, face } from "./harness.ts";
-import type { Face } from "./harness.ts";
+import { NOW_MS, TOKEN, face, type Face } from "./harness.ts";
 
 type Credential = Record<string, string>;
 

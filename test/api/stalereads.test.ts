@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { stalePathOf } from "../../src/client/stale-reads.ts";
-import { ask, face } from "./harness.ts";
-import type { Face } from "./harness.ts";
+import { ask, face, type Face } from "./harness.ts";
 
 const HINT = "?consistency=stale";
 
@@ -29,7 +28,10 @@ async function withoutMajority(): Promise<Face & { readonly pathOf: (template: s
     return consistency === "stale" ? query(asked, consistency) : Promise.reject(new PawlError("no_quorum", "no majority"));
   };
   const pathOf = (template: string): string => {
-    return template.replace("{operation_id}", operation).replace("{execution_id}", "c-1").replace(/\{\w+\}/, "x");
+    return template
+      .replace("{operation_id}", operation)
+      .replace("{execution_id}", "c-1")
+      .replace(/\{\w+\}/, "x");
   };
   return { ...own, pathOf };
 }

@@ -1,8 +1,7 @@
 // What a node answers before its API is there, and that it makes room for it.
 
 import assert from "node:assert/strict";
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { test } from "node:test";
 import { openDoor } from "../../src/api/http/startup-server.ts";
 import { freePorts } from "../support/processes.ts";

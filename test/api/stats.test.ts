@@ -16,11 +16,18 @@ test("activity and forecast by steps, with what is needed to read them", async (
   assert.deepEqual([from, to, step_minutes], ["2026-11-21T08:00:00.000Z", "2026-11-21T09:00:00.000Z", 10]);
   assert.deepEqual([counted_since, steps[0].at, steps[0].failed], ["2026-11-21T08:59:00.000Z", "2026-11-21T09:00:00.000Z", 1]);
   backend.forecast = {
-    fromMs: NOW_MS, counts: Float64Array.of(0, 4, 0, 2), isWhole: true, asOfMs: NOW_MS, slots: 8,
+    fromMs: NOW_MS,
+    counts: Float64Array.of(0, 4, 0, 2),
+    isWhole: true,
+    asOfMs: NOW_MS,
+    slots: 8,
     busiest: [{ atMs: NOW_MS + 60_000, count: 4, jobs: [{ jobId: "report", count: 4 }] }],
   };
   const forecast = (await ask(api, "GET", "/api/v1/forecast")).json();
-  assert.deepEqual(forecast.steps, [{ at: "2026-11-21T09:01:00.000Z", count: 4 }, { at: "2026-11-21T09:03:00.000Z", count: 2 }]);
+  assert.deepEqual(forecast.steps, [
+    { at: "2026-11-21T09:01:00.000Z", count: 4 },
+    { at: "2026-11-21T09:03:00.000Z", count: 2 },
+  ]);
   assert.deepEqual(forecast.busiest[0].jobs, [{ job_id: "report", count: 4 }]);
   assert.equal(forecast.busiest[0].spread, undefined, "four are no trouble");
   const tooMany = await ask(api, "GET", "/api/v1/activity?from=2026-01-01T00:00:00Z&step_minutes=1");
@@ -32,7 +39,10 @@ test("a minute with far more than those around it is told with what spreads it",
   const { api, backend } = await face();
   const counts = Float64Array.from({ length: 120 }, (_, minute) => (minute === 60 ? 400 : 1));
   const busy = { atMs: NOW_MS + 3_600_000, count: 400 };
-  const jobs = [{ jobId: "report", count: 390, gapMs: 86_400_000 }, { jobId: "often", count: 5, gapMs: 60_000 }];
+  const jobs = [
+    { jobId: "report", count: 390, gapMs: 86_400_000 },
+    { jobId: "often", count: 5, gapMs: 60_000 },
+  ];
   backend.forecast = { fromMs: NOW_MS, counts, isWhole: true, asOfMs: NOW_MS, slots: 8, busiest: [{ ...busy, jobs }] };
   const spreadOf = async (): Promise<unknown> => (await ask(api, "GET", "/api/v1/forecast?queue=etl")).json().busiest[0].spread;
   assert.deepEqual(await spreadOf(), { jitter: "PT2H", count: 13, commands: ["pawl job update report --jitter PT2H"] });
@@ -101,8 +111,10 @@ test("live figures are asked for once for all who may see the same namespaces, a
     return (await ask(api, "POST", "/api/v1/tokens", { name, grants })).json().token;
   };
   const tokens = [
-    await tokenWith("one", "viewer@reports", "viewer@sales"), await tokenWith("two", "viewer@sales", "viewer@reports"),
-    await tokenWith("three", "viewer@sales"), TOKEN,
+    await tokenWith("one", "viewer@reports", "viewer@sales"),
+    await tokenWith("two", "viewer@sales", "viewer@reports"),
+    await tokenWith("three", "viewer@sales"),
+    TOKEN,
   ];
   const streams = [];
   const before = backend.queries.length;

@@ -27,10 +27,15 @@ test("stored refusals are reworded, and others are left alone", () => {
 
 test("apply still stores the texts that are reworded", () => {
   const folder = join(import.meta.dirname, "../../src/jobs/apply");
-  const source = readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
+  const source = readdirSync(folder)
+    .map((name) => readFileSync(join(folder, name), "utf8"))
+    .join("\n");
   const templates = [...source.matchAll(/`([^`\n]+)`/g)].map(([, text = ""]) => text.replaceAll(/\$\{[^}]*\}/g, "1"));
   const texts = templates.flatMap((text) => [text, `depends_on: ${text}`, `schedule.calendar: ${text}`]);
-  assert.deepEqual(REWORDINGS.filter(([stored]) => !texts.some((text) => stored.test(text))), []);
+  assert.deepEqual(
+    REWORDINGS.filter(([stored]) => !texts.some((text) => stored.test(text))),
+    [],
+  );
 });
 
 test("the API answers in today's words", async (t) => {

@@ -15,7 +15,10 @@ function bodyWith(fields: string, instance = "12345678"): TakeBody {
 test("half a surrogate pair in a text is replaced, and a failure stays a failure", () => {
   const body = bodyWith(String.raw`"error":"caf\udce9","warning":"\ud83d","output":"\udc80!"`);
   assert.deepEqual(body.results?.[0], { token: "64", error: "caf\ufffd", warning: "\ufffd", output: "\ufffd!" });
-  assert.deepEqual(callFrom("w", body).results.map(({ outcome }) => outcome), ["failed", "completed"]);
+  assert.deepEqual(
+    callFrom("w", body).results.map(({ outcome }) => outcome),
+    ["failed", "completed"],
+  );
 });
 
 test("a result or checkpoint that can't be stored unchanged is left out, and the others are kept", () => {

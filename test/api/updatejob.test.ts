@@ -6,8 +6,7 @@ import { mergedChange } from "../../src/api/job-input/merge-patch.ts";
 import { isWhole } from "../../src/api/job-input/complete-patch.ts";
 import { limits } from "../../src/limits.ts";
 import fc from "../support/fc.ts";
-import { ask, face } from "./harness.ts";
-import type { Face } from "./harness.ts";
+import { ask, face, type Face } from "./harness.ts";
 
 const URL = "/api/v1/jobs/a";
 const berlin = { cron: "0 6 * * *", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" } };
@@ -15,6 +14,7 @@ const retry = { max_attempts: 9, backoff: "fixed", initial_delay: "PT2S", max_de
 const misfire = { policy: "fire_all", within: "PT1H", max: 7 };
 const placement = { tags: ["gpu", "eu"], mode: "any" };
 const labels = { team: "a", tier: "1" };
+// oxfmt-ignore
 const job = {
   job_id: "a", job_type: "noop", schedule: berlin, retry, misfire, placement, labels, description: "d", priority: "high",
   timeout: "PT1M", overlap: "allow", delivery: "at_most_once",
@@ -43,11 +43,16 @@ test("what a change does not name stays, and null takes back what was set", asyn
     [{ schedule: { cron: "TZ=Asia/Tokyo 0 7 * * *" } }, { schedule: { ...berlin, cron: "0 7 * * *", timezone: "Asia/Tokyo" } }],
     [{ schedule: { timezone: "Europe/Paris" } }, { schedule: { ...berlin, timezone: "Europe/Paris" } }],
     [{ schedule: { dst: { gap: "run_at_gap_end" } } }, { schedule: { ...berlin, dst: { gap: "run_at_gap_end", overlap: "both" } } }],
-    [{ schedule: { timezone: null, dst: null } },
-      { schedule: { cron: "0 6 * * *", timezone: "UTC", dst: { gap: "run_at_gap_end", overlap: "first" } } }],
+    [
+      { schedule: { timezone: null, dst: null } },
+      { schedule: { cron: "0 6 * * *", timezone: "UTC", dst: { gap: "run_at_gap_end", overlap: "first" } } },
+    ],
     [{ schedule: { every: "PT1M" } }, { schedule: { every: "PT1M", anchor: "1970-01-01T00:00:00.000Z" } }],
     [{ schedule: { cron: null, every: "PT1M" } }, { schedule: { every: "PT1M", anchor: "1970-01-01T00:00:00.000Z" } }],
-    [{ schedule_time: "2026-12-01T00:00:00Z", schedule: null }, { schedule: null, schedule_time: "2026-12-01T00:00:00.000Z" }],
+    [
+      { schedule_time: "2026-12-01T00:00:00Z", schedule: null },
+      { schedule: null, schedule_time: "2026-12-01T00:00:00.000Z" },
+    ],
     [{ retry: { max_attempts: 5 } }, { retry: { ...retry, max_attempts: 5 } }],
     [{ retry: { jitter: null, backoff: null } }, { retry: { ...retry, jitter: 0.1, backoff: "exponential" } }],
     [{ retry: { initial_delay: "PT1H" } }, { retry: { ...retry, initial_delay: "PT1H", max_delay: "PT1H" } }],
@@ -55,12 +60,19 @@ test("what a change does not name stays, and null takes back what was set", asyn
     [{ retry: usualRetry }, { retry: usualRetry }],
     [{ misfire: { policy: "skip" } }, { misfire: { ...misfire, policy: "skip" } }],
     [{ placement: { tags: [] } }, { placement: { tags: [], mode: "any" } }],
-    [{ placement: null, misfire: null },
-      { placement: { tags: [], mode: "all" }, misfire: { policy: "fire_once", within: "PT1M", max: 100 } }],
+    [
+      { placement: null, misfire: null },
+      { placement: { tags: [], mode: "all" }, misfire: { policy: "fire_once", within: "PT1M", max: 100 } },
+    ],
     [{ labels: { team: "b" } }, { labels: { team: "b" } }],
-    [{ labels: null, description: null }, { labels: {}, description: "" }],
-    [{ priority: null, timeout: null, overlap: null, delivery: null },
-      { priority: "medium", timeout: "PT1H", overlap: "skip", delivery: "at_least_once" }],
+    [
+      { labels: null, description: null },
+      { labels: {}, description: "" },
+    ],
+    [
+      { priority: null, timeout: null, overlap: null, delivery: null },
+      { priority: "medium", timeout: "PT1H", overlap: "skip", delivery: "at_least_once" },
+    ],
   ];
   const own = await face();
   for (const [change, expected] of cases) {
@@ -94,8 +106,11 @@ test("what a job cannot take is refused with the field", async () => {
 
 test("an object that names all its fields means itself, whatever the job has (M1)", () => {
   const retries = fc.record({
-    max_attempts: fc.integer({ min: 1, max: 9 }), backoff: fc.constantFrom("fixed" as const, "exponential" as const),
-    initial_delay: fc.constantFrom("PT1S", "PT5M"), max_delay: fc.constantFrom("PT1S", "PT1H"), multiplier: fc.nat(9),
+    max_attempts: fc.integer({ min: 1, max: 9 }),
+    backoff: fc.constantFrom("fixed" as const, "exponential" as const),
+    initial_delay: fc.constantFrom("PT1S", "PT5M"),
+    max_delay: fc.constantFrom("PT1S", "PT1H"),
+    multiplier: fc.nat(9),
     jitter: fc.constant(0.5),
   });
   const window = { start_at: "2026-01-01T00:00:00Z", end_at: "2027-01-01T00:00:00Z" };
@@ -107,13 +122,16 @@ test("an object that names all its fields means itself, whatever the job has (M1
     { any_of: [{ every: "PT5M" }], ...bounds },
   );
   const whole = fc.record({
-    schedule: schedules, retry: retries,
+    schedule: schedules,
+    retry: retries,
     misfire: fc.record({ policy: fc.constant("skip" as const), within: fc.constant("PT1S"), max: fc.nat(9) }),
     placement: fc.record({ tags: fc.array(fc.constantFrom("a", "b")), mode: fc.constantFrom("any" as const, "all" as const) }),
   });
-  fc.assert(fc.property(whole, whole, (change, present) => {
-    assert.deepEqual([isWhole(change), mergedChange(change, present)], [true, structuredClone(change)]);
-  }));
+  fc.assert(
+    fc.property(whole, whole, (change, present) => {
+      assert.deepEqual([isWhole(change), mergedChange(change, present)], [true, structuredClone(change)]);
+    }),
+  );
 });
 
 test("who was quicker is not undone: the change is made again from what the job is by then (U1)", async () => {
@@ -147,7 +165,12 @@ test("a change that names what it was made from is done only while the job is th
     assert.deepEqual([answer["status"], answer["code"], answer["outcome"]], [412, "conflict", "rejected"], stale);
     assert.match(String(answer["detail"]), /^a is now at revision 2, not 1/);
   }
-  for (const [revision, current] of [[2, "2"], [3, '"3"'], [4, `"9.9", W/${first.replace(".1", ".4")}`], [5, "*"]] as const) {
+  for (const [revision, current] of [
+    [2, "2"],
+    [3, '"3"'],
+    [4, `"9.9", W/${first.replace(".1", ".4")}`],
+    [5, "*"],
+  ] as const) {
     assert.equal((await change({ priority: "medium" }, { "if-match": current }))["revision"], revision + 1, current);
   }
   assert.equal((await change({ priority: "low" }, { "if-match": "new" }))["field"], "If-Match");
@@ -197,7 +220,9 @@ test("of a job that has ended it is said when, and how to run it again", async (
   const view = backend.jobs.get("a");
   assert.ok(view !== undefined);
   const asked = [
-    ["PUT", URL, { priority: "low" }], ["PUT", URL, { schedule: { timezone: "UTC" } }], ["POST", `${URL}/trigger`, undefined],
+    ["PUT", URL, { priority: "low" }],
+    ["PUT", URL, { schedule: { timezone: "UTC" } }],
+    ["POST", `${URL}/trigger`, undefined],
   ] as const;
   const ends = [
     ["completed", /^a already finished \(completed\) at 2026-12-01T00:00:01.000Z; to run it again, /],

@@ -17,9 +17,16 @@ const HOUR = 3_600_000;
 const at = (time: string): number => Date.parse(`2026-11-21T${time}Z`);
 const spec = jobSpecOf({ job_type: "noop", schedule: { cron: "0 * * * *" } }, new FakeBackend(), NOW_MS);
 const job: JobView = {
-  jobId: "report", uid: 1, createdAtMs: at("00:30:00"), spec, status: "scheduled", nextDueAtMs: NOW_MS + HOUR,
-  revision: 1, runningCount: 0,
+  jobId: "report",
+  uid: 1,
+  createdAtMs: at("00:30:00"),
+  spec,
+  status: "scheduled",
+  nextDueAtMs: NOW_MS + HOUR,
+  revision: 1,
+  runningCount: 0,
 };
+// oxfmt-ignore
 const run: ExecutionView = {
   executionId: "c-1", jobId: "report", jobType: "noop", kind: "scheduled", scheduledAtMs: at("08:00:00"), status: "completed", attempt: 1,
   nodeId: "node-a", startAtMs: at("08:00:00") + 12, endAtMs: at("08:00:04"),
@@ -69,6 +76,7 @@ const halfPast: Turn = { atMs: at("08:10:00"), did: "reschedule", schedule: half
 const once = { kind: "at", atMs: run.scheduledAtMs } as const;
 const late = { ...unrun, status: "missed" } as const;
 
+// oxfmt-ignore
 const table: readonly (readonly [asked: string, known: Known, code: Cause["code"], text: RegExp, next: RegExp])[] = [
   ["08:00", { runs: [run] }, "ran", /^It ran: it started 12 ms after its scheduled time and completed after 4 s\.$/, /execution get c-1/],
   ["08:00", { runs: [{ ...run, status: "failed", error: "exit 1" }] }, "ran", /and failed: exit 1\.$/, /pawl execution logs c-1/],
@@ -171,7 +179,10 @@ test("each code has its cause in words, and what to type next", () => {
     assert.match(cause.next, next);
   }
   const told = new Set<string>([...table.map(([, , code]) => code), "clock_change"]);
-  assert.deepEqual(codes.filter((code) => !told.has(code)), []);
+  assert.deepEqual(
+    codes.filter((code) => !told.has(code)),
+    [],
+  );
 });
 
 test("a time that the clocks skipped or showed twice", () => {
@@ -241,7 +252,10 @@ test("the route takes times as people write them, and refuses others with the wa
   const moved = { atMs: at("08:30:00"), did: "reschedule", schedule: workdays };
   backend.jobs.set("a", { ...view, createdAtMs: 0, past: JSON.stringify({ sinceMs: 0, turns: [moved] }) });
   assert.match(String((await asked("?at=09:00"))["text"]), /^That is a day off in the calendar de-by \(Party\), and/);
-  const byMany = [{ ...paused, withOthers: true }, { atMs: at("08:30:00"), did: "resume", by: "alice", withOthers: true }] as const;
+  const byMany = [
+    { ...paused, withOthers: true },
+    { atMs: at("08:30:00"), did: "resume", by: "alice", withOthers: true },
+  ] as const;
   backend.jobs.set("a", { ...view, createdAtMs: 0, revision: 1, byMany });
   assert.equal((await asked("?at=09:00"))["text"], "It was paused by alice from 08:10 until 09:30, along with other jobs.");
   assert.equal((await asked("?at=2026-11-21T09:00:00+01:00"))["at"], instant);

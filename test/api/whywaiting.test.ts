@@ -184,7 +184,8 @@ test("a run is said to have done no work only if its one attempt says so", async
   const [text] = await cluster.why("job");
   assert.match(text, / Attempt 1 did no work: /);
   const others = [
-    { attempt: 1, losses: 1, error: "its node left" }, { attempt: 2, losses: 2, error: notStartedError(1) },
+    { attempt: 1, losses: 1, error: "its node left" },
+    { attempt: 2, losses: 2, error: notStartedError(1) },
     { attempt: 1, error: notStartedError(1) },
   ];
   assert.deepEqual(others.filter(wasNeverStarted), []);

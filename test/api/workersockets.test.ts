@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
-import { PassThrough } from "node:stream";
-import type { Duplex } from "node:stream";
+import { PassThrough, type Duplex } from "node:stream";
 import { test } from "node:test";
 import { admin } from "../../src/api/access/authentication.ts";
 import { WORKERS_PATH, WorkerSockets } from "../../src/api/workers/websockets.ts";
@@ -14,8 +13,13 @@ import { Vault } from "../../src/worker/secrets/vault.ts";
 test("a worker is told that members are to be upgraded, while there is no key of the cluster", () => {
   const vault = new Vault();
   const door: WorkerDoor = {
-    needReady: () => void vault.needKey(), tell: () => undefined, listen: () => undefined, openSecret: () => undefined,
-    save: async () => undefined, output: () => ({ write: () => undefined }), investigate: async () => undefined,
+    needReady: () => void vault.needKey(),
+    tell: () => undefined,
+    listen: () => undefined,
+    openSecret: () => undefined,
+    save: async () => undefined,
+    output: () => ({ write: () => undefined }),
+    investigate: async () => undefined,
   };
   const access = { ofHeaders: () => admin, holdOpen: () => undefined };
   const backend = { query: () => Promise.reject(new Error("nothing is asked")) };

@@ -6,12 +6,20 @@ test("a process that is stopped while it looks at both clocks did not sleep, and
   let ranMs = 5_000;
   const sleptMs = 700_000;
   let stopped = 0;
-  const stoppable = withSleep(() => ranMs, () => {
-    const passedMs = ranMs + sleptMs;
-    if (stopped++ % 2 === 0) ranMs += 20_000;
-    return stopped % 4 === 1 ? ranMs + sleptMs : passedMs;
-  }, () => ranMs);
-  const other = withSleep(() => ranMs, () => ranMs + sleptMs, () => ranMs);
+  const stoppable = withSleep(
+    () => ranMs,
+    () => {
+      const passedMs = ranMs + sleptMs;
+      if (stopped++ % 2 === 0) ranMs += 20_000;
+      return stopped % 4 === 1 ? ranMs + sleptMs : passedMs;
+    },
+    () => ranMs,
+  );
+  const other = withSleep(
+    () => ranMs,
+    () => ranMs + sleptMs,
+    () => ranMs,
+  );
   for (let look = 0; look < 20; look++) {
     ranMs += 10_050;
     stoppable();
@@ -24,7 +32,11 @@ test("time goes on by what the machine slept, never back, and not by how roughly
   let ranMs = 5_000;
   let sleptMs = 700_000;
   // In steps of ten milliseconds, as Linux tells how long it has been up.
-  const clock = withSleep(() => ranMs, () => Math.floor((ranMs + sleptMs) / 10) * 10, () => ranMs);
+  const clock = withSleep(
+    () => ranMs,
+    () => Math.floor((ranMs + sleptMs) / 10) * 10,
+    () => ranMs,
+  );
   const before = clock();
   let last = before;
   for (let step = 0; step < 1_000; step++) {
@@ -47,7 +59,11 @@ test("who wakes up knows it at once: a lease from before is over for the first t
     looks++;
     return ranMs + sleptMs;
   };
-  const clock = withSleep(() => ranMs, passesMs, () => 1e12 + ranMs + sleptMs + steppedMs);
+  const clock = withSleep(
+    () => ranMs,
+    passesMs,
+    () => 1e12 + ranMs + sleptMs + steppedMs,
+  );
   const before = clock();
   ranMs += 1;
   clock();

@@ -6,7 +6,11 @@ import { FairQueue } from "../../src/base/fairqueue.ts";
 function made(): { queue: FairQueue; turn: () => boolean; takes: (ms: number) => void } {
   let nowMs = 0;
   const turns: (() => void)[] = [];
-  const queue = new FairQueue(4, () => nowMs, (run) => void turns.push(run));
+  const queue = new FairQueue(
+    4,
+    () => nowMs,
+    (run) => void turns.push(run),
+  );
   return {
     queue,
     takes: (ms) => void (nowMs += ms),
@@ -22,10 +26,12 @@ test("what takes long together is spread over turns of the loop, in order", () =
   const { queue, turn, takes } = made();
   const ran: number[] = [];
   const work = [1, 1, 1, 3, 9, 1];
-  work.forEach((ms, at) => queue.add(() => {
-    ran.push(at);
-    takes(ms);
-  }));
+  work.forEach((ms, at) =>
+    queue.add(() => {
+      ran.push(at);
+      takes(ms);
+    }),
+  );
   assert.ok(turn());
   assert.deepEqual(ran, [0, 1, 2, 3]);
   assert.ok(turn());

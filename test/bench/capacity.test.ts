@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { needsOf } from "../../bench/capacity.ts";
 import { nameOf } from "../../bench/figure.ts";
-import { readRecord } from "../../bench/record.ts";
-import type { BenchRecord } from "../../bench/record.ts";
+import { readRecord, type BenchRecord } from "../../bench/record.ts";
 
 const idle = { jobs: 1, runsPerDay: 0, oneShotsPerDay: 0, peak: 0, payloadBytes: 0, retentionDays: 30 };
 
@@ -15,10 +14,12 @@ test("at a size that was measured, the estimate is the measurement", () => {
 });
 
 test("a peak follows the record of the burst", () => {
-  const draining = (value: number) => (bench: string): BenchRecord | undefined => {
-    const record = readRecord(bench);
-    return record && { ...record, figures: record.figures.map((each) => (each.figure === "drained" ? { ...each, value } : each)) };
-  };
+  const draining =
+    (value: number) =>
+    (bench: string): BenchRecord | undefined => {
+      const record = readRecord(bench);
+      return record && { ...record, figures: record.figures.map((each) => (each.figure === "drained" ? { ...each, value } : each)) };
+    };
   const seconds = [20_000, 60_000].map((rate) => needsOf({ ...idle, jobs: 600_000, peak: 600_000 }, draining(rate)).peakSeconds);
   assert.deepEqual(seconds, [30, 10]);
 });

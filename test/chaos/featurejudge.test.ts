@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Execution } from "../../src/client/index.ts";
-import { ALERT, judgeAlert, judgeChain, judgeKey, keyLimits } from "./featurejudge.ts";
-import type { FeatureEvidence } from "./featurejudge.ts";
+import { ALERT, judgeAlert, judgeChain, judgeKey, keyLimits, type FeatureEvidence } from "./featurejudge.ts";
 import type { Finding } from "./judge.ts";
 import type { Message, Visit } from "./targets.ts";
 

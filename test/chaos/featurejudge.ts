@@ -4,8 +4,7 @@
 
 import type { Execution } from "../../src/client/index.ts";
 import { limits } from "../../src/limits.ts";
-import { grouped } from "./judge.ts";
-import type { Finding } from "./judge.ts";
+import { grouped, type Finding } from "./judge.ts";
 import type { Message, Visit } from "./targets.ts";
 
 export const diamond = { first: "extract", branches: ["left", "right"], join: "report" } as const;
@@ -130,12 +129,17 @@ function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
 
 /** Runs without a number match no numbered run, so around an upgrade only the run that a branch followed is sure to be covered. */
 function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
-  const spans = branches.map((runs) => runs.flatMap((run, at) => {
-    const after = at === 0 || runs[at - 1]?.isNumbered === true ? run.after : run.to - 1;
-    return run.isNumbered && isCompleted(run) ? [{ ...run, after }] : [];
-  }));
+  const spans = branches.map((runs) =>
+    runs.flatMap((run, at) => {
+      const after = at === 0 || runs[at - 1]?.isNumbered === true ? run.after : run.to - 1;
+      return run.isNumbered && isCompleted(run) ? [{ ...run, after }] : [];
+    }),
+  );
   const isCommon = ({ to }: Run): boolean => spans.every((runs) => runs.some((run) => run.after < to && to <= run.to));
-  const newest = spans.flat().toSorted((one, other) => other.to - one.to).find(isCommon);
+  const newest = spans
+    .flat()
+    .toSorted((one, other) => other.to - one.to)
+    .find(isCommon);
   const last = joins.at(-1);
   if (newest === undefined || (last !== undefined && last.to >= newest.to && isCompleted(last))) return [];
   const what = last === undefined ? "never ran" : `last ran for ${last.execution.for_run} (${last.execution.status})`;

@@ -7,12 +7,10 @@ import { PawlError } from "../../src/base/errors.ts";
 import type { Execution, NewJob } from "../../src/client/index.ts";
 import { seeded } from "../schedule/random.ts";
 import { root, until } from "../support/processes.ts";
-import { ALERT, diamond, keyLimits } from "./featurejudge.ts";
-import type { FeatureEvidence } from "./featurejudge.ts";
+import { ALERT, diamond, keyLimits, type FeatureEvidence } from "./featurejudge.ts";
 import { acknowledged } from "./load.ts";
 import type { Stage } from "./stage.ts";
-import { Targets } from "./targets.ts";
-import type { Behavior } from "./targets.ts";
+import { Targets, type Behavior } from "./targets.ts";
 
 const BROKEN = "always-fails";
 /** A node that was sent a snapshot fetches the history that it lacks, and can name an upstream execution only after that. */
@@ -49,11 +47,15 @@ export class Features {
   async outlastUpgrade(): Promise<void> {
     const { options, nodes, client } = this.stage;
     if (!this.isOn || options.from === undefined || nodes.some(({ program }) => program !== root)) return;
-    await until("the join has a run with for_run", RAISED_WITHIN_MS, () => acknowledged(async () => {
-      const { items: [newest] } = await client.executions.page({ job_id: diamond.join, limit: 1 });
-      const id = newest?.execution_id ?? null;
-      return id !== null && (await client.executions.get(id)).for_run !== undefined;
-    }));
+    await until("the join has a run with for_run", RAISED_WITHIN_MS, () =>
+      acknowledged(async () => {
+        const {
+          items: [newest],
+        } = await client.executions.page({ job_id: diamond.join, limit: 1 });
+        const id = newest?.execution_id ?? null;
+        return id !== null && (await client.executions.get(id)).for_run !== undefined;
+      }),
+    );
   }
 
   async stop(): Promise<void> {
@@ -82,9 +84,11 @@ export class Features {
     const followers: readonly string[] = [...diamond.branches, diamond.join];
     const executions = [...listed];
     const places = listed.flatMap(({ job_id: of, execution_id: id }, at) => (id !== null && followers.includes(of) ? [{ id, at }] : []));
-    await Promise.all(Array.from({ length: READS_AT_ONCE }, async () => {
-      for (let place = places.pop(); place !== undefined; place = places.pop()) executions[place.at] = await this.read(place.id);
-    }));
+    await Promise.all(
+      Array.from({ length: READS_AT_ONCE }, async () => {
+        for (let place = places.pop(); place !== undefined; place = places.pop()) executions[place.at] = await this.read(place.id);
+      }),
+    );
     const { visits, messages, turnedAway } = this.targets;
     const evidence = { executions, visits, messages, turnedAway, isUpgrade: this.stage.options.from !== undefined };
     writeFileSync(join(this.stage.folder, "features.json"), JSON.stringify(evidence));
@@ -138,9 +142,13 @@ export class Features {
   /** More is due than the key admits, and with `queue` no backlog grows. The broken job fills messages beyond what they can name. */
   private recurringJobs(): NewJob[] {
     const schedule = { every: "PT1S" };
-    const keyed = Object.entries(keyLimits).map(([id, limit]): NewJob => (
-      { ...this.calling(id, "busy"), schedule, overlap: "queue", concurrency_key: "database", max_concurrent: limit }
-    ));
+    const keyed = Object.entries(keyLimits).map(([id, limit]): NewJob => ({
+      ...this.calling(id, "busy"),
+      schedule,
+      overlap: "queue",
+      concurrency_key: "database",
+      max_concurrent: limit,
+    }));
     return [...keyed, { ...this.calling(BROKEN, "broken"), schedule, retry: { max_attempts: 1 } }];
   }
 }

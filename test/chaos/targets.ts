@@ -1,12 +1,10 @@
 // Owns: the mock that the jobs of features.ts call. Its branches fail or are slow, its keyed jobs are busy, and its webhook is away or
 // answers 5xx for seconds at a time. It records every request. The jobs of load.ts call the ledger instead.
 
-import { createServer } from "node:http";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
-import { pick } from "../schedule/random.ts";
-import type { Random } from "../schedule/random.ts";
+import { pick, type Random } from "../schedule/random.ts";
 
 /** `arrived` and `answered` count the mock's own steps, so no clock can put them out of order. */
 export type Visit = {
@@ -80,8 +78,15 @@ export class Targets {
     if (behavior === "webhook") return this.deliver(request, response);
     const header = (name: string): string => String(request.headers[name] ?? "");
     const visit = {
-      jobId: header("pawl-job-id"), executionId: header("idempotency-key"), token: header("pawl-fencing-token"),
-      upstream: header("pawl-upstream").split(", ").filter((id) => id !== ""), atMs: Date.now(), arrived: ++this.steps, answered: 0,
+      jobId: header("pawl-job-id"),
+      executionId: header("idempotency-key"),
+      token: header("pawl-fencing-token"),
+      upstream: header("pawl-upstream")
+        .split(", ")
+        .filter((id) => id !== ""),
+      atMs: Date.now(),
+      arrived: ++this.steps,
+      answered: 0,
     };
     this.visits.push(visit);
     const { signal } = this.calm;

@@ -44,9 +44,7 @@ test("a new user's code is printed with what to do with it; a token is alone on 
     "POST /api/v1/users/ben/logout": { body: { name: "ben" } },
   });
   const made = await ranWith(["user", "add", "ben", "--grant", "admin@reports", "--grant", "viewer@*"], { env: server.env });
-  assert.deepEqual(made.stdout.split("\n").slice(1), [
-    `  pawl login --server ${server.url} --code c0de`, `  ${server.url}/login#c0de`, "",
-  ]);
+  assert.deepEqual(made.stdout.split("\n").slice(1), [`  pawl login --server ${server.url} --code c0de`, `  ${server.url}/login#c0de`, ""]);
   assert.deepEqual(server.asked[0]?.body, { name: "ben", grants: ["admin@reports", "viewer@*"] });
   const token = await ranWith(["token", "add", "ci", "--grant", "submitter@reports", "--expires", "90d"], { env: server.env });
   assert.deepEqual([token.stdout, token.code], ["pawl_t_1\n", 0]);
@@ -79,7 +77,10 @@ test("a token whose answer got lost is taken away, and another one made", async 
   });
   const token = await ranWith(["token", "add", "ci", "--grant", "viewer@*"], { env: server.env });
   assert.equal(token.stdout, "second\n");
-  assert.deepEqual(server.asked.map(({ method }) => method), ["POST", "DELETE", "POST"]);
+  assert.deepEqual(
+    server.asked.map(({ method }) => method),
+    ["POST", "DELETE", "POST"],
+  );
 });
 
 /** As the state writes them, the newest first. */
@@ -96,7 +97,15 @@ test("a record that is missing, or was changed, is named", async (t) => {
   const head = `5:${whole[0]?.hash}`;
   const text = `records 1 to 5 are intact, head ${head}`;
   assert.deepEqual(await verified(whole, undefined), { whole: true, text, book: "access", head });
-  assert.equal((await verified(whole.filter(({ number }) => number !== 3), undefined)).text, "record 3 is missing");
+  assert.equal(
+    (
+      await verified(
+        whole.filter(({ number }) => number !== 3),
+        undefined,
+      )
+    ).text,
+    "record 3 is missing",
+  );
   const forged = whole.map((each) => (each.number === 2 ? { ...each, principal: "carla" } : each));
   assert.equal((await verified(forged, undefined)).text, "record 2 was changed");
   const anew = records(6).slice(1);
@@ -115,7 +124,10 @@ test("how many jobs a namespace may have is set, taken back, and shown", async (
   const set = (jobs: string) => ranWith(["namespace", "set", "reports", "--jobs", jobs], { env: server.env });
   assert.equal((await set("10")).stdout, "reports: at most 10; jobs now: 7\n");
   await set("none");
-  assert.deepEqual(server.asked.map(({ body }) => body), [{ jobs_max: 10 }, { jobs_max: null }]);
+  assert.deepEqual(
+    server.asked.map(({ body }) => body),
+    [{ jobs_max: 10 }, { jobs_max: null }],
+  );
   assert.equal((await set("many")).code, 2);
   assert.match((await ranWith(["namespace", "ls"], { env: server.env })).stdout, /^NAMESPACE +JOBS +LIMIT\nreports +7 +10\n$/);
 });
@@ -143,7 +155,8 @@ test("rotating the key says that everybody is logged out", async (t) => {
 test("the audit log doesn't claim that a setting had no earlier value", async (t) => {
   const record = (action: string, change: object): object => ({ at: "2026-11-21T09:00:00.000Z", principal: "anna", action, change });
   const body = [
-    record("drain.delete", { drain: [null, null] }), record("queue.set", { queue: [null, { weight: 2 }] }),
+    record("drain.delete", { drain: [null, null] }),
+    record("queue.set", { queue: [null, { weight: 2 }] }),
     record("user.create", { grants: [[], ["admin@*"]] }),
   ];
   const { env } = await fakeServer(t, { "GET /api/v1/audit": { body } });
@@ -157,7 +170,10 @@ test("from a pipe, `pawl password` reads the current password and then the new o
   const env = { ...server.env, HOME: folder(t) };
   assert.match((await ranWith(["password"], { env, input: "old words\n" })).stderr, /expected two lines/);
   assert.equal((await ranWith(["password"], { env, input: "old words\r\nnew wörds\n" })).code, 0);
-  assert.deepEqual(server.asked.map(({ body }) => body), [{ password: "old words", new_password: "new wörds" }]);
+  assert.deepEqual(
+    server.asked.map(({ body }) => body),
+    [{ password: "old words", new_password: "new wörds" }],
+  );
 });
 
 test("an access record without changed values says in words what happened", async (t) => {

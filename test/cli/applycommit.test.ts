@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { commitOf, orderOf } from "../../src/cli/apply/git-commit.ts";
-import type { RunGit } from "../../src/cli/apply/git-commit.ts";
+import { commitOf, orderOf, type RunGit } from "../../src/cli/apply/git-commit.ts";
 
 const commit = (id: string, second: number) => ({ id, committed_at: `2026-11-21T09:30:0${second}.000Z` });
 const knowsNothing: RunGit = () => undefined;

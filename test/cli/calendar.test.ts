@@ -18,7 +18,10 @@ function found(...events: readonly (readonly string[])[]): string[] {
 
 test("events of whole days are holidays, each of their days", () => {
   const christmas = ["DTSTART;VALUE=DATE:20261224", "DTEND;VALUE=DATE:20261227", "SUMMARY:Christmas\\, the", "  whole of it"];
-  assert.deepEqual(found(christmas), ["24", "25", "26"].map((day) => `2026-12-${day} Christmas, the whole of it`));
+  assert.deepEqual(
+    found(christmas),
+    ["24", "25", "26"].map((day) => `2026-12-${day} Christmas, the whole of it`),
+  );
   assert.deepEqual(found(["DTSTART;VALUE=DATE:20261231", "DURATION:P2D"]), ["2026-12-31", "2027-01-01"]);
   assert.deepEqual(found(['DTSTART;TZID="Europe: Berlin":20261231T000000', "DTEND:20270101T000000"]), ["2026-12-31"]);
   assert.deepEqual(found(["DTSTART;VALUE=DATE:20261231", "STATUS:CANCELLED"]), []);
@@ -112,8 +115,10 @@ test("an import replaces the holidays and leaves the weekend as it is", async (t
   const input = file(["DTSTART;VALUE=DATE:29991225"], ["DTSTART:20261201T090000Z", "SUMMARY:Meeting"]);
   const done = await ranWith(["calendar", "import", "de", "-"], { env, input });
   assert.deepEqual(done, {
-    code: 0, stdout: "calendar de has 1 holiday, the last on 2999-12-25, and every SUN off\n",
-    stderr: "line 6: ignored, because it isn't an all-day event: Meeting\n" +
+    code: 0,
+    stdout: "calendar de has 1 holiday, the last on 2999-12-25, and every SUN off\n",
+    stderr:
+      "line 6: ignored, because it isn't an all-day event: Meeting\n" +
       "these jobs will never run, because all their scheduled times fall on days off: a, b and 1 more\n",
   });
   assert.deepEqual(asked.at(-1)?.body, { dates: [{ date: "2999-12-25" }], weekend: ["SUN"] });

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { realSystem } from "../../src/system.ts";
-import type { System } from "../../src/system.ts";
+import { realSystem, type System } from "../../src/system.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 /** Who presses a key waits for a second; a machine that is busy with other tests may take longer. */
@@ -17,9 +16,15 @@ test("what can come next on a line that is not finished", async (t) => {
   const cases: readonly (readonly [string[], string[]])[] = [
     [["jo"], ["job"]],
     [["help", "sched"], [""]],
-    [["job", "re"], ["resume", "redrive"]],
+    [
+      ["job", "re"],
+      ["resume", "redrive"],
+    ],
     [["job", "get", "re"], ["report"]],
-    [["--json", "job", "update", ""], ["report", "a:b"]],
+    [
+      ["--json", "job", "update", ""],
+      ["report", "a:b"],
+    ],
     [["job", "get", "report", ""], [""]],
     [["job", "lo"], ["logs"]],
     [["job", "logs", "-f", "re"], ["report"]],
@@ -27,10 +32,19 @@ test("what can come next on a line that is not finished", async (t) => {
     [["logs", "re"], ["report"]],
     [["jobs", "describe", "re"], ["report"]],
     [["execution", "ls", "--job", "a"], ["a:b"]],
-    [["job", "ls", "--s"], ["--search", "--status", "--stale", "--server"]],
+    [
+      ["job", "ls", "--s"],
+      ["--search", "--status", "--stale", "--server"],
+    ],
     [["start", "--ca"], [""]],
-    [["schedule", "next", "--dst-gap", ""], ["run_at_gap_end", "skip"]],
-    [["completion", ""], ["bash", "zsh", "fish"]],
+    [
+      ["schedule", "next", "--dst-gap", ""],
+      ["run_at_gap_end", "skip"],
+    ],
+    [
+      ["completion", ""],
+      ["bash", "zsh", "fish"],
+    ],
     [["job", "add", "--file", ""], [":files"]],
     [["job", "add", "--", "ls", ""], [":files"]],
   ];

@@ -4,11 +4,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobGraph } from "../../src/client/index.ts";
 import { graphTable } from "../../src/cli/format/graph.ts";
-import { fakeServer, ranWith } from "./helpers.ts";
-import type { Canned, Ran } from "./helpers.ts";
+import { fakeServer, ranWith, type Canned, type Ran } from "./helpers.ts";
 
 const AT = "2026-11-21T09:00:00.000Z";
-const rowsOf = ({ stdout }: Ran): string[][] => stdout.trimEnd().split("\n").slice(1).map((line) => line.split(/ {2,}/));
+const rowsOf = ({ stdout }: Ran): string[][] =>
+  stdout
+    .trimEnd()
+    .split("\n")
+    .slice(1)
+    .map((line) => line.split(/ {2,}/));
 
 test("jobs to run after are named with the end that counts; ids may have colons", async (t) => {
   const fake = await fakeServer(t, { "POST /api/v1/jobs": { status: 201, body: { status: "submitted", job_id: "load" } } });
@@ -17,7 +21,8 @@ test("jobs to run after are named with the end that counts; ids may have colons"
     return fake.asked.at(-1)?.body;
   };
   assert.deepEqual(await sent("--after", "extract", "--after", "etl:cleanup:completion", "--after", "etl:a", "--keep-result"), {
-    job_type: "noop", keep_result: true,
+    job_type: "noop",
+    keep_result: true,
     depends_on: [{ job_id: "extract" }, { job_id: "etl:cleanup", on: "completion" }, { job_id: "etl:a" }],
   });
   const both = await ranWith(["job", "add", "--after", "a", "--every", "1h", "--type", "noop"], { env: fake.env });
@@ -47,17 +52,20 @@ test("a graph of a few jobs is a picture of what comes before and after", async 
   };
   const fake = await fakeServer(t, { "GET /api/v1/jobs/load/graph": { body: graph } });
   const { stdout, stderr } = await ranWith(["job", "graph", "load"], { env: fake.env });
-  assert.equal(stdout, `${[
-    "JOB          STATUS     LAST RUN   NEEDS",
-    "load         waiting",
-    "runs after",
-    "  clean      waiting               success of clean",
-    "    fetch    waiting    completed  success of fetch",
-    "  extract    waiting    completed  success of extract, done",
-    "    fetch    see above             success of fetch",
-    "followed by",
-    "  report     waiting               success of load",
-  ].join("\n")}\n`);
+  assert.equal(
+    stdout,
+    `${[
+      "JOB          STATUS     LAST RUN   NEEDS",
+      "load         waiting",
+      "runs after",
+      "  clean      waiting               success of clean",
+      "    fetch    waiting    completed  success of fetch",
+      "  extract    waiting    completed  success of extract, done",
+      "    fetch    see above             success of fetch",
+      "followed by",
+      "  report     waiting               success of load",
+    ].join("\n")}\n`,
+  );
   assert.equal(stderr, "");
 });
 
@@ -65,7 +73,10 @@ test("a graph says for which run of the first job a job waits", () => {
   const report = { ...node("report"), awaited_run: { execution_id: "c-7", job_id: "extract" } };
   const edges = [edge("slow", "report", false), edge("quick", "report", true)];
   const { rows } = graphTable({ nodes: [report, node("slow"), node("quick")], edges, more: 0 }, "report", 3, bare);
-  assert.deepEqual(rows.slice(2).map((row) => row.at(-1)), ["success of slow for run c-7 of extract", "success of quick, done"]);
+  assert.deepEqual(
+    rows.slice(2).map((row) => row.at(-1)),
+    ["success of slow for run c-7 of extract", "success of quick, done"],
+  );
 });
 
 test("of hundreds of jobs the near ones are shown, first those that failed, and the others counted", () => {
@@ -76,11 +87,15 @@ test("of hundreds of jobs the near ones are shown, first those that failed, and 
     more: 40,
   };
   const { rows, left } = graphTable(graph, "load", 3, bare);
-  assert.deepEqual(rows.map(([text]) => text), ["load", "runs after", "  up-250", "  up-0", "    and 1 more", "  up-1", "  and 297 more"]);
+  assert.deepEqual(
+    rows.map(([text]) => text),
+    ["load", "runs after", "  up-250", "  up-0", "    and 1 more", "  up-1", "  and 297 more"],
+  );
   assert.equal(left, 298 + 40);
   assert.deepEqual(graphTable({ nodes: [node("a")], edges: [], more: 0 }, "a", 3, bare).rows[1], ["no job runs before or after it"]);
 });
 
+// oxfmt-ignore
 const letter = {
   job_id: "load", execution_id: "x-7", job_type: "http", namespace: "default", status: "failed", error: "no such host", attempts: 3,
   scheduled_at: AT, ended_at: AT, failures: 4, failing_since: "2026-11-20T09:00:00.000Z",
@@ -108,9 +123,14 @@ test("one is shown with all that is needed to decide about it", async (t) => {
   });
   const { stdout } = await ranWith(["dead-letter", "show", "load"], { env: fake.env });
   for (const part of [
-    /error +no such host/, /failures +4 in a row, since 2026-11-20/, /last_success +2026-11-19T09:00:00.000Z \(x-2\)/,
-    /attempts +#3 failed on n/, /payload +\{"url":"http:\/\/x\/"\}/, /response of attempt 3:\nnothing\n/,
-  ]) assert.match(stdout, part);
+    /error +no such host/,
+    /failures +4 in a row, since 2026-11-20/,
+    /last_success +2026-11-19T09:00:00.000Z \(x-2\)/,
+    /attempts +#3 failed on n/,
+    /payload +\{"url":"http:\/\/x\/"\}/,
+    /response of attempt 3:\nnothing\n/,
+  ])
+    assert.match(stdout, part);
   const other = await ranWith(["dead-letter", "show", "loa"], { env: fake.env });
   assert.deepEqual([other.code, /loa has nothing to redrive/.test(other.stderr)], [4, true]);
 });
@@ -145,23 +165,32 @@ test("a failure is put aside with a reason", async (t) => {
 
 test("an alert is made of who is told, of what and of which jobs; without a name it is called after its way", async (t) => {
   let taken = 1;
-  const submit = (): Canned => (taken-- > 0
-    ? { status: 409, body: { code: "exists", detail: "there is one" } }
-    : { status: 201, body: { status: "submitted", job_id: "alert-email-2" } });
+  const submit = (): Canned =>
+    taken-- > 0
+      ? { status: 409, body: { code: "exists", detail: "there is one" } }
+      : { status: 201, body: { status: "submitted", job_id: "alert-email-2" } };
   const fake = await fakeServer(t, { "POST /api/v1/jobs": submit });
   const add = (...words: string[]): Promise<Ran> => ranWith(["alert", "add", ...words], { env: fake.env });
   const made = await add("--on", "failed", "--on", "missed", "--email", "ops@example.com");
   assert.deepEqual([made.code, made.stdout], [0, "submitted alert-email-2\n"]);
   const email = { job_type: "email", payload: { to: "ops@example.com" }, alert: { on: ["failed", "missed"] } };
-  assert.deepEqual(fake.asked.map(({ body }) => body), ["alert-email", "alert-email-2"].map((id) => ({ job_id: id, ...email })));
+  assert.deepEqual(
+    fake.asked.map(({ body }) => body),
+    ["alert-email", "alert-email-2"].map((id) => ({ job_id: id, ...email })),
+  );
   await add("both", "--on", "failed,missed", "--email", "ops@example.com", "--email", "dba@example.com");
   assert.deepEqual(fake.asked.at(-1)?.body, { job_id: "both", ...email, payload: { to: "ops@example.com,dba@example.com" } });
   const scope = ["--match", "etl-*", "--namespace", "prod", "--label", "tier=1"];
   await add("late", "--on", "overdue", "--after", "30m", "--every", "10m", ...scope, "--webhook", "http://127.0.0.1/x");
   assert.deepEqual(fake.asked.at(-1)?.body, {
-    job_id: "late", job_type: "http", payload: { url: "http://127.0.0.1/x" },
+    job_id: "late",
+    job_type: "http",
+    payload: { url: "http://127.0.0.1/x" },
     alert: {
-      on: ["overdue"], after: "PT1800S", at_most_every: "PT600S", match: { namespace: "prod", job_id: "etl-*", labels: { tier: "1" } },
+      on: ["overdue"],
+      after: "PT1800S",
+      at_most_every: "PT600S",
+      match: { namespace: "prod", job_id: "etl-*", labels: { tier: "1" } },
     },
   });
   await add("own", "--in", "prod", "--email", "ops@example.com");
@@ -200,6 +229,7 @@ test("a test of an alert waits for its outcome, and says why when the message di
   assert.deepEqual([late.code, late.stdout], [3, "not delivered after 2s: refused; check on it with `pawl execution get x-1`\n"]);
 });
 
+// oxfmt-ignore
 const state = {
   job_id: "page", job_type: "http", on: ["failed", "overdue"], after: "PT30M", match: { job_id: "etl-*" }, at_most_every: "PT5M",
   paused: false, pending: 0, next_at: null, told_at: AT, muted_until: "2026-11-21T10:30:00.000Z", error: "HTTP 403",
@@ -212,10 +242,16 @@ test("alerts are listed with what is wrong with them, muted, and seen in the sta
     "GET /api/v1/cluster": { body: { cluster_id: "c", name: "n", term: 1, leader_id: "a", commit_index: 1, members: [member] } },
     "POST /api/v1/alerts/page/mute": { body: { status: "muted", job_id: "page", muted_until: null } },
   });
-  assert.deepEqual(rowsOf(await ranWith(["alert", "ls"], { env: fake.env })), [[
-    "page", "http", "failed, overdue 30 min", "job_id etl-*", "2026-11-21 09:00:00Z",
-    "muted until 2026-11-21 10:30:00Z; not delivered: HTTP 403",
-  ]]);
+  assert.deepEqual(rowsOf(await ranWith(["alert", "ls"], { env: fake.env })), [
+    [
+      "page",
+      "http",
+      "failed, overdue 30 min",
+      "job_id etl-*",
+      "2026-11-21 09:00:00Z",
+      "muted until 2026-11-21 10:30:00Z; not delivered: HTTP 403",
+    ],
+  ]);
   const status = await ranWith(["cluster", "status"], { env: fake.env });
   assert.deepEqual([status.code, status.stdout.trimEnd().split("\n").at(-1)], [1, "the alert page can't be delivered: HTTP 403"]);
   assert.equal((await ranWith(["alert", "mute", "page", "1h"], { env: fake.env })).code, 0);

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join, relative } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { devBehind } from "../../src/cli/dev/attached.ts";
 import { invocationOf } from "../../src/cli/dev/invocation.ts";
 import { devSettings, planDev } from "../../src/cli/dev/plan.ts";
@@ -39,17 +38,32 @@ test("two that start together get different ranges, and a third gets any ports (
   const all = [await choosePorts(wishes), await choosePorts(wishes), await choosePorts(wishes)];
   await Promise.all(all.map((each) => each.release()));
   const [first, second, third] = all.map(({ ports }) => ports.map(({ api }) => api));
-  assert.deepEqual([first, second], [[FIRST, FIRST + 1], [FIRST + 10, FIRST + 11]]);
+  assert.deepEqual(
+    [first, second],
+    [
+      [FIRST, FIRST + 1],
+      [FIRST + 10, FIRST + 11],
+    ],
+  );
   assert.equal(new Set([first, second, third].flat()).size, 6);
-  assert.deepEqual(all.map(({ taken }) => taken), [undefined, first, first]);
+  assert.deepEqual(
+    all.map(({ taken }) => taken),
+    [undefined, first, first],
+  );
 });
 
 test("kept data moves to other API ports if it must, but its nodes need their own ports", async (t) => {
   await occupy(t, FIRST + 1);
-  const before = [{ api: FIRST, peer: FIRST + 20 }, { api: FIRST + 1, peer: FIRST + 21 }];
+  const before = [
+    { api: FIRST, peer: FIRST + 20 },
+    { api: FIRST + 1, peer: FIRST + 21 },
+  ];
   const moved = await choosePorts({ nodes: 2, ranges, before });
   await moved.release();
-  assert.deepEqual(moved.ports, [{ api: FIRST + 10, peer: FIRST + 20 }, { api: FIRST + 11, peer: FIRST + 21 }]);
+  assert.deepEqual(moved.ports, [
+    { api: FIRST + 10, peer: FIRST + 20 },
+    { api: FIRST + 11, peer: FIRST + 21 },
+  ]);
   const back = await choosePorts({ nodes: 1, ranges, before: moved.ports.slice(0, 1) });
   await back.release();
   assert.deepEqual(back.ports, before.slice(0, 1), "it comes back as soon as it can");
@@ -72,7 +86,8 @@ test("mail goes to the inbox unless a mail server was named", async (t) => {
   const options = { nodes: 1, dataDir: folder(t), shell: true };
   await (await planDev(options, { PAWL_EMAIL_FROM: "me@example.com" })).release();
   assert.deepEqual(devSettings(options.dataDir).inbox, {
-    folder: join(options.dataDir, "inbox"), from: { name: "", address: "me@example.com" },
+    folder: join(options.dataDir, "inbox"),
+    from: { name: "", address: "me@example.com" },
   });
   await (await planDev(options, { PAWL_EMAIL_URL: "smtp://127.0.0.1:1" })).release();
   assert.equal(devSettings(options.dataDir).inbox, undefined);
@@ -113,6 +128,7 @@ test("without `pawl` on the PATH, it says what to type meanwhile and how to inst
   assert.deepEqual(invocationOf(clone, ofNpm, "/my code/pawl"), { command: "bin/pawl", install: "npm install -g '/my code/pawl'" });
   assert.equal(invocationOf(clone, undefined, "/tmp").command, "'/my code/pawl/bin/pawl'");
   assert.deepEqual(invocationOf({ kind: "executable", program: "/a/pawl" }, "", "/a"), {
-    command: "./pawl", install: "sudo install /a/pawl /usr/local/bin/pawl",
+    command: "./pawl",
+    install: "sudo install /a/pawl /usr/local/bin/pawl",
   });
 });

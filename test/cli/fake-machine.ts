@@ -3,8 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
-import { install } from "../../src/cli/commands/install.ts";
-import type { InstallOptions } from "../../src/cli/commands/install.ts";
+import { install, type InstallOptions } from "../../src/cli/commands/install.ts";
 import { Machine } from "../../src/cli/install/machine.ts";
 import { output } from "../../src/cli/output.ts";
 import { folder, stillSystem } from "./helpers.ts";

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { outlastingFullDisks } from "../../src/cli/daemon/full-disk.ts";
-import type { Life } from "../../src/cli/daemon/full-disk.ts";
+import { outlastingFullDisks, type Life } from "../../src/cli/daemon/full-disk.ts";
 import { diskReserve, limits } from "../../src/limits.ts";
 import { TestSystem } from "../api/harness.ts";
 
@@ -15,7 +14,11 @@ function machine(failure: Error, inodes: number, discarded = Promise.resolve()) 
   const events: string[] = [];
   const disk: { inodes: number; startError?: Error | undefined } = { inodes };
   const lifeOf = (failed: Promise<unknown>): Life => ({
-    failed, apiAddress: "", isAnswering: () => true, isLogStuck: () => false, abandon: () => undefined,
+    failed,
+    apiAddress: "",
+    isAnswering: () => true,
+    isLogStuck: () => false,
+    abandon: () => undefined,
     stop: async () => void events.push("stop"),
     discard: () => discarded.then(() => void events.push("discard")),
   });
@@ -25,8 +28,11 @@ function machine(failure: Error, inodes: number, discarded = Promise.resolve()) 
     return lifeOf(never);
   };
   const node = outlastingFullDisks(lifeOf(Promise.resolve(failure)), {
-    system, start,
-    freeSpace: async () => ({ bytes: 1e12, inodes: disk.inodes }), openDoor: async () => undefined, complain: () => undefined,
+    system,
+    start,
+    freeSpace: async () => ({ bytes: 1e12, inodes: disk.inodes }),
+    openDoor: async () => undefined,
+    complain: () => undefined,
   });
   const ended = (error: unknown): void => void events.push(`ended: ${(error as Error).message}`);
   node.failed.then(ended, ended);

@@ -12,7 +12,10 @@ test("health asks each server, without a token, and names the one that is not re
   const asked = (...argv: string[]): ReturnType<typeof ranWith> => ranWith(["health", "--server", `${good.url},${alone.url}`, ...argv]);
   assert.deepEqual(await asked(), { code: 5, stdout: "", stderr: `pawl: ${alone.url}: no majority is heard\n` });
   assert.deepEqual(await asked("--live"), { code: 0, stdout: `${good.url} is alive\n${alone.url} is alive\n`, stderr: "" });
-  assert.deepEqual([...good.asked, ...alone.asked].map(({ token }) => token), ["", "", "", ""]);
+  assert.deepEqual(
+    [...good.asked, ...alone.asked].map(({ token }) => token),
+    ["", "", "", ""],
+  );
   const [nobody] = await freePorts(1);
   const away = await ranWith(["health", "--server", `http://127.0.0.1:${nobody}`]);
   assert.deepEqual([away.code, away.stdout], [5, ""]);

@@ -3,19 +3,26 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import {
-  appendFileSync, chownSync, cpSync, existsSync, readFileSync, readdirSync,
-  realpathSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
+  appendFileSync,
+  chownSync,
+  cpSync,
+  existsSync,
+  readFileSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { findConnection } from "../../src/cli/connection.ts";
-import { planCertificates, planFrom, readFolder } from "../../src/cli/install/from-folder.ts";
-import type { FolderPlan } from "../../src/cli/install/from-folder.ts";
+import { planCertificates, planFrom, readFolder, type FolderPlan } from "../../src/cli/install/from-folder.ts";
 import { removalOf } from "../../src/cli/install/uninstall.ts";
 import type { Config } from "../../src/config/config.ts";
-import { NOW_MS, folder, ranWith, stillSystem } from "./helpers.ts";
-import type { Ran } from "./helpers.ts";
+import { NOW_MS, folder, ranWith, stillSystem, type Ran } from "./helpers.ts";
 import { Played } from "./fake-machine.ts";
 
 const THREE = ["web1=10.0.0.1", "web2=10.0.0.2", "web3=10.0.0.3"];
@@ -48,7 +55,10 @@ async function installed(machine: Played, from: string): Promise<FolderPlan> {
 test("each machine gets a private folder without the CA's key, and commands find the cluster", async (t) => {
   const { home, out, read } = await adminOf(t, ...THREE, ...MAIL, "--shell");
   assert.deepEqual(readdirSync(join(out, "web2")), ["admin.token", "ca.pem", "environment", "node-key.pem", "node.pem", "pawl.toml"]);
-  assert.deepEqual([out, join(out, "web2")].map((path) => statSync(path).mode & 0o777), [0o700, 0o700]);
+  assert.deepEqual(
+    [out, join(out, "web2")].map((path) => statSync(path).mode & 0o777),
+    [0o700, 0o700],
+  );
   const { config, server, jobsUser } = readFolder(join(out, "web2"), NOW_MS);
   assert.deepEqual([server, jobsUser, config.email?.server.login?.password], ["https://10.0.0.2:7500", "pawl-jobs", "it's$ecret"]);
   assert.doesNotMatch(read("web2/pawl.toml"), /ecret/);
@@ -86,13 +96,22 @@ test("init never makes a second cluster by accident (I1)", async (t) => {
 test("wrong arguments are refused, and nothing is written", async (t) => {
   const home = folder(t);
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
-    [[], /name the machines/], [["web1"], /expected NAME=ADDRESS/], [["../a=10.0.0.1"], /name must have/],
+    [[], /name the machines/],
+    [["web1"], /expected NAME=ADDRESS/],
+    [["../a=10.0.0.1"], /name must have/],
     [["a="], /IP address or host name/],
-    [["a=10.0.0.1:7500"], /leave out the port/], [["a=10.0.0.300"], /IP address/], [["a=0.0.0.0"], /IP address/],
-    [["a=10.0.0.1", "A=10.0.0.2"], /two machines have the name a/], [["a=10.0.0.1", "b=10.0.0.1"], /the address 10/],
-    [["a=127.0.0.1", "b=10.0.0.2"], /can't reach a/], [["ca.pem=10.0.0.1"], /can't end in/], [["--renew"], /no cluster to renew/],
-    [[...THREE, "--email-url", "smtp://h"], /both/], [[...THREE, "--email-url", "smtp://u@h", "--email-from", "a@b.c"], /no password/],
-    [[...THREE, "--api-port", "80"], /1024/], [[...THREE, "--name", "a b"], /--name/],
+    [["a=10.0.0.1:7500"], /leave out the port/],
+    [["a=10.0.0.300"], /IP address/],
+    [["a=0.0.0.0"], /IP address/],
+    [["a=10.0.0.1", "A=10.0.0.2"], /two machines have the name a/],
+    [["a=10.0.0.1", "b=10.0.0.1"], /the address 10/],
+    [["a=127.0.0.1", "b=10.0.0.2"], /can't reach a/],
+    [["ca.pem=10.0.0.1"], /can't end in/],
+    [["--renew"], /no cluster to renew/],
+    [[...THREE, "--email-url", "smtp://h"], /both/],
+    [[...THREE, "--email-url", "smtp://u@h", "--email-from", "a@b.c"], /no password/],
+    [[...THREE, "--api-port", "80"], /1024/],
+    [[...THREE, "--name", "a b"], /--name/],
   ];
   for (const [words, message] of cases) {
     const { code, stderr } = await ranWith(["cluster", "init", "--out", join(home, "c"), ...words], { env: { HOME: home } });
@@ -106,7 +125,10 @@ test("a renewal needs no restart, keeps edits, and is not undone by an old folde
   const [machine, web1, old] = [machineOf(t), join(admin.out, "web1"), join(admin.home, "old")];
   assert.equal((await installed(machine, web1)).start, "start");
   const secret = ["/etc/pawl/environment", "/etc/pawl/admin.token", "/var/lib/pawl/tls/node-key.pem"];
-  assert.deepEqual(secret.map((path) => statSync(machine.path(path)).mode & 0o777), [0o600, 0o600, 0o600]);
+  assert.deepEqual(
+    secret.map((path) => statSync(machine.path(path)).mode & 0o777),
+    [0o600, 0o600, 0o600],
+  );
   assert.deepEqual((await installed(machine, web1)).steps, []);
   cpSync(web1, old, { recursive: true });
   appendFileSync(machine.path("/etc/pawl/pawl.toml"), "# mine\n");
@@ -159,9 +181,15 @@ test("uninstall keeps the data unless it is to purge them", async (t) => {
   const machine = machineOf(t);
   await installed(machine, join((await adminOf(t, ...THREE)).out, "web1"));
   const paths = ["/etc/systemd/system/pawl.service", "/etc/pawl", "/var/lib/pawl"];
-  for (const [purge, expected] of [[false, [false, true, true]], [true, [false, false, false]]] as const) {
+  for (const [purge, expected] of [
+    [false, [false, true, true]],
+    [true, [false, false, false]],
+  ] as const) {
     for (const step of removalOf(machine, purge).steps) step.run();
-    assert.deepEqual(paths.map((path) => existsSync(machine.path(path))), expected);
+    assert.deepEqual(
+      paths.map((path) => existsSync(machine.path(path))),
+      expected,
+    );
   }
   assert.ok(machine.ran.includes("systemctl disable --now pawl"));
 });
@@ -201,7 +229,10 @@ test("adding, moving and removing a machine leaves the others' folders alone (P1
   const admin = await adminOf(t, ...THREE, "--shell");
   const untouched = (): string[] => ["web2/pawl.toml", "web2/node.pem", "admin.token"].map((path) => admin.read(path));
   const clusterOf = (id: string): readonly unknown[] => {
-    const { config: { cluster }, server } = readFolder(join(admin.out, id), LATER_MS);
+    const {
+      config: { cluster },
+      server,
+    } = readFolder(join(admin.out, id), LATER_MS);
     return [server, cluster.join, cluster.members.map((member) => member.id).join()];
   };
   const before = untouched();
@@ -216,7 +247,10 @@ test("adding, moving and removing a machine leaves the others' folders alone (P1
   assert.deepEqual(clusterOf("web3"), ["https://10.0.0.13:7500", false, "web1,web2,web3,web4"]);
   assert.deepEqual(untouched(), before);
   const { servers } = findConnection({}, { HOME: admin.home, PAWL_SERVICE_ROOT: admin.home });
-  assert.deepEqual(servers, [2, 13, 4].map((last) => `https://10.0.0.${last}:7500`));
+  assert.deepEqual(
+    servers,
+    [2, 13, 4].map((last) => `https://10.0.0.${last}:7500`),
+  );
   assert.equal((await admin.init("--no-shell", "--renew")).code, 0);
   assert.deepEqual([existsSync(join(admin.out, "web1")), admin.read("web4/pawl.toml").includes("[shell]")], [false, false]);
 });
@@ -233,7 +267,10 @@ test("--set reaches all machines or the named ones, and keeps passwords out of p
   assert.deepEqual(workers(), ["7 ", "8 gpu,eu"]);
   assert.equal((await admin.init("--unset", "worker.slots")).code, 0);
   assert.deepEqual(workers(), ["100 ", "100 gpu,eu"]);
-  assert.deepEqual(configs().map((config) => config.login?.clientSecret), ['$e"c= #', '$e"c= #']);
+  assert.deepEqual(
+    configs().map((config) => config.login?.clientSecret),
+    ['$e"c= #', '$e"c= #'],
+  );
   assert.doesNotMatch(admin.read("web1/pawl.toml"), /secret/);
 });
 
@@ -253,16 +290,28 @@ test("wrong changes are refused without repeating a password, and nothing is wri
   const admin = await adminOf(t, ...THREE);
   const before = admin.read("cluster.json");
   const cases: readonly (readonly [string, RegExp])[] = [
-    ["--add web1=10.0.0.1", /already has a folder/], ["--add WEB1=10.0.0.4", /use --move/], ["--add web4=10.0.0.2", /address of web2/],
-    ["--add web4=127.0.0.1", /can't reach web4/], ["--move web9=10.0.0.9", /no machine web9/], ["--remove ..", /no machine \.\./],
-    ["--remove web1 --add web1=10.0.0.1", /separate commands/], ["--remove web1 --remove web2 --remove web3", /only machine/],
-    ["--set worker.slots=0", /--set worker\.slots: expected an integer.*use worker\.slots=100/], ["--set worker.slots", /needs a value/],
-    ["--set shell.user=x", /use --shell-user/], ["--set node.id=x", /can't change node\.id/], ["--unset slots", /got "slots"/],
-    ["--set http.ca_file=ca.pem", /absolute path/], ["--set login.client_secret=hunter'2", /single quote/],
-    ["--set login.client_secret:hunter2", /expected a setting/], ["--set login.client_secret=hunter\n2", /control character/],
+    ["--add web1=10.0.0.1", /already has a folder/],
+    ["--add WEB1=10.0.0.4", /use --move/],
+    ["--add web4=10.0.0.2", /address of web2/],
+    ["--add web4=127.0.0.1", /can't reach web4/],
+    ["--move web9=10.0.0.9", /no machine web9/],
+    ["--remove ..", /no machine \.\./],
+    ["--remove web1 --add web1=10.0.0.1", /separate commands/],
+    ["--remove web1 --remove web2 --remove web3", /only machine/],
+    ["--set worker.slots=0", /--set worker\.slots: expected an integer.*use worker\.slots=100/],
+    ["--set worker.slots", /needs a value/],
+    ["--set shell.user=x", /use --shell-user/],
+    ["--set node.id=x", /can't change node\.id/],
+    ["--unset slots", /got "slots"/],
+    ["--set http.ca_file=ca.pem", /absolute path/],
+    ["--set login.client_secret=hunter'2", /single quote/],
+    ["--set login.client_secret:hunter2", /expected a setting/],
+    ["--set login.client_secret=hunter\n2", /control character/],
     ["--set worker.slots=1 --unset worker.slots", /both --set and --unset/],
-    ["--set login.issuer=https://login.example.com", /login\.client_id/], ["--set login.client_id=pawl --only web1", /login\.issuer/],
-    ["--only web1", /needs --set/], ["--only web9 --set worker.slots=1", /no machine web9/],
+    ["--set login.issuer=https://login.example.com", /login\.client_id/],
+    ["--set login.client_id=pawl --only web1", /login\.issuer/],
+    ["--only web1", /needs --set/],
+    ["--only web9 --set worker.slots=1", /no machine web9/],
     ["--name other --add a=10.0.0.9", /no cluster/],
   ];
   for (const [words, message] of cases) {

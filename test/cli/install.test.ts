@@ -57,7 +57,10 @@ test("the unit starts a program that its user can reach", async (t) => {
   assert.equal(readFileSync(copied.path("/usr/local/bin/pawl"), "utf8"), "the program");
   assert.equal(statSync(copied.path("/usr/local/bin/pawl")).mode & 0o777, 0o755);
   assert.match(readFileSync(copied.path("/etc/init.d/pawl"), "utf8"), /"\$\{command:=\/usr\/local\/bin\/pawl\}"/);
-  assert.deepEqual(copied.ran.map((line) => line.split(" ")[0]), ["addgroup", "adduser"]);
+  assert.deepEqual(
+    copied.ran.map((line) => line.split(" ")[0]),
+    ["addgroup", "adduser"],
+  );
   const packages = new Played(t, { argv: ["/usr/bin/node", "/usr/lib/node_modules/pawl/bin/pawl"], isPacked: false });
   await packages.install({ yes: true });
   const unit = readFileSync(packages.path(UNIT), "utf8");

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { parse } from "yaml";
 import { scrapeText } from "../../src/cli/monitoring/scrape.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
@@ -33,13 +32,22 @@ test("the dashboard is written once, and a changed one is left alone", async (t)
 
 test("Prometheus gets every member as a target, and never the caller's token", async (t) => {
   inEmptyFolder(t);
-  const members = [{ id: "a", api: "127.0.0.1:7501" }, { id: "b", api: "http://[::1]:7502/" }];
+  const members = [
+    { id: "a", api: "127.0.0.1:7501" },
+    { id: "b", api: "http://[::1]:7502/" },
+  ];
   const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body: { members } } });
   const { stdout } = await ranWith([...PROMETHEUS, "--json"], { env });
   assert.deepEqual((JSON.parse(stdout) as { done: string[] }).done, ["write pawl-rules.yml", "write pawl-prometheus.yml"]);
   assert.deepEqual(writtenJob(), {
-    job_name: "pawl", scrape_interval: "15s", scheme: "http", authorization: { credentials_file: "pawl-metrics.token" },
-    static_configs: [{ targets: ["127.0.0.1:7501"], labels: { instance: "a" } }, { targets: ["[::1]:7502"], labels: { instance: "b" } }],
+    job_name: "pawl",
+    scrape_interval: "15s",
+    scheme: "http",
+    authorization: { credentials_file: "pawl-metrics.token" },
+    static_configs: [
+      { targets: ["127.0.0.1:7501"], labels: { instance: "a" } },
+      { targets: ["[::1]:7502"], labels: { instance: "b" } },
+    ],
   });
 });
 

@@ -5,11 +5,9 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, chownSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { WebSocketServer } from "ws";
 import { installWorker } from "../../src/cli/commands/install-worker.ts";
 import { places, variablesIn } from "../../src/cli/install/service.ts";
@@ -45,7 +43,9 @@ class WorkerMachine extends Played {
 
 async function setUp(t: TestContext, like: ConstructorParameters<typeof Played>[1] = {}) {
   const member = new WebSocketServer({
-    host: "127.0.0.1", port: 0, verifyClient: ({ req }: { req: IncomingMessage }) => {
+    host: "127.0.0.1",
+    port: 0,
+    verifyClient: ({ req }: { req: IncomingMessage }) => {
       return req.headers.authorization?.startsWith(`Bearer ${GOOD}`) === true;
     },
   });
@@ -72,7 +72,10 @@ test("a worker service is installed whole, stays as it is the second time, and r
   const flags = { shell: true, tags: ["a", "b"], graceMs: 600_000 };
   assert.match(await install(flags), /^Installed and started the worker .*\nShell jobs run as the user pawl-jobs\.\n.* has joined/);
   assert.deepEqual(variablesIn(text(places.workerOptions)), {
-    PAWL_SERVER: server, PAWL_WORKER_NAME: machine.nodeId, PAWL_WORKER_TAGS: "a,b", PAWL_WORKER_SHELL_USER: "pawl-jobs",
+    PAWL_SERVER: server,
+    PAWL_WORKER_NAME: machine.nodeId,
+    PAWL_WORKER_TAGS: "a,b",
+    PAWL_WORKER_SHELL_USER: "pawl-jobs",
     PAWL_WORKER_GRACE: "600s",
   });
   assert.deepEqual([text(places.program), statSync(machine.path(places.workerToken)).mode & 0o777], ["the program", 0o600]);
@@ -81,7 +84,10 @@ test("a worker service is installed whole, stays as it is the second time, and r
   assert.match(await install(flags), /is already installed/);
   assert.equal(machine.ran.length, before);
   assert.match(await install(flags, `${GOOD}2`), /^Restarted/);
-  assert.deepEqual(machine.ran.slice(before).map((line) => line.split(" ")[1]), ["stop", "daemon-reload", "enable", "start"]);
+  assert.deepEqual(
+    machine.ran.slice(before).map((line) => line.split(" ")[1]),
+    ["stop", "daemon-reload", "enable", "start"],
+  );
   assert.equal(text(places.workerToken), `${GOOD}2\n`);
   await install();
   assert.doesNotMatch(text(places.workerOptions), /TAGS|SHELL/);
@@ -95,10 +101,16 @@ test("a worker service is installed whole, stays as it is the second time, and r
 test("what can be refused is refused before the first change", async (t) => {
   const { machine, install } = await setUp(t);
   const refusals: readonly (readonly [Flags, RegExp])[] = [
-    [{ exitWhenIdleMs: 1 }, /--exit-when-idle/], [{ name: "a b" }, /name: expected/], [{ graceMs: 7_200_000 }, /grace: expected/],
-    [{ tags: ["x".repeat(65)] }, /tags: expected/], [{ tags: ["a'\nb"] }, /quotes/], [{ httpAllowAddresses: ["x"] }, /"x"/],
-    [{ shell: true, shellUser: "root" }, /can read the worker's token/], [{ shell: true, shellUser: "pawl" }, /can read/],
-    [{ shell: true, shellUser: "bob" }, /--shell-user: this machine has no user bob/], [{ container: true }, /there is no socket/],
+    [{ exitWhenIdleMs: 1 }, /--exit-when-idle/],
+    [{ name: "a b" }, /name: expected/],
+    [{ graceMs: 7_200_000 }, /grace: expected/],
+    [{ tags: ["x".repeat(65)] }, /tags: expected/],
+    [{ tags: ["a'\nb"] }, /quotes/],
+    [{ httpAllowAddresses: ["x"] }, /"x"/],
+    [{ shell: true, shellUser: "root" }, /can read the worker's token/],
+    [{ shell: true, shellUser: "pawl" }, /can read/],
+    [{ shell: true, shellUser: "bob" }, /--shell-user: this machine has no user bob/],
+    [{ container: true }, /there is no socket/],
     [{ plugins: [{ type: "a", module: "/opt/a.js" }] }, /not found/],
   ];
   for (const [flags, message] of refusals) await assert.rejects(install(flags), message);

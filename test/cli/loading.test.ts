@@ -24,5 +24,8 @@ test("neither the schemas of the API nor the network is loaded for a command tha
   const packages = stderr.split(" ");
   assert.equal(status, 0, stderr);
   assert.ok(packages.includes("commander"), stderr);
-  assert.deepEqual(packages.filter((name) => ["typebox", "undici", "yaml", "fastify", "classic-level"].includes(name)), []);
+  assert.deepEqual(
+    packages.filter((name) => ["typebox", "undici", "yaml", "fastify", "classic-level"].includes(name)),
+    [],
+  );
 });

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { withAdvice } from "../../src/cli/connect/tls-fallback.ts";
 import { findConnection, findPlace } from "../../src/cli/connection.ts";
 import { removeDevNote, writeClusterNote, writeDevNote, writeNodeNote } from "../../src/cli/devfile.ts";

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fakeServer, ranWith } from "./helpers.ts";
-import type { Canned } from "./helpers.ts";
+import { fakeServer, ranWith, type Canned } from "./helpers.ts";
 
 const at = "2026-11-21T09:00:00.000Z";
 const job = { body: { job_id: "a", status: "scheduled" } };
@@ -14,7 +13,10 @@ function run(id: string | null, status: string, error: string | null = null): ob
 }
 
 function followed(text: string): Canned {
-  const events = [["output", { attempt: 1, stream: "stdout", text }], ["end", { status: "completed" }]] as const;
+  const events = [
+    ["output", { attempt: 1, stream: "stdout", text }],
+    ["end", { status: "completed" }],
+  ] as const;
   return { text: events.map(([event, data]) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`).join("") };
 }
 
@@ -23,8 +25,11 @@ test("job logs prints the newest run that has started, and names it on stderr", 
   const unstarted = [run("c-4", "queued"), run(null, "skipped"), run("c-3", "cancelled")];
   const runs = [...unstarted, run("c-2", "failed", "exit 1"), run("c-1", "completed")];
   const { env } = await fakeServer(t, {
-    "GET /api/v1/jobs/a": job, "GET /api/v1/executions": { body: runs }, "GET /api/v1/executions/c-2": { body: runs[3] },
-    "GET /api/v1/executions/c-2/logs": { body: parts }, "GET /api/v1/executions/c-4/logs": followed("new\u0007\n"),
+    "GET /api/v1/jobs/a": job,
+    "GET /api/v1/executions": { body: runs },
+    "GET /api/v1/executions/c-2": { body: runs[3] },
+    "GET /api/v1/executions/c-2/logs": { body: parts },
+    "GET /api/v1/executions/c-4/logs": followed("new\u0007\n"),
   });
   const stderr = "run c-2, started 2026-11-21 09:00:00Z, failed: exit 1\n";
   assert.deepEqual(await ranWith(["job", "logs", "a"], { env }), { code: 0, stdout: "out\n", stderr });
@@ -38,7 +43,8 @@ test("job logs prints the newest run that has started, and names it on stderr", 
 test("job logs says when there is no run, and -f waits for the first one", async (t) => {
   let asked = 0;
   const { env } = await fakeServer(t, {
-    "GET /api/v1/jobs/a": job, "GET /api/v1/jobs/p": { body: { status: "paused" } },
+    "GET /api/v1/jobs/a": job,
+    "GET /api/v1/jobs/p": { body: { status: "paused" } },
     "GET /api/v1/executions": () => ({ body: ++asked < 5 ? [] : [run("c-2", "queued"), run("c-1", "running")] }),
     "GET /api/v1/executions/c-1/logs": followed("first\n"),
   });
@@ -67,7 +73,8 @@ test("job ls still lists the jobs of a server that can't send their recent runs"
 
 test("job logs of a run without output is no error", async (t) => {
   const { env } = await fakeServer(t, {
-    "GET /api/v1/jobs/a": job, "GET /api/v1/executions": { body: [run("c-1", "completed")] },
+    "GET /api/v1/jobs/a": job,
+    "GET /api/v1/executions": { body: [run("c-1", "completed")] },
     "GET /api/v1/executions/c-1/logs": { status: 404, body: { code: "not_found", detail: "no output is kept of execution c-1" } },
   });
   const { code, stdout, stderr } = await ranWith(["job", "logs", "a"], { env });

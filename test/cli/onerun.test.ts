@@ -3,18 +3,15 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { IncomingHttpHeaders } from "node:http";
+import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Client, Execution } from "../../src/client/index.ts";
 import { realSystem } from "../../src/system.ts";
 import { startWorker } from "../../src/workernode.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
-import { folder, ranWith } from "./helpers.ts";
-import type { Ran } from "./helpers.ts";
+import { folder, ranWith, type Ran } from "./helpers.ts";
 
 type Place = { readonly client: Client; readonly api: string; pawl(line: string, ...more: readonly string[]): Promise<Ran> };
 
@@ -53,13 +50,23 @@ async function toRequest(t: TestContext, place: Place): Promise<void> {
   t.after(() => server.close().closeAllConnections());
   const key = Buffer.alloc(32, 7);
   const secret = `whsec_${key.toString("base64")}`;
-  await until("the cluster has its key", WAIT_MS, () => place.client.secrets.set("hook", secret).then(() => true, () => false));
+  await until("the cluster has its key", WAIT_MS, () =>
+    place.client.secrets.set("hook", secret).then(
+      () => true,
+      () => false,
+    ),
+  );
   const payload = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, sign: { $secret: "hook" } };
   const add = "job add --id hook --type http --input authorization --input Start_day=1";
   await place.pawl(add, ...YEARLY, "--payload", JSON.stringify(payload));
   const run = await ended(place, await place.pawl("job trigger hook --set", "authorization= 5% für a:b"));
   const lines = ["pawl-input-authorization:%205%25 f%C3%BCr a:b", "pawl-input-start-day:1"];
-  assert.deepEqual(Object.keys(seen).filter((name) => /input-|^author/.test(name)).map((name) => `${name}:${String(seen[name])}`), lines);
+  assert.deepEqual(
+    Object.keys(seen)
+      .filter((name) => /input-|^author/.test(name))
+      .map((name) => `${name}:${String(seen[name])}`),
+    lines,
+  );
   const signed = `inputs:${run.execution_id}.${String(seen["webhook-timestamp"])}.${lines.join("\n")}`;
   assert.equal(seen["pawl-inputs-signature"], `v1,${createHmac("sha256", key).update(signed).digest("base64")}`);
 }
@@ -75,7 +82,10 @@ async function toHandler(place: Place): Promise<void> {
     await until("the type is known", WAIT_MS, async () => (await place.pawl(add, '{"month":1,"year":2026}', ...YEARLY)).code === 0);
     assert.equal((await ended(place, await place.pawl("job trigger sum --set month=11"))).status, "failed");
     assert.deepEqual((await ended(place, await place.pawl("job redrive sum"))).inputs, { month: "11" });
-    assert.deepEqual(seen, [{ month: "11", year: 2026 }, { month: "11", year: 2026 }]);
+    assert.deepEqual(seen, [
+      { month: "11", year: 2026 },
+      { month: "11", year: 2026 },
+    ]);
     assert.match((await place.pawl("job update sum --payload [1]")).stderr, /the payload must be an object/);
   } finally {
     await worker.stop();
@@ -127,7 +137,13 @@ async function skipping(t: TestContext, { pawl, client }: Place): Promise<void> 
   assert.deepEqual([job.skips?.map(({ at }) => at), job.next_run], [[first, "2099-01-01T02:00:00.000Z"], second]);
   assert.match((await pawl("job get report")).stdout, /^skips +.* \(by admin: disk swap\); 2099-01-01 02:00:00Z \(by admin\)$/m);
   const coming = await client.jobs.occurrences("report", { limit: 2 });
-  assert.deepEqual(coming.map(({ status, reason }) => [status, reason]), [["skipped", "by admin: disk swap"], ["scheduled", null]]);
+  assert.deepEqual(
+    coming.map(({ status, reason }) => [status, reason]),
+    [
+      ["skipped", "by admin: disk swap"],
+      ["scheduled", null],
+    ],
+  );
   assert.match((await pawl("job why report")).stdout, /^skipped: .* will be skipped, as requested by admin: disk swap\. Its next/);
   assert.match((await pawl("job why report --at 2099-01-01T03:00")).stdout, /--undo --at 2099-01-01T02:00:00.000Z` lets it run/);
   const file = join(folder(t), "job.json");
@@ -150,7 +166,13 @@ async function afterEnd(t: TestContext, { pawl, client }: Place): Promise<void> 
   assert.ok(preview !== undefined && "next" in preview);
   assert.deepEqual([preview.next, preview.notes?.length], [["2027-01-01T00:13:00.000Z", "2027-01-01T00:23:00.000Z"], 1]);
   const exported = join(folder(t), "jobs.ndjson");
-  writeFileSync(exported, (await pawl("job export")).stdout.split("\n").filter((line) => /"(?:poll|report)"/.test(line)).join("\n"));
+  writeFileSync(
+    exported,
+    (await pawl("job export")).stdout
+      .split("\n")
+      .filter((line) => /"(?:poll|report)"/.test(line))
+      .join("\n"),
+  );
   const before = await client.jobs.get("poll");
   assert.equal((await pawl("job import --update", exported)).code, 0);
   assert.deepEqual(await client.jobs.get("poll"), before);

@@ -6,6 +6,7 @@ import { BACKFILL_RESULTS } from "../../src/cli/commands/operation.ts";
 import { limits } from "../../src/limits.ts";
 import { NOW_MS, fakeServer, ranWith } from "./helpers.ts";
 
+// oxfmt-ignore
 const begun = {
   operation_id: "7", action: "pause", select: { labels: { team: "a" } }, dry_run: false, rate: null, status: "running", reason: null,
   began_by: "admin", began_at: "2026-11-21T09:00:00.000Z", ended_at: null, done: 0, refused: 0, left: 9, refusals: [],
@@ -45,16 +46,29 @@ test("one job or many: what says neither or both touches nothing", async (t) => 
 });
 
 test("a backfill of many takes the recurring jobs that aren't paused, gives all one start, and goes on after a refusal", async (t) => {
-  const job = (id: string, fields: object = {}): object =>
-    ({ job_id: id, status: "scheduled", schedule: { cron: "* * * * *" }, labels: { a: "1", b: "2" }, ...fields });
+  const job = (id: string, fields: object = {}): object => ({
+    job_id: id,
+    status: "scheduled",
+    schedule: { cron: "* * * * *" },
+    labels: { a: "1", b: "2" },
+    ...fields,
+  });
   const items = [
-    job("gone"), job("slow"), job("plain"), job("all@web1", { status: "running" }),
-    job("all", { copies: {} }), job("held", { status: "paused" }),
-    job("once", { schedule: null }), job("boot", { schedule: { at_boot: true } }), job("other", { labels: { a: "1" } }),
+    job("gone"),
+    job("slow"),
+    job("plain"),
+    job("all@web1", { status: "running" }),
+    job("all", { copies: {} }),
+    job("held", { status: "paused" }),
+    job("once", { schedule: null }),
+    job("boot", { schedule: { at_boot: true } }),
+    job("other", { labels: { a: "1" } }),
   ];
   const ran = { body: { ...begun, action: "backfill", status: "done", done: 2 } };
   const fake = await fakeServer(t, {
-    "GET /api/v1/jobs": { body: items }, "POST /api/v1/jobs/plain/backfill": ran, "POST /api/v1/jobs/all%40web1/backfill": ran,
+    "GET /api/v1/jobs": { body: items },
+    "POST /api/v1/jobs/plain/backfill": ran,
+    "POST /api/v1/jobs/all%40web1/backfill": ran,
     "POST /api/v1/jobs/slow/backfill": { body: begun },
   });
   const backfill = (words: string): ReturnType<typeof ranWith> => ranWith(`job backfill --from 1h ${words}`.split(" "), { env: fake.env });
@@ -62,7 +76,10 @@ test("a backfill of many takes the recurring jobs that aren't paused, gives all 
   assert.deepEqual([code, stdout.split("\n").at(-3), stderr.split(":")[0]], [1, "checked 4 jobs: added 4 runs, refused 1", "gone"]);
   assert.match(stdout, /^slow: finished; its runs are not counted/m);
   const period = { from: new Date(NOW_MS - 3_600_000).toISOString() };
-  assert.deepEqual(fake.asked.flatMap(({ body }) => body ?? []), [period, period, period, period]);
+  assert.deepEqual(
+    fake.asked.flatMap(({ body }) => body ?? []),
+    [period, period, period, period],
+  );
   for (const words of ["--dry-run", "plain --all"]) assert.match((await backfill(words)).stderr, /either name one job/);
 });
 

@@ -3,10 +3,8 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
-import { NOW_MS, fakeServer, folder, ranWith } from "./helpers.ts";
-import type { Canned, FakeServer } from "./helpers.ts";
+import { test, type TestContext } from "node:test";
+import { NOW_MS, fakeServer, folder, ranWith, type Canned, type FakeServer } from "./helpers.ts";
 
 const DAY_MS = 86_400_000;
 const DEAD = "http://127.0.0.1:1";
@@ -24,7 +22,10 @@ function cluster(members: readonly object[], more: object = {}): object {
 /** The one node of three that is left. */
 function survivor(t: TestContext, age = "12000"): Promise<FakeServer> {
   const headers = { "pawl-staleness-ms": age, "pawl-node": "a" };
-  const stale = (answer: Canned) => (url: string): Canned => (url.includes("consistency=stale") ? { ...answer, headers } : noQuorum);
+  const stale =
+    (answer: Canned) =>
+    (url: string): Canned =>
+      url.includes("consistency=stale") ? { ...answer, headers } : noQuorum;
   const members = [member("a", "no_leader"), member("b", "unreachable"), member("c", "unreachable")];
   return fakeServer(t, {
     "GET /api/v1/cluster": stale({ body: cluster(members, { leader_id: null }) }),
@@ -53,7 +54,8 @@ test("a terminal gets the stale answer of a reading command; a script gets it on
   const atTerminal = await ranWith(get, { env, isTTY: true });
   assert.deepEqual([atTerminal.code, atTerminal.stdout.includes("mail"), atTerminal.stderr.includes("12 s ago")], [5, true, true]);
   assert.deepEqual(await ranWith(get, { env }), {
-    code: 5, stdout: "",
+    code: 5,
+    stdout: "",
     stderr: "pawl: the cluster has no majority; `pawl cluster status` shows the missing nodes, and --stale shows what one node knows\n",
   });
   assert.equal((await ranWith([...get, "--json"], { env, isTTY: true })).stdout, "");
@@ -67,18 +69,29 @@ test("a terminal gets the stale answer of a reading command; a script gets it on
 
 test("a change never goes by a stale answer, and its message names no query parameter", async (t) => {
   const server = await survivor(t);
-  for (const argv of [["cluster", "remove", "b"], ["queue", "set", "mail", "--weight", "2"]]) {
+  for (const argv of [
+    ["cluster", "remove", "b"],
+    ["queue", "set", "mail", "--weight", "2"],
+  ]) {
     const { code, stderr } = await ranWith(argv, { env: server.env, isTTY: true });
     assert.ok(code === 5 || code === 3, stderr);
     assert.match(stderr, /^pawl: the cluster has no majority; `pawl cluster status` shows the missing nodes( \(|\n)/);
   }
-  assert.deepEqual(server.asked.filter(({ url }) => url.includes("stale")), []);
+  assert.deepEqual(
+    server.asked.filter(({ url }) => url.includes("stale")),
+    [],
+  );
   assert.equal((await ranWith(["cluster", "remove", "b", "--stale"], { env: server.env })).code, 2);
 });
 
 test("the answer of a living node wins over the failures of dead ones, wherever it is in the list", async (t) => {
   const { url, env } = await survivor(t);
-  for (const servers of [[url, DEAD], [DEAD, url], [DEAD, url, DEAD], [DEAD, DEAD, DEAD, DEAD, url]]) {
+  for (const servers of [
+    [url, DEAD],
+    [DEAD, url],
+    [DEAD, url, DEAD],
+    [DEAD, DEAD, DEAD, DEAD, url],
+  ]) {
     const { stderr } = await ranWith(["queue", "get", "mail"], { env: { ...env, PAWL_SERVER: servers.join(",") } });
     assert.match(stderr, /has no majority/, servers.join(","));
   }

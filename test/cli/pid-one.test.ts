@@ -35,7 +35,10 @@ test("a signal isn't lost when the program is ready sooner than the shell that s
   const program = "trap 'exit 3' TERM; echo $$; while :; do sleep 0.01; done";
   const [shell = "", ...args] = underShell(["sh", "-c", program]);
   // The shell stops right after it has started the program, until its input ends.
-  const child = spawn(shell, args.map((arg) => arg.replace("program=$!", "program=$!; read -r line")));
+  const child = spawn(
+    shell,
+    args.map((arg) => arg.replace("program=$!", "program=$!; read -r line")),
+  );
   const pid = Number(String((await once(child.stdout, "data"))[0]));
   t.after(() => void (child.exitCode === null && process.kill(pid, "SIGKILL")));
   child.kill("SIGTERM");

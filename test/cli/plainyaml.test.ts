@@ -33,12 +33,18 @@ test("lists, documents and comments give the same entries on the same lines", ()
   const list = "# one\n- job_type: a # two\n\n- job_type: b\n  payload: [{x: 1}, [2]]\n";
   assert.ok(compare(list + "---\njob_type: c\npayload: >\n  folded\n  text\n"));
   const jobs = fc.array(fc.record({ job_type: fc.constant("noop"), payload: fc.jsonValue() }, { noNullPrototype: true }), { maxLength: 4 });
-  fc.assert(fc.property(jobs, (drawn) => void compare(stringify(drawn))), { numRuns: sized(30, 500) });
+  fc.assert(
+    fc.property(jobs, (drawn) => void compare(stringify(drawn))),
+    { numRuns: sized(30, 500) },
+  );
 });
 
 test("aliases, tags, directives and mistakes are left to import's reader", () => {
   const texts = ["- &a {job_type: a}\n- *a\n", "job_type: !!str a\n", "%YAML 1.1\n---\njob_type: a\n", "a: 1\na: 2\n", "- [", "- text\n"];
-  assert.deepEqual(texts.filter((text) => plainEntries(text) !== undefined), []);
+  assert.deepEqual(
+    texts.filter((text) => plainEntries(text) !== undefined),
+    [],
+  );
 });
 
 test("a merge key with nothing to merge is refused by its line", () => {

@@ -5,9 +5,14 @@ import { test } from "node:test";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 const etl = {
-  name: "etl", weight: 3, max_concurrent: 50, rate_limit: { count: 100, per: "PT1M", burst: 10 },
+  name: "etl",
+  weight: 3,
+  max_concurrent: 50,
+  rate_limit: { count: 100, per: "PT1M", burst: 10 },
   paused: { by: "alice", at: "2026-11-21T09:00:00.000Z", reason: "a backup" },
-  running: 2, waiting: 7, oldest_due_at: "2026-11-21T09:10:00.000Z",
+  running: 2,
+  waiting: 7,
+  oldest_due_at: "2026-11-21T09:10:00.000Z",
 };
 const none = { max_concurrent: null, rate_limit: null, paused: null, waiting: null, oldest_due_at: null };
 const plain = { ...etl, name: "default", weight: 1, ...none };
@@ -26,7 +31,11 @@ test("what is set is sent in the words of the API; none takes it back", async (t
     assert.deepEqual(fake.asked.at(-1)?.body, body, flags);
   }
   const asked = fake.asked.length;
-  const wrong = [["", /nothing to change/], ["--rate fast", /like 100\/1m/], ["--weight many", /--weight: expected a number/]] as const;
+  const wrong = [
+    ["", /nothing to change/],
+    ["--rate fast", /like 100\/1m/],
+    ["--weight many", /--weight: expected a number/],
+  ] as const;
   for (const [flags, told] of wrong) {
     const { code, stderr } = await ranWith(["queue", "set", "etl", ...flags.split(" ").filter(Boolean)], { env: fake.env });
     assert.equal(code, 2);
@@ -38,10 +47,16 @@ test("what is set is sent in the words of the API; none takes it back", async (t
 test("a list of queues says how many run and wait, and who stopped one", async (t) => {
   const fake = await fakeServer(t, { "GET /api/v1/queues": { body: [plain, etl] } });
   const { stdout } = await ranWith(["queue", "ls"], { env: fake.env });
-  assert.deepEqual(stdout.split("\n").slice(1, 3).map((line) => line.split(/ {2,}/)), [
-    ["default", "1", "2", "?"],
-    ["etl", "3", "2 of 50", "7", "2026-11-21 09:10:00Z", "100 in 1 min, burst 10", "by alice: a backup"],
-  ]);
+  assert.deepEqual(
+    stdout
+      .split("\n")
+      .slice(1, 3)
+      .map((line) => line.split(/ {2,}/)),
+    [
+      ["default", "1", "2", "?"],
+      ["etl", "3", "2 of 50", "7", "2026-11-21 09:10:00Z", "100 in 1 min, burst 10", "by alice: a backup"],
+    ],
+  );
 });
 
 test("draining waits until nothing runs there, as long as it was told to, and says how many still run", async (t) => {

@@ -2,17 +2,21 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Cluster } from "../../src/client/index.ts";
-import { fakeServer, folder, ranWith } from "./helpers.ts";
-import type { Ran } from "./helpers.ts";
+import { fakeServer, folder, ranWith, type Ran } from "./helpers.ts";
 
 const BY_HAND = "pawl cluster certs --renew";
 
 async function statusOf(t: TestContext, file: string, home: string, ...flags: string[]): Promise<Ran> {
   const members = [1, 2].map((n) => ({
-    id: `web${n}`, role: "voter", state: "up", api: `10.0.0.${n}:7500`, peer: `10.0.0.${n}:7600`, healthy: true, version: "0.1.0",
+    id: `web${n}`,
+    role: "voter",
+    state: "up",
+    api: `10.0.0.${n}:7500`,
+    peer: `10.0.0.${n}:7600`,
+    healthy: true,
+    version: "0.1.0",
     certificate: { file, expires_at: "2026-12-01T00:00:00.000Z", expires_soon: n === 1, renew_with: BY_HAND },
   }));
   const body = { cluster_id: "c1", name: "pawl", term: 4, leader_id: null, members };
@@ -21,7 +25,10 @@ async function statusOf(t: TestContext, file: string, home: string, ...flags: st
 }
 
 test("the advice fits the file, however the cluster was set up", async (t) => {
-  const cases = [["node.pem", /^To renew.* `pawl cluster init --renew`.* by hand/], ["ca.pem", /^To replace the CA, see/]] as const;
+  const cases = [
+    ["node.pem", /^To renew.* `pawl cluster init --renew`.* by hand/],
+    ["ca.pem", /^To replace the CA, see/],
+  ] as const;
   for (const [file, advice] of cases) {
     const { code, stdout } = await statusOf(t, file, folder(t));
     const lines = stdout.trimEnd().split("\n").slice(4);

@@ -3,49 +3,68 @@
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
-import { hazardsOf } from "../../src/cli/rollback/hazards.ts";
-import type { RestoredJob } from "../../src/cli/rollback/hazards.ts";
+import { test, type TestContext } from "node:test";
+import { hazardsOf, type RestoredJob } from "../../src/cli/rollback/hazards.ts";
 import { limits } from "../../src/limits.ts";
-import { fakeServer, folder, ranWith } from "./helpers.ts";
-import type { Canned, FakeServer } from "./helpers.ts";
+import { fakeServer, folder, ranWith, type Canned, type FakeServer } from "./helpers.ts";
 
 type Job = { readonly job_id: string; readonly [field: string]: unknown };
 
 const at = (minute: number): string => `2026-11-21T09:${String(minute).padStart(2, "0")}:00.000Z`;
-const recurring = (id: string, fields: object = {}): Job =>
-  ({ job_id: id, status: "scheduled", schedule: { cron: "* * * * *" }, overlap: "allow", next_run: at(31), ...fields });
-const oneOff = (id: string, minute: number): Job =>
-  ({ job_id: id, status: "unknown", schedule: null, schedule_time: at(minute), next_run: null });
+const recurring = (id: string, fields: object = {}): Job => ({
+  job_id: id,
+  status: "scheduled",
+  schedule: { cron: "* * * * *" },
+  overlap: "allow",
+  next_run: at(31),
+  ...fields,
+});
+const oneOff = (id: string, minute: number): Job => ({
+  job_id: id,
+  status: "unknown",
+  schedule: null,
+  schedule_time: at(minute),
+  next_run: null,
+});
 const added = { body: { operation_id: "1", status: "done", done: 1, began_at: at(30), reason: null, refusals: [] } };
 const operations = [{ operation_id: "3", action: "backfill", status: "running", began_at: at(1) }];
 const history = [
-  { execution_id: null, status: "missed", scheduled_at: at(27) }, { execution_id: "y-1", status: "failed", scheduled_at: at(25) },
+  { execution_id: null, status: "missed", scheduled_at: at(27) },
+  { execution_id: "y-1", status: "failed", scheduled_at: at(25) },
   { execution_id: null, status: "missed", scheduled_at: at(21), range_to: at(24) },
   { execution_id: null, status: "unknown", scheduled_at: at(2), range_to: at(20) },
   { execution_id: "x-1", status: "cancelled", scheduled_at: at(1), start_time: at(1), end_time: at(29) },
 ];
 
 function restored(
-  t: TestContext, jobs: readonly Job[], queued: readonly object[] = [], keys: string[] = [], later = (): readonly object[] => [],
+  t: TestContext,
+  jobs: readonly Job[],
+  queued: readonly object[] = [],
+  keys: string[] = [],
+  later = (): readonly object[] => [],
 ): Promise<FakeServer> {
-  const noting = (answer: Canned) => (_: string, key: string): Canned => {
-    keys.push(key);
-    return answer;
-  };
+  const noting =
+    (answer: Canned) =>
+    (_: string, key: string): Canned => {
+      keys.push(key);
+      return answer;
+    };
   const listed = (url: string): Canned => {
     const ids = new URL(url, "http://localhost").searchParams.get("job_ids")?.split(",");
     return { body: jobs.filter(({ job_id: id }) => ids?.includes(id) ?? true) };
   };
   return fakeServer(t, {
     "GET /api/v1/cluster": { body: { cluster_id: "new", paused: { by: "restore", at: at(20) } } },
-    "POST /api/v1/cluster/resume": { body: {} }, "GET /api/v1/jobs": listed,
+    "POST /api/v1/cluster/resume": { body: {} },
+    "GET /api/v1/jobs": listed,
     "GET /api/v1/executions": (url) => ({ body: url.includes("queued") ? queued : url.includes("job_id") ? [...later(), ...history] : [] }),
-    "GET /api/v1/operations": { body: operations }, "POST /api/v1/operations/3/cancel": { body: {} },
-    "POST /api/v1/executions/x-1/cancel": { body: {} }, "POST /api/v1/dead-letters/late/redrive": noting({ body: {} }),
+    "GET /api/v1/operations": { body: operations },
+    "POST /api/v1/operations/3/cancel": { body: {} },
+    "POST /api/v1/executions/x-1/cancel": { body: {} },
+    "POST /api/v1/dead-letters/late/redrive": noting({ body: {} }),
     "GET /api/v1/jobs/a": { body: jobs[0] },
-    "GET /api/v1/jobs/a/why": { body: { at: at(30) } }, "POST /api/v1/jobs/a/backfill": noting(added),
+    "GET /api/v1/jobs/a/why": { body: { at: at(30) } },
+    "POST /api/v1/jobs/a/backfill": noting(added),
   });
 }
 
@@ -60,14 +79,20 @@ function fileOf(t: TestContext, value: object): string {
 }
 
 test("from a time, the backup's runs are cancelled first, and only what was due since is run", async (t) => {
-  const queued = [{ execution_id: "x-1", job_id: "a", scheduled_at: at(1) }, { execution_id: "x-9", job_id: "a", scheduled_at: at(21) }];
+  const queued = [
+    { execution_id: "x-1", job_id: "a", scheduled_at: at(1) },
+    { execution_id: "x-9", job_id: "a", scheduled_at: at(21) },
+  ];
   const jobs = [recurring("a"), recurring("off", { status: "paused", next_run: null }), oneOff("early", 9), oneOff("late", 10)];
   const fake = await restored(t, jobs, queued);
   const { code, stdout } = await ranWith(["cluster", "resume", "--from", "2026-11-21T10:10:00+01:00"], { env: fake.env });
   assert.equal(code, 0);
   assert.match(stdout, /^resumed; added 2 runs, and cancelled 1 run that would have run twice\nother overdue runs start /);
   assert.deepEqual(changes(fake).slice(0, 3), [["operations/3/cancel"], ["executions/x-1/cancel"], ["cluster/resume"]]);
-  assert.deepEqual(changes(fake).slice(3).sort(), [["dead-letters/late/redrive", {}], ["jobs/a/backfill", { from: at(10), to: at(24) }]]);
+  assert.deepEqual(changes(fake).slice(3).sort(), [
+    ["dead-letters/late/redrive", {}],
+    ["jobs/a/backfill", { from: at(10), to: at(24) }],
+  ]);
 });
 
 test("a repeated command sends the same idempotency keys, a different one for each request", async (t) => {
@@ -87,20 +112,42 @@ test("a waiting run that the backup lacks is added, and jobs that can't catch up
   assert.equal(code, 1);
   assert.match(stderr, /off: it is paused; .*09:12:00.000Z\n/);
   assert.match(stderr, /load: its waiting run .*held: it is held up, /s);
-  const periods = changes(fake).slice(2).map(([, period]) => period);
-  assert.deepEqual(periods, [{ from: at(7), to: at(7), max_concurrent: 10_000 }, { from: at(12), to: at(24) }]);
+  const periods = changes(fake)
+    .slice(2)
+    .map(([, period]) => period);
+  assert.deepEqual(periods, [
+    { from: at(7), to: at(7), max_concurrent: 10_000 },
+    { from: at(12), to: at(24) },
+  ]);
 });
 
 test("regular runs that a backfill displaced are added, unless the job can't catch up", async (t) => {
-  const ran = (minute: number, start: number, end?: number): object =>
-    ({ scheduled_at: at(minute), status: end ? "failed" : "running", start_time: at(start), end_time: end ? at(end) : null });
+  const ran = (minute: number, start: number, end?: number): object => ({
+    scheduled_at: at(minute),
+    status: end ? "failed" : "running",
+    start_time: at(start),
+    end_time: end ? at(end) : null,
+  });
   const made = (minute: number, start: number, end?: number): object => ({ ...ran(minute, start, end), kind: "backfill" });
-  const skip = (minute: number, more = {}): object =>
-    ({ execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(minute), ...more });
+  const skip = (minute: number, more = {}): object => ({
+    execution_id: null,
+    status: "skipped",
+    reason: "overlap",
+    scheduled_at: at(minute),
+    ...more,
+  });
   const slow = [made(10, 30, 33), skip(31, { range_to: at(31), range_count: 30 })];
   /** The job's new records after each backfill, the times that are backfilled after the gap, the last words, and the job. */
   const table: readonly (readonly [readonly object[][], readonly number[], RegExp, object?])[] = [
-    [[[made(10, 30, 32), skip(31)], [made(31, 32, 34), skip(33)], [made(33, 34, 35), skip(36)]], [31, 33], /repeat the command\n$/],
+    [
+      [
+        [made(10, 30, 32), skip(31)],
+        [made(31, 32, 34), skip(33)],
+        [made(33, 34, 35), skip(36)],
+      ],
+      [31, 33],
+      /repeat the command\n$/,
+    ],
     [[[ran(29, 30, 32), skip(31)], [made(31, 32, 33)]], [31], /repeat the command\n$/],
     [[slow], [], /a: its runs are too slow/],
     [[slow, [made(31, 33, 34)]], [31], /repeat the command\n$/, { max_concurrent: 9, overlap: "queue" }],
@@ -112,7 +159,12 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
     const keys: string[] = [];
     const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], keys, () => rounds.slice(0, keys.length).flat());
     assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, said);
-    assert.deepEqual(changes(fake).slice(3).map(([, period]) => period), minutes.map((minute) => ({ from: at(minute), to: at(minute) })));
+    assert.deepEqual(
+      changes(fake)
+        .slice(3)
+        .map(([, period]) => period),
+      minutes.map((minute) => ({ from: at(minute), to: at(minute) })),
+    );
   }
 });
 
@@ -121,7 +173,7 @@ test("a job that no node can run holds the command only briefly", async (t) => {
   const fake = await restored(t, [recurring("a", { overlap: "skip" })], [], [], () => [waiting]);
   assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, /\na: it hasn't caught up/);
   const polls = fake.asked.filter(({ url }) => url.includes("executions?job_id=a")).length;
-  assert.ok(polls > 2 && polls < 2 * limits.takeoverWaitMaxMs / limits.operationPollMs, `${polls} polls`);
+  assert.ok(polls > 2 && polls < (2 * limits.takeoverWaitMaxMs) / limits.operationPollMs, `${polls} polls`);
 });
 
 test("a job whose node is away for a moment, long after the resume, still catches up", async (t) => {
@@ -137,7 +189,10 @@ test("a chained job that skipped a run while its upstream job caught up is named
   const chained = (id: string, overlap: string): Job => recurring(id, { schedule: null, depends_on: [], next_run: null, overlap });
   const jobs = [recurring("a"), chained("skips", "skip"), chained("merges", "queue")];
   const file = fileOf(t, { cluster_id: "old", jobs: jobs.map(({ job_id }) => ({ job_id, next_run: null })), waiting: [] });
-  for (const [reason, code, said] of [["overlap", 1, /^skips: it was busy /], ["paused", 0, /^$/]] as const) {
+  for (const [reason, code, said] of [
+    ["overlap", 1, /^skips: it was busy /],
+    ["paused", 0, /^$/],
+  ] as const) {
     const { env } = await restored(t, jobs, [], [], () => [{ execution_id: null, status: "skipped", reason, scheduled_at: at(31) }]);
     const done = await ranWith(["cluster", "resume", "--from", file], { env });
     assert.equal(done.code, code);
@@ -158,11 +213,17 @@ test("from a time too, a chained job is judged only once its upstream job has ca
 
 test("a job that has a limit or has finished gets no more runs, and only runs that it never got are named", async (t) => {
   const skipped = { execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(31) };
-  const made = (minute: number): object =>
-    ({ kind: "backfill", status: "completed", scheduled_at: at(minute), start_time: at(32), end_time: at(32) });
+  const made = (minute: number): object => ({
+    kind: "backfill",
+    status: "completed",
+    scheduled_at: at(minute),
+    start_time: at(32),
+    end_time: at(32),
+  });
   const file = fileOf(t, { cluster_id: "old", jobs: [{ job_id: "a", next_run: at(12), executions_made: 1 }], waiting: [] });
   const table: readonly (readonly [object, RegExp])[] = [
-    [{ executions_made: 1 }, /^$/], [{ status: "completed", next_run: null }, /^a: it has finished .* from \S+:31:\S+ to [^\n]+\n$/],
+    [{ executions_made: 1 }, /^$/],
+    [{ status: "completed", next_run: null }, /^a: it has finished .* from \S+:31:\S+ to [^\n]+\n$/],
   ];
   for (const [fields, said] of table) {
     const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], [], () => [skipped, made(24)]);
@@ -173,11 +234,15 @@ test("a job that has a limit or has finished gets no more runs, and only runs th
 
 test("a wrong --from, or a pause that isn't a restore's, changes nothing", async (t) => {
   const fake = await fakeServer(t, {
-    "GET /api/v1/cluster": { body: { cluster_id: "new", paused: { by: "anna", at: at(20) } } }, "GET /api/v1/jobs": { body: [] },
+    "GET /api/v1/cluster": { body: { cluster_id: "new", paused: { by: "anna", at: at(20) } } },
+    "GET /api/v1/jobs": { body: [] },
   });
   const table: readonly (readonly [string, RegExp])[] = [
-    ["nothing.json", /can't read nothing.json/], [fileOf(t, { cluster_id: "old" }), /wasn't written by/],
-    ["2026-11-21T09:00:00", /needs a time zone/], [at(59), /in the future/], [at(10), /paused by anna, not by/],
+    ["nothing.json", /can't read nothing.json/],
+    [fileOf(t, { cluster_id: "old" }), /wasn't written by/],
+    ["2026-11-21T09:00:00", /needs a time zone/],
+    [at(59), /in the future/],
+    [at(10), /paused by anna, not by/],
   ];
   for (const [from, refusal] of table) {
     assert.match((await ranWith(["cluster", "resume", "--from", from], { env: fake.env })).stderr, refusal);
@@ -196,12 +261,18 @@ test("jobs that would run wrongly after the restore are found", () => {
   const once = (minute: number): object => ({ schedule: null, next_run: at(minute) });
   /** The job in the backup, the job at the pause, and what is said of it. */
   const table: readonly (readonly [object, object | undefined, RegExp])[] = [
-    [{}, {}, /^$/], [{}, undefined, /^true .*finished, or was paused or deleted/],
-    [once(15), undefined, /^$/], [once(40), undefined, /^true .*finished/],
-    [once(40), once(40), /^$/], [once(40), once(50), /^true .*time was changed/],
-    [{ executions_made: 2 }, { executions_made: 2 }, /^$/], [{ executions_made: 2 }, { executions_made: 5 }, /^true .*last 3 runs/],
-    [after("due", "success"), {}, /^$/], [after("due", "failure"), {}, /^true .*failure of due/],
-    [after("other", "completion"), {}, /^$/], [after("cut", "completion"), {}, /^true .*completion of cut/],
+    [{}, {}, /^$/],
+    [{}, undefined, /^true .*finished, or was paused or deleted/],
+    [once(15), undefined, /^$/],
+    [once(40), undefined, /^true .*finished/],
+    [once(40), once(40), /^$/],
+    [once(40), once(50), /^true .*time was changed/],
+    [{ executions_made: 2 }, { executions_made: 2 }, /^$/],
+    [{ executions_made: 2 }, { executions_made: 5 }, /^true .*last 3 runs/],
+    [after("due", "success"), {}, /^$/],
+    [after("due", "failure"), {}, /^true .*failure of due/],
+    [after("other", "completion"), {}, /^$/],
+    [after("cut", "completion"), {}, /^true .*completion of cut/],
     [after("other", "success"), { met: "x" }, /^false .*were x at the pause, but are none/],
   ];
   for (const [now, then, said] of table) {
@@ -218,7 +289,8 @@ test("nothing is saved while a run or an operation is in progress", async (t) =>
   assert.deepEqual([/operation 3 \(backfill\) is still running/.test(refused.stderr), changes(busy)], [true, []]);
   const fake = await fakeServer(t, {
     "GET /api/v1/operations": { body: [] },
-    "POST /api/v1/cluster/pause": { body: { status: "paused" } }, "GET /api/v1/nodes": { body: [{ running: 0 }, { running: 2 }] },
+    "POST /api/v1/cluster/pause": { body: { status: "paused" } },
+    "GET /api/v1/nodes": { body: [{ running: 0 }, { running: 2 }] },
   });
   const file = join(folder(t), "saved.json");
   const { stderr } = await ranWith(["cluster", "pause", "--save", file], { env: fake.env });

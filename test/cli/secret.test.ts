@@ -10,7 +10,11 @@ const set = { name: "stripe", namespace: "default", revision: 1 };
 
 test("a value comes from standard input without its last line's end, never from the command line", async (t) => {
   const { env, asked } = await fakeServer(t, { [`PUT ${path}`]: { body: set } });
-  for (const [input, value] of [["a\nb\r\n", "a\nb"], ["plain", "plain"], ["two\n\n", "two\n"]] as const) {
+  for (const [input, value] of [
+    ["a\nb\r\n", "a\nb"],
+    ["plain", "plain"],
+    ["two\n\n", "two\n"],
+  ] as const) {
     const done = await ranWith(["secret", "set", "stripe", "--namespace", "reports"], { env, input });
     assert.deepEqual(done, { code: 0, stdout: "stripe set in default, revision 1\n", stderr: "" });
     assert.deepEqual(asked.at(-1)?.body, { namespace: "reports", value });
@@ -35,7 +39,10 @@ test("a list says which ones must be set again", async (t) => {
   const { stdout } = await ranWith(["secret", "ls", "--namespace", "default"], { env });
   assert.match(stdout, /^stripe +default +1 +unreadable +2026-11-21 09:00:00Z +anna$/m);
   assert.equal((await ranWith(["secret", "rm", "stripe", "--namespace", "default"], { env })).stdout, "stripe deleted from default\n");
-  assert.deepEqual(asked.map(({ url }) => url), ["/api/v1/secrets?namespace=default", `${path}?namespace=default`]);
+  assert.deepEqual(
+    asked.map(({ url }) => url),
+    ["/api/v1/secrets?namespace=default", `${path}?namespace=default`],
+  );
 });
 
 test("what is typed on a terminal is not shown; Ctrl-C changes nothing", async () => {

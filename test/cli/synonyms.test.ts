@@ -4,13 +4,11 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { commandNames } from "../../src/cli/parser/command-groups.ts";
 import { optionSections } from "../../src/cli/parser/help-sections.ts";
 import { hints, nouns, phrases } from "../../src/cli/parser/synonyms.ts";
-import { fakeServer, folder, ranWith } from "./helpers.ts";
-import type { Canned } from "./helpers.ts";
+import { fakeServer, folder, ranWith, type Canned } from "./helpers.ts";
 
 /** What a line sends, and what it prints when the server finds nothing but an empty list of jobs. */
 async function sender(t: TestContext): Promise<(line: string) => Promise<{ code: number; stderr: string; asked: readonly unknown[] }>> {
@@ -64,15 +62,28 @@ test("an option's value and everything after -- stay as typed", async (t) => {
 test("what is ambiguous or destructive sends nothing, and gets a hint", async (t) => {
   const sent = await sender(t);
   const cases = {
-    "job stop x": /pawl execution cancel.*pawl job pause.*pawl job rm/, "kill x": /pawl execution cancel/, "rm x": /pawl job rm JOB/,
-    "delete jobs --namespace a": /specify the jobs to delete.*: pawl job rm --namespace a\n/, "job rm -n a": /unknown option '-n'/,
-    "job pause -l a=b": /unknown option '-l'/, "job rm -A": /unknown option '-A'/, "job rm -f x": /--running/,
-    "secret create s": /pawl secret set/, "run -- echo hi": /pawl job add -- echo hi\n/, "jobs -o yaml": /expected json or table/,
-    "job lgos x": /did you mean `pawl job logs`/, "get node a": /`pawl node` has ls, drain/, "job add": /say what to run/,
-    "delete cluster prod": /To remove a member/, "create cluster prod": /To add a member/, "start backup": /pawl job trigger/,
-    "job add ls -la": /its options go after --/, "job add x --every 1h ./x.sh": /: pawl job add --every 1h --id x -- .\/x.sh\n/,
+    "job stop x": /pawl execution cancel.*pawl job pause.*pawl job rm/,
+    "kill x": /pawl execution cancel/,
+    "rm x": /pawl job rm JOB/,
+    "delete jobs --namespace a": /specify the jobs to delete.*: pawl job rm --namespace a\n/,
+    "job rm -n a": /unknown option '-n'/,
+    "job pause -l a=b": /unknown option '-l'/,
+    "job rm -A": /unknown option '-A'/,
+    "job rm -f x": /--running/,
+    "secret create s": /pawl secret set/,
+    "run -- echo hi": /pawl job add -- echo hi\n/,
+    "jobs -o yaml": /expected json or table/,
+    "job lgos x": /did you mean `pawl job logs`/,
+    "get node a": /`pawl node` has ls, drain/,
+    "job add": /say what to run/,
+    "delete cluster prod": /To remove a member/,
+    "create cluster prod": /To add a member/,
+    "start backup": /pawl job trigger/,
+    "job add ls -la": /its options go after --/,
+    "job add x --every 1h ./x.sh": /: pawl job add --every 1h --id x -- .\/x.sh\n/,
     "--json job add echo -- rm x": /the command goes after --/,
-    "job add --cron @daily": /say what to run/, "job add --payload {}": /--payload needs --type/,
+    "job add --cron @daily": /say what to run/,
+    "job add --payload {}": /--payload needs --type/,
   };
   for (const [line, hint] of Object.entries(cases)) {
     const { code, stderr, asked } = await sent(line);
@@ -87,7 +98,10 @@ test("every synonym and hint leads to a command that exists, and hides none", as
     const path = meant.split(" ").filter((word) => !word.startsWith("-"));
     assert.match((await ranWith(["help", ...path])).stdout, new RegExp(`^Usage: ${["pawl", ...path].join(" ")} `));
   }
-  assert.deepEqual([...phrases.keys(), ...hints.keys()].filter((typed) => commandNames.includes(typed)), []);
+  assert.deepEqual(
+    [...phrases.keys(), ...hints.keys()].filter((typed) => commandNames.includes(typed)),
+    [],
+  );
 });
 
 test("help starts with what is common, lists everything once, and shows no synonyms", async () => {
@@ -99,7 +113,11 @@ test("help starts with what is common, lists everything once, and shows no synon
   assert.equal(await help("jobs"), await help("job"));
   for (const [path, sections] of Object.entries(optionSections)) {
     const text = await help(...path.split(" "));
-    assert.deepEqual(text.match(/^\w.*:$/gm)?.filter((heading) => heading in sections), Object.keys(sections), path);
+    assert.deepEqual(
+      text.match(/^\w.*:$/gm)?.filter((heading) => heading in sections),
+      Object.keys(sections),
+      path,
+    );
     const flags = text.match(/^ {2}--[a-z-]+/gm) ?? [];
     assert.equal(new Set(flags).size, flags.length, path);
   }
@@ -125,7 +143,9 @@ test("an unquoted cron expression is shown in quotes, whatever the shell made of
   for (const files of [[], ["notes"], ["My File.txt", "a", "B", "2026", ".hidden", "@x"]]) {
     process.chdir(folder(t));
     for (const name of files) writeFileSync(join(".", name), "");
-    const script = Object.keys(cases).map((line) => `printf '%s\\t' ${line}; echo`).join("\n");
+    const script = Object.keys(cases)
+      .map((line) => `printf '%s\\t' ${line}; echo`)
+      .join("\n");
     const lines = spawnSync("sh", ["-c", script], { encoding: "utf8" }).stdout.split("\t\n");
     for (const [at, stderr] of Object.values(cases).entries()) {
       assert.deepEqual(await ranWith(lines[at]?.split("\t") ?? []), { code: 2, stdout: "", stderr }, lines[at]);
@@ -141,7 +161,8 @@ test("a command that needs a shell is added with a warning", async (t) => {
 test("several names: a refused job doesn't stop the rest, a failing cluster does, and the last line says which", async (t) => {
   const triggered = (id: string): Canned => ({ body: { status: "triggered", job_id: id } });
   const { env, asked } = await fakeServer(t, {
-    "POST /api/v1/jobs/a/trigger": triggered("a"), "POST /api/v1/jobs/c/trigger": triggered("c"),
+    "POST /api/v1/jobs/a/trigger": triggered("a"),
+    "POST /api/v1/jobs/c/trigger": triggered("c"),
     "POST /api/v1/jobs/b/trigger": refusal(404, "not_found", "there is no job b"),
     "POST /api/v1/jobs/d/trigger": refusal(401, "unauthorized", "log in"),
   });

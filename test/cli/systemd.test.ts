@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { toldToSystemd } from "../../src/cli/daemon/systemd-notify.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
@@ -46,7 +45,10 @@ class Service {
   async hears(...lines: readonly string[]): Promise<void> {
     const read = (): string[] => (existsSync(this.told) ? readFileSync(this.told, "utf8").split("\n").slice(0, -1) : []);
     await until(`${lines.length} messages`, 10_000, () => read().length >= lines.length);
-    assert.deepEqual(read(), lines.map((line) => `/run/n ${line}`));
+    assert.deepEqual(
+      read(),
+      lines.map((line) => `/run/n ${line}`),
+    );
   }
 }
 

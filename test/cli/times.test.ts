@@ -10,8 +10,10 @@ const terminal = { TZ: "Europe/Berlin", NO_COLOR: "1" };
 
 test("a terminal shows the zone's abbreviation, or its offset if English has none", () => {
   const cases = [
-    ["Europe/Berlin", at, "2026-11-22 00:30:00 CET"], ["America/Los_Angeles", at, "2026-11-21 15:30:00 PST"],
-    ["Asia/Kathmandu", at, "2026-11-22 05:15:00 UTC+5:45"], ["UTC", at, "2026-11-21 23:30:00 UTC"],
+    ["Europe/Berlin", at, "2026-11-22 00:30:00 CET"],
+    ["America/Los_Angeles", at, "2026-11-21 15:30:00 PST"],
+    ["Asia/Kathmandu", at, "2026-11-22 05:15:00 UTC+5:45"],
+    ["UTC", at, "2026-11-21 23:30:00 UTC"],
     ["Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-25 02:30:00 CEST"],
     ["Europe/Berlin", "2026-10-25T01:30:00Z", "2026-10-25 02:30:00 CET"],
   ] as const;

@@ -49,8 +49,15 @@ test("events count for the minute in which they came, and steps add them up", ()
   watched.happens("execution.failed", 1);
   watched.system.advance(2 * MINUTE);
   watched.happens("execution.started", 5);
-  assert.deepEqual(watched.started(0, 10 * MINUTE, MINUTE), [[0, 2], [1, 3], [3, 5]]);
-  assert.deepEqual(watched.started(0, 10 * MINUTE, 2 * MINUTE), [[0, 5], [2, 5]]);
+  assert.deepEqual(watched.started(0, 10 * MINUTE, MINUTE), [
+    [0, 2],
+    [1, 3],
+    [3, 5],
+  ]);
+  assert.deepEqual(watched.started(0, 10 * MINUTE, 2 * MINUTE), [
+    [0, 5],
+    [2, 5],
+  ]);
   assert.equal(watched.activity.between(100 * DAY, 101 * DAY, DAY).steps[0]?.failed, 1);
 });
 
@@ -78,7 +85,10 @@ test("what happened in a namespace is known by minute, too, of all but the oldes
   watched.happens("execution.started", 3, "sales");
   watched.system.advance(2 * MINUTE);
   watched.happens("execution.started", 5, "reports");
-  assert.deepEqual(watched.startedIn("reports"), [[0, 2], [2, 5]]);
+  assert.deepEqual(watched.startedIn("reports"), [
+    [0, 2],
+    [2, 5],
+  ]);
   assert.deepEqual(watched.startedIn("sales"), [[0, 3]]);
   assert.deepEqual(watched.startedIn("reports", "sales", "none"), watched.started(0, DAY, MINUTE));
   const names = Array.from({ length: limits.spaceMinutesMax / 64 }, (_, i) => `team-${i}`);

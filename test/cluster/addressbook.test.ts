@@ -43,8 +43,15 @@ test("a node is removed when a member says so, until one lets it in again", () =
 });
 
 test("members are looked for where the log has them, then where the settings do; before any change the settings come first", () => {
-  const places = new Map([["a", encodePlace({ peer: "log-a:1", api: "a:2" })], ["b", encodePlace({ peer: "b:1", api: "b:2" })]]);
-  const listed = [{ id: "a", ...at("own-a", 1) }, { id: "b", ...at("b", 1) }, { id: "c", ...at("c", 1) }];
+  const places = new Map([
+    ["a", encodePlace({ peer: "log-a:1", api: "a:2" })],
+    ["b", encodePlace({ peer: "b:1", api: "b:2" })],
+  ]);
+  const listed = [
+    { id: "a", ...at("own-a", 1) },
+    { id: "b", ...at("b", 1) },
+    { id: "c", ...at("c", 1) },
+  ];
   assert.deepEqual(peersOf(places, listed, 5), [
     { id: "a", ...at("log-a", 1), also: [at("own-a", 1)].map((other) => ({ id: "a", ...other })) },
     { id: "b", ...at("b", 1), also: [] },

@@ -21,10 +21,15 @@ test("a certificate that ends within 30 days is told once it is so for a while, 
   const { state, cold } = new Machine();
   Object.assign(state.alerts, { hears: (event: string) => event === "cluster" });
   const parts: HousekeepingParts = {
-    self: "a", state, pace: { ...usualPace, lookoutMs: 1_000, troubleMs: 5_000 },
+    self: "a",
+    state,
+    pace: { ...usualPace, lookoutMs: 1_000, troubleMs: 5_000 },
     raft: { membership: () => ({ index: 0, membership: { voters: [["a", "b", "c", "d"]], learners: [], places: new Map() } }) },
-    history: { oldestDay: undefined }, cold: { page: async () => [...cold.rows] }, retentionDays: 30,
-    capabilitiesOf: () => ({ stateVersion: 2, entryKinds: 2 }), space: { isShort: () => false },
+    history: { oldestDay: undefined },
+    cold: { page: async () => [...cold.rows] },
+    retentionDays: 30,
+    capabilitiesOf: () => ({ stateVersion: 2, entryKinds: 2 }),
+    space: { isShort: () => false },
     certificateOf: (id) => ends.get(id),
   };
   const proposed: Command[] = [];
@@ -33,8 +38,13 @@ test("a certificate that ends within 30 days is told once it is so for a while, 
   for (let nowMs = 0; nowMs <= 5_000; nowMs += 1_000) lookout.tick(nowMs);
   assert.equal(proposed.length, 0);
   lookout.tick(6_000);
-  assert.deepEqual(proposed.map((command) => command.kind === "put" && JSON.parse(command.text)), [[
-    { name: "certificate/a", text: "ca.pem of node a expires at 2026-12-20T00:00:00.000Z" },
-    { name: "certificate/c", text: "node.pem of node c expires at 2026-11-20T00:00:00.000Z" },
-  ]]);
+  assert.deepEqual(
+    proposed.map((command) => command.kind === "put" && JSON.parse(command.text)),
+    [
+      [
+        { name: "certificate/a", text: "ca.pem of node a expires at 2026-12-20T00:00:00.000Z" },
+        { name: "certificate/c", text: "node.pem of node c expires at 2026-11-20T00:00:00.000Z" },
+      ],
+    ],
+  );
 });

@@ -2,8 +2,7 @@
 
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import type { ColdPages, HistoryReader } from "../../src/cluster/answers/stores.ts";
-import { realSystem } from "../../src/system.ts";
-import type { System } from "../../src/system.ts";
+import { realSystem, type System } from "../../src/system.ts";
 import type { Machine } from "../jobs/machine.ts";
 
 export function historyOf({ history }: Machine): HistoryReader {

@@ -3,8 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
-import type { FromWorkers } from "../../src/cluster/attachedworkers.ts";
+import { AttachedWorkers, type FromWorkers } from "../../src/cluster/attachedworkers.ts";
 import { watching } from "../../src/cluster/watchers.ts";
 import type { HeldAttempt } from "../../src/jobs/attach.ts";
 import { ResultCursor, resultOutcome } from "../../src/jobs/items.ts";
@@ -29,12 +28,20 @@ class Member {
     const workers = { toLeader: (messages: FromWorkers) => void this.toLeader.push(...messages.map(([, message]) => message)) };
     const system = { monotonicMs: () => this.nowMs, soon: (run: () => void) => void this.soon.push(run) };
     const history = { record: () => undefined };
-    this.attached = new AttachedWorkers(system, () => ({ replica: { state, workers }, history }),
-      (messages) => void this.toWorker.push(...messages));
+    this.attached = new AttachedWorkers(
+      system,
+      () => ({ replica: { state, workers }, history }),
+      (messages) => void this.toWorker.push(...messages),
+    );
     const listeners = { session: undefined, attached: this.attached, leadership: undefined };
-    state.watcher = watching(listeners, () => this.nowMs, () => undefined);
+    state.watcher = watching(
+      listeners,
+      () => this.nowMs,
+      () => undefined,
+    );
     this.machine.entry([
-      { kind: "bootstrap", clusterId: "here", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 }, { kind: "raiseVersion", to: 2 },
+      { kind: "bootstrap", clusterId: "here", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 },
+      { kind: "raiseVersion", to: 2 },
     ]);
   }
 
@@ -119,8 +126,13 @@ test("a worker's success is reported until the log has it, and then the worker m
   const member = attached();
   const { sequence, token } = member.run("job");
   const batch = {
-    count: 1, sequences: Float64Array.of(sequence), tokens: Float64Array.of(token), outcomes: Uint8Array.of(resultOutcome.completed),
-    startAtMs: Float64Array.of(NOON), endAtMs: Float64Array.of(NOON), texts: undefined,
+    count: 1,
+    sequences: Float64Array.of(sequence),
+    tokens: Float64Array.of(token),
+    outcomes: Uint8Array.of(resultOutcome.completed),
+    startAtMs: Float64Array.of(NOON),
+    endAtMs: Float64Array.of(NOON),
+    texts: undefined,
   };
   member.attached.receive([{ kind: "results", connection: 1, batch }]);
   member.settle();
@@ -151,7 +163,10 @@ test("a worker that was silent says what reached it, and ends what was taken bac
   member.toLeader = [];
   member.nowMs += limits.workerBeatMs;
   member.beat(1, token);
-  assert.deepEqual(member.toLeader.map((message) => message.kind === "beat" && message.newest), [token]);
+  assert.deepEqual(
+    member.toLeader.map((message) => message.kind === "beat" && message.newest),
+    [token],
+  );
   member.toWorker = [];
   member.machine.result(member.machine.only("job"), "notStarted");
   member.settle();
@@ -163,7 +178,13 @@ test("what a worker did for another cluster is none of this one's", () => {
   const member = new Member();
   member.hello(1, { cluster: "there", newest: 500, held: [{ sequence: 1, token: 1 }] });
   member.hello(2, { cluster: "here", newest: 500 });
-  assert.deepEqual(member.toLeader.map((asked) => asked.kind === "attach" && [asked.newest, asked.held]), [[0, []], [500, []]]);
+  assert.deepEqual(
+    member.toLeader.map((asked) => asked.kind === "attach" && [asked.newest, asked.held]),
+    [
+      [0, []],
+      [500, []],
+    ],
+  );
 });
 
 test("a process that ends has its session ended, also while it asks for another one", () => {

@@ -26,7 +26,9 @@ class Cluster {
   private sinceMs = 0;
   private readonly system = { ...realSystem, wallMs: () => this.machine.clockMs + this.sinceMs, monotonicMs: () => this.sinceMs };
   private readonly core = {
-    replica: { state: this.machine.state }, wheel: this.machine.wheel, queries: queriesOf(this.machine, this.system),
+    replica: { state: this.machine.state },
+    wheel: this.machine.wheel,
+    queries: queriesOf(this.machine, this.system),
   };
 
   private async answer<View>(query: object): Promise<View> {
@@ -54,7 +56,17 @@ class Cluster {
 
   attach(node: string, tags: readonly string[] = []): void {
     const fields: AttachFields = {
-      node, connection: 9, birth: 1, turn: 0, replaces: 0, newest: 0, slots: 32, lostAfterMs: 15_000, tags, offer, held: [],
+      node,
+      connection: 9,
+      birth: 1,
+      turn: 0,
+      replaces: 0,
+      newest: 0,
+      slots: 32,
+      lostAfterMs: 15_000,
+      tags,
+      offer,
+      held: [],
     };
     this.machine.entry([{ kind: "attach", ...fields }]);
   }
@@ -83,7 +95,13 @@ test("ten due jobs for a tag that nobody has want ten slots, and none once all a
   assert.equal(cluster.asked, asked);
   cluster.wait(limits.demandKeptMs);
   assert.deepEqual(await cluster.demand(["gpu"]), {
-    running: 10, waiting: 0, coming: 0, members: 0, workers: 1, runTimeMs: limits.demandWithinMs, wanted: 10,
+    running: 10,
+    waiting: 0,
+    coming: 0,
+    members: 0,
+    workers: 1,
+    runTimeMs: limits.demandWithinMs,
+    wanted: 10,
   });
   for (const slot of machine.state.live.bySession.of(machine.state.live, 2, machine.state.tokenCounter)) machine.result(slot, "completed");
   cluster.wait(limits.demandKeptMs);

@@ -9,6 +9,9 @@ test("failures are one kind when only numbers or ids differ, but not when the ex
     ["HTTP 500, took 12 ms", "HTTP 500, took 1800 ms"],
   ] as const;
   for (const [one, other] of alike) assert.equal(kindOf(one), kindOf(other));
-  const apart = [["exit code 1", "exit code 2"], ["HTTP 404, expected 200-299", "HTTP 500, expected 200-299"]] as const;
+  const apart = [
+    ["exit code 1", "exit code 2"],
+    ["HTTP 404, expected 200-299", "HTTP 500, expected 200-299"],
+  ] as const;
   for (const [one, other] of apart) assert.notEqual(kindOf(one), kindOf(other));
 });

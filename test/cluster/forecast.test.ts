@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ForecastMaker } from "../../src/cluster/answers/forecast/forecast.ts";
-import type { ComputedForecast } from "../../src/cluster/answers/forecast/forecast.ts";
+import { ForecastMaker, type ComputedForecast } from "../../src/cluster/answers/forecast/forecast.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { at, daily, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
@@ -76,7 +75,10 @@ test("jobs of one schedule are told together", () => {
   const machine = new Machine();
   for (const id of ["a", "b", "c"]) machine.create(id, spec(cron("0 15 * * *")), NOON + 3 * HOUR);
   const { largest, perMinute } = forecastOf(machine);
-  assert.deepEqual(largest.map(({ job, count }) => [job, count]), [[machine.job("a"), 3]]);
+  assert.deepEqual(
+    largest.map(({ job, count }) => [job, count]),
+    [[machine.job("a"), 3]],
+  );
   assert.equal(perMinute[180], 3);
 });
 

@@ -22,7 +22,10 @@ test("H2c: the backup of a grown cluster is restored with its limit, and only wh
   try {
     const kept = await Kept.open(origin, roomy);
     await kept.found((delivery) => spec(hourly, { delivery }));
-    await kept.entry([{ kind: "raiseVersion", to: 3 }, { kind: "grow", key: undefined, jobs: GROWN }]);
+    await kept.entry([
+      { kind: "raiseVersion", to: 3 },
+      { kind: "grow", key: undefined, jobs: GROWN },
+    ]);
     const create = { kind: "create", key: undefined, nextDueMs: NOON + HOUR, ...fieldsOf(spec(hourly)) } as const;
     await kept.entry(Array.from({ length: GROWN - 2 }, (_, at) => ({ ...create, jobId: `job-${at}` })));
     await kept.checkpoint();

@@ -33,7 +33,8 @@ class Cluster {
 
   constructor() {
     this.machine.entry([
-      { kind: "bootstrap", clusterId: "here", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 }, { kind: "raiseVersion", to: 2 },
+      { kind: "bootstrap", clusterId: "here", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 },
+      { kind: "raiseVersion", to: 2 },
     ]);
     this.desk = this.elect();
     this.machine.state.watcher = {
@@ -48,7 +49,11 @@ class Cluster {
     const send = (node: string, message: LeaderMessage | Refused): void =>
       void this.mail.push(() => this.members.forEach((member) => member.fromLeader(node, message)));
     this.desk = new LeaderDesk(this.machine.state, 1, this.nowMs, {
-      send, refuse: send, retryAt: () => 0, later: (waitMs) => NOON + waitMs, wallClock: () => undefined,
+      send,
+      refuse: send,
+      retryAt: () => 0,
+      later: (waitMs) => NOON + waitMs,
+      wallClock: () => undefined,
     });
     return this.desk;
   }
@@ -58,9 +63,10 @@ class Cluster {
       this.sent.push(message);
       this.mail.push(() => this.isLeaderHeard && this.desk.receive(node, message, this.nowMs, "member"));
     };
-    return new HttpWorkers({ monotonicMs: () => this.nowMs, wallMs: () => NOON }, {
-      state: () => this.machine.state, recordOf: () => undefined, toLeader, reply: (reply) => void this.verdicts.set(reply.id, reply),
-    });
+    return new HttpWorkers(
+      { monotonicMs: () => this.nowMs, wallMs: () => NOON },
+      { state: () => this.machine.state, recordOf: () => undefined, toLeader, reply: (reply) => void this.verdicts.set(reply.id, reply) },
+    );
   }
 
   pass(forMs: number): void {
@@ -240,13 +246,19 @@ test("interrupted work runs again, unless it may run only once", () => {
   const results = [again, once, declined].map((token) => ({ token, outcome: token === declined ? "declined" : "interrupted" }) as const);
   cluster.call({ newest: declined, results });
   assert.deepEqual(cluster.endings, ["unknown"]);
-  assert.deepEqual(["again", "declined"].map((jobId) => cluster.machine.liveOf(jobId).length), [1, 1]);
+  assert.deepEqual(
+    ["again", "declined"].map((jobId) => cluster.machine.liveOf(jobId).length),
+    [1, 1],
+  );
 });
 
 test("during an upgrade, the leader gets only outcomes that the last release can read", () => {
   const cluster = attached();
   const [warned, final] = [cluster.assign("warned"), cluster.assign("final")];
-  const results = [{ token: warned, outcome: "completed", warning: "w" }, { token: final, outcome: "failed", isFinal: true }] as const;
+  const results = [
+    { token: warned, outcome: "completed", warning: "w" },
+    { token: final, outcome: "failed", isFinal: true },
+  ] as const;
   cluster.call({ newest: final, results });
   const item = new ResultCursor(cluster.sent.find((message) => message.kind === "results")?.items ?? assert.fail("no results"));
   const outcomes: number[] = [];
@@ -292,9 +304,10 @@ test("a worker's oldest call makes room when it has too many open", () => {
 
 test("a member that is loading a snapshot doesn't take a worker's tokens for unknown", () => {
   const verdicts: CallVerdict[] = [];
-  const member = new HttpWorkers({ monotonicMs: () => 0, wallMs: () => NOON }, {
-    state: () => undefined, recordOf: () => undefined, toLeader: () => undefined, reply: (reply) => void verdicts.push(reply),
-  });
+  const member = new HttpWorkers(
+    { monotonicMs: () => 0, wallMs: () => NOON },
+    { state: () => undefined, recordOf: () => undefined, toLeader: () => undefined, reply: (reply) => void verdicts.push(reply) },
+  );
   member.receive({ kind: "describe", id: 1, worker, tokens: [1] });
   assert.deepEqual(verdicts.map(codeOf), ["unavailable"]);
 });

@@ -13,9 +13,7 @@ const known: Waits = { queues: { etl: { count: 3, oldestDueAtMs: 7 } }, reasons 
 type Sent = { readonly to: string; readonly message: readonly unknown[] };
 
 function nodeOf(system: TestSystem, sent: Sent[], own?: Waits): LeaderWaits {
-  return new LeaderWaits({
-    system, leader: () => "leader", own: () => own, send: (to, message) => sent.push({ to, message }) > 0,
-  });
+  return new LeaderWaits({ system, leader: () => "leader", own: () => own, send: (to, message) => sent.push({ to, message }) > 0 });
 }
 
 test("a follower has the leader's word, and asks once for all who want it", async () => {

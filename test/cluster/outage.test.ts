@@ -10,8 +10,7 @@ import { ownVersions } from "../../src/jobs/versions.ts";
 import type { AlertView, Change } from "../../src/jobs/views.ts";
 import { SimulatedClock } from "../../src/testing/clock.ts";
 import { SimulatedCluster } from "../../src/testing/cluster.ts";
-import { failedWith, succeeded } from "../../src/worker/executor.ts";
-import type { Executor, RunContext, RunOutcome } from "../../src/worker/executor.ts";
+import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "../../src/worker/executor.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 import { FollowUps } from "../../src/cluster/answers/followups.ts";
 import { HOUR, NOON, SECOND } from "../jobs/machine.ts";
@@ -86,7 +85,7 @@ class Play {
 
   async pass(ms: number): Promise<void> {
     const { clock, cluster } = this;
-    for (const endMs = clock.nowMs + ms; clock.nowMs < endMs; ) {
+    for (const endMs = clock.nowMs + ms; clock.nowMs < endMs;) {
       cluster.turn();
       const hasRun = clock.runDue();
       await new Promise(setImmediate);
@@ -203,7 +202,10 @@ test("a corrected alert sends at once what was waiting for the wrong address", a
   await play.change({ kind: "update", jobId: "page", patch: { payload: { url: "new" } } });
   await play.pass(3 * SECOND);
   play.assertAllArrived();
-  assert.deepEqual(play.arrived.map(({ undelivered }) => undelivered), [{ count: 2, error: "HTTP 404" }]);
+  assert.deepEqual(
+    play.arrived.map(({ undelivered }) => undelivered),
+    [{ count: 2, error: "HTTP 404" }],
+  );
 });
 
 test("a redrive sends the events of a failed message now, and they aren't sent again", async () => {

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Queries } from "../../src/cluster/answers/queries.ts";
-import { realSystem } from "../../src/system.ts";
-import type { System } from "../../src/system.ts";
+import { realSystem, type System } from "../../src/system.ts";
 import { daily, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { queriesOf } from "./answering.ts";
 

@@ -21,7 +21,10 @@ test("a member gets a few questions at a time, and each question gets one answer
   logs.take("b", ["logs!", 1, "[]"]);
   assert.equal(sent.length, limits.outputQuestionsOpenMax + 1);
   logs.lost("b");
-  assert.deepEqual(posted, ids.map((id) => ({ kind: "logs", id, parts: id === 0 ? [] : undefined, isAway: id > 0 })));
+  assert.deepEqual(
+    posted,
+    ids.map((id) => ({ kind: "logs", id, parts: id === 0 ? [] : undefined, isAway: id > 0 })),
+  );
 });
 
 test("the wanted attempt and a busy member are passed on behind what an older Pawl reads", () => {

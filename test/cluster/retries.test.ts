@@ -46,5 +46,8 @@ test("an attempt after a failure is one, also after a loss", async () => {
 test("H14: while there are older members, history records stay as they write them", () => {
   const { machine, slot } = lostOnce(2);
   machine.result(slot, "completed");
-  assert.deepEqual(machine.history.map(({ attempts, rangeCount }) => [attempts, rangeCount]), [[2, 0]]);
+  assert.deepEqual(
+    machine.history.map(({ attempts, rangeCount }) => [attempts, rangeCount]),
+    [[2, 0]],
+  );
 });

@@ -7,8 +7,7 @@ import { Queries } from "../../src/cluster/answers/queries.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import type { JobFilter, JobView } from "../../src/jobs/views.ts";
 import { endings } from "../../src/jobs/history.ts";
-import { realSystem } from "../../src/system.ts";
-import type { System } from "../../src/system.ts";
+import { realSystem, type System } from "../../src/system.ts";
 import { everySecond, fieldsOf, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import fc from "../support/fc.ts";
 
@@ -83,7 +82,10 @@ const filter: fc.Arbitrary<JobFilter> = fc.record({
 
 /** What a change may have made true is asked after each. */
 const always: readonly JobFilter[] = [
-  { lastStatus: "failed" }, { lastStatus: "completed" }, { prefix: "new-" }, ...TEAMS.map((value) => ({ label: { key: "team", value } })),
+  { lastStatus: "failed" },
+  { lastStatus: "completed" },
+  { prefix: "new-" },
+  ...TEAMS.map((value) => ({ label: { key: "team", value } })),
 ];
 
 function fits(machine: Machine, { jobId, spec: { labels } }: JobView, { prefix = "", label, lastStatus }: JobFilter): boolean {
@@ -149,7 +151,10 @@ test("a search reads no definitions of parts that an earlier one has read, until
 test("a search by owner finds that owner's jobs, also where an earlier search has learned the names", async () => {
   const machine = filled();
   const owned = {
-    a: { owner: "data" }, b: { owner: "data", labels: { team: "b" } }, c: { owner: "web" }, d: { payload: { owner: "data" } },
+    a: { owner: "data" },
+    b: { owner: "data", labels: { team: "b" } },
+    c: { owner: "web" },
+    d: { payload: { owner: "data" } },
   };
   for (const [jobId, fields] of Object.entries(owned)) machine.create(jobId, spec(everySecond, once, fields), NOON + HOUR);
   const queries = queriesOf(machine);

@@ -11,8 +11,7 @@ import type { Answer, Query } from "../../src/jobs/views.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { utf8Bytes } from "../../src/base/bytes.ts";
-import { realSystem } from "../../src/system.ts";
-import type { System } from "../../src/system.ts";
+import { realSystem, type System } from "../../src/system.ts";
 import { at, HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { Leader } from "../planner/leader.ts";
 import { queriesOf } from "./answering.ts";
@@ -46,7 +45,10 @@ class Cluster {
       const of = { index: 1, kind: "token", name: `t${i}`, madeAtMs: 0, madeBy: "admin" } as const;
       machine.state.principals.put({ ...of, number: i + 1, grants: each });
     });
-    for (const [namespace, due, hourly] of [["reports", 3, 2], ["sales", 1, 1]] as const) {
+    for (const [namespace, due, hourly] of [
+      ["reports", 3, 2],
+      ["sales", 1, 1],
+    ] as const) {
       const own = version === 1 ? {} : { namespace, queue: namespace };
       for (let i = 0; i < due; i++) machine.create(`${namespace}-now-${i}`, spec(at(NOON), own, { namespace }), NOON);
       for (let i = 0; i < hourly; i++) machine.create(`${namespace}-${i}`, spec(halfPast, own, { namespace }), NOON + HOUR / 2);
@@ -66,7 +68,10 @@ class Cluster {
 
   private readonly core = { replica: { state: this.leader.machine.state }, wheel: this.leader.machine.wheel, queries: this.queries };
   private readonly leads = new LeaderWaits({
-    system: still, leader: () => "a", own: () => this.leader.planner?.waits(this.machine.clockMs), send: () => false,
+    system: still,
+    leader: () => "a",
+    own: () => this.leader.planner?.waits(this.machine.clockMs),
+    send: () => false,
   });
 
   async figures(reader = 0): Promise<string> {
@@ -107,7 +112,10 @@ test("each team is told when its own jobs are due, and which of them", async () 
   const cluster = new Cluster();
   const forecastFor = async (reader?: number): Promise<unknown> => {
     const { forecast } = await cluster.ask({ kind: "forecast", fromMs: NOON + HOUR, toMs: NOON + 2 * HOUR }, reader);
-    const { counts, busiest: [busiest] } = forecast;
+    const {
+      counts,
+      busiest: [busiest],
+    } = forecast;
     return [counts.reduce((sum, count) => sum + count, 0), busiest?.jobs];
   };
   assert.deepEqual(await forecastFor(), [3, [{ jobId: "reports-0", count: 3, gapMs: HOUR }]]);
@@ -121,9 +129,16 @@ test("each team is told what its own jobs did, and what failed, in all counts to
   cluster.end("failed");
   const letters = { kind: "dead_letters", filter: {}, limit: 10 } as const;
   const told = async (reader?: number): Promise<unknown> => {
-    const { activity: { steps: [step] } } = await cluster.ask({ kind: "activity", fromMs: NOON, toMs: NOON + HOUR, stepMs: HOUR }, reader);
+    const {
+      activity: {
+        steps: [step],
+      },
+    } = await cluster.ask({ kind: "activity", fromMs: NOON, toMs: NOON + HOUR, stepMs: HOUR }, reader);
     const { page, count } = await cluster.ask(letters, reader);
-    const { failures: [failure], count: all } = await cluster.ask({ kind: "failures", filter: {} }, reader);
+    const {
+      failures: [failure],
+      count: all,
+    } = await cluster.ask({ kind: "failures", filter: {} }, reader);
     return [step?.started ?? 0, step?.failed ?? 0, page.items.map(({ jobId }) => jobId), count, failure?.count ?? 0, all];
   };
   assert.deepEqual(await told(), [4, 2, ["reports-now-0", "sales-now-0"], 2, 2, 2]);
@@ -131,7 +146,6 @@ test("each team is told what its own jobs did, and what failed, in all counts to
   assert.deepEqual(await told(teams.sales), [1, 1, ["sales-now-0"], 1, 1, 1]);
   assert.deepEqual(await told(NOBODY), [0, 0, [], 0, 0, 0]);
 });
-
 
 test("jobs of the first version belong to their teams once their definitions were read, and to nobody before", async () => {
   const cluster = new Cluster(1);
@@ -143,7 +157,10 @@ test("jobs of the first version belong to their teams once their definitions wer
   assert.equal(await cluster.queues(teams.reports), "default 2+1");
   cluster.end("failed");
   const { activity } = await cluster.ask({ kind: "activity", fromMs: NOON, toMs: NOON + HOUR, stepMs: HOUR }, teams.reports);
-  assert.deepEqual(activity.steps.map(({ failed }) => failed), [2]);
+  assert.deepEqual(
+    activity.steps.map(({ failed }) => failed),
+    [2],
+  );
 });
 
 test("a page of executions is full though most of them are another team's", async () => {
@@ -174,9 +191,15 @@ test("pages of secrets and of the audit log are full, too", async () => {
     state.audit.add("access", { atMs: NOON, principal: "admin", from: "", node: "a", action: "secret.put", target: `s${i}`, namespace });
   }
   const { page: secrets } = await cluster.ask({ kind: "secrets", limit: 3 }, number);
-  assert.deepEqual(secrets.items.map(({ name }) => name), ["s10", "s20", "s30"]);
+  assert.deepEqual(
+    secrets.items.map(({ name }) => name),
+    ["s10", "s20", "s30"],
+  );
   const { page: others } = await cluster.ask({ kind: "secrets", limit: 3, cursor: secrets.cursor }, number);
   assert.deepEqual([others.items.length, others.cursor], [1, undefined]);
   const { page: records } = await cluster.ask({ kind: "audit", book: "access", limit: 3 }, number);
-  assert.deepEqual(records.items.map((record) => record.number), [40, 30, 20]);
+  assert.deepEqual(
+    records.items.map((record) => record.number),
+    [40, 30, 20],
+  );
 });

@@ -15,8 +15,7 @@ import { upgradePending } from "../../src/jobs/versions.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { limits } from "../../src/limits.ts";
-import { planChange } from "../../src/planner/changes.ts";
-import type { Plannable } from "../../src/planner/changes.ts";
+import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { realSystem } from "../../src/system.ts";
 import { daily, HOUR, hourly, Machine, NOON, spec } from "../jobs/machine.ts";
@@ -41,6 +40,7 @@ const kinds: readonly (readonly [fields: Partial<JobSpec>, open: readonly string
   [{ payload: { description: "report", labels: { team: "data" } } }, [], []],
 ];
 const plainKind = [{}, [], []] as const;
+// oxfmt-ignore
 const TEXTS = [
   "r", "re", "rep", "repo", "REPORT", "ü", "team=d", "data", "nightly", "example.com", "dump rep", '"a\\b', "job-5", "b-25", "9",
   "new", "no", "report night", "rep night", "repo pg_", "reps data", "uberblick", "job rep",
@@ -48,8 +48,13 @@ const TEXTS = [
 
 /** The other selectors that lists and operations share. Most jobs are due in an hour, the others in a day. */
 const SELECTORS: readonly JobFilter[] = [
-  { owner: "Reps" }, { owner: "reps" }, { lastStatus: "failed" }, { lastStatus: "completed" }, { startFromMs: NOON + 2 * HOUR },
-  { startFromMs: NOON + HOUR, startToMs: NOON + 24 * HOUR, lastStatus: "failed" }, { owner: "Reps", lastStatus: "completed" },
+  { owner: "Reps" },
+  { owner: "reps" },
+  { lastStatus: "failed" },
+  { lastStatus: "completed" },
+  { startFromMs: NOON + 2 * HOUR },
+  { startFromMs: NOON + HOUR, startToMs: NOON + 24 * HOUR, lastStatus: "failed" },
+  { owner: "Reps", lastStatus: "completed" },
 ];
 
 type Last = "failed" | "completed";
@@ -119,7 +124,10 @@ class Jobs {
     const { search = "", status, prefix = "" } = filter;
     const rights = rightsOf(reader);
     const plain = (text: string): string => text.toLowerCase().replaceAll("ü", "u");
-    const hasWords = (text: string): boolean => plain(search).split(" ").every((word) => plain(text).includes(word));
+    const hasWords = (text: string): boolean =>
+      plain(search)
+        .split(" ")
+        .every((word) => plain(text).includes(word));
     const matches = this.machine.state.version >= 4 ? hasWords : (text: string): boolean => text.includes(search.toLowerCase());
     const fitting = [...this.model].filter(([jobId, job]) => {
       const { namespace, kind, isPaused, isEnded } = job;
@@ -136,7 +144,10 @@ class Jobs {
   operate(action: "pause" | "resume" | "cancel", filter: JobFilter, reader: number, isDry = false, onceBegun?: () => void): OperationRow {
     const { search, owner, lastStatus, startFromMs: fromMs, startToMs: toMs } = filter;
     const select = { search, owner, lastStatus, due: fromMs === undefined ? undefined : { fromMs, toMs } };
-    const { machine, machine: { state } } = this;
+    const {
+      machine,
+      machine: { state },
+    } = this;
     const by = { number: reader, principal: `caller-${reader}` } as Plannable["by"];
     const number = Number(this.change({ kind: "operate", action, select, rate: 1_000, isDry, by }));
     onceBegun?.();
@@ -170,7 +181,10 @@ function take(jobs: Jobs, { what, which, kind, search, selector, reader }: Step,
   if (what === "pause" || what === "resume") {
     const filter = which % 2 === 0 && SELECTORS.includes(selector) ? selector : { search, ...selector };
     const expected = jobs.scanned({ ...filter, status: what === "pause" ? "scheduled" : "paused" }, reader);
-    assert.deepEqual([true, false].map((isDry) => jobs.operate(what, filter, reader, isDry).done), [expected.length, expected.length]);
+    assert.deepEqual(
+      [true, false].map((isDry) => jobs.operate(what, filter, reader, isDry).done),
+      [expected.length, expected.length],
+    );
     for (const id of expected) (jobs.model.get(id) as Modelled).isPaused = what === "pause";
   } else if (job.isEnded) return;
   else if (what === "failed" || what === "completed") jobs.run(jobId, what);
@@ -218,7 +232,10 @@ test("URLs and commands are searched only where the caller may see payloads, als
     assert.deepEqual(await jobs.listed({ search }, reader), expected[reader]);
     assert.deepEqual(await jobs.listed({ search, jobIds }, reader), expected[reader]);
   }
-  assert.deepEqual([NO_PAYLOADS, PAYLOADS_IN_A].map((reader) => jobs.operate("pause", { search }, reader).done), [0, 1]);
+  assert.deepEqual(
+    [NO_PAYLOADS, PAYLOADS_IN_A].map((reader) => jobs.operate("pause", { search }, reader).done),
+    [0, 1],
+  );
   assert.deepEqual(await jobs.listed({ status: "paused" }), ["job-301"]);
   const turnsOf = async (jobId: string): Promise<number> => {
     const answer = await jobs.queries.answer({ kind: "job", jobId });
@@ -230,7 +247,13 @@ test("URLs and commands are searched only where the caller may see payloads, als
     const answer = await jobs.queries.answer({ kind: "operations", reader });
     return answer.kind === "operations" && answer.operations.map(({ select }) => select.search);
   };
-  assert.deepEqual([await shownTo(ADMIN), await shownTo(NO_PAYLOADS)], [[search, search], ["***", search]]);
+  assert.deepEqual(
+    [await shownTo(ADMIN), await shownTo(NO_PAYLOADS)],
+    [
+      [search, search],
+      ["***", search],
+    ],
+  );
 });
 
 test("a search builds on earlier ones, until a definition is written", async () => {
@@ -318,13 +341,16 @@ test("an operation with a search is refused by name while a member could ignore 
 
 test("a filter never rules out a part of a text, and stays within its bound", () => {
   const text = fc.string({ unit: "binary", minLength: 1, maxLength: 300, size: "max" });
-  fc.assert(fc.property(fc.array(text, { minLength: 1, maxLength: 30 }), fc.nat(), fc.nat({ max: 8 }), (texts, from, more) => {
-    const writer = new TextFilterWriter();
-    for (const each of texts) writer.add(each);
-    const filter = writer.finish();
-    assert.ok(filter.byteLength <= limits.searchFilterMaxBytes);
-    for (const each of texts) assert.ok(mayContain(filter, textHashes(each.slice(from % each.length).slice(0, 1 + more))));
-  }), { seed, numRuns: 30 });
+  fc.assert(
+    fc.property(fc.array(text, { minLength: 1, maxLength: 30 }), fc.nat(), fc.nat({ max: 8 }), (texts, from, more) => {
+      const writer = new TextFilterWriter();
+      for (const each of texts) writer.add(each);
+      const filter = writer.finish();
+      assert.ok(filter.byteLength <= limits.searchFilterMaxBytes);
+      for (const each of texts) assert.ok(mayContain(filter, textHashes(each.slice(from % each.length).slice(0, 1 + more))));
+    }),
+    { seed, numRuns: 30 },
+  );
   const long = new TextFilterWriter();
   long.add(`${"x".repeat(100_000)}report`);
   assert.ok(mayContain(long.finish(), textHashes("report")));

@@ -25,11 +25,17 @@ test("a token or key that every user can read is named, and a token that can be 
     `${token} is readable by every user of this machine, which gives them admin access: chmod 600 it`,
     `${key} is readable by every user of this machine, which lets them join the cluster: chmod 600 it`,
   ]);
-  assert.deepEqual(exposureSamples(settings), [["admin_token", 1], ["node_key", 1], ["shell_user", 0]]);
+  assert.deepEqual(exposureSamples(settings), [
+    ["admin_token", 1],
+    ["node_key", 1],
+    ["shell_user", 0],
+  ]);
   chmodSync(folder, 0o700);
   assert.deepEqual(told(), [], "nobody else gets to them");
   const shell = { enabled: true };
-  const shellWarning = exposures({ ...settings, shell }).map(({ text }) => text).join();
+  const shellWarning = exposures({ ...settings, shell })
+    .map(({ text }) => text)
+    .join();
   assert.match(shellWarning, /^shell jobs can read this node's token.*: set shell\.user to run them as another user$/);
   assert.deepEqual(exposures({ ...settings, shell, api: { host: "127.0.0.1", port: 1 } }), []);
   writeFileSync(token, "passwordpassword\n");

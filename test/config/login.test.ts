@@ -22,9 +22,13 @@ test("company login is off by default, and needs three settings", () => {
 
 test("unsafe values are refused, and a secret isn't repeated", () => {
   const wrong = [
-    ["ISSUER", "http://login.example.com"], ["ISSUER", "https://login.example.com/.well-known/openid-configuration"],
-    ["DASHBOARD_URL", "http://pawl.example.com"], ["DASHBOARD_URL", "https://example.com/pawl"], ["SESSION_MAX", "13h"],
-    ["SCOPES", "email,offline_access"], ["PROXY", "socks5://pawl:hunter2@proxy.example.com"],
+    ["ISSUER", "http://login.example.com"],
+    ["ISSUER", "https://login.example.com/.well-known/openid-configuration"],
+    ["DASHBOARD_URL", "http://pawl.example.com"],
+    ["DASHBOARD_URL", "https://example.com/pawl"],
+    ["SESSION_MAX", "13h"],
+    ["SCOPES", "email,offline_access"],
+    ["PROXY", "socks5://pawl:hunter2@proxy.example.com"],
   ] as const;
   for (const [name, value] of wrong) {
     assert.throws(() => read({ ...least, [name]: value }), { message: new RegExp(`^PAWL_LOGIN_${name}: expected(?!.*hunter2)`) });

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withOAuth } from "../../src/config/mailoauth.ts";
-import { parseMailServer } from "../../src/config/mailserver.ts";
-import type { MailServer } from "../../src/config/mailserver.ts";
+import { parseMailServer, type MailServer } from "../../src/config/mailserver.ts";
 
 test("the URL takes a name and a TLS mode in any order, and nothing else", () => {
   const server = { host: "a", port: 587, isSecure: false, tls: "never", name: "pawl.example.com" };

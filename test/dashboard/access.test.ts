@@ -3,7 +3,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  mayWords, secretName, tokenBody, tokenCommand, tokenStanding, userBody, userCommand, userStanding,
+  mayWords,
+  secretName,
+  tokenBody,
+  tokenCommand,
+  tokenStanding,
+  userBody,
+  userCommand,
+  userStanding,
 } from "../../src/dashboard/access/grants.ts";
 import { auditCommand, auditQuery, fieldOf, wayWords, whatWords } from "../../src/dashboard/access/audit-records.ts";
 import type { AccessToken, AuditRecord, User } from "../../src/dashboard/app/types.ts";
@@ -70,8 +77,10 @@ test("a record says in words what was done", () => {
     [{ action: "user.password", target: "carla", namespace: "a" }, "set a new password for carla"],
     [{ action: "secret.put", target: "stripe", namespace: "shop" }, "set the secret stripe in shop"],
     [{ action: "pause.set", change: { pause: [null, {}] } }, "paused the cluster"],
-    [{ action: "job.create", target: "a-21", count: 1200, until: "a-1220", namespace: "shop" },
-      "created a-21 to a-1220 (1,200 in total) in shop"],
+    [
+      { action: "job.create", target: "a-21", count: 1200, until: "a-1220", namespace: "shop" },
+      "created a-21 to a-1220 (1,200 in total) in shop",
+    ],
     [{ action: "new.thing", target: "<b>" }, "new.thing <b>"],
   ];
   for (const [fields, wanted] of rows) assert.equal(whatWords({ ...record, ...fields }), wanted);

@@ -1,8 +1,7 @@
 // How the pages take the answers of a node, also those that break off.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { Problem, ask, change } from "../../src/dashboard/app/api.ts";
 
 function answering(t: TestContext, response: () => Response): void {
@@ -25,7 +24,9 @@ async function changeAgainst(t: TestContext, code: string, refusals: number): Pr
   answering(t, () => (++requests > refusals ? Response.json("done") : Response.json({ code, outcome: "rejected" }, { status: 503 })));
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   const outcomes: unknown[] = [];
-  void change("Resuming a", "POST", "/nodes/a/resume").catch((error: Problem) => error.code).then((outcome) => outcomes.push(outcome));
+  void change("Resuming a", "POST", "/nodes/a/resume")
+    .catch((error: Problem) => error.code)
+    .then((outcome) => outcomes.push(outcome));
   for (; outcomes.length === 0; await new Promise((resolve) => setImmediate(resolve))) t.mock.timers.runAll();
   return { outcome: outcomes[0], requests };
 }

@@ -53,7 +53,10 @@ export class BrowserPage extends Page {
 
   async press(words: string): Promise<void> {
     const buttons = this.tab.locator(`${FRONT} :is(button, a, summary):not([aria-disabled="true"])`);
-    await buttons.filter({ hasText: new RegExp(`^\\s*${quoted(words)}`) }).first().click();
+    await buttons
+      .filter({ hasText: new RegExp(`^\\s*${quoted(words)}`) })
+      .first()
+      .click();
   }
 
   async write(label: string, text: string): Promise<void> {
@@ -86,18 +89,24 @@ export async function pageWithoutBrowser(t: TestContext, api: string): Promise<P
     count = async (selector: string): Promise<number> => Number(run(`document.querySelectorAll(${JSON.stringify(selector)}).length`));
 
     async press(words: string): Promise<void> {
-      await does(`there is ${words} to press`, `const it = ${find("button, a, summary", words)};
+      await does(
+        `there is ${words} to press`,
+        `const it = ${find("button, a, summary", words)};
         if (it === undefined || it.getAttribute("aria-disabled") === "true") return false;
         it.click();
-        return true;`);
+        return true;`,
+      );
     }
 
     async write(label: string, text: string): Promise<void> {
-      await does(`there is a field ${label}`, `const field = ${find("label", label)}?.querySelector("input, select, textarea");
+      await does(
+        `there is a field ${label}`,
+        `const field = ${find("label", label)}?.querySelector("input, select, textarea");
         if (field === null || field === undefined) return false;
         field.value = ${JSON.stringify(text)};
         for (const type of ["input", "change"]) field.dispatchEvent(new Event(type, { bubbles: true }));
-        return true;`);
+        return true;`,
+      );
     }
   })();
 }

@@ -7,7 +7,10 @@ import { WITHIN_MS, pageWithoutBrowser } from "./browsing.ts";
 import { signIn } from "./user-flows.ts";
 
 test("codes are typed into the form, and a run with a warning is shown and found", async (t) => {
-  const { nodes: [node], client } = await layOut(t, ["a"], "[shell]\nenabled = true\n");
+  const {
+    nodes: [node],
+    client,
+  } = await layOut(t, ["a"], "[shell]\nenabled = true\n");
   node?.start();
   await node?.ready();
   const page = await pageWithoutBrowser(t, node?.api ?? "");
@@ -28,7 +31,9 @@ test("codes are typed into the form, and a run with a warning is shown and found
   const { execution_id: id } = await client.jobs.trigger("mirror");
   await until("it has ended", WITHIN_MS, async () => (await client.executions.get(id)).end_time !== null);
   const pages = [
-    ["/jobs", /Warned/], ["/jobs/mirror", /mirror completed with a warning/], [`/executions/${id}`, /Warned ?exit code 24/],
+    ["/jobs", /Warned/],
+    ["/jobs/mirror", /mirror completed with a warning/],
+    [`/executions/${id}`, /Warned ?exit code 24/],
     ["/executions?status=warned", /warned runs?\..*Warned.*exit code 24/],
   ] as const;
   for (const [address, wanted] of pages) {

@@ -28,10 +28,13 @@ test("a definition is told in options where each field has one", () => {
 
 test("all else is told as JSON, and nothing is left out", () => {
   const rows = [
-    { delivery: "at_most_once" }, { timeout: null }, { payload: { argv: ["sh", "-c", "a"], cwd: "/" } }, { retry: { jitter: 0 } },
-    { job_type: "own", payload: { url: "a" } }, { labels: {} },
+    { delivery: "at_most_once" },
+    { timeout: null },
+    { payload: { argv: ["sh", "-c", "a"], cwd: "/" } },
+    { retry: { jitter: 0 } },
+    { job_type: "own", payload: { url: "a" } },
+    { labels: {} },
     { job_type: "container", payload: { image: "a", env: { A: "b" } } },
   ];
-  for (const fields of rows)
-    assert.equal(definitionCommand(add, fields), `printf %s '${JSON.stringify(fields)}' | pawl job add --file -`);
+  for (const fields of rows) assert.equal(definitionCommand(add, fields), `printf %s '${JSON.stringify(fields)}' | pawl job add --file -`);
 });

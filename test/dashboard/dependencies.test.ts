@@ -1,10 +1,8 @@
 // What the pages say of jobs that run after others, of failures and of alerts, and what they make of what is typed.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
-import { kinds } from "../../src/dashboard/alerts/channels.ts";
-import type { AlertKind } from "../../src/dashboard/alerts/channels.ts";
+import { test, type TestContext } from "node:test";
+import { kinds, type AlertKind } from "../../src/dashboard/alerts/channels.ts";
 import { standings, together } from "../../src/dashboard/graph/job-states.ts";
 import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
 import { partOf, redriveMany } from "../../src/dashboard/runs/dead-letters.ts";
@@ -22,12 +20,20 @@ test("who waits for a failure is told for whom, all along the chain; who runs be
   const edge = { on: "success", met: false } as const;
   const graph: Graph = {
     nodes: [node("a", "failed"), node("b", "completed"), node("c"), node("page", "completed"), node("d", null, { running: 1 })],
-    edges: [{ from: "a", to: "b", ...edge }, { from: "b", to: "c", ...edge }, { ...edge, from: "a", to: "page", on: "failure" }],
+    edges: [
+      { from: "a", to: "b", ...edge },
+      { from: "b", to: "c", ...edge },
+      { ...edge, from: "a", to: "page", on: "failure" },
+    ],
     more: 0,
   };
   const words = [...standings(graph)].map(([id, { state, word }]) => `${id}: ${state}: ${word}`);
   assert.deepEqual(words, [
-    "a: failed: Failed", "b: blocked: Waiting for a", "c: blocked: Waiting for b", "page: completed: Completed", "d: running: Running",
+    "a: failed: Failed",
+    "b: blocked: Waiting for a",
+    "c: blocked: Waiting for b",
+    "page: completed: Completed",
+    "d: running: Running",
   ]);
   const all = [...standings(graph).values()];
   assert.deepEqual(together(all), { state: "failed", word: "1 failed, 2 blocked" });
@@ -44,51 +50,91 @@ test("a job that waits for others as it should is shown by its last run", () => 
 
 test("errors that differ in numbers alone are looked for by what they share", () => {
   const rows = [
-    ["exit code 13", "exit code 13"], ["10.0.0.1:80: nothing listens there (ECONNREFUSED)", ": nothing listens there (ECONNREFUSED)"],
-    ["500", "500"], ["", ""], ["order 4711 is not there", "is not there"],
+    ["exit code 13", "exit code 13"],
+    ["10.0.0.1:80: nothing listens there (ECONNREFUSED)", ": nothing listens there (ECONNREFUSED)"],
+    ["500", "500"],
+    ["", ""],
+    ["order 4711 is not there", "is not there"],
   ] as const;
   for (const [error, part] of rows) assert.equal(partOf(error), part);
 });
 
 test("each kind of alert has words, and becomes the job that the command makes", () => {
   const targets: Readonly<Record<AlertKind, string>> = {
-    email: "ops@example.com", slack: "https://hooks.slack.com/x", teams: "https://a.example/x", discord: "https://discord.com/x",
-    pagerduty: "a".repeat(32), "pagerduty-eu": "a".repeat(32), webhook: "https://a.example/hook", command: "bin/tell",
+    email: "ops@example.com",
+    slack: "https://hooks.slack.com/x",
+    teams: "https://a.example/x",
+    discord: "https://discord.com/x",
+    pagerduty: "a".repeat(32),
+    "pagerduty-eu": "a".repeat(32),
+    webhook: "https://a.example/hook",
+    command: "bin/tell",
   };
   const told = Object.entries(targets).map(([kind, target]) => {
     const made = definitionOf({ ...FIRST, kind: kind as AlertKind, target }) as { job_type: string; payload: unknown };
     return [kinds[kind as AlertKind].label, whom(made.job_type, made.payload)];
   });
   assert.deepEqual(told, [
-    ["Email", "ops@example.com"], ["Slack", "Slack"], ["Teams", "a.example"], ["Discord", "Discord"], ["PagerDuty", "PagerDuty"],
-    ["PagerDuty EU", "PagerDuty"], ["Webhook", "a.example"], ["Command", "bin/tell"],
+    ["Email", "ops@example.com"],
+    ["Slack", "Slack"],
+    ["Teams", "a.example"],
+    ["Discord", "Discord"],
+    ["PagerDuty", "PagerDuty"],
+    ["PagerDuty EU", "PagerDuty"],
+    ["Webhook", "a.example"],
+    ["Command", "bin/tell"],
   ]);
   const late = { ...FIRST, target: "a@b.example", on: ["overdue"], after: "1h 30m", pattern: "etl-*", id: "late" };
   assert.deepEqual(definitionOf(late), {
-    job_id: "late", job_type: "email", payload: { to: "a@b.example" },
+    job_id: "late",
+    job_type: "email",
+    payload: { to: "a@b.example" },
     alert: { on: ["overdue"], after: "PT1H30M", match: { job_id: "etl-*" } },
   });
-  assert.deepEqual(["alert-email", "x"].map((taken) => nameFor("email", [taken])), ["alert-email-2", "alert-email"]);
+  assert.deepEqual(
+    ["alert-email", "x"].map((taken) => nameFor("email", [taken])),
+    ["alert-email-2", "alert-email"],
+  );
   assert.equal(alertCommand(late), "pawl alert add late --on overdue --after 1h30m --match 'etl-*' --email a@b.example");
   for (const wrong of [{ target: "" }, { on: [] }, { after: "soon" }]) assert.throws(() => definitionOf({ ...late, ...wrong }));
 });
 
 test("an alert that could not be delivered says so before all else", () => {
   const alert: Alert = {
-    job_id: "a", job_type: "http", on: ["failed"], match: {}, after: null, at_most_every: "PT5M", paused: false, pending: 0,
-    next_at: null, told_at: null, muted_until: null, error: null,
+    job_id: "a",
+    job_type: "http",
+    on: ["failed"],
+    match: {},
+    after: null,
+    at_most_every: "PT5M",
+    paused: false,
+    pending: 0,
+    next_at: null,
+    told_at: null,
+    muted_until: null,
+    error: null,
   };
   const rows = [
-    [{ error: "gone", paused: true }, "Not delivered"], [{ paused: true }, "Paused"],
+    [{ error: "gone", paused: true }, "Not delivered"],
+    [{ paused: true }, "Paused"],
     [{ muted_until: "2026-02-12T10:42:18Z", pending: 2 }, "Muted"],
     [{ late: { delivered_at: "2026-02-12T10:42:18Z", waited_ms: 7_000, error: null }, pending: 2 }, "Delivered late"],
-    [{ pending: 2 }, "2 to send"], [{}, "Nothing sent yet"], [{ told_at: "2026-02-12T10:42:18Z" }, "Ready"],
+    [{ pending: 2 }, "2 to send"],
+    [{}, "Nothing sent yet"],
+    [{ told_at: "2026-02-12T10:42:18Z" }, "Ready"],
   ] as const;
   for (const [more, word] of rows) assert.equal(standingOf({ ...alert, ...more }).word, word);
 });
 
 test("a job that runs after others is told in options", () => {
-  const fields = { job_type: "noop", depends_on: [{ job_id: "a", on: "success" }, { job_id: "b", on: "completion" }], keep_result: true };
+  const fields = {
+    job_type: "noop",
+    depends_on: [
+      { job_id: "a", on: "success" },
+      { job_id: "b", on: "completion" },
+    ],
+    keep_result: true,
+  };
   const told = "pawl job add --type noop --keep-result --after a --after b:completion";
   assert.equal(definitionCommand(["pawl", "job", "add"], fields), told);
 });
@@ -109,7 +155,10 @@ function refusing(t: TestContext, refused: string): unknown[] {
 test("of many that are run again those that are refused are named", async (t) => {
   const ids = Array.from({ length: 1_200 }, (_, i) => `j-${i}`);
   const asked = refusing(t, "j-1100");
-  const seen = new Map([["j-0", { execution_id: "x-0", status: "unknown" }], ["j-1", { execution_id: "x-1", status: "failed" }]] as const);
+  const seen = new Map([
+    ["j-0", { execution_id: "x-0", status: "unknown" }],
+    ["j-1", { execution_id: "x-1", status: "failed" }],
+  ] as const);
   const told: number[] = [];
   assert.deepEqual(await redriveMany(ids, seen, (done) => told.push(done)), ["j-1100: it runs already"]);
   assert.deepEqual(told, [1_000, 1_200]);

@@ -3,14 +3,28 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  changesOf, differences, headersIn, headersOf, isoOf, lineOf, rebased, variablesIn, variablesOf, withField, withNeed, wordsOf,
+  changesOf,
+  differences,
+  headersIn,
+  headersOf,
+  isoOf,
+  lineOf,
+  rebased,
+  variablesIn,
+  variablesOf,
+  withField,
+  withNeed,
+  wordsOf,
 } from "../../src/dashboard/editor/draft.ts";
 import { placeRefusals } from "../../src/dashboard/editor/field-errors.ts";
 import { typeable } from "../../src/dashboard/format/humanize.ts";
 
 test("a change names only what differs, and takes back what is gone", () => {
   const was = {
-    description: "a", labels: { team: "x", tier: "1" }, payload: { url: "a", body: "b" }, timeout: "PT1H",
+    description: "a",
+    labels: { team: "x", tier: "1" },
+    payload: { url: "a", body: "b" },
+    timeout: "PT1H",
     schedule: { cron: "0 7 * * *", timezone: "UTC", dst: { gap: "skip", overlap: "first" } },
   };
   assert.deepEqual(changesOf(was, structuredClone(was)), {});
@@ -20,18 +34,28 @@ test("a change names only what differs, and takes back what is gone", () => {
   // Labels and payloads are replaced whole, so they are sent whole.
   const { timeout: _, ...others } = was;
   assert.deepEqual(changesOf(was, { ...others, labels: { team: "y" }, payload: { url: "c" } }), {
-    labels: { team: "y" }, payload: { url: "c" }, timeout: null,
+    labels: { team: "y" },
+    payload: { url: "c" },
+    timeout: null,
   });
 });
 
 test("differences are told field by field", () => {
   assert.deepEqual(differences({ a: { b: 1, c: [1] }, d: "x" }, { a: { b: 2, c: [1] }, e: true }), [
-    { field: "a.b", was: "1", now: "2" }, { field: "d", was: "x", now: undefined }, { field: "e", was: undefined, now: "true" },
+    { field: "a.b", was: "1", now: "2" },
+    { field: "d", was: "x", now: undefined },
+    { field: "e", was: undefined, now: "true" },
   ]);
 });
 
 test("intervals are taken as people write them", () => {
-  const rows = [["10m", "PT10M"], ["1h 30m", "PT1H30M"], ["90 s", "PT90S"], ["2 days", "P2D"], ["pt5s", "PT5S"]] as const;
+  const rows = [
+    ["10m", "PT10M"],
+    ["1h 30m", "PT1H30M"],
+    ["90 s", "PT90S"],
+    ["2 days", "P2D"],
+    ["pt5s", "PT5S"],
+  ] as const;
   for (const [text, iso] of rows) assert.equal(isoOf(text), iso);
   assert.deepEqual(["500 ms", "1.5 s", "1 h 30 min", "1s 1ms"].map(isoOf), ["PT0.5S", "PT1.5S", "PT1H30M", "PT1.001S"]);
   for (const text of ["", "soon", "10", "5m 1h", "1 month", "1.5h", "please"]) assert.equal(isoOf(text), undefined, text);
@@ -46,14 +70,21 @@ test("my changes go on top of theirs value by value, but kinds of schedule and t
     [cron, { schedule: { cron: "0 7 * * *", timezone: "Asia/Tokyo" } }, { schedule: { cron: "0 8 * * *", timezone: "Asia/Tokyo" } }],
     [{ payload: { url: "a", body: "x" } }, { payload: { url: "b" } }, { payload: { url: "b", body: "x" } }],
     [{ labels: { a: "1" } }, { labels: { a: "1", b: "2", c: "3" } }, { labels: { a: "1", c: "3" } }],
-    [cron, every, cron], [{ owner: "me" }, every, { owner: "me", ...every }],
-    [{ payload: { url: "b" } }, shell, { payload: { url: "b" } }], [cron, shell, { ...cron, ...shell }],
+    [cron, every, cron],
+    [{ owner: "me" }, every, { owner: "me", ...every }],
+    [{ payload: { url: "b" } }, shell, { payload: { url: "b" } }],
+    [cron, shell, { ...cron, ...shell }],
   ] as const;
   for (const [mine, theirs, both] of rows) assert.deepEqual(rebased(was, { ...was, ...mine }, { ...was, ...theirs }), { ...was, ...both });
 });
 
 test("a refusal goes to its field, in the form's words", () => {
-  const labels = new Map([["payload.headers", "Headers"], ["placement.tags", "Tags"], ["schedule.cron", "Cron"], ["timeout", "Limit"]]);
+  const labels = new Map([
+    ["payload.headers", "Headers"],
+    ["placement.tags", "Tags"],
+    ["schedule.cron", "Cron"],
+    ["timeout", "Limit"],
+  ]);
   const rows = [
     ["payload.headers.Host", "is set by Pawl", "payload.headers", "Host: is set by Pawl"],
     ["placement.tags.0", "has 99 characters", "placement.tags", "It has 99 characters"],
@@ -86,8 +117,11 @@ test("a secret in headers and variables stays one while others are typed", () =>
 
 test("a container's command is taken apart as a shell does, and put together again", () => {
   const rows = [
-    ["resize --all", ["resize", "--all"]], ["sh -c 'a | b'", ["sh", "-c", "a | b"]], ["  a  ", ["a"]], ["", []],
-    [`a'b c'"d \\"e\\" \\f" '' \\ g`, ["ab cd \"e\" \\f", "", " g"]],
+    ["resize --all", ["resize", "--all"]],
+    ["sh -c 'a | b'", ["sh", "-c", "a | b"]],
+    ["  a  ", ["a"]],
+    ["", []],
+    [`a'b c'"d \\"e\\" \\f" '' \\ g`, ['ab cd "e" \\f', "", " g"]],
   ] as const;
   for (const [text, words] of rows) {
     assert.deepEqual(wordsOf(text), words, text);

@@ -1,8 +1,7 @@
 // The dashboard's forms in a real browser whose zone is Berlin: unsaved input, wrong input, and what an edit leaves alone.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Locator } from "playwright-core";
 import type { Client, NewJob } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
@@ -31,7 +30,11 @@ async function unsaved(page: BrowserPage): Promise<void> {
   const ways = [
     () => page.press("Queues"),
     () => tab.evaluate("history.back()"),
-    () => tab.locator("h1").click().then(() => tab.keyboard.type("gq")),
+    () =>
+      tab
+        .locator("h1")
+        .click()
+        .then(() => tab.keyboard.type("gq")),
     () => page.press("admin").then(() => page.press("Log out")),
   ];
   for (const [at, leave] of ways.entries()) {
@@ -91,6 +94,7 @@ async function otherForms(page: BrowserPage): Promise<void> {
 }
 
 type Wrong = readonly [label: string, text: string, error: RegExp];
+// oxfmt-ignore
 const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
   http: [
     ["ID", "my job", /without spaces/], ["ID", "taken", /already exists/], ["Namespace", "A B", /lowercase/], ["URL", "", /can't be empty/],
@@ -185,7 +189,10 @@ async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
 
 async function newerFields(page: BrowserPage, client: Client): Promise<void> {
   const settings: readonly (readonly [Readonly<Record<string, string>>, object])[] = [
-    [{ "Runs on": "every", "Exit codes": "1=warn 3=give-up" }, { every_node: true, exit_codes: "1=warn 3=give-up" }],
+    [
+      { "Runs on": "every", "Exit codes": "1=warn 3=give-up" },
+      { every_node: true, exit_codes: "1=warn 3=give-up" },
+    ],
     [{ "How often": "boot" }, { schedule: { at_boot: true } }],
     [
       { "How often": "every", Every: "3d", "Count the interval": "end", Inputs: "month\nregion=eu", "First retry after": "1.5 s" },
@@ -256,7 +263,10 @@ async function zones(page: BrowserPage, client: Client): Promise<void> {
 }
 
 async function inBrowser(t: TestContext, path: string): Promise<void> {
-  const { nodes: [node], client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  const {
+    nodes: [node],
+    client,
+  } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
   assert.ok(node !== undefined);
   node.start();
   const browser = await launch(path);

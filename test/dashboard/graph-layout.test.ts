@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pictureOf } from "../../src/dashboard/graph/layout.ts";
-import type { Picture } from "../../src/dashboard/graph/layout.ts";
+import { pictureOf, type Picture } from "../../src/dashboard/graph/layout.ts";
 import { rankAll } from "../../src/dashboard/graph/ranks.ts";
 import type { Graph } from "../../src/dashboard/app/types.ts";
 import fc from "../support/fc.ts";
@@ -57,7 +56,10 @@ test("of a long chain the near ones are shown, and the others stand at its ends"
 
 test("whatever the graph, each job has one place in a picture that fits, and lines go forward", () => {
   const widths = fc.constantFrom(DESK, 700, PHONE);
-  const edge = fc.tuple(fc.nat(39), fc.nat(39)).filter(([a, b]) => a < b).map(([a, b]) => `j-${a} j-${b}`);
+  const edge = fc
+    .tuple(fc.nat(39), fc.nat(39))
+    .filter(([a, b]) => a < b)
+    .map(([a, b]) => `j-${a} j-${b}`);
   fc.assert(
     fc.property(fc.uniqueArray(edge, { minLength: 1, maxLength: 120 }), fc.nat(200), widths, (pairs, at, wide) => {
       const graph = graphOf(pairs, ["j-3", "j-20"]);

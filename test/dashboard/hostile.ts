@@ -18,7 +18,11 @@ async function failureOf(client: Client, jobId: string): Promise<string> {
 /** `failed`: the execution that wrote markup; `refused`: the one whose error is markup. */
 export async function submitHostile(client: Client): Promise<{ readonly failed: string; readonly refused: string }> {
   const shared = {
-    job_type: "shell", schedule: { cron: "0 0 * * *" }, retry: { max_attempts: 1 }, description: ODD, labels: { team: ODD.slice(0, 255) },
+    job_type: "shell",
+    schedule: { cron: "0 0 * * *" },
+    retry: { max_attempts: 1 },
+    description: ODD,
+    labels: { team: ODD.slice(0, 255) },
   } as const;
   const argv = ["sh", "-c", `printf '%s\\n' "$0"; exit 3`, `</pre>${ODD}`];
   await client.jobs.submit({ ...shared, job_id: "hostile", payload: { argv } });

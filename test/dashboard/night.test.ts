@@ -2,12 +2,9 @@
 // With PAWL_TEST_PICTURES, screenshots of the pages go to that folder.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
-import { createClient } from "../../src/client/index.ts";
-import type { Client } from "../../src/client/index.ts";
-import { layOut, TOKEN, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { test, type TestContext } from "node:test";
+import { createClient, type Client } from "../../src/client/index.ts";
+import { layOut, TOKEN, until, type RealNode } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
 import { findingsOn } from "./visual-checks.ts";
@@ -30,7 +27,10 @@ async function looksRight(page: BrowserPage, name: string): Promise<void> {
   assert.deepEqual(await findingsOn(page), []);
   const folder = process.env["PAWL_TEST_PICTURES"];
   if (folder === undefined) return;
-  for (const [colorScheme, width, height] of [["dark", 390, 844], ["light", 1280, 720]] as const) {
+  for (const [colorScheme, width, height] of [
+    ["dark", 390, 844],
+    ["light", 1280, 720],
+  ] as const) {
     await page.tab.emulateMedia({ colorScheme });
     await page.tab.setViewportSize({ width, height });
     await page.tab.screenshot({ path: `${folder}/${name}-${width}.png`, fullPage: true });
@@ -45,7 +45,10 @@ async function runOnce(client: Client, jobId: string): Promise<void> {
 async function fill(client: Client): Promise<void> {
   const shell = { job_type: "shell", schedule: rarely, retry: { max_attempts: 1 }, exit_codes: "1=warn" };
   await until("the cluster takes new fields", WITHIN_MS, async () => {
-    return client.jobs.submit({ ...shell, job_id: "grumbles", payload: { command: "exit 1" } }).then(() => true, () => false);
+    return client.jobs.submit({ ...shell, job_id: "grumbles", payload: { command: "exit 1" } }).then(
+      () => true,
+      () => false,
+    );
   });
   for (const id of ["broken", "healed"]) await client.jobs.submit({ ...shell, job_id: id, payload: { command: "exit 3" } });
   for (const id of ["grumbles", "broken", "healed", "broken"]) await runOnce(client, id);

@@ -34,7 +34,13 @@ test("a job has recovered when its last result is a success", () => {
   };
   assert.deepEqual([after("running", "completed", "failed"), after("skipped", "failed", "completed"), after()], [true, false, false]);
   assert.deepEqual(
-    [[2, 3], [0, 1], [2, 2], [1, 99], [0, 99]].map(([recovered = 0, failed = 0]) => recoveredWords(recovered, failed, failed < 99)),
+    [
+      [2, 3],
+      [0, 1],
+      [2, 2],
+      [1, 99],
+      [0, 99],
+    ].map(([recovered = 0, failed = 0]) => recoveredWords(recovered, failed, failed < 99)),
     [", 2 have recovered", " and hasn't recovered", ", all have recovered", ", at least 1 has recovered", ""],
   );
 });

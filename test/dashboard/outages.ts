@@ -5,8 +5,7 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
-import { until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { until, type RealNode } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { Proxy } from "./proxy.ts";
 

@@ -2,14 +2,12 @@
 // Without a browser, those paths are tried in a DOM.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
 import { startWorker } from "../../src/workernode.ts";
 import { sized } from "../support/depth.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
-import { BrowserPage, pageWithoutBrowser } from "./browsing.ts";
-import type { Page } from "./browsing.ts";
+import { BrowserPage, pageWithoutBrowser, type Page } from "./browsing.ts";
 import { awaitRun } from "./chain.ts";
 import { findChromium, withChromium, launch } from "./chromium.ts";
 import { submitHostile } from "./hostile.ts";

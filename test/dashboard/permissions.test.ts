@@ -41,8 +41,10 @@ test("grants are taken as they are typed, or it is said what to type instead", (
   assert.deepEqual(grantsIn(" submitter@reports,viewer@*  viewer@* "), ["submitter@reports", "viewer@*"]);
   assert.deepEqual(grantsIn(""), []);
   const rows = [
-    ["viewer", /add a namespace, like viewer@reports, or viewer@\* for all/], ["viewer@Reports", /a namespace can contain only a-z/],
-    ["boss@reports", /roles are viewer, submitter, operator, admin/], ["toString@a", /roles are/],
+    ["viewer", /add a namespace, like viewer@reports, or viewer@\* for all/],
+    ["viewer@Reports", /a namespace can contain only a-z/],
+    ["boss@reports", /roles are viewer, submitter, operator, admin/],
+    ["toString@a", /roles are/],
   ] as const;
   for (const [typed, message] of rows) assert.throws(() => grantsIn(typed), { message });
 });

@@ -11,9 +11,13 @@ const WORKED_MS = 120_000;
 const RUNS = 24;
 /** What comes after the rest of a page. */
 const WAITED: Readonly<Record<string, RegExp>> = {
-  overview: /Busy[^]*node-c/, job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/, chain: /count-store-\d[^]*notify-suppliers/,
-  failures: /Download[^]*none on record[^]*load-warehouse[^]*argv/, cluster: /of \d+ ?[^]*node-c/,
-  queues: /runs are waiting[^]*paused by admin/i, people: /carla[^]*prometheus/,
+  overview: /Busy[^]*node-c/,
+  job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/,
+  chain: /count-store-\d[^]*notify-suppliers/,
+  failures: /Download[^]*none on record[^]*load-warehouse[^]*argv/,
+  cluster: /of \d+ ?[^]*node-c/,
+  queues: /runs are waiting[^]*paused by admin/i,
+  people: /carla[^]*prometheus/,
 };
 
 function shell(line: string, schedule: object, description: string, team: string): object {
@@ -25,12 +29,12 @@ const jobs: Readonly<Record<string, object>> = {
   "sync-orders": shell("sleep 0.$(date +%N | cut -c1)", { every: "PT2S" }, "Copies shop orders to the ledger", "shop"),
   "warm-cache": shell("sleep 0.1", { every: "PT5S" }, "Keeps the home page fast", "web"),
   "import-prices": shell(
-    "echo 'reading feed of 2,417 prices'; echo 'line 812: price is not a number: n/a' >&2; exit 2", { every: "PT15S" },
-    "Imports supplier prices", "shop",
+    "echo 'reading feed of 2,417 prices'; echo 'line 812: price is not a number: n/a' >&2; exit 2",
+    { every: "PT15S" },
+    "Imports supplier prices",
+    "shop",
   ),
-  "rebuild-search": shell(
-    "for i in $(seq 1 200); do echo \"shard $i of 200\"; sleep 3; done", { cron: "0 3 * * *" }, "Search index", "web",
-  ),
+  "rebuild-search": shell('for i in $(seq 1 200); do echo "shard $i of 200"; sleep 3; done', { cron: "0 3 * * *" }, "Search index", "web"),
   "nightly-backup": shell("true", { cron: "30 1 * * *", timezone: "Europe/Berlin" }, "Backs up databases off-site", "platform"),
   "send-invoices": shell("true", { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" }, "Sends yesterday's invoices", "finance"),
   "close-the-books": shell("true", { cron: "0 6 1 * *", timezone: "Europe/Berlin" }, "Month-end close", "finance"),
@@ -107,8 +111,15 @@ test("pictures of the dashboard", { timeout: 10 * WORKED_MS }, async (t) => {
   const folder = join(root, "docs", "pictures");
   mkdirSync(folder, { recursive: true });
   const pages = {
-    overview: "/", jobs: "/jobs", job: "/jobs/import-prices", chain: "/jobs/load-warehouse", failures: "/failures?job=clean-prices",
-    execution: `/executions/${failed}`, cluster: "/cluster", queues: "/queues", people: "/people",
+    overview: "/",
+    jobs: "/jobs",
+    job: "/jobs/import-prices",
+    chain: "/jobs/load-warehouse",
+    failures: "/failures?job=clean-prices",
+    execution: `/executions/${failed}`,
+    cluster: "/cluster",
+    queues: "/queues",
+    people: "/people",
   };
   for (const [name, address] of Object.entries(pages)) {
     if (name === "queues") await share(client);

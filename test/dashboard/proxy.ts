@@ -1,7 +1,6 @@
 // What may lie between a browser and a node: passes on all that comes, until it is cut, or told to lose answers.
 
-import { createServer, request } from "node:http";
-import type { IncomingMessage } from "node:http";
+import { createServer, request, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { queueChange, queueOptions, rateWords, reasonWords, reasonsIn, settingsOf, waitingIn } from "../../src/dashboard/cluster/queues.ts";
 import type { Queue } from "../../src/dashboard/app/types.ts";
 
+// oxfmt-ignore
 const bare: Queue = {
   name: "etl", weight: 1, max_concurrent: null, rate_limit: null, paused: null,
   running: 0, waiting: 0, waiting_by_reason: {}, oldest_due_at: null,
@@ -17,7 +18,7 @@ test("a change names only what was typed anew, as the command does", () => {
     [bare, { weight: "3", most: "20" }, { weight: 3, max_concurrent: 20 }, "--weight 3 --max-concurrent 20"],
     [bare, { rate: "100/m", burst: "7" }, { rate_limit: { count: 100, per: "PT1M", burst: 7 } }, "--rate 100/m --burst 7"],
     [limited, { most: "", weight: " 3 " }, { max_concurrent: null }, "--max-concurrent none"],
-    [limited, { rate: "" , burst: "" }, { rate_limit: null }, "--rate none --burst none"],
+    [limited, { rate: "", burst: "" }, { rate_limit: null }, "--rate none --burst none"],
     [limited, { burst: "9" }, { rate_limit: { burst: 9 } }, "--burst 9"],
     [limited, { rate: "5 / 10s" }, { rate_limit: { count: 5, per: "PT10S" } }, "--rate 5/10s"],
   ] as const;
@@ -29,7 +30,9 @@ test("a change names only what was typed anew, as the command does", () => {
 
 test("what is no number is told by the name of its field", () => {
   const rows = [
-    [{ weight: "much" }, /^Weight: /], [{ most: "-1" }, /^Concurrency limit: /], [{ rate: "often" }, /^Rate limit: /],
+    [{ weight: "much" }, /^Weight: /],
+    [{ most: "-1" }, /^Concurrency limit: /],
+    [{ rate: "often" }, /^Rate limit: /],
     [{ burst: "5" }, /set a rate limit/],
   ] as const;
   for (const [typed, message] of rows) assert.throws(() => queueChange(bare, { ...settingsOf(bare), ...typed }), { message });

@@ -45,13 +45,19 @@ test("jobs are ordered by what is looked for: trouble, the newest, the soonest",
     return { job_id: id, status: "scheduled", running: 0, recent: recent(last), ...times } as ListedJob;
   };
   const jobs = [job("c", "completed", at(-1), at(9)), job("a", "failed", null, null), job("b", "unknown", at(-5), at(1))];
-  const ids = (by: string): string => ordered(jobs, columnOf(by)).map(({ job_id: id }) => id).join("");
+  const ids = (by: string): string =>
+    ordered(jobs, columnOf(by))
+      .map(({ job_id: id }) => id)
+      .join("");
   assert.deepEqual(["state", "job", "started", "next", "", "toString"].map(ids), ["abc", "abc", "cba", "bca", "cab", "cab"]);
 });
 
 test("failures are counted in a row, runs that never began aside", () => {
   const runs = recent("running", "failed", "skipped", "unknown", "completed", "failed");
-  assert.deepEqual(badRow(runs).map(({ execution_id: id }) => id), ["x-1", "x-3"]);
+  assert.deepEqual(
+    badRow(runs).map(({ execution_id: id }) => id),
+    ["x-1", "x-3"],
+  );
   const job = { recent: runs, error: "exit code 1", retries: 2 };
   assert.equal(whatHappened(job), "2 times in a row: exit code 1");
   assert.equal(whatHappened({ ...job, recent: recent("failed", "completed") }), "3 attempts: exit code 1");
@@ -66,15 +72,32 @@ test("runs stand on the ribbon as high as they took, failed ones hang below", ()
   const coming = [new Date(NOON + 5 * MINUTE).toISOString()];
   const steps = runSteps(scale, runs, coming, NOON);
   const at = (minutes: number): unknown => steps[(NOON + minutes * MINUTE - scale.fromMs) / MINUTE];
-  assert.deepEqual([at(-1), at(-2)], [{ up: 20, bad: 0, odd: 0, coming: 0 }, { up: 30, bad: 0, odd: 0, coming: 0 }]);
-  assert.deepEqual([at(-3), at(-4)], [{ up: 0, bad: 1, odd: 0, coming: 0 }, { up: 0, bad: 0, odd: 1, coming: 0 }]);
+  assert.deepEqual(
+    [at(-1), at(-2)],
+    [
+      { up: 20, bad: 0, odd: 0, coming: 0 },
+      { up: 30, bad: 0, odd: 0, coming: 0 },
+    ],
+  );
+  assert.deepEqual(
+    [at(-3), at(-4)],
+    [
+      { up: 0, bad: 1, odd: 0, coming: 0 },
+      { up: 0, bad: 0, odd: 1, coming: 0 },
+    ],
+  );
   assert.deepEqual(at(5), { up: 0, bad: 0, odd: 0, coming: 30 });
   assert.deepEqual([usual(runs), usual([run(1, "failed", 5)])], [900, undefined]);
   assert.deepEqual([4 * MINUTE, 240 * MINUTE, 5_760 * MINUTE, undefined].map(spanFor), ["1h", "24h", "6w", "6w"]);
 });
 
 test("names that would lie on each other take another line, while there is one", () => {
-  const texts = [{ from: 0, wide: 0.2 }, { from: 0.1, wide: 0.2 }, { from: 0.3, wide: 0.1 }, { from: 0.15, wide: 0.05 }];
+  const texts = [
+    { from: 0, wide: 0.2 },
+    { from: 0.1, wide: 0.2 },
+    { from: 0.3, wide: 0.1 },
+    { from: 0.15, wide: 0.05 },
+  ];
   const [a, b, c] = texts;
   assert.deepEqual(inLines(texts, 2), [[a, c], [b]]);
 });

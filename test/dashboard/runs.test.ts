@@ -1,8 +1,7 @@
 // Starting, watching, stopping and understanding runs on the pages of a job and of an execution, in a real browser.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
 import { duration } from "../../src/dashboard/format/humanize.ts";
 import { layOut, until } from "../support/processes.ts";

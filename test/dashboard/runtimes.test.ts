@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { estimateOf, isInStep, jobTime, slowestOf } from "../../src/dashboard/graph/estimates.ts";
-import type { ChainJob } from "../../src/dashboard/graph/estimates.ts";
+import { estimateOf, isInStep, jobTime, slowestOf, type ChainJob } from "../../src/dashboard/graph/estimates.ts";
 import { lastLineOf, unstartedBefore } from "../../src/dashboard/runs/describe.ts";
 import type { Execution, Graph, RecentRun } from "../../src/dashboard/app/types.ts";
 import { isSlow, usualOf } from "../../src/dashboard/runs/usual-duration.ts";
@@ -80,9 +79,12 @@ test("the slowest job of a chain may be one that has only just started", () => {
 
 test("the last line is from stderr if there is one, printable and short", () => {
   const line = (stdout: string, stderr: string): string =>
-    lastLineOf([{ attempt: 1, stream: "stderr", text: "old" }, ...Object.entries({ stdout, stderr }).map(([stream, text]) => {
-      return { attempt: 2, stream, text };
-    })]);
+    lastLineOf([
+      { attempt: 1, stream: "stderr", text: "old" },
+      ...Object.entries({ stdout, stderr }).map(([stream, text]) => {
+        return { attempt: 2, stream, text };
+      }),
+    ]);
   assert.equal(line("cleaning up\n", "copying\nNo space left on device\n\n"), "No space left on device");
   assert.equal(line("10%\r20%\rgave up\r\n", " \n"), "gave up");
   assert.equal(line("", "\u001B[31mred\u001B[0m\t\u202Eand\u0007\n"), "red and");

@@ -1,8 +1,7 @@
 // The keyboard, the list of jobs and Ctrl-K, in a real browser with 100,000 jobs.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
@@ -13,7 +12,11 @@ import { signIn } from "./user-flows.ts";
 const JOBS = 100_000;
 /** Every 70th job belongs to one customer. */
 const OF_ACME = Math.ceil(JOBS / 70);
-const PAGES = [["executions", "/executions"], ["people", "/people"], ["wall", "/wall"]];
+const PAGES = [
+  ["executions", "/executions"],
+  ["people", "/people"],
+  ["wall", "/wall"],
+];
 const RARE = { job_type: "noop", schedule: { cron: "0 0 29 2 *" } };
 
 type Scene = { readonly page: BrowserPage; readonly client: Client; readonly changes: string[] };
@@ -84,7 +87,10 @@ async function searching({ page }: Scene): Promise<void> {
   await page.tab.getByRole("searchbox").fill("other-99999");
   await page.sees(/(?<!least )1 job found.*sync-other-99999/);
   const said = await page.tab.evaluate<string[]>("[...said]");
-  assert.deepEqual(said.filter((text) => !text.startsWith("At least 1 ")), ["Loading…", "1 job found."]);
+  assert.deepEqual(
+    said.filter((text) => !text.startsWith("At least 1 ")),
+    ["Loading…", "1 job found."],
+  );
   await page.tab.unrouteAll();
 }
 
@@ -146,7 +152,10 @@ async function list({ page, client }: Scene): Promise<void> {
   assert.equal(new Set(await topsOf(page, ".filter")).size, 1, "the filters are in one row");
   await page.open("/jobs?q=odd-");
   await page.sees(/jobs found.*odd-nodes ?every node/);
-  for (const [direction, first] of [["ascending", "odd-nodes"], ["descending", "odd-soon"]] as const) {
+  for (const [direction, first] of [
+    ["ascending", "odd-nodes"],
+    ["descending", "odd-soon"],
+  ] as const) {
     await page.tab.getByRole("button", { name: "Job", exact: true }).click();
     await page.tab.locator(`th[aria-sort=${direction}]`).waitFor();
     assert.equal(await page.tab.locator("a.job").first().innerText(), first);
@@ -212,11 +221,17 @@ async function asViewer({ page, client, changes }: Scene): Promise<void> {
   assert.equal(await page.tab.getByRole("option", { name: "other" }).count(), 0);
   await page.tab.getByRole("button", { name: "Run now" }).click({ force: true });
   await page.sees(/Run now: Needs jobs:trigger in finance/);
-  assert.deepEqual(changes.filter((path) => path.startsWith("/jobs")), []);
+  assert.deepEqual(
+    changes.filter((path) => path.startsWith("/jobs")),
+    [],
+  );
 }
 
 async function inBrowser(t: TestContext, chromium: string): Promise<void> {
-  const { nodes: [node], client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  const {
+    nodes: [node],
+    client,
+  } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
   assert.ok(node !== undefined);
   node.start();
   const browser = await launch(chromium);

@@ -11,11 +11,19 @@ import { shortcutOf } from "../../src/dashboard/app/shortcuts.ts";
 test("only a key with Alt acts, on any keyboard layout", () => {
   const plain = { code: "", ctrlKey: false, metaKey: false, altKey: false, shiftKey: false };
   const rows = [
-    [{ key: "r" }, "single r"], [{ key: "R", shiftKey: true }, "single R"], [{ key: "r", altKey: true }, "act r"],
-    [{ key: "®", code: "KeyR", altKey: true }, "act r"], [{ key: "p", code: "KeyR", altKey: true }, "act p"],
-    [{ key: "r", ctrlKey: true, altKey: true }, ""], [{ key: "r", ctrlKey: true }, ""], [{ key: "ArrowLeft", altKey: true }, ""],
-    [{ key: "k", ctrlKey: true }, "find k"], [{ key: "л", code: "KeyK", metaKey: true }, "find k"],
-    [{ key: "K", ctrlKey: true, shiftKey: true }, ""], [{ key: "Escape" }, "escape Escape"], [{ key: "Tab" }, ""],
+    [{ key: "r" }, "single r"],
+    [{ key: "R", shiftKey: true }, "single R"],
+    [{ key: "r", altKey: true }, "act r"],
+    [{ key: "®", code: "KeyR", altKey: true }, "act r"],
+    [{ key: "p", code: "KeyR", altKey: true }, "act p"],
+    [{ key: "r", ctrlKey: true, altKey: true }, ""],
+    [{ key: "r", ctrlKey: true }, ""],
+    [{ key: "ArrowLeft", altKey: true }, ""],
+    [{ key: "k", ctrlKey: true }, "find k"],
+    [{ key: "л", code: "KeyK", metaKey: true }, "find k"],
+    [{ key: "K", ctrlKey: true, shiftKey: true }, ""],
+    [{ key: "Escape" }, "escape Escape"],
+    [{ key: "Tab" }, ""],
   ] as const;
   for (const [press, meant] of rows) {
     assert.equal(Object.values(shortcutOf({ ...plain, ...press }) ?? {}).join(" "), meant, JSON.stringify(press));
@@ -23,14 +31,23 @@ test("only a key with Alt acts, on any keyboard layout", () => {
 });
 
 test("a number is typed to delete, and to start many runs", () => {
-  const rows = [["redrive", 6, false], ["trigger", 25, false], ["trigger", 26, true], ["pause", 1e6, false], ["delete", 1, true]] as const;
+  const rows = [
+    ["redrive", 6, false],
+    ["trigger", 25, false],
+    ["trigger", 26, true],
+    ["pause", 1e6, false],
+    ["delete", 1, true],
+  ] as const;
   for (const [action, count, isTyped] of rows) assert.equal(needsTyping(action, count), isTyped, `${action} ${count}`);
 });
 
 test("the list marks what sets a job apart, and a question names who manages jobs", () => {
   const copies = { total: 2, completed: 2, text: "2 of 2" };
   const marks = marksOf({ copies, managed_by: "shop", skips: [{ at: null, by: "anna", reason: "disk swap", requested_at: "" }] });
-  assert.deepEqual(marks.map(({ word }) => word), ["every node", "managed", "skips a run"]);
+  assert.deepEqual(
+    marks.map(({ word }) => word),
+    ["every node", "managed", "skips a run"],
+  );
   assert.deepEqual([marksOf({}), managedAmong([{}])], [[], ""]);
   const said = managedAmong([{ managed_by: "shop" }, {}], true);
   assert.equal(said, "At least 1 of them is managed by pawl apply (shop), which may undo this.");

@@ -3,11 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { linkedWords } from "../../src/dashboard/access/audit-records.ts";
-import { decisive, storyLines, suspects } from "../../src/dashboard/jobs/timeline-entries.ts";
-import type { Revision } from "../../src/dashboard/jobs/timeline-entries.ts";
+import { decisive, storyLines, suspects, type Revision } from "../../src/dashboard/jobs/timeline-entries.ts";
 import type { AuditRecord, Execution } from "../../src/dashboard/app/types.ts";
 
-const STATUSES: Readonly<Record<string, string>> = { "+": "completed", "-": "failed", "s": "skipped", "?": "unknown" };
+const STATUSES: Readonly<Record<string, string>> = { "+": "completed", "-": "failed", s: "skipped", "?": "unknown" };
 const FIELDS: Readonly<Record<string, string>> = { U: "payload.url", D: "description" };
 
 /** Oldest first, one sign a minute: a run, a change of the URL or description, or T for the oldest revision that is kept. */
@@ -25,22 +24,39 @@ function played(signs: string): { revisions: Revision[]; runs: Execution[] } {
 
 test("a change is named only if the job worked right before it and never since", async () => {
   const table: [string, number[]][] = [
-    ["+U--", [1]], ["+sUs-s", [2]], ["+U-U-", [1, 3]], ["U+DU-", [3]], ["T+U-", [2]],
-    ["+-U-", []], ["+?U-", []], ["+U+-", []], ["+U-+", []], ["U--", []], ["+D-", []], ["+-U", []], ["+TU-", []], ["+U?", []],
+    ["+U--", [1]],
+    ["+sUs-s", [2]],
+    ["+U-U-", [1, 3]],
+    ["U+DU-", [3]],
+    ["T+U-", [2]],
+    ["+-U-", []],
+    ["+?U-", []],
+    ["+U+-", []],
+    ["+U-+", []],
+    ["U--", []],
+    ["+D-", []],
+    ["+-U", []],
+    ["+TU-", []],
+    ["+U?", []],
   ];
   for (const [signs, wanted] of table) {
     const { revisions, runs } = played(signs);
     const found = await suspects(revisions, decisive(runs) as Execution, async ({ status, to = "9" }) => {
       return decisive(runs.filter((run) => (status ?? run.status) === run.status && run.scheduled_at < to));
     });
-    assert.deepEqual(found.map(({ revision }) => revision), wanted, signs);
+    assert.deepEqual(
+      found.map(({ revision }) => revision),
+      wanted,
+      signs,
+    );
   }
 });
 
 test("runs that ended alike are one line, unless a change lies between them", () => {
   const { revisions, runs } = played("U++D+--U");
-  const lines = storyLines(revisions, runs)
-    .map((line) => ("newest" in line ? `${line.count} ${line.newest.status}` : line.revision.revision));
+  const lines = storyLines(revisions, runs).map((line) =>
+    "newest" in line ? `${line.count} ${line.newest.status}` : line.revision.revision,
+  );
   assert.deepEqual(lines, [7, "2 failed", "1 completed", 3, "2 completed", 0]);
 });
 

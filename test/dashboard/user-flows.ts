@@ -228,7 +228,13 @@ export async function many(page: BrowserPage, client: Client): Promise<void> {
   await page.press("Delete");
   await page.sees(/Deleted 120 jobs/);
   const begun = (await client.operations.list()).filter(({ dry_run: isDry }) => !isDry);
-  assert.deepEqual(begun.map(({ action, done }) => [action, done]), [["cancel", MANY], ["pause", MANY]]);
+  assert.deepEqual(
+    begun.map(({ action, done }) => [action, done]),
+    [
+      ["cancel", MANY],
+      ["pause", MANY],
+    ],
+  );
 }
 
 /** Finds a job, opens it and runs it, without a pointer. */

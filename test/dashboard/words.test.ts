@@ -16,20 +16,52 @@ const table = <From, To>(of: (from: From) => To, rows: readonly (readonly [From,
 
 test("durations have two units at most, and say nothing that they do not know", () => {
   table(duration, [
-    [0, "0 ms"], [-3, "0 ms"], [999, "999 ms"], [1_500, "1.5 s"], [9_999, "9.9 s"], [59_999, "59 s"], [60_000, "1 min"],
-    [510_000, "8 min 30 s"], [3_600_000, "1 h"], [7_320_000, "2 h 2 min"], [90_000_000, "1 d 1 h"],
+    [0, "0 ms"],
+    [-3, "0 ms"],
+    [999, "999 ms"],
+    [1_500, "1.5 s"],
+    [9_999, "9.9 s"],
+    [59_999, "59 s"],
+    [60_000, "1 min"],
+    [510_000, "8 min 30 s"],
+    [3_600_000, "1 h"],
+    [7_320_000, "2 h 2 min"],
+    [90_000_000, "1 d 1 h"],
   ]);
-  table(isoWords, [["PT1H", "1 h"], ["P1W", "7 d"], ["PT0.5S", "500 ms"], ["P1M", "P1M"]]);
-  table((ms: number) => fromNow(1_000_000 + ms, 1_000_000), [[0, "now"], [5_200, "in 5 s"], [-125_000, "2 min 5 s ago"]]);
+  table(isoWords, [
+    ["PT1H", "1 h"],
+    ["P1W", "7 d"],
+    ["PT0.5S", "500 ms"],
+    ["P1M", "P1M"],
+  ]);
+  table(
+    (ms: number) => fromNow(1_000_000 + ms, 1_000_000),
+    [
+      [0, "now"],
+      [5_200, "in 5 s"],
+      [-125_000, "2 min 5 s ago"],
+    ],
+  );
 });
 
 test("usual cron expressions are told in words, the others stay as they are", () => {
   table(cronWords, [
-    ["* * * * *", "Every minute"], ["*/5 * * * *", "Every 5 minutes"], ["0 * * * *", "Every hour"], ["@daily", "Daily at 00:00"],
-    ["*/10 * * * * *", "Every 10 seconds"], ["0 7 * * 1-5", "Weekdays at 07:00"], ["30 6,18 * * *", "Daily at 06:30 and 18:30"],
-    ["0 9 * * 1", "Mondays at 09:00"], ["0 0 1 * *", "On day 1 of each month at 00:00"], ["15 */6 * * *", "Every 6 hours at 15 past"],
+    ["* * * * *", "Every minute"],
+    ["*/5 * * * *", "Every 5 minutes"],
+    ["0 * * * *", "Every hour"],
+    ["@daily", "Daily at 00:00"],
+    ["*/10 * * * * *", "Every 10 seconds"],
+    ["0 7 * * 1-5", "Weekdays at 07:00"],
+    ["30 6,18 * * *", "Daily at 06:30 and 18:30"],
+    ["0 9 * * 1", "Mondays at 09:00"],
+    ["0 0 1 * *", "On day 1 of each month at 00:00"],
+    ["15 */6 * * *", "Every 6 hours at 15 past"],
     // Not every 7 minutes: it begins anew with each hour.
-    ["*/7 * * * *", undefined], ["0 9 13 * 5", undefined], ["0 9 * 2 *", undefined], ["0 9 * * 1#2", undefined], ["nonsense", undefined],
+    ["*/7 * * * *", undefined],
+    ["0 9 13 * 5", undefined],
+    ["0 9 * 2 *", undefined],
+    ["0 9 * * 1#2", undefined],
+    ["nonsense", undefined],
   ]);
   assert.equal(scheduleWords({ schedule: { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" } }), "Weekdays at 07:00, Berlin");
   assert.equal(scheduleWords({ schedule: { every: "PT1H" } }), "Every hour");
@@ -39,10 +71,16 @@ test("usual cron expressions are told in words, the others stay as they are", ()
 
 test("instants are told as near as they are", () => {
   const nowMs = Date.parse("2026-02-12T10:42:18Z");
-  table((at: string) => moment(Date.parse(at), nowMs, "UTC"), [
-    ["2026-02-12T06:08:00Z", "06:08"], ["2026-02-11T23:59:00Z", "yesterday 23:59"], ["2026-02-13T00:00:00Z", "tomorrow 00:00"],
-    ["2026-02-06T06:00:00Z", "Fri 6 Feb 06:00"], ["2025-02-06T06:00:00Z", "Thu 6 Feb 2025 06:00"],
-  ]);
+  table(
+    (at: string) => moment(Date.parse(at), nowMs, "UTC"),
+    [
+      ["2026-02-12T06:08:00Z", "06:08"],
+      ["2026-02-11T23:59:00Z", "yesterday 23:59"],
+      ["2026-02-13T00:00:00Z", "tomorrow 00:00"],
+      ["2026-02-06T06:00:00Z", "Fri 6 Feb 06:00"],
+      ["2025-02-06T06:00:00Z", "Thu 6 Feb 2025 06:00"],
+    ],
+  );
   assert.equal(clock(nowMs, "Asia/Kolkata", true), "16:12:18");
 });
 
@@ -76,7 +114,10 @@ test("what happened and what is coming fall into the steps of the ribbon", () =>
     { ...none, at: "2026-02-12T10:02:00Z", started: 9 },
     { ...none, at: "2026-02-12T10:03:00Z", started: 4, failed: 1, missed: 2 },
   ];
-  const due = [{ at: "2026-02-12T11:02:00Z", count: 7 }, { at: "2026-02-12T11:03:00Z", count: 9 }];
+  const due = [
+    { at: "2026-02-12T11:02:00Z", count: 7 },
+    { at: "2026-02-12T11:03:00Z", count: 9 },
+  ];
   const forecast = { ...ends, as_of: "", whole: true, slots: 1, busiest: [], steps: due };
   const steps = stepsOf(scale, { ...ends, steps: happened }, forecast);
   assert.equal(steps.length, 60);
@@ -86,8 +127,12 @@ test("what happened and what is coming fall into the steps of the ribbon", () =>
 
 test("characters that nobody sees are named, and colours of terminals left out", () => {
   table(plain, [
-    ["a <b>\n\tc", "a <b>\n\tc"], ["\u001B[1;31mred\u001B[0m\r\n", "red\n"], ["\u001B]0;title\u0007", "^[]0;title^G"],
-    ["a\u202Egnp.exe", "a\\u202egnp.exe"], ["\u0085\u007F", "\\u0085\\u007f"], ["שלום \u{1F600}", "שלום \u{1F600}"],
+    ["a <b>\n\tc", "a <b>\n\tc"],
+    ["\u001B[1;31mred\u001B[0m\r\n", "red\n"],
+    ["\u001B]0;title\u0007", "^[]0;title^G"],
+    ["a\u202Egnp.exe", "a\\u202egnp.exe"],
+    ["\u0085\u007F", "\\u0085\\u007f"],
+    ["שלום \u{1F600}", "שלום \u{1F600}"],
   ]);
 });
 
@@ -97,20 +142,26 @@ test("what a list of jobs is filtered by is one operation, as a request, a comma
   const rows = [
     [{}, {}, "pawl job rm --all", "all jobs"],
     [
-      { label: "team=a, b", search: "etl-" }, { labels: { team: "a, b" }, search: "etl-" },
-      "pawl job rm --select 'team=a, b' --search etl-", 'jobs with team=a, b, that contain "etl-"',
+      { label: "team=a, b", search: "etl-" },
+      { labels: { team: "a, b" }, search: "etl-" },
+      "pawl job rm --select 'team=a, b' --search etl-",
+      'jobs with team=a, b, that contain "etl-"',
     ],
     [
-      { status: "paused", type: "http", queue: "mails" }, { status: "paused", queue: "mails", job_type: "http" },
-      "pawl job rm --status paused --queue mails --type http", "jobs that are paused, of type http, in queue mails",
+      { status: "paused", type: "http", queue: "mails" },
+      { status: "paused", queue: "mails", job_type: "http" },
+      "pawl job rm --status paused --queue mails --type http",
+      "jobs that are paused, of type http, in queue mails",
     ],
     [
-      { last: "failed", owner: "data", namespace: "shop" }, { last_status: "failed", owner: "data", namespace: "shop" },
+      { last: "failed", owner: "data", namespace: "shop" },
+      { last_status: "failed", owner: "data", namespace: "shop" },
       "pawl job rm --namespace shop --last-status failed --owner data",
       "jobs whose last result is failed, owned by data, in namespace shop",
     ],
     [
-      { due: "hour" }, { start_time: "1970-01-01T00:00:00.000Z/1970-01-01T01:00:00.000Z" },
+      { due: "hour" },
+      { start_time: "1970-01-01T00:00:00.000Z/1970-01-01T01:00:00.000Z" },
       "pawl job rm --next-run 1970-01-01T00:00:00.000Z/1970-01-01T01:00:00.000Z",
       "jobs next due from 1970-01-01 00:00 UTC until 1970-01-01 01:00 UTC",
     ],
@@ -127,19 +178,34 @@ test("what a list of jobs is filtered by is one operation, as a request, a comma
 
 test("an operation is told while it goes on, and at its end with what was refused, until somebody has seen it", () => {
   const going: Operation = {
-    operation_id: "7", action: "pause", select: { labels: { team: "a" } }, dry_run: false, rate: null, status: "running", reason: null,
-    began_by: "anna", began_at: "2026-11-21T09:00:00.000Z", ended_at: null, done: 1_200, refused: 0, left: 9, refusals: [],
+    operation_id: "7",
+    action: "pause",
+    select: { labels: { team: "a" } },
+    dry_run: false,
+    rate: null,
+    status: "running",
+    reason: null,
+    began_by: "anna",
+    began_at: "2026-11-21T09:00:00.000Z",
+    ended_at: null,
+    done: 1_200,
+    refused: 0,
+    left: 9,
+    refusals: [],
   };
   const refusals = [{ job_id: "job-3", code: "forbidden", message: "anna may not" }];
   const done = { ...going, status: "done", ended_at: "2026-11-21T09:01:00.000Z", left: 0 } satisfies Operation;
   const refused = { ...done, done: 0, refused: 2, refusals };
   const stopped = { ...done, status: "cancelled", reason: "cancelled by admin", done: 1 } satisfies Operation;
-  assert.deepEqual([going, done, refused, stopped].map((each) => Object.values(toldOf(each))), [
-    ["running", "Pausing jobs with team=a", "1,200 done, 9 left to check", ""],
-    ["completed", "Paused 1,200 jobs", "with team=a", ""],
-    ["failed", "Paused no jobs", "with team=a", "2 rejected, starting with job-3: anna may not"],
-    ["cancelled", "Paused 1 job. It ended early: cancelled by admin", "with team=a", ""],
-  ]);
+  assert.deepEqual(
+    [going, done, refused, stopped].map((each) => Object.values(toldOf(each))),
+    [
+      ["running", "Pausing jobs with team=a", "1,200 done, 9 left to check", ""],
+      ["completed", "Paused 1,200 jobs", "with team=a", ""],
+      ["failed", "Paused no jobs", "with team=a", "2 rejected, starting with job-3: anna may not"],
+      ["cancelled", "Paused 1 job. It ended early: cancelled by admin", "with team=a", ""],
+    ],
+  );
   const shownAt = (at: string, hidden: readonly string[] = []): readonly unknown[] =>
     worthTelling([going, done, refused, { ...going, dry_run: true }], Date.parse(at), new Set(hidden));
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z"), [going, done, refused]);

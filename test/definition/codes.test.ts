@@ -28,7 +28,10 @@ test("`other` leaves a success alone", () => {
 test("commas, spaces and capitals are read as people mean them", () => {
   for (const text of ["1,2=warn 3=ok", "1, 2 = WARN, 3=Ok", " 1=warn,2=warn,3=ok, "]) assert.equal(exits(text, [1, 2, 3]), "warn warn ok");
   const rules = parseCodes("4xx=give-up 429=retry", statusCodeField);
-  assert.deepEqual([399, 400, 429, 499].map((status) => meaningOf(rules, status, false)), ["retry", "give-up", "retry", "give-up"]);
+  assert.deepEqual(
+    [399, 400, 429, 499].map((status) => meaningOf(rules, status, false)),
+    ["retry", "give-up", "retry", "give-up"],
+  );
 });
 
 test("a refusal quotes the word that is wrong", () => {
@@ -36,10 +39,19 @@ test("a refusal quotes the word that is wrong", () => {
     ["3=giveup", /unknown word "giveup" in "3=giveup"; did you mean give-up\?/],
     ["3=success", /did you mean ok\?/],
     ["1=ok 3=fail", /unknown word "fail" in "3=fail"; use ok, warn, retry or give-up/],
-    ["1=ok 3", /"3" is not a rule/], ["=ok", /"=ok" is not a rule/], ["1=ok=2", /"1=ok=2" is not a rule/], [" ", /" " is not a rule/],
-    ["256=ok", /"256" is not an exit code; use a number from 0 to 255/], ["-1=ok", /"-1" is not/], ["1xx=ok", /"1xx" is not/],
-    ["ok=1", /unknown word "1"/], ["1,=ok", /"" is not/], ["9-3=ok", /"9-3" runs backwards; write 3-9/],
-    ["1=ok 1=warn", /"1" appears twice/], ["other=ok other=warn", /"other" appears twice/], ["1-5=ok 5-9=warn", /"5-9" overlaps "1-5"/],
+    ["1=ok 3", /"3" is not a rule/],
+    ["=ok", /"=ok" is not a rule/],
+    ["1=ok=2", /"1=ok=2" is not a rule/],
+    [" ", /" " is not a rule/],
+    ["256=ok", /"256" is not an exit code; use a number from 0 to 255/],
+    ["-1=ok", /"-1" is not/],
+    ["1xx=ok", /"1xx" is not/],
+    ["ok=1", /unknown word "1"/],
+    ["1,=ok", /"" is not/],
+    ["9-3=ok", /"9-3" runs backwards; write 3-9/],
+    ["1=ok 1=warn", /"1" appears twice/],
+    ["other=ok other=warn", /"other" appears twice/],
+    ["1-5=ok 5-9=warn", /"5-9" overlaps "1-5"/],
   ] as const;
   for (const [text, message] of wrong) {
     assert.throws(() => parseCodes(text, exitCodeField), { code: "unprocessable", field: "exit_codes", message }, text);
@@ -58,7 +70,10 @@ test("the API refuses codes that don't fit the job's type, also in a change that
     await ask(api, "PUT", "/api/v1/jobs/a", { status_codes: "404" }),
     await ask(api, "PUT", "/api/v1/jobs/a", { status_codes: null }),
   ];
-  assert.deepEqual(answers.map(({ statusCode }) => statusCode), [422, 422, 201, 422, 422, 200]);
+  assert.deepEqual(
+    answers.map(({ statusCode }) => statusCode),
+    [422, 422, 201, 422, 422, 200],
+  );
   assert.match(answers[3]?.body ?? "", /exit_codes: only for shell and container jobs, and this job's type is http; use status_codes/);
 });
 
@@ -71,9 +86,9 @@ test("a job keeps its codes over a change, unless its new type can't have them",
 
 test("while a member is older, none of this is taken", () => {
   const specs = {
-    "exit_codes": spec(hourly, {}, { exitCodes: "1=ok" }),
-    "status_codes": spec(hourly, {}, { statusCodes: "404=ok" }),
-    "keep_output": spec(hourly, {}, { keepOutputMs: 60_000 }),
+    exit_codes: spec(hourly, {}, { exitCodes: "1=ok" }),
+    status_codes: spec(hourly, {}, { statusCodes: "404=ok" }),
+    keep_output: spec(hourly, {}, { keepOutputMs: 60_000 }),
     "alert.on": spec({ kind: "alert", on: ["failed", "warned"], match: {}, everyMs: 60_000 }),
   };
   for (const [field, each] of Object.entries(specs)) {

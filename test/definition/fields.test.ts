@@ -9,8 +9,7 @@ import { typedValues } from "../../src/cli/flags/job-fields.ts";
 import { differences, wholeJob } from "../../src/cli/import/compare.ts";
 import type { Job } from "../../src/client/index.ts";
 import { showFields } from "../../src/definition/convert.ts";
-import { patched } from "../../src/definition/spec.ts";
-import type { JobSpec } from "../../src/definition/spec.ts";
+import { patched, type JobSpec } from "../../src/definition/spec.ts";
 import { specBytes, specFrom, specText } from "../../src/definition/stored.ts";
 import { allFields, leavesOf } from "../../src/definition/table.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
@@ -23,8 +22,14 @@ const patchOf = (change: JobChangeBody) => jobPatchOf(mergedChange(change, undef
 test("a field that version 1 lacked is optional and names its version, and every field has a line of help", () => {
   const first = "priority overlap misfire retry timeout delivery placement namespace description labels paused".split(" ");
   const later = allFields.filter(({ name }) => !first.includes(name));
-  assert.deepEqual(later.filter(({ optional, since = 1 }) => !optional || since < 2), []);
-  assert.deepEqual(leavesOf(allFields).filter(({ help }) => !help), []);
+  assert.deepEqual(
+    later.filter(({ optional, since = 1 }) => !optional || since < 2),
+    [],
+  );
+  assert.deepEqual(
+    leavesOf(allFields).filter(({ help }) => !help),
+    [],
+  );
 });
 
 test("an owner is stored, shown, kept by other changes, and leaves no trace once it is removed", () => {
@@ -41,12 +46,21 @@ test("an owner is refused while an older member would drop it, but removing one 
     upgradePending(version, { kind: "create", jobId: "a", spec: made({ owner: "data" }) })?.field,
     ...["data", null].map((owner) => upgradePending(version, { kind: "update", jobId: "a", patch: patchOf({ owner }) })?.field),
   ];
-  assert.deepEqual([refusals(2), refusals(3)], [["owner", "owner", undefined], [undefined, undefined, undefined]]);
+  assert.deepEqual(
+    [refusals(2), refusals(3)],
+    [
+      ["owner", "owner", undefined],
+      [undefined, undefined, undefined],
+    ],
+  );
 });
 
 test("an alert names the owner, on one line", () => {
   const event = { event: "failed", atMs: 0, jobId: "a", owner: "data\nteam", text: "exit 1" } as const;
-  assert.equal(lineOf(event, () => "noon"), "a failed at noon (owner: data team): exit 1");
+  assert.equal(
+    lineOf(event, () => "noon"),
+    "a failed at noon (owner: data team): exit 1",
+  );
   assert.equal((newsForm({ events: [event], more: 0 }).events[0] as { owner?: string }).owner, "data\nteam");
 });
 

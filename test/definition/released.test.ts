@@ -7,8 +7,7 @@ import { jobSpecOf } from "../../src/api/parse.ts";
 import { presentJob } from "../../src/api/present.ts";
 import type { NewJobBody } from "../../src/api/schemas.ts";
 import { utf8Bytes } from "../../src/base/bytes.ts";
-import { patched } from "../../src/definition/spec.ts";
-import type { JobSpec } from "../../src/definition/spec.ts";
+import { patched, type JobSpec } from "../../src/definition/spec.ts";
 import { classText, scheduleText, specFrom, specText } from "../../src/definition/stored.ts";
 
 type Recorded = { body: NewJobBody & { job_id: string }; stored: string; policies: string; schedule: string; answer: object };

@@ -47,7 +47,7 @@ class Leader {
     const items = this.desk.takeResultItems(Number.MAX_SAFE_INTEGER);
     const tokens: number[] = [];
     if (items === undefined) return tokens;
-    for (const item = new ResultCursor(items); item.next(); ) {
+    for (const item = new ResultCursor(items); item.next();) {
       assert.equal(item.outcome, resultOutcome.notStarted);
       tokens.push(item.token);
     }

@@ -1,7 +1,6 @@
 // The console blocks of a page: the commands that a reader types, and whether what they print is what the page shows.
 
-import { blocksOf } from "./pages.ts";
-import type { Page } from "./pages.ts";
+import { blocksOf, type Page } from "./pages.ts";
 
 /** `code` is 0 unless the line ends with a comment such as `# exits with 1`. */
 export type ShownCommand = { readonly line: string; readonly printed: string; readonly code: number };
@@ -10,20 +9,27 @@ export type ShownCommand = { readonly line: string; readonly printed: string; re
 const COMMAND = /^((?:'[^']*'|\\\n|[^'\n])*)\n([\s\S]*)$/;
 
 export function commandsOf(page: Page): ShownCommand[] {
-  return blocksOf(page, "console").flatMap((block) => block.split(/^\$ /m).slice(1)).map((part) => {
-    const [, line = "", printed = ""] = COMMAND.exec(part) ?? [];
-    return { line, printed, code: Number(/#.*exits with (\d+)$/.exec(line)?.[1] ?? 0) };
-  });
+  return blocksOf(page, "console")
+    .flatMap((block) => block.split(/^\$ /m).slice(1))
+    .map((part) => {
+      const [, line = "", printed = ""] = COMMAND.exec(part) ?? [];
+      return { line, printed, code: Number(/#.*exits with (\d+)$/.exec(line)?.[1] ?? 0) };
+    });
 }
 
 /** The page's text with other outputs, in the order of its commands. Undefined leaves one as it is. */
 export function withOutputs({ text }: Page, outputs: readonly (string | undefined)[]): string {
   let at = 0;
   return text.replaceAll(/(?<=^```console\n)[\s\S]*?(?=^```)/gm, (block) =>
-    block.split(/^\$ /m).slice(1).map((part) => {
-      const [, line = "", printed = ""] = COMMAND.exec(part) ?? [];
-      return `$ ${line}\n${outputs[at++] ?? printed}`;
-    }).join(""));
+    block
+      .split(/^\$ /m)
+      .slice(1)
+      .map((part) => {
+        const [, line = "", printed = ""] = COMMAND.exec(part) ?? [];
+        return `$ ${line}\n${outputs[at++] ?? printed}`;
+      })
+      .join(""),
+  );
 }
 
 const DAY = String.raw`(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(?:\d{4}-\d\d-\d\d|\d\d?[ /][A-Z][a-z]{2,3}[ /]\d{4})`;

@@ -10,11 +10,13 @@ import { pageAt, root } from "./pages.ts";
 /** Rules, and their interleavings: "H6", "H6c", "H16.3". */
 function rulesOfPage(): Set<string> {
   const [, ...sections] = pageAt("docs/correctness.md").text.split(/^## (?=H\d)/m);
-  return new Set(sections.flatMap((section) => {
-    const rule = /^H\d+/.exec(section)?.[0] as string;
-    const letters = [...section.matchAll(/^- \*\*([a-z])\*\* /gm)].map(([, letter]) => rule + letter);
-    return [rule, ...letters, ...[...section.matchAll(/^- \*\*(H\d+\.\d+)\*\* /gm)].map(([, name]) => name as string)];
-  }));
+  return new Set(
+    sections.flatMap((section) => {
+      const rule = /^H\d+/.exec(section)?.[0] as string;
+      const letters = [...section.matchAll(/^- \*\*([a-z])\*\* /gm)].map(([, letter]) => rule + letter);
+      return [rule, ...letters, ...[...section.matchAll(/^- \*\*(H\d+\.\d+)\*\* /gm)].map(([, name]) => name as string)];
+    }),
+  );
 }
 
 function* textsIn(...folders: readonly string[]): Generator<readonly [path: string, text: string]> {

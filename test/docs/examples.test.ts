@@ -28,7 +28,11 @@ test("every configuration of the manual is read", (t) => {
 });
 
 test("the example of a client submits its job", async (t) => {
-  const { nodes: [node], folder, client } = await layOut(t, ["a"]);
+  const {
+    nodes: [node],
+    folder,
+    client,
+  } = await layOut(t, ["a"]);
   assert.ok(node !== undefined);
   node.start();
   const example = readFileSync(join(root, "test/docs/client-example.ts"), "utf8");

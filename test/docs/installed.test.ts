@@ -56,10 +56,16 @@ test("on Kubernetes each node starts with its own certificates, made as the file
     assert.deepEqual(each.errors, []);
     return each.toJS() as Manifest;
   });
-  assert.deepEqual(documents.map(({ kind }) => kind), ["Service", "PodDisruptionBudget", "StatefulSet"]);
+  assert.deepEqual(
+    documents.map(({ kind }) => kind),
+    ["Service", "PodDisruptionBudget", "StatefulSet"],
+  );
   const [service, , set] = documents as [Manifest, Manifest, Manifest];
   assert.equal(set.spec.serviceName, service.metadata.name);
-  const { containers: [container], volumes } = set.spec.template.spec;
+  const {
+    containers: [container],
+    volumes,
+  } = set.spec.template.spec;
   assert.deepEqual(container.args, ["start"]);
 
   const dir = folder(t);
@@ -67,7 +73,10 @@ test("on Kubernetes each node starts with its own certificates, made as the file
   const made = await ranWith(["cluster", "certs", "--out", join(dir, "certs")], { env: exported });
   assert.equal(made.code, 0, made.stderr);
   writeFileSync(join(dir, "admin.token"), "0123456789abcdef-0123", { mode: 0o600 });
-  const files = new Map([["admin.token", "admin.token"], ["ca.pem", "certs/pawl-0/ca.pem"]]);
+  const files = new Map([
+    ["admin.token", "admin.token"],
+    ["ca.pem", "certs/pawl-0/ca.pem"],
+  ]);
   for (let at = 0; at < set.spec.replicas; at++) {
     files.set(`pawl-${at}.pem`, `certs/pawl-${at}/node.pem`).set(`pawl-${at}-key.pem`, `certs/pawl-${at}/node-key.pem`);
   }

@@ -1,10 +1,12 @@
 // The files by which service managers run a node, as the manual shows them: what `pawl install` writes for the single executable.
 
-import { formOf, kinds } from "../../src/cli/install/plan.ts";
-import type { Kind } from "../../src/cli/install/plan.ts";
+import { formOf, kinds, type Kind } from "../../src/cli/install/plan.ts";
 
 const names: Readonly<Record<Kind, string>> = {
-  systemd: "pawl.service", openrc: "pawl.initd", docker: "Dockerfile", kubernetes: "kubernetes.yaml",
+  systemd: "pawl.service",
+  openrc: "pawl.initd",
+  docker: "Dockerfile",
+  kubernetes: "kubernetes.yaml",
 };
 
 const program = { argv: ["/usr/local/bin/pawl"], isPacked: true };

@@ -6,8 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { underLoad } from "../support/load.ts";
 import { TOKEN, layOut, until } from "../support/processes.ts";
@@ -21,9 +20,16 @@ const languages = [
 const authorization = `Bearer ${TOKEN}`;
 
 async function started(t: TestContext): Promise<{ api: string; folder: string }> {
-  const { nodes: [node = assert.fail("no node")], folder } = await layOut(t, ["a"]);
+  const {
+    nodes: [node = assert.fail("no node")],
+    folder,
+  } = await layOut(t, ["a"]);
   node.start();
-  const isUp = (): Promise<boolean> => fetch(`${node.api}/api/v1/jobs`, { headers: { authorization } }).then(({ ok }) => ok, () => false);
+  const isUp = (): Promise<boolean> =>
+    fetch(`${node.api}/api/v1/jobs`, { headers: { authorization } }).then(
+      ({ ok }) => ok,
+      () => false,
+    );
   await until("the node is up", 20_000, isUp);
   return { api: node.api, folder };
 }
@@ -33,7 +39,8 @@ await test("a request that offers an upgrade to HTTP/2, as Java's do, is answere
   const headers = { authorization, "content-type": "application/json", connection: "Upgrade", upgrade: "h2c" };
   const answer = await new Promise<string>((resolve, reject) => {
     request(`${api}/api/v1/jobs`, { method: "POST", headers, agent: false }, (response) => resolve(text(response)))
-      .on("error", reject).end(JSON.stringify({ job_id: "offered", job_type: "noop", schedule: { every: "PT1H" } }));
+      .on("error", reject)
+      .end(JSON.stringify({ job_id: "offered", job_type: "noop", schedule: { every: "PT1H" } }));
   });
   assert.deepEqual(JSON.parse(answer), { status: "submitted", job_id: "offered" });
 });

@@ -85,6 +85,7 @@ export const bounds: readonly Bound[] = [
   bound("grace period for runs when a node stops", "drainMs", { text: "they are stopped, and run again elsewhere" }),
 ];
 
+// oxfmt-ignore
 const units: readonly (readonly [end: string, steps: readonly (readonly [size: number, unit: string])[]])[] = [
   ["Bytes", [[1024 * 1024, "MiB"], [1024, "KiB"], [1, "bytes"]]],
   ["Ms", [[86_400_000, "days"], [1_000, "s"], [1, "ms"]]],

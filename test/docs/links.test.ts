@@ -22,11 +22,14 @@ function isThere(path: string, anchor: string | undefined): boolean {
 test("every link leads to a file and a heading that exist, and stays inside the package if its page is in it", () => {
   assert.ok(isPacked("docs/pictures/overview.png") && !isPacked("src/index.ts"));
   const dead = pages.flatMap((from) =>
-    linksOf(pageAt(from)).filter((target) => !/^https?:/.test(target)).flatMap((target) => {
-      const [file = "", anchor] = target.split("#");
-      const path = file === "" ? from : join(dirname(from), file);
-      return isThere(path, anchor) && (isPacked(path) || !isPacked(from)) ? [] : `${from}: ${target}`;
-    }));
+    linksOf(pageAt(from))
+      .filter((target) => !/^https?:/.test(target))
+      .flatMap((target) => {
+        const [file = "", anchor] = target.split("#");
+        const path = file === "" ? from : join(dirname(from), file);
+        return isThere(path, anchor) && (isPacked(path) || !isPacked(from)) ? [] : `${from}: ${target}`;
+      }),
+  );
   assert.deepEqual(dead, []);
 });
 
@@ -34,5 +37,8 @@ test("every page that the program or the example settings name exists", () => {
   const sources = ["cluster.example.toml", ...["src", "clients"].flatMap((folder) => filesIn(folder, /\.(?:tsx?|py)$/))];
   const named = sources.flatMap((from) => [...pageAt(from).text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]);
   assert.ok(named.length > 10);
-  assert.deepEqual(named.filter(([, path = "", anchor]) => !isThere(path, anchor)).map(([text]) => text), []);
+  assert.deepEqual(
+    named.filter(([, path = "", anchor]) => !isThere(path, anchor)).map(([text]) => text),
+    [],
+  );
 });

@@ -6,10 +6,8 @@ import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { ADMIN } from "../support/lan/lan.ts";
-import type { Lan, Typed } from "../support/lan/lan.ts";
-import { blocksOf, root } from "./pages.ts";
-import type { Page } from "./pages.ts";
+import { ADMIN, type Lan, type Typed } from "../support/lan/lan.ts";
+import { blocksOf, root, type Page } from "./pages.ts";
 
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
 const SETUPS = join(import.meta.dirname, "setups");
@@ -95,10 +93,14 @@ export class Terminal {
     const at = (path: string): string => lan.path(machine, path);
     mkdirSync(at(this.home), { recursive: true });
     copyFileSync(executable, at(blocksOf(this.page, "console").join("").includes("$ npm ") ? "/var/built" : "/usr/local/bin/pawl"));
-    lan.addCommand(machine, "npm", `case "$*" in
+    lan.addCommand(
+      machine,
+      "npm",
+      `case "$*" in
       "install --global .") sudo install /var/built /usr/local/bin/pawl;;
       "run build:binary") install -D /var/built dist.binary/pawl;;
-      *) exit 1;; esac`);
+      *) exit 1;; esac`,
+    );
     if (setupOf(this.page).includes(PYTHON)) cpSync(join(root, PYTHON), at(`${this.home}/pawl/${PYTHON}`), { recursive: true });
     if (machine === ADMIN) return;
     copyFileSync("/usr/bin/setpriv", at("/usr/local/bin/as"));

@@ -4,8 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { manualPages, pageAt } from "./pages.ts";
-import { programTexts } from "./texts.ts";
-import type { ProgramText } from "./texts.ts";
+import { programTexts, type ProgramText } from "./texts.ts";
 
 const BETTER: readonly (readonly [avoided: RegExp, better: string])[] = [
   [/\bone-shots?\b/i, "one-off job"],
@@ -33,7 +32,11 @@ const withoutCode = (text: string): string => text.replaceAll(/`[^`]*`|\]\([^)]*
 
 function allTexts(): ProgramText[] {
   const pages = [...manualPages(), ...["docs/benchmarks.md", "CHANGELOG.md", "cluster.example.toml"].map(pageAt)];
-  assert.deepEqual(pages.filter(({ text }) => text === "").map(({ path }) => path), [], "these pages are empty");
+  assert.deepEqual(
+    pages.filter(({ text }) => text === "").map(({ path }) => path),
+    [],
+    "these pages are empty",
+  );
   const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
   // What apply stores can't change; src/api/responses/stored-errors.ts rewords it.
   const stored = ["src/jobs/apply/applycalendars.ts"];
@@ -47,6 +50,7 @@ test("every text uses the agreed terms", () => {
     BETTER.flatMap(([avoided, better]) => {
       const word = avoided.exec(withoutCode(text))?.[0];
       return word === undefined ? [] : `\n${path}:${line}: "${word}": write ${better}`;
-    }));
+    }),
+  );
   assert.ok(findings.length === 0, findings.join(""));
 });

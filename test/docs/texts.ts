@@ -4,8 +4,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { transformSync } from "esbuild";
-import { scan } from "../tidy/scan.ts";
-import type { Token } from "../tidy/scan.ts";
+import { scan, type Token } from "../tidy/scan.ts";
 import { root } from "./pages.ts";
 
 export type ProgramText = { readonly path: string; readonly line: number; readonly text: string };

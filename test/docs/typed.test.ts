@@ -6,13 +6,10 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, test } from "node:test";
-import { Lan, lanObstacle } from "../support/lan/lan.ts";
-import type { Typed } from "../support/lan/lan.ts";
+import { Lan, lanObstacle, type Typed } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
-import { commandsOf, isAsShown, withOutputs } from "./console.ts";
-import type { ShownCommand } from "./console.ts";
-import { blocksOf, manualPages, pageAt, root } from "./pages.ts";
-import type { Page } from "./pages.ts";
+import { commandsOf, isAsShown, withOutputs, type ShownCommand } from "./console.ts";
+import { blocksOf, manualPages, pageAt, root, type Page } from "./pages.ts";
 import { setupOf, Terminal } from "./terminal.ts";
 import { noObstacle, requires } from "../support/requires.ts";
 
@@ -48,7 +45,9 @@ async function follow(terminal: Terminal, { line, printed, code }: ShownCommand)
 }
 
 function jobsOf(page: Page): string[] {
-  return blocksOf(page, "json").flatMap((block) => block.split("\n")).filter((line) => /^\{.*"job_type": "(?!container).*\}$/.test(line));
+  return blocksOf(page, "json")
+    .flatMap((block) => block.split("\n"))
+    .filter((line) => /^\{.*"job_type": "(?!container).*\}$/.test(line));
 }
 
 /** Paused, so that it runs nothing. */

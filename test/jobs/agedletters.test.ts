@@ -12,7 +12,10 @@ function forgotten(version: number): Machine {
   machine.fire("campaign", 0, machine.up("a"));
   machine.result(machine.only("campaign"), "failed");
   const beforeDay = Math.ceil(NOON / (24 * HOUR));
-  machine.entry([{ kind: "dropHistory", beforeDay }, { kind: "forget", keys: machine.cold.under("ended/") }]);
+  machine.entry([
+    { kind: "dropHistory", beforeDay },
+    { kind: "forget", keys: machine.cold.under("ended/") },
+  ]);
   return machine;
 }
 

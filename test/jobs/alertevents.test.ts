@@ -2,10 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { countOf } from "../../src/jobs/about.ts";
-import type { StoredNewsEvent } from "../../src/jobs/about.ts";
-import { merged, subjectOf, unlistedCount, withEvent } from "../../src/jobs/tables/alertevents.ts";
-import type { Listing } from "../../src/jobs/tables/alertevents.ts";
+import { countOf, type StoredNewsEvent } from "../../src/jobs/about.ts";
+import { merged, subjectOf, unlistedCount, withEvent, type Listing } from "../../src/jobs/tables/alertevents.ts";
 import type { AlertRow } from "../../src/jobs/tables/alerts.ts";
 import { limits } from "../../src/limits.ts";
 import { lineOf } from "../../src/worker/alerts/message.ts";
@@ -35,12 +33,20 @@ function watched(version: number): Watched {
 }
 
 test("from version 4 on, a job that keeps failing hides neither another's failure nor its own recovery", () => {
-  for (const [version, last, unlisted] of [[3, ["a failed", "a failed"], 12], [4, ["b failed", "a recovered"], 0]] as const) {
+  for (const [version, last, unlisted] of [
+    [3, ["a failed", "a failed"], 12],
+    [4, ["b failed", "a recovered"], 0],
+  ] as const) {
     const { machine, run, alert } = watched(version);
     for (let count = 0; count < 30; count++) run("a", "failed");
     run("b", "failed");
     run("a", "completed");
-    assert.deepEqual(alert().events.slice(-2).map(({ jobId, event }) => `${jobId} ${event}`), last);
+    assert.deepEqual(
+      alert()
+        .events.slice(-2)
+        .map(({ jobId, event }) => `${jobId} ${event}`),
+      last,
+    );
     assert.deepEqual([countOf(alert()), unlistedCount(alert())], [32, unlisted]);
     assert.equal(/counted|isUnknown/.test(JSON.stringify(alert())), version === 4);
     assert.deepEqual(machine.restarted().image(), machine.image());
@@ -55,8 +61,10 @@ test("a job's own error is never taken for a restore", () => {
     return alert().events.map((event) => lineOf(event, () => "noon"));
   });
   assert.deepEqual(lines, [
-    "a failed at noon: restore", "b has an unknown outcome at noon: timed out",
-    "a failed, or a restore left its outcome unknown at noon: restore", "b failed at noon: timed out",
+    "a failed at noon: restore",
+    "b has an unknown outcome at noon: timed out",
+    "a failed, or a restore left its outcome unknown at noon: restore",
+    "b failed at noon: timed out",
   ]);
 });
 

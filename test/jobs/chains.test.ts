@@ -116,7 +116,10 @@ test("a job with overlap skip catches up on the runs that it skipped", () => {
   assert.equal(play.report(), "2: 2-3 2");
 });
 
-for (const [name, used, kept] of [["one job", 0, limits.endsPerDependencyMax], ["all joins", limits.extraEndsMax - 2, 3]] as const) {
+for (const [name, used, kept] of [
+  ["one job", 0, limits.endsPerDependencyMax],
+  ["all joins", limits.extraEndsMax - 2, 3],
+] as const) {
   test(`beyond the limit for ${name}, the oldest end that a join keeps counts for those before it`, () => {
     const play = new ChainPlay(diamond);
     const { links } = play.machine.state;
@@ -146,7 +149,11 @@ test("an end that waits its turn in a wide fan counts for the ends that it repla
 
 test("a job whose paths begin at several jobs needs a new end of each, and is the first job of those after it", () => {
   const play = new ChainPlay({
-    other: spec(everySecond), both: after("extract", "other"), slow: after("both"), quick: after("both"), report: diamond.report,
+    other: spec(everySecond),
+    both: after("extract", "other"),
+    slow: after("both"),
+    quick: after("both"),
+    report: diamond.report,
   });
   play.run("extract", "other", "both", "slow", "quick!", "other", "extract", "both", "quick");
   assert.equal(play.isDue("report"), false);
@@ -292,7 +299,10 @@ test("a job's last run begins while a wide fan is still being told of its upstre
   play.end(play.start("extract", true));
   play.run("report");
   tellAll();
-  assert.deepEqual(["report", "cleanup"].map((jobId) => findEnded(play.machine.state, jobId)?.status), ["completed", "skipped"]);
+  assert.deepEqual(
+    ["report", "cleanup"].map((jobId) => findEnded(play.machine.state, jobId)?.status),
+    ["completed", "skipped"],
+  );
 });
 
 test("a job that needs both a failure and a success of the first job can't have them from one run, and takes the newest of each", () => {
@@ -335,6 +345,9 @@ test("a run that outlives the history keeps what it is for", () => {
   play.run("extract");
   const { machine } = play;
   const sequence = machine.state.live.sequence[play.start("slow")] as number;
-  machine.entry([{ kind: "dropHistory", beforeDay: Math.ceil(NOON / (24 * HOUR)) }, { kind: "forget", keys: [coldKeys.about(sequence)] }]);
+  machine.entry([
+    { kind: "dropHistory", beforeDay: Math.ceil(NOON / (24 * HOUR)) },
+    { kind: "forget", keys: [coldKeys.about(sequence)] },
+  ]);
   assert.notEqual(aboutOf(machine.state, sequence)?.spans, undefined);
 });

@@ -50,8 +50,20 @@ test("a delayed save doesn't replace a later one, and the next attempt counts fr
   const { machine, slot } = run;
   const token = (): number => machine.state.live.token[slot] as number;
   const afterSave = (text: string, serial?: number): unknown => [save(run, token(), text, serial), checkpointOf(machine.state, slot)?.text];
-  assert.deepEqual([afterSave("3", 3), afterSave("2", 2)], [["saved", "3"], ["saved", "3"]]);
-  assert.deepEqual([afterSave("by hand"), afterSave("2", 2)], [["saved", "by hand"], ["saved", "by hand"]]);
+  assert.deepEqual(
+    [afterSave("3", 3), afterSave("2", 2)],
+    [
+      ["saved", "3"],
+      ["saved", "3"],
+    ],
+  );
+  assert.deepEqual(
+    [afterSave("by hand"), afterSave("2", 2)],
+    [
+      ["saved", "by hand"],
+      ["saved", "by hand"],
+    ],
+  );
   machine.result(slot, "failed", machine.clockMs + SECOND, "exit 1");
   machine.clockMs += SECOND;
   machine.plan((writer) => writer.start(slot, run.sequence, 1, sessionOf(machine)));

@@ -56,7 +56,13 @@ test("a parent's run is named by the schedule's time or by a copy's, and an undo
   assert.equal(skip(play, { isUndo: true, jobId: "j@a" }), "changed");
   assert.equal(shown(play)?.nextRunAtMs, dueOf(play, "j@a"));
   passTo(play, NOON + 2.5 * HOUR);
-  assert.deepEqual([play.records("j@a"), play.records("j@b")], [["13 completed", "14 completed"], ["13 skipped 1", "14 completed"]]);
+  assert.deepEqual(
+    [play.records("j@a"), play.records("j@b")],
+    [
+      ["13 completed", "14 completed"],
+      ["13 skipped 1", "14 completed"],
+    ],
+  );
   assert.match(skip(play, { isUndo: true }), /no skip to undo/);
 });
 
@@ -66,7 +72,13 @@ test("while jitter spreads a run over the nodes, a skip stops it on those that a
   passTo(play, dueOf(play, early));
   skip(play);
   passTo(play, NOON + 2.5 * HOUR);
-  assert.deepEqual([play.records(early), play.records(late)], [["13 completed", "14 completed"], ["13 skipped 1", "14 completed"]]);
+  assert.deepEqual(
+    [play.records(early), play.records(late)],
+    [
+      ["13 completed", "14 completed"],
+      ["13 skipped 1", "14 completed"],
+    ],
+  );
 });
 
 test("a node that is down keeps a skip whose time has passed, whether it comes back or goes", () => {

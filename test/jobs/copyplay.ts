@@ -10,8 +10,7 @@ import { maxStateVersion } from "../../src/jobs/versions.ts";
 import { withCopies } from "../../src/jobs/views/copies.ts";
 import { showEnded, showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
-import { planChange } from "../../src/planner/changes.ts";
-import type { Plannable } from "../../src/planner/changes.ts";
+import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { planCopies } from "../../src/planner/copies.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Leader } from "../planner/leader.ts";
@@ -106,7 +105,10 @@ export class Play {
 
   copies(jobId: string): string[] {
     const { state } = this.machine;
-    return state.everyNode.copiesOf(this.machine.job(jobId)).map((copy) => definitionOf(state, copy).jobId).toSorted();
+    return state.everyNode
+      .copiesOf(this.machine.job(jobId))
+      .map((copy) => definitionOf(state, copy).jobId)
+      .toSorted();
   }
 
   /** Like "13 completed", by the hour that was due; a range has its count. */

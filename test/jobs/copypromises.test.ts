@@ -114,7 +114,11 @@ test("a job that couldn't get any copy is refused, and one that was to be conver
 test("H26i: finished copies and their dead letters go with their parent", () => {
   const remove = (play: Play): string => play.ask({ kind: "cancel", jobId: "j", running: "leave" });
   const unset = (play: Play): string => update(play, { class: { everyNode: false }, schedule: hourly });
-  for (const [isParentOver, end] of [[true, remove], [false, remove], [false, unset]] as const) {
+  for (const [isParentOver, end] of [
+    [true, remove],
+    [false, remove],
+    [false, unset],
+  ] as const) {
     const play = new Play(NODES);
     play.add("j", everywhere(upTo(1), once));
     if (!isParentOver) play.lose("c");
@@ -185,7 +189,10 @@ test("H26k: a run in progress blocks the next one across a conversion", () => {
   startNext(play);
   assert.equal(convert(play, true), "updated");
   startNext(play);
-  assert.deepEqual(NODES.map((node) => play.records(`j@${node}`)), NODES.map(() => ["14 skipped 1"]));
+  assert.deepEqual(
+    NODES.map((node) => play.records(`j@${node}`)),
+    NODES.map(() => ["14 skipped 1"]),
+  );
   play.pass(SECOND);
   startNext(play);
   assert.match(convert(play, false), /can't be unset while its copies run/);

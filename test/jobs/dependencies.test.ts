@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { decodeAbout } from "../../src/jobs/about.ts";
-import type { About } from "../../src/jobs/about.ts";
+import { decodeAbout, type About } from "../../src/jobs/about.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { limits } from "../../src/limits.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
@@ -36,7 +35,10 @@ const follow = (machine: Machine, jobId: string, of: JobSpec): void => {
 
 /** Runs what is due of a job, and ends it. Returns what its execution was told. */
 function run(
-  machine: Machine, jobId: string, outcome: "completed" | "failed" | "cancelled" = "completed", nextDueMs = 0,
+  machine: Machine,
+  jobId: string,
+  outcome: "completed" | "failed" | "cancelled" = "completed",
+  nextDueMs = 0,
 ): About | undefined {
   const { state } = machine;
   const { session } = state.nodes.rows[0] as { session: number };
@@ -59,9 +61,15 @@ const same = (machine: Machine): void => assert.deepEqual(machine.restarted().im
 
 test("each end releases those that it counts for, once, and names itself", () => {
   for (const [how, on, expected] of [
-    ["completed", "success", "due"], ["completed", "failure", "skipped"], ["completed", "completion", "due"],
-    ["failed", "success", "waiting"], ["failed", "failure", "due"], ["failed", "completion", "due"],
-    ["cancelled", "success", "skipped"], ["cancelled", "failure", "skipped"], ["cancelled", "completion", "due"],
+    ["completed", "success", "due"],
+    ["completed", "failure", "skipped"],
+    ["completed", "completion", "due"],
+    ["failed", "success", "waiting"],
+    ["failed", "failure", "due"],
+    ["failed", "completion", "due"],
+    ["cancelled", "success", "skipped"],
+    ["cancelled", "failure", "skipped"],
+    ["cancelled", "completion", "due"],
   ] as const) {
     const machine = machineWithNode();
     once(machine, "a");
@@ -121,7 +129,10 @@ test("a run needs a new end of each, and takes the newest", () => {
   const newest = machine.history.at(-1)?.ordinal;
   const good = machine.history.filter(({ how }) => how === "completed").map(({ ordinal }) => ordinal);
   same(machine);
-  assert.deepEqual(run(machine, "c")?.after?.map(([ordinal]) => ordinal), [newest, good.at(-3)]);
+  assert.deepEqual(
+    run(machine, "c")?.after?.map(([ordinal]) => ordinal),
+    [newest, good.at(-3)],
+  );
   next("a");
   assert.equal(isDue(machine, "c"), false, "b has not ended since");
   assert.equal(jobStatus(machine.state, machine.job("c")), "waiting");
@@ -138,28 +149,29 @@ test("a chain that can never run ends to its last job, however long it is", () =
   same(machine);
 });
 
-for (const schedule of ["at", "every"] as const) test(`a wide fan is told by several entries, also by who restarts: ${schedule}`, () => {
-  const machine = new Machine({ jobsMax: 5_000, liveMax: 100 });
-  machine.entry([{ kind: "raiseVersion", to: 2 }]);
-  machine.up("node-a");
-  machine.create("a", spec(schedule === "at" ? at(machine.clockMs) : everySecond), machine.clockMs);
-  const count = 3_000;
-  for (let i = 0; i < count; i++) follow(machine, `b-${i}`, after("a"));
-  run(machine, "a", "completed", schedule === "at" ? 0 : machine.clockMs + SECOND);
-  let told = 0;
-  for (let entries = 1; machine.state.links.tellings.size > 0; entries++) {
-    const due = Array.from({ length: count }, (_, i) => i).filter((i) => isDue(machine, `b-${i}`)).length;
-    assert.ok(due > told && due < count, `${due} of ${count} know`);
-    told = due;
-    const other = machine.restarted();
-    for (const each of [machine, other]) each.entry([{ kind: "tell" }]);
-    // Not deepEqual: describing how two such images differ takes more memory than there is.
-    assert.ok(isDeepStrictEqual(other.image(), machine.image()), "a restart changes what the fan is told");
-    assert.ok(entries < 10);
-  }
-  assert.ok(Array.from({ length: count }, (_, i) => i).every((i) => isDue(machine, `b-${i}`)));
-  assert.equal(ended(machine, "a"), schedule === "at" ? "completed" : undefined);
-});
+for (const schedule of ["at", "every"] as const)
+  test(`a wide fan is told by several entries, also by who restarts: ${schedule}`, () => {
+    const machine = new Machine({ jobsMax: 5_000, liveMax: 100 });
+    machine.entry([{ kind: "raiseVersion", to: 2 }]);
+    machine.up("node-a");
+    machine.create("a", spec(schedule === "at" ? at(machine.clockMs) : everySecond), machine.clockMs);
+    const count = 3_000;
+    for (let i = 0; i < count; i++) follow(machine, `b-${i}`, after("a"));
+    run(machine, "a", "completed", schedule === "at" ? 0 : machine.clockMs + SECOND);
+    let told = 0;
+    for (let entries = 1; machine.state.links.tellings.size > 0; entries++) {
+      const due = Array.from({ length: count }, (_, i) => i).filter((i) => isDue(machine, `b-${i}`)).length;
+      assert.ok(due > told && due < count, `${due} of ${count} know`);
+      told = due;
+      const other = machine.restarted();
+      for (const each of [machine, other]) each.entry([{ kind: "tell" }]);
+      // Not deepEqual: describing how two such images differ takes more memory than there is.
+      assert.ok(isDeepStrictEqual(other.image(), machine.image()), "a restart changes what the fan is told");
+      assert.ok(entries < 10);
+    }
+    assert.ok(Array.from({ length: count }, (_, i) => i).every((i) => isDue(machine, `b-${i}`)));
+    assert.equal(ended(machine, "a"), schedule === "at" ? "completed" : undefined);
+  });
 
 test("a job is not deleted while others run after it, unless they go too", () => {
   const machine = machineWithNode();
@@ -217,7 +229,7 @@ test("a batch brings no more than may run after one job", () => {
   const writer = new BulkWriter();
   const of = after("a");
   let refused = 0;
-  for (let made = 0; made < limits.dependantsMax + 10; ) {
+  for (let made = 0; made < limits.dependantsMax + 10;) {
     for (const end = Math.min(made + 10_000, limits.dependantsMax + 10); made < end; made++) writer.add(`b-${made}`, of);
     const reply = machine.one({ kind: "createMany", key: undefined, batch: writer.take() });
     refused += reply.kind === "done" ? (reply.refused?.length ?? 0) : 0;

@@ -19,7 +19,10 @@ test("every node has its name as a tag, from state version 3 on", () => {
   assert.deepEqual(play.records("pinned"), []);
   play.machine.entry([{ kind: "raiseVersion", to: 3 }]);
   play.pass(SECOND);
-  assert.deepEqual(play.machine.history.map(({ node, how }) => [node, how]), [[2, "completed"]]);
+  assert.deepEqual(
+    play.machine.history.map(({ node, how }) => [node, how]),
+    [[2, "completed"]],
+  );
   for (const when of [hourly, boot]) {
     assert.equal(upgradePending(2, { kind: "create", jobId: "j", spec: everywhere(when) })?.code, "upgrade_pending");
   }
@@ -32,7 +35,13 @@ test("members get a copy by default, workers only where a tag names them, and th
   play.add("web", everywhere(hourly, web));
   play.attach("w2", ["web"]);
   play.attach("w3", []);
-  assert.deepEqual([play.copies("all"), play.copies("web")], [["all@a", "all@b"], ["web@w1", "web@w2"]]);
+  assert.deepEqual(
+    [play.copies("all"), play.copies("web")],
+    [
+      ["all@a", "all@b"],
+      ["web@w1", "web@w2"],
+    ],
+  );
   assert.equal(play.sum("all"), "2 nodes, no runs yet");
   play.pass(HOUR, "b");
   assert.deepEqual([play.sum("all"), play.sum("web"), play.records("all")], ["1 of 2, b failed", "2 of 2", []]);
@@ -143,7 +152,10 @@ test("H26e: an at-boot job runs once for each boot, and not when it is made, on 
   offer("a", "three");
   play.ask({ kind: "resume", jobId: "j" });
   play.pass(HOUR);
-  assert.deepEqual(["j@a", "j@new", "j@old"].map((id) => play.records(id)), [["13 completed"], ["13 completed"], []]);
+  assert.deepEqual(
+    ["j@a", "j@new", "j@old"].map((id) => play.records(id)),
+    [["13 completed"], ["13 completed"], []],
+  );
 });
 
 test("H26e: a worker that was gone, or starts again under another name, hasn't booted", () => {
@@ -247,5 +259,8 @@ test("a batch makes parents too, and refuses one that is too large to copy", () 
   const reply = play.machine.one(play.commands({ kind: "create_many", batch: writer.take() })[0] as Command);
   assert.deepEqual(reply.kind === "done" && reply.refused?.map(({ at: place, code }) => [place, code]), [[0, "too_large"]]);
   play.pass(HOUR);
-  assert.deepEqual(["j0", "j8", "j16"].map((id) => play.sum(id)), ["2 of 2", "2 nodes, no runs yet", "2 of 2"]);
+  assert.deepEqual(
+    ["j0", "j8", "j16"].map((id) => play.sum(id)),
+    ["2 of 2", "2 nodes, no runs yet", "2 of 2"],
+  );
 });

@@ -99,23 +99,26 @@ async function seenIn(machine: Machine): Promise<unknown> {
 test("H2e: whenever finished jobs are archived, callers are told the same, in a full table and after restarts too", async () => {
   const step = fc.record({ kind: fc.constantFrom(...kinds), from: fc.nat(IDS), count: fc.integer({ min: 1, max: 40 }) });
   let finished = 0;
-  await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
-    const capacity = { jobsMax: 48, liveMax: 10 };
-    let [machine, model] = [begun(capacity), begun(capacity)];
-    const steady = begun({ ...capacity, jobRoom: 100 });
-    for (const each of [{ kind: "batch", from: 0, count: 40 } as const, ...steps]) {
-      if (each.kind === "restart") [machine, model] = [restarted(machine), restarted(model)];
-      else {
-        assert.deepEqual(take(machine, each, true), take(model, each, false));
-        take(steady, each, true);
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      const capacity = { jobsMax: 48, liveMax: 10 };
+      let [machine, model] = [begun(capacity), begun(capacity)];
+      const steady = begun({ ...capacity, jobRoom: 100 });
+      for (const each of [{ kind: "batch", from: 0, count: 40 } as const, ...steps]) {
+        if (each.kind === "restart") [machine, model] = [restarted(machine), restarted(model)];
+        else {
+          assert.deepEqual(take(machine, each, true), take(model, each, false));
+          take(steady, each, true);
+        }
       }
-    }
-    finished += machine.state.jobs.pool.parkedCount;
-    assert.deepEqual(machine.state.hash(), steady.state.hash(), "neither a restart nor more room changes the state");
-    assert.deepEqual(await seenIn(machine), await seenIn(model));
-    for (const each of [machine, model]) each.entry([{ kind: "archive", most: capacity.jobsMax }]);
-    assert.deepEqual(await seenIn(machine), await seenIn(model));
-  }), { numRuns: 60, examples: [[[{ kind: "run", from: 0, count: 40 }]]] });
+      finished += machine.state.jobs.pool.parkedCount;
+      assert.deepEqual(machine.state.hash(), steady.state.hash(), "neither a restart nor more room changes the state");
+      assert.deepEqual(await seenIn(machine), await seenIn(model));
+      for (const each of [machine, model]) each.entry([{ kind: "archive", most: capacity.jobsMax }]);
+      assert.deepEqual(await seenIn(machine), await seenIn(model));
+    }),
+    { numRuns: 60, examples: [[[{ kind: "run", from: 0, count: 40 }]]] },
+  );
   assert.ok(finished > 0);
 });
 
@@ -126,7 +129,14 @@ function restarted(machine: Machine): Machine {
 }
 
 test("H16.15: a completed job is listed once, whenever it is archived between the pages", async () => {
-  for (const [limit, most] of [[1, 1], [2, 5], [3, 1], [5, 2], [20, 20], [30, 0]] as const) {
+  for (const [limit, most] of [
+    [1, 1],
+    [2, 5],
+    [3, 1],
+    [5, 2],
+    [20, 20],
+    [30, 0],
+  ] as const) {
     const machine = begun();
     const jobIds = idsOf(20);
     machine.one(batchOf(jobIds));
@@ -145,12 +155,19 @@ test("a job finishes without a cold row being read or written", (context) => {
   results.addNamed(machine.state.lastSequence, machine.state.tokenCounter, NOON, NOON, jobId);
   const spies = (["get", "put", "add", "del"] as const).map((method) => context.mock.method(machine.cold, method));
   machine.entry([{ kind: "results", items: results.take() }]);
-  assert.deepEqual(spies.map((spy) => spy.mock.callCount()), [0, 0, 0, 0]);
+  assert.deepEqual(
+    spies.map((spy) => spy.mock.callCount()),
+    [0, 0, 0, 0],
+  );
   assert.equal(machine.history.at(-1)?.jobId, jobId);
 });
 
 test("a job is archived as it ends when the name is another job's, the state is older, or it is 50 days late", () => {
-  for (const [name, version, lateMs] of [["other", 3, 0], ["job", 2, 0], ["job", 3, 2 ** 32]] as const) {
+  for (const [name, version, lateMs] of [
+    ["other", 3, 0],
+    ["job", 2, 0],
+    ["job", 3, 2 ** 32],
+  ] as const) {
     const machine = begun(undefined, version);
     machine.create("job", once, NOON);
     machine.clockMs += lateMs;

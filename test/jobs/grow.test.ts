@@ -29,9 +29,15 @@ test("H2c: the cluster's limit decides who is refused, whatever room a replica h
     const machine = replica(room);
     const next = "delete some, or raise the limit with `pawl cluster grow`";
     const full = (most: number): string => `capacity: all ${most} jobs are in use; ${next}`;
-    assert.deepEqual(["a", "b", "c"].map((id) => create(machine, id)), ["done", "done", full(2)]);
+    assert.deepEqual(
+      ["a", "b", "c"].map((id) => create(machine, id)),
+      ["done", "done", full(2)],
+    );
     assert.equal(grow(machine, 3), "done");
-    assert.deepEqual(["c", "d"].map((id) => create(machine, id)), ["done", full(3)]);
+    assert.deepEqual(
+      ["c", "d"].map((id) => create(machine, id)),
+      ["done", full(3)],
+    );
     machine.clockMs = NOON + HOUR;
     machine.fire("c", NOON + 2 * HOUR, machine.up("n1"));
     return machine.state.hash();
@@ -52,9 +58,10 @@ test("H2c: a list of jobs ends at the limit too", () => {
 
 test("the limit never goes down, and asking for it again changes nothing", () => {
   const machine = replica(50);
-  assert.deepEqual([10, 10, 9].map((jobs) => grow(machine, jobs)), [
-    "done", "done", "conflict: the cluster already holds up to 10 jobs, and can't shrink",
-  ]);
+  assert.deepEqual(
+    [10, 10, 9].map((jobs) => grow(machine, jobs)),
+    ["done", "done", "conflict: the cluster already holds up to 10 jobs, and can't shrink"],
+  );
   assert.equal(machine.state.jobsMax, 10);
 });
 
@@ -63,7 +70,10 @@ test("the limit survives a restart", () => {
   grow(machine, 3);
   for (const id of ["a", "b"]) create(machine, id);
   const again = machine.restarted();
-  assert.deepEqual(["c", "d"].map((id) => create(again, id).split(":")[0]), ["done", "capacity"]);
+  assert.deepEqual(
+    ["c", "d"].map((id) => create(again, id).split(":")[0]),
+    ["done", "capacity"],
+  );
 });
 
 test("H2c: a replica without the room stops at the entry, and at a checkpoint, and names the setting", () => {
@@ -97,17 +107,26 @@ test("jobs with the highest numbers are found, fired, recorded and cancelled", (
   });
   const ids = numbers.map((job) => `job-${job}`);
   for (const id of ids) create(machine, id);
-  assert.deepEqual(ids.map((id) => machine.job(id)), numbers);
+  assert.deepEqual(
+    ids.map((id) => machine.job(id)),
+    numbers,
+  );
   const session = machine.up("n1");
   machine.clockMs = NOON + HOUR;
   while (wheel.advance(machine.clockMs));
-  assert.deepEqual(numbers.map((job) => [wheel.isDue(job), state.liveOfItem(job)]), numbers.map(() => [true, 0]));
+  assert.deepEqual(
+    numbers.map((job) => [wheel.isDue(job), state.liveOfItem(job)]),
+    numbers.map(() => [true, 0]),
+  );
   for (const id of ids) {
     machine.fire(id, NOON + 2 * HOUR, session);
     machine.result(machine.only(id), "completed");
     machine.one({ kind: "cancel", key: undefined, ref: machine.ref(id), jobId: id, cancelRunning: false });
   }
-  assert.deepEqual(machine.history.map(({ job, how }) => [job, how]), numbers.map((job) => [job, "completed"]));
+  assert.deepEqual(
+    machine.history.map(({ job, how }) => [job, how]),
+    numbers.map((job) => [job, "completed"]),
+  );
   assert.deepEqual([wheel.count, state.jobs.pool.count], [0, 0]);
 });
 

@@ -45,7 +45,10 @@ test("what a session took over in the same entry ends with it", () => {
   const held = slots.map((slot) => ({ sequence: state.live.sequence[slot] as number, token: state.live.token[slot] as number }));
   const next = state.nodes.lastSession + 1;
   machine.entry([lost(sessions[0] as number), { kind: "nodeUp", node: "n1", incarnation: 2, slots: 10, tags: [], held }, lost(next)]);
-  assert.deepEqual(ended.slice(3), held.map(({ sequence }) => sequence).sort((a, b) => a - b));
+  assert.deepEqual(
+    ended.slice(3),
+    held.map(({ sequence }) => sequence).sort((a, b) => a - b),
+  );
   assert.equal(machine.running("n1"), 0);
 });
 

@@ -11,8 +11,7 @@ import type { Reply } from "../../src/jobs/reply.ts";
 import { findSet, setCount } from "../../src/jobs/tables/managedrows.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import type { StepChange } from "../../src/jobs/views.ts";
-import { planChange } from "../../src/planner/changes.ts";
-import type { Plannable } from "../../src/planner/changes.ts";
+import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { judge } from "../../src/planner/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { at, hourly, Machine, NOON, SECOND, spec } from "./machine.ts";
@@ -139,7 +138,11 @@ test("H25d: a one-shot that has run still counts after it was deleted or has age
   assert.deepEqual(ended(), [true, true, undefined]);
   const beforeDay = Math.floor(NOON / DAY_MS) + 2;
   const keys = ids.map((id) => `ended/${id}`);
-  machine.entry([{ kind: "archive", most: 9 }, { kind: "dropHistory", beforeDay }, { kind: "forget", keys }]);
+  machine.entry([
+    { kind: "archive", most: 9 },
+    { kind: "dropHistory", beforeDay },
+    { kind: "forget", keys },
+  ]);
   assert.deepEqual(machine.cold.under("ended/"), []);
   assert.deepEqual(ended(), [true, true, undefined]);
 });

@@ -79,6 +79,7 @@ class Alerting {
 
 type Ending = readonly [name: string, error: RegExp, end: (play: Alerting) => void, part?: Partial<ClassSpec>];
 
+// oxfmt-ignore
 const endings: readonly Ending[] = [
   ["fails", /^HTTP 500$/, (play) => play.machine.result(play.send(), "failed", 0, "HTTP 500")],
   ["is cancelled between two attempts", /^HTTP 500$/, (play) => {
@@ -130,7 +131,10 @@ test("a message that is skipped while another one is retried keeps its events", 
   play.send();
   assert.equal(play.machine.history.at(-1)?.how, "skipped");
   play.machine.result(slot, "completed");
-  assert.deepEqual(play.newsOf(play.send()).events.map(({ jobId }) => jobId), ["job-1"]);
+  assert.deepEqual(
+    play.newsOf(play.send()).events.map(({ jobId }) => jobId),
+    ["job-1"],
+  );
 });
 
 test("returned events come first, are counted once however often they return, and are sent less and less often", () => {
@@ -185,7 +189,10 @@ test("a message that was due before a restore keeps its events, and can be redri
   play.record((writer, ...item) => writer.unsure(...item, item[3], 1, 0));
   assert.equal(play.machine.history.at(-1)?.how, "unknown");
   play.machine.one({ kind: "redrive", key: undefined, jobId: "page", sequence: 0 });
-  assert.deepEqual(play.newsOf(play.machine.only("page")).events.map(({ jobId }) => jobId), ["job-0"]);
+  assert.deepEqual(
+    play.newsOf(play.machine.only("page")).events.map(({ jobId }) => jobId),
+    ["job-0"],
+  );
 });
 
 test("a failed message can't be redriven once a newer one has its events", () => {

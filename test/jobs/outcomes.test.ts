@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { decodeAbout } from "../../src/jobs/about.ts";
-import type { About } from "../../src/jobs/about.ts";
+import { decodeAbout, type About } from "../../src/jobs/about.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
@@ -108,7 +107,10 @@ test("who puts a failure aside says why, and whoever waited for it waits no long
   assert.equal(codeOf(machine, aside("a")), "put_aside");
   const { aside: told } = decodeAbout(machine.cold.get(coldKeys.about(sequence)) as Uint8Array);
   assert.deepEqual(told, { atMs: machine.clockMs, by: "ann", reason: "known" });
-  assert.deepEqual(["a", "b"].map((id) => findEnded(machine.state, id)?.status), ["failed", "skipped"]);
+  assert.deepEqual(
+    ["a", "b"].map((id) => findEnded(machine.state, id)?.status),
+    ["failed", "skipped"],
+  );
   assert.equal(machine.state.deadLetters, 0);
   same(machine);
 });
@@ -152,7 +154,10 @@ test("an alert tells what fits, soon, and what follows together", () => {
   run(machine, "etl-1", "completed", machine.clockMs + SECOND);
   assert.equal(machine.state.jobs.dueAtMs[machine.job("page-me")], toldAtMs + 300_000);
   same(machine);
-  assert.deepEqual(toldBy(machine, "page-me")?.events.map(({ event: name }) => name), ["recovered"]);
+  assert.deepEqual(
+    toldBy(machine, "page-me")?.events.map(({ event: name }) => name),
+    ["recovered"],
+  );
 });
 
 test("a storm is one message that counts it", () => {
@@ -216,5 +221,8 @@ test("an event names the job's owner, and has no such key where the job has none
   machine.create("b", spec(everySecond), machine.clockMs);
   for (const id of ["a", "b"]) run(machine, id, "failed", machine.clockMs + SECOND);
   same(machine);
-  assert.deepEqual(toldBy(machine, "page-me")?.events.map((event) => "owner" in event && event.owner), ["data", false]);
+  assert.deepEqual(
+    toldBy(machine, "page-me")?.events.map((event) => "owner" in event && event.owner),
+    ["data", false],
+  );
 });

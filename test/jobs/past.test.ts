@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "../../src/jobs/command.ts";
 import { decodeDefinition } from "../../src/jobs/definition.ts";
-import { pastOf } from "../../src/jobs/past.ts";
-import type { Past, Turn } from "../../src/jobs/past.ts";
+import { pastOf, type Past, type Turn } from "../../src/jobs/past.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { specBytes } from "../../src/definition/stored.ts";
@@ -51,7 +50,8 @@ test("each change is remembered with who made it, up to the end of the job and o
   reschedule(all, "carol", daily, "the same times");
   all = all.restarted();
   const turns: Turn[] = [
-    { atMs: NOON + 60_000, did: "pause", by: "alice" }, { atMs: NOON + 120_000, did: "resume", by: "bob" },
+    { atMs: NOON + 60_000, did: "pause", by: "alice" },
+    { atMs: NOON + 120_000, did: "resume", by: "bob" },
     { atMs: NOON + 120_000, did: "reschedule", by: "carol", schedule: hourly },
   ];
   assert.deepEqual(past(all), { sinceMs: NOON, turns });

@@ -47,6 +47,9 @@ for (const policy of policies) {
 }
 
 test("H9: a job that skips late runs has none queued when it is paused or rescheduled during a pause", () => {
-  const changes: Plannable[] = [{ kind: "pause", jobId: "j" }, { kind: "update", jobId: "j", patch: { schedule: at(NOON + 9 * HOUR) } }];
+  const changes: Plannable[] = [
+    { kind: "pause", jobId: "j" },
+    { kind: "update", jobId: "j", patch: { schedule: at(NOON + 9 * HOUR) } },
+  ];
   for (const change of changes) assert.equal(runsAfterPause(settingNames.halt, spec(hourly, policyClass("skip")), change), 0);
 });

@@ -15,8 +15,12 @@ const shared: fc.Arbitrary<ClassSpec> = fc.record({
   overlap: fc.constantFrom("skip", "queue", "cancel_running", "allow"),
   misfire: fc.record({ policy: fc.constantFrom("fire_once", "fire_all", "skip"), withinMs: ms, max: fc.integer({ min: 1, max: 100 }) }),
   retry: fc.record({
-    maxAttempts: fc.integer({ min: 1, max: 9 }), backoff: fc.constantFrom("exponential", "fixed"), initialMs: ms, maxMs: ms,
-    multiplier: fc.constantFrom(1, 2, 2.5), jitter: fc.constantFrom(0, 0.1, 1),
+    maxAttempts: fc.integer({ min: 1, max: 9 }),
+    backoff: fc.constantFrom("exponential", "fixed"),
+    initialMs: ms,
+    maxMs: ms,
+    multiplier: fc.constantFrom(1, 2, 2.5),
+    jitter: fc.constantFrom(0, 0.1, 1),
   }),
   timeoutMs: ms,
   delivery: fc.constantFrom("at_least_once", "at_most_once"),
@@ -31,12 +35,19 @@ const shared: fc.Arbitrary<ClassSpec> = fc.record({
 });
 
 test("a stored definition gives the class and the schedule that it was made of", () => {
-  fc.assert(fc.property(shared, fc.constantFrom(null, { a: 1 }), (of, payload) => {
-    const spec: JobSpec = {
-      schedule: { kind: "at", atMs: 1 }, class: { ...of, hasPayload: payload !== null }, payload,
-      namespace: of.namespace ?? "default", description: "", labels: {}, paused: false,
-    };
-    const again = specFrom(specBytes(spec));
-    assert.deepEqual([classText(again.class), scheduleText(again.schedule)], [classText(spec.class), scheduleText(spec.schedule)]);
-  }));
+  fc.assert(
+    fc.property(shared, fc.constantFrom(null, { a: 1 }), (of, payload) => {
+      const spec: JobSpec = {
+        schedule: { kind: "at", atMs: 1 },
+        class: { ...of, hasPayload: payload !== null },
+        payload,
+        namespace: of.namespace ?? "default",
+        description: "",
+        labels: {},
+        paused: false,
+      };
+      const again = specFrom(specBytes(spec));
+      assert.deepEqual([classText(again.class), scheduleText(again.schedule)], [classText(spec.class), scheduleText(spec.schedule)]);
+    }),
+  );
 });

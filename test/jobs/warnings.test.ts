@@ -89,7 +89,10 @@ test("in a message, warnings are less severe than failures and leave them the de
   const mixed = { events: [...warnings, { event: "failed", atMs: NOON, jobId: "d", executionId: "d", text: "" } as const], more: 0 };
   const alone = { events: warnings, more: 0 };
   assert.deepEqual([severityOf(alone), severityOf(mixed), titleOf(alone)], ["warning", "error", "a completed with a warning, and 2 more"]);
-  assert.deepEqual(detailedEvents(mixed).map(({ jobId }) => jobId), ["d", "a", "b"]);
+  assert.deepEqual(
+    detailedEvents(mixed).map(({ jobId }) => jobId),
+    ["d", "a", "b"],
+  );
 });
 
 test("a chain counts a warning as a success", () => {
@@ -100,7 +103,10 @@ test("a chain counts a warning as a success", () => {
   item.next();
   assert.deepEqual(releasedBy(cluster.state, item), [cluster.job("success")]);
   cluster.entry([{ kind: "results", items }]);
-  assert.deepEqual(["success", "failure"].map((id) => cluster.state.jobs.dueAtMs[cluster.job(id)] !== 0), [true, false]);
+  assert.deepEqual(
+    ["success", "failure"].map((id) => cluster.state.jobs.dueAtMs[cluster.job(id)] !== 0),
+    [true, false],
+  );
 });
 
 test("while a member is older, the log gets only outcomes that it knows", () => {
@@ -111,7 +117,10 @@ test("while a member is older, the log gets only outcomes that it knows", () => 
     item.next();
     return [item.outcome, item.text, item.retryAtMs];
   });
-  assert.deepEqual(logged, [[resultOutcome.completed, "7", 0], [resultOutcome.failed, "no", 0]]);
+  assert.deepEqual(logged, [
+    [resultOutcome.completed, "7", 0],
+    [resultOutcome.failed, "no", 0],
+  ]);
 });
 
 test("the history finds warnings among other notes, in written blocks and in the newest rows", () => {
@@ -123,7 +132,10 @@ test("the history finds warnings among other notes, in written blocks and in the
     const how = { ending: endings.indexOf(isFailed ? "failed" : "completed"), note: isFailed || warned.includes(ordinal) ? "code 1" : "" };
     store.append({ ...emptyHistoryRow(), ordinal, sequence: ordinal, job: 1, scheduledAtMs: NOON, endAtMs: NOON, ...how });
   }
-  assert.deepEqual(store.scan({ endingMask: WARNED_BIT, limit: 10 }).rows.map(({ ordinal }) => ordinal), warned);
+  assert.deepEqual(
+    store.scan({ endingMask: WARNED_BIT, limit: 10 }).rows.map(({ ordinal }) => ordinal),
+    warned,
+  );
   assert.equal(store.scan({ endingMask: 1, limit: 2 }).rows[1]?.ordinal, count - 1);
 });
 
@@ -139,7 +151,10 @@ test("a run that is cancelled between attempts keeps its last error", () => {
   });
   const never = "cancelled before it started";
   const waited = "cancelled while it waited for its next attempt; last error: exit code 1";
-  assert.deepEqual(notes, [[never, never], [waited, waited]]);
+  assert.deepEqual(notes, [
+    [never, never],
+    [waited, waited],
+  ]);
 });
 
 test("the refusal of an ended job's id offers another id first, and says what deleting does", () => {

@@ -27,7 +27,11 @@ export function panelsIn(text: string): WrittenPanel[] {
 
 /** With Grafana's variables filled in. */
 export function queriesIn(text: string, window: string): { title: string; expr: string; legend: string }[] {
-  return panelsIn(text).flatMap(({ title, targets = [] }) => targets.map(({ expr, legendFormat: legend }) => (
-    { title, legend, expr: expr.replaceAll("$job", "pawl").replaceAll("$__rate_interval", window) }
-  )));
+  return panelsIn(text).flatMap(({ title, targets = [] }) =>
+    targets.map(({ expr, legendFormat: legend }) => ({
+      title,
+      legend,
+      expr: expr.replaceAll("$job", "pawl").replaceAll("$__rate_interval", window),
+    })),
+  );
 }

@@ -54,5 +54,8 @@ test("panels have their own ids and places, and each query is about the chosen c
 
 test("the manual lists every rule with its severity and its wait", () => {
   const listed = captured(pageAt("docs/monitoring.md").text, /^\| (`Pawl\w+` \| \w+ \| \w+) \|/gm);
-  assert.deepEqual(listed, rules.map(({ alert, labels, for: wait }) => `\`${alert}\` | ${labels.severity} | ${wait}`));
+  assert.deepEqual(
+    listed,
+    rules.map(({ alert, labels, for: wait }) => `\`${alert}\` | ${labels.severity} | ${wait}`),
+  );
 });

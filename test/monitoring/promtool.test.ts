@@ -26,6 +26,7 @@ const ON_TIME = 'pawl_start_lateness_seconds_bucket{le="10"}';
 const C_IS_UP = 'pawl_member_up{member="c"}';
 const [NO, YES, PLENTY] = [still(0), still(1), still(1e10)];
 
+// oxfmt-ignore
 const healthy: Nodes = {
   up: YES, pawl_leader: [YES, NO, NO], pawl_paused: NO, pawl_dead_letters: NO, pawl_alerts_failing: NO,
   'pawl_member_up{member="a"}': [YES], 'pawl_member_up{member="b"}': [YES], [C_IS_UP]: [YES],
@@ -46,7 +47,8 @@ const cases: readonly Case[] = [
   {
     name: "a node is cut off, and its old values don't count",
     series: { [C_IS_UP]: [NO], pawl_dead_letters: [NO, NO, YES], pawl_alerts_failing: [NO, NO, YES], pawl_paused: [NO, NO, YES] },
-    fires: ["PawlMemberOutOfSync"], at: "65m",
+    fires: ["PawlMemberOutOfSync"],
+    at: "65m",
   },
   { name: "no targets", series: { up: [] }, fires: ["PawlNotScraped"] },
   { name: "a short pause", series: { pawl_paused: YES }, fires: [] },
@@ -93,13 +95,17 @@ test("each cause fires its rule once, and no other", (t) => {
   assert.deepEqual(new Set(cases.flatMap(({ fires }) => fires)), new Set(rulesIn(rulesText()).map(({ alert }) => alert)));
   if (!requires(t, installed("promtool"))) return;
   const tests = cases.map(({ name, series, fires, at = "30m" }) => ({
-    name, interval: "1m",
+    name,
+    interval: "1m",
     // A healthy second cluster must not hide the first one's trouble.
     input_series: [...seriesOf({ ...healthy, ...series }, "pawl"), ...(name === "no targets" ? [] : seriesOf(healthy, "pawl-staging"))],
-    promql_expr_test: [{
-      expr: `count by (alertname) (ALERTS{alertstate="firing"}) # ${name}`, eval_time: at,
-      exp_samples: fires.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
-    }],
+    promql_expr_test: [
+      {
+        expr: `count by (alertname) (ALERTS{alertstate="firing"}) # ${name}`,
+        eval_time: at,
+        exp_samples: fires.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
+      },
+    ],
   }));
   const files = { "rules.yml": rulesText(), "cases.yml": JSON.stringify({ rule_files: ["rules.yml"], evaluation_interval: "1m", tests }) };
   promtool(folder(t), files, "test", "rules", "cases.yml");

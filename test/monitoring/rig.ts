@@ -2,16 +2,13 @@
 // It mounts file systems, so it needs a mount namespace of its own.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { createClient } from "../../src/client/index.ts";
-import type { Client } from "../../src/client/index.ts";
-import { TOKEN, freePorts, layOut, ran, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { createClient, type Client } from "../../src/client/index.ts";
+import { TOKEN, freePorts, layOut, ran, until, type RealNode } from "../support/processes.ts";
 
 export type Sample = { readonly metric: Readonly<Record<string, string>>; readonly value: readonly [number, string] };
 export type Firing = { readonly name: string; readonly summary: string };

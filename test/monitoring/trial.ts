@@ -8,8 +8,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
-import { freePorts, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { freePorts, until, type RealNode } from "../support/processes.ts";
 import { queriesIn, rulesIn } from "./files.ts";
 import { Rig } from "./rig.ts";
 
@@ -24,7 +23,11 @@ async function fires(rig: Rig, expected: Readonly<Record<string, RegExp>>): Prom
   const names = Object.keys(expected);
   const firing = await until(`${names.join(", ")} fires`, 90_000, async () => {
     const now = await rig.firing();
-    assert.deepEqual(now.filter(({ name }) => !seen.has(name) && !names.includes(name)), [], "it has no cause");
+    assert.deepEqual(
+      now.filter(({ name }) => !seen.has(name) && !names.includes(name)),
+      [],
+      "it has no cause",
+    );
     return names.every((name) => now.some((alert) => alert.name === name)) && now;
   });
   for (const [name, pattern] of Object.entries(expected)) {
@@ -44,7 +47,10 @@ async function resolves(rig: Rig, ...names: readonly string[]): Promise<void> {
 async function healthy(rig: Rig): Promise<void> {
   for (let at = 0; at < TICKERS; at++) await rig.client.jobs.submit({ job_id: `tick-${at}`, job_type: "noop", ...everySecond });
   await rig.client.jobs.submit({
-    job_id: "strict", job_type: "noop", schedule: { every: "PT5S" }, misfire: { policy: "skip", within: "PT4S" },
+    job_id: "strict",
+    job_type: "noop",
+    schedule: { every: "PT5S" },
+    misfire: { policy: "skip", within: "PT4S" },
   });
   await rig.pawl("install", "--for", "grafana");
   const { leader_id: leader } = await rig.client.cluster.status();
@@ -148,7 +154,10 @@ if (process.argv.includes(INSIDE)) {
     await failingWork(rig, `http://127.0.0.1:${port}/`);
     await failingMachines(rig);
     await mistakes(rig);
-    assert.deepEqual(rulesIn(readFileSync("pawl-rules.yml", "utf8")).filter(({ alert }) => !seen.has(alert)), []);
+    assert.deepEqual(
+      rulesIn(readFileSync("pawl-rules.yml", "utf8")).filter(({ alert }) => !seen.has(alert)),
+      [],
+    );
   });
 } else {
   const flags = ["--map-root-user", "--net", "--mount"];

@@ -1,7 +1,6 @@
 // Owns: mistakes in who may do what, and in what is written down of it.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const judging = "test/planner/authorization.test.ts";
 const sessions = "test/api/sessions.test.ts";
@@ -49,8 +48,8 @@ export const access: readonly Mutant[] = [
   }),
   mutant("H19c", "a retried change is audited again", judging, {
     file: "src/jobs/apply/applyaccess.ts",
-    find: "  if (reply?.kind !== \"done\" || reply.index !== index) return reply;\n",
-    put: "  if (reply?.kind !== \"done\") return reply;\n",
+    find: '  if (reply?.kind !== "done" || reply.index !== index) return reply;\n',
+    put: '  if (reply?.kind !== "done") return reply;\n',
   }),
   mutant("H19c", "changes that were only counted are forgotten with their minute", judging, {
     file: "src/jobs/tables/audit.ts",

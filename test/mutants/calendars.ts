@@ -1,7 +1,6 @@
 // Owns: mutants of calendars: which days are days off, and that due times follow a changed calendar.
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const refresh = "test/planner/refresh.test.ts";
 const holidays = "test/schedule/holidays.test.ts";

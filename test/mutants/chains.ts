@@ -1,7 +1,6 @@
 // Owns: mistakes against "a run follows its run".
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const plays = "test/jobs/chains.test.ts";
 const graphs = "test/jobs/chaingraphs.test.ts";
@@ -25,21 +24,13 @@ export const chains: readonly Mutant[] = [
     find: "edges.length > 1 && Boolean",
     put: "edges.length > 1_000 && Boolean",
   }),
-  mutant("H18f", "a join goes back to an older run", graphs, {
-    file: links,
-    find: "  chain.done = Math.max(chain.done, to);\n",
-    put: "",
-  }),
+  mutant("H18f", "a join goes back to an older run", graphs, { file: links, find: "  chain.done = Math.max(chain.done, to);\n", put: "" }),
   mutant("H18f", "a mid-chain redrive counts for the newest run", graphs, {
     file: following,
     find: "isRedrive && repeated !== 0",
     put: "false",
   }),
-  mutant("H18f", "a mid-chain trigger counts for no run", plays, {
-    file: links,
-    find: "  if (isRun) chain.last = span;\n",
-    put: "",
-  }),
+  mutant("H18f", "a mid-chain trigger counts for no run", plays, { file: links, find: "  if (isRun) chain.last = span;\n", put: "" }),
   mutant("H18f", "an end for an older run replaces a newer one", plays, {
     file: spans,
     find: "first.to > second.to ? [first, second] : [second, first]",

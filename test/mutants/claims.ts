@@ -1,7 +1,6 @@
 // Owns: mistakes against "nobody waits for ever".
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const plays = "test/planner/claims.test.ts";
 const cluster = "test/sim/crowd.test.ts";
@@ -42,11 +41,7 @@ export const claims: readonly Mutant[] = [
     find: "(held.size === 1 && !hasOtherNode)",
     put: "held.size === 1",
   }),
-  mutant("H17g", "a run that no node can run claims its key", plays, {
-    file,
-    find: " && this.pools.suited(needs).length > 0;",
-    put: ";",
-  }),
+  mutant("H17g", "a run that no node can run claims its key", plays, { file, find: " && this.pools.suited(needs).length > 0;", put: ";" }),
   mutant("H17g", "a run of a paused queue claims its key", plays, { file, find: " && shared.queue.halt === undefined", put: "" }),
   mutant("H17g", "a run keeps its key while it waits for hours for a node", plays, {
     file,
@@ -63,11 +58,7 @@ export const claims: readonly Mutant[] = [
     find: "line.startedAtMs = line.flow.startedAtMs = this.nowMs;",
     put: "",
   }),
-  mutant("H17g", "runs that no node can take use up turns", plays, {
-    file: planner,
-    find: "if (!isHopeless) ",
-    put: "",
-  }),
+  mutant("H17g", "runs that no node can take use up turns", plays, { file: planner, find: "if (!isHopeless) ", put: "" }),
   mutant("H17g", "a run keeps its key while an older claim keeps it from the node", plays, {
     file,
     find: "return other === undefined || ",

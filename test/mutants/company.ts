@@ -1,12 +1,12 @@
 // Mistakes in company login, and in the grants that groups give.
 
-import { SEEDS, mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { SEEDS, mutant, type Mutant } from "./mutant.ts";
 
 const state = "test/planner/groups.test.ts";
 const logins = "test/api/oidc.test.ts";
 const apply = "src/jobs/apply/applyaccess.ts";
 
+// oxfmt-ignore
 export const company: readonly Mutant[] = [
   mutant("H19f", "members keep the grants of a removed mapping", SEEDS, {
     file: apply, find: '    if (present?.kind === "group") regrant(state, index);\n', put: "",

@@ -1,7 +1,6 @@
 // Mistakes in what exit codes and statuses mean, and in warnings.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const warnings = "test/jobs/warnings.test.ts";
 const verdicts = "test/worker/exit-codes.test.ts";

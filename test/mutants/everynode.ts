@@ -1,7 +1,6 @@
 // Mistakes in jobs that run on every node, and in the tag with a node's name.
 
-import { mutant } from "./mutant.ts";
-import type { Edit, Mutant } from "./mutant.ts";
+import { mutant, type Edit, type Mutant } from "./mutant.ts";
 
 const plays = "test/jobs/everynode.test.ts";
 const combined = "test/jobs/copycombos.test.ts";
@@ -10,6 +9,7 @@ const simulated = "test/sim/everynode.test.ts";
 const passing = (find: string, put: string): Edit => ({ file: "src/jobs/apply/everynode.ts", find, put });
 const ofNodes = (find: string, put: string): Edit => ({ file: "src/jobs/apply/applycopies.ts", find, put });
 
+// oxfmt-ignore
 export const everyNode: readonly Mutant[] = [
   mutant("H14", "a node's name is a tag before every member knows that", plays, {
     file: "src/jobs/apply/admission.ts", find: "node.rules.nameTags && ", put: "",

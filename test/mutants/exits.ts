@@ -1,7 +1,6 @@
 // Owns: mutants of elections that begin early: each condition of the evidence that a leader has exited, and what voters do with it.
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const failover = "test/sim/failover.test.ts";
 const sockets = "test/net/exits.test.ts";
@@ -11,6 +10,7 @@ const links = "src/net/links.ts";
 const core = "src/raft/core.ts";
 const elections = "src/raft/elections.ts";
 
+// oxfmt-ignore
 export const exits: readonly Mutant[] = [
   mutant("H24a", "any dial that fails counts as a refusal", failover, {
     file: watch, find: 'there.some(({ code }) => code === "ECONNREFUSED")', put: "there.length > 0",

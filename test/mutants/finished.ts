@@ -1,7 +1,6 @@
 // Mutants of one-shots that are finished and not archived yet.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const jobsFinished = "test/jobs/finished.test.ts";
 const endedRows = "src/jobs/tables/endedrows.ts";

@@ -1,7 +1,6 @@
 // Owns: mistakes in what follows executions: jobs that run after others, dead letters, alerts.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const following = "test/jobs/dependencies.test.ts";
 const outcomes = "test/jobs/outcomes.test.ts";

@@ -1,7 +1,6 @@
 // Owns: mutants of a cluster that grows (H2c).
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const jobsGrow = "test/jobs/grow.test.ts";
 const simGrow = "test/sim/grow.test.ts";

@@ -1,12 +1,12 @@
 // Mutants of the members' side of HTTP workers.
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const killer = "test/cluster/httpworkers.test.ts";
 const calls = "src/cluster/httpworkers.ts";
 const assignments = "src/cluster/assignments.ts";
 
+// oxfmt-ignore
 export const httpWorkers: readonly Mutant[] = [
   mutant("H6f", "an HTTP worker's result is confirmed before the log has it", killer, {
     file: calls, find: "if (!isStored || !hasLease(caller, nowMs))", put: "if (!hasLease(caller, nowMs))",

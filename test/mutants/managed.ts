@@ -1,7 +1,6 @@
 // Mistakes in what `pawl apply` may change, and when.
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const state = "test/jobs/managed.test.ts";
 const racing = "test/sim/applies.test.ts";
@@ -11,23 +10,35 @@ const replacing = "src/jobs/apply/applyreplace.ts";
 export const managing: readonly Mutant[] = [
   mutant("H25a", "an apply begins on any plan", racing, { file, find: "(before?.version ?? 0) !== plannedOn", put: "plannedOn < 0" }),
   mutant("H25a", "a step doesn't outdate other plans", state, {
-    file, find: "{ ...set, version: index, counts }", put: "{ ...set, counts }",
+    file,
+    find: "{ ...set, version: index, counts }",
+    put: "{ ...set, counts }",
   }),
   mutant("H25b", "an older apply goes on after a newer one began", racing, {
-    file, find: "set?.apply !== step.apply", put: "set === undefined",
+    file,
+    find: "set?.apply !== step.apply",
+    put: "set === undefined",
   }),
   mutant("H25c", "a step overwrites what its plan didn't see", state, {
-    file, find: "fingerprint !== step.from", put: "step.from === what",
+    file,
+    find: "fingerprint !== step.from",
+    put: "step.from === what",
   }),
   mutant("H25d", "a one-off job runs again once retention has dropped it", state, {
-    file: "src/jobs/apply/applyretention.ts", find: "if (earlier !== undefined) rememberEnd(", put: "if (earlier === null) rememberEnd(",
+    file: "src/jobs/apply/applyretention.ts",
+    find: "if (earlier !== undefined) rememberEnd(",
+    put: "if (earlier === null) rememberEnd(",
   }),
   mutant("H25e", "a job is managed because it has the id of one that was", state, {
-    file, find: "isManaged: row?.uid === uid, job }", put: "isManaged: row !== undefined, job }",
+    file,
+    find: "isManaged: row?.uid === uid, job }",
+    put: "isManaged: row !== undefined, job }",
   }),
   mutant("H25e", "one name changes what another manages", state, { file, find: "row.set !== step.set", put: 'row.set === ""' }),
   mutant("H25f", "an older commit undoes a newer one", "test/cli/applycommit.test.ts", {
-    file: "src/cli/apply/git-commit.ts", find: 'aheadMs > 0 ? "newer" : "older"', put: '"newer"',
+    file: "src/cli/apply/git-commit.ts",
+    find: 'aheadMs > 0 ? "newer" : "older"',
+    put: '"newer"',
   }),
   mutant("H25h", "a replacement forgets the skips", racing, { file: replacing, find: "skips.set(job, skips)", put: "skips.set(job, [])" }),
   mutant("H25h", "a replacement ends the mute", racing, { file: replacing, find: "{ ...alert, mutedUntilMs }", put: "alert" }),

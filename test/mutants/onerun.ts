@@ -1,7 +1,6 @@
 // Mistakes in one run that differs: skips, intervals that count from the end, and inputs.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const skips = "test/planner/skips.test.ts";
 const afterEnd = "test/planner/afterend.test.ts";
@@ -10,6 +9,7 @@ const items = "src/jobs/apply/applyitems.ts";
 const interval = "src/jobs/apply/afterend.ts";
 const executions = "src/jobs/apply/executions.ts";
 
+// oxfmt-ignore
 export const oneRun: readonly Mutant[] = [
   mutant("H27a", "a run starts although it was skipped", SEEDS, { file: items, find: "  if (skipped(state, item)) return;\n", put: "" }),
   mutant("H27a", "a range that was planned before a skip swallows it", skips, {

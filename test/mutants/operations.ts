@@ -1,7 +1,6 @@
 // Owns: mistakes in long work on many jobs.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const steps = "test/planner/operations.test.ts";
 const copies = "test/planner/operationcopies.test.ts";

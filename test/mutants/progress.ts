@@ -1,7 +1,6 @@
 // Owns: mistakes in what long attempts tell of themselves: how far they got, and that they live.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const checkpoints = "test/jobs/checkpoints.test.ts";
 

@@ -1,7 +1,6 @@
 // Mistakes in keeping a job's revisions, and in going back to one.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const kept = "test/jobs/revisions.test.ts";
 const route = "test/api/rollback.test.ts";

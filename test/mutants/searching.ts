@@ -1,7 +1,6 @@
 // Mistakes in the search for a text, which decides which jobs an operation changes.
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const model = "test/cluster/textsearch.test.ts";
 

@@ -1,7 +1,6 @@
 // Owns: mistakes in what limits starts: jobs, keys, queues, rates, what nodes offer, and who is next.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const sharing = "test/planner/sharing.test.ts";
 

@@ -1,7 +1,6 @@
 // Owns: mistakes in when a job is due that its schedule alone does not decide: its own delay, and how many executions it has left.
 
-import { mutant, SEEDS } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const times = "test/planner/times.test.ts";
 

@@ -1,7 +1,6 @@
 // Owns: mistakes in telling why a job did or did not run.
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const table = "test/api/why.test.ts";
 const past = "test/jobs/past.test.ts";

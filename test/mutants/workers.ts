@@ -1,7 +1,6 @@
 // Owns: mutants of workers that are no members: their attachment, their member, and what the log makes of both.
 
-import { mutant } from "./mutant.ts";
-import type { Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const attachedWorkers = "test/cluster/attachedworkers.test.ts";
 const jobsAttach = "test/jobs/attach.test.ts";
@@ -79,7 +78,7 @@ export const attaching: readonly Mutant[] = [
   mutant("H6e", "a worker's results for another cluster count in this one", attachedWorkers, {
     file: "src/cluster/attachedworkers.ts",
     find: "told.cluster === undefined || told.cluster === state.clusterId ? told",
-    put: "state.clusterId !== \"\" ? told",
+    put: 'state.clusterId !== "" ? told',
   }),
   mutant("H6d", "a worker's lease counts from when the renewal arrives", workerAttachment, {
     file: "src/worker/remote/attachment.ts",

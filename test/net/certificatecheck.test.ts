@@ -4,10 +4,8 @@ import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import { X509Certificate } from "@peculiar/x509";
 import { PawlError } from "../../src/base/errors.ts";
-import { checkCertificates } from "../../src/net/certificatecheck.ts";
-import type { CertificateTerm } from "../../src/net/certificatecheck.ts";
-import { makeCertificates } from "../../src/net/certificates.ts";
-import type { Certificate, TlsMaterial } from "../../src/net/certificates.ts";
+import { checkCertificates, type CertificateTerm } from "../../src/net/certificatecheck.ts";
+import { makeCertificates, type Certificate, type TlsMaterial } from "../../src/net/certificates.ts";
 
 const NOW_MS = Date.UTC(2026, 10, 21);
 const DAY_MS = 86_400_000;
@@ -47,8 +45,12 @@ test("files that cannot work are refused with the one that is at fault", () => {
     ["another authority's", { ca: other.ca.cert }, 0, /^\/d\/tls\/node.pem was not signed by the CA in \/d\/tls\/ca.pem;/],
     ["another key", { key: own.b.key }, 0, /^\/d\/tls\/node-key.pem does not match \/d\/tls\/node.pem;/],
     ["the authority's own", { cert: own.ca.cert, key: own.ca.key }, 0, /^\/d\/tls\/node.pem is for an unknown holder,/],
-    ["swapped", { cert: own.a.key, key: own.a.cert }, 0,
-      /tls\/node.pem contains no certificate; check whether two of the files were swapped$/],
+    [
+      "swapped",
+      { cert: own.a.key, key: own.a.cert },
+      0,
+      /tls\/node.pem contains no certificate; check whether two of the files were swapped$/,
+    ],
     ["no key", { key: own.a.cert }, 0, /^\/d\/tls\/node-key.pem contains no private key;/],
     ["cut short", { ca: own.ca.cert.replace(/\n.*\n/, "\n") }, 0, /^\/d\/tls\/ca.pem contains a damaged certificate;/],
   ];

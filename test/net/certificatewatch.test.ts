@@ -6,17 +6,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { connect } from "node:tls";
-import type { TLSSocket } from "node:tls";
+import { connect, type TLSSocket } from "node:tls";
 import { createApi } from "../../src/api/server.ts";
 import { limits } from "../../src/limits.ts";
-import { makeCertificates } from "../../src/net/certificates.ts";
-import type { Certificate, TlsMaterial } from "../../src/net/certificates.ts";
+import { makeCertificates, type Certificate, type TlsMaterial } from "../../src/net/certificates.ts";
 import { CertificateWatch } from "../../src/threads/certificatewatch.ts";
 import { FakeBackend } from "../api/fakebackend.ts";
 import { TOKEN } from "../api/harness.ts";
-import { FakeSystem, closeAll, eventually, frames, makePair } from "./harness.ts";
-import type { TestNode } from "./harness.ts";
+import { FakeSystem, closeAll, eventually, frames, makePair, type TestNode } from "./harness.ts";
 
 type Made = { readonly ca: Certificate; readonly nodes: Readonly<Record<string, Certificate>> };
 
@@ -118,11 +115,12 @@ test("an authority is replaced in three rounds, each link is made anew, and no f
   const dials = ({ links }: TestNode): number => links.stats().outbound.reduce((sum, each) => sum + each.dials, 0);
   const isDone = ({ links }: TestNode): boolean => links.stats().outbound.every(({ state }) => state === "open" || state === "idle");
   let sent = 0;
-  const renewed = (node: TestNode, before: number): Promise<void> => eventually(() => {
-    for (const lane of ["control", "bulk"] as const) assert.equal(a.links.send("b", lane, [sent, new Uint8Array(1_000)]), true);
-    sent++;
-    return dials(node) === before + 2 && isDone(node);
-  });
+  const renewed = (node: TestNode, before: number): Promise<void> =>
+    eventually(() => {
+      for (const lane of ["control", "bulk"] as const) assert.equal(a.links.send("b", lane, [sent, new Uint8Array(1_000)]), true);
+      sent++;
+      return dials(node) === before + 2 && isDone(node);
+    });
   for (const round of rounds) {
     for (const node of [a, b]) {
       const before = dials(node);
@@ -134,11 +132,18 @@ test("an authority is replaced in three rounds, each link is made anew, and no f
   }
   const all = Array.from({ length: sent }, (_, at) => at);
   await b.watch.until(() => b.watch.of("frame").length === 2 * sent);
-  for (const lane of ["control", "bulk"]) assert.deepEqual(frames(b, lane as "control").map(([at]) => at), all);
+  for (const lane of ["control", "bulk"])
+    assert.deepEqual(
+      frames(b, lane as "control").map(([at]) => at),
+      all,
+    );
   const accepted = [a, b].map(dials);
   await pass([a, b], limits.linkRenewMaxMs + 1_000);
   assert.deepEqual([a, b].map(dials), accepted, "what was made anew stays when the old authority is given up");
-  assert.deepEqual([a, b].flatMap(({ watch }) => watch.of("down")), []);
+  assert.deepEqual(
+    [a, b].flatMap(({ watch }) => watch.of("down")),
+    [],
+  );
   const { refusals } = b.links.stats().inbound;
   const outsider = connect({ ...materialOf(old, "a", young), port: b.port, host: "127.0.0.1", ALPNProtocols: ["h2"] });
   outsider.on("error", () => undefined).resume();

@@ -1,14 +1,11 @@
 // What counts as evidence that a peer's process has exited (H24), with real sockets. Time moves only where a test moves it.
 
 import assert from "node:assert/strict";
-import { connect, createServer } from "node:net";
-import type { Socket } from "node:net";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { connect, createServer, type Socket } from "node:net";
+import { test, type TestContext } from "node:test";
 import { limits } from "../../src/limits.ts";
 import { ExitWatch } from "../../src/net/exits.ts";
-import { closeAll, eventually, FakeSystem, freePorts, makeNode, makePair, outbound, upCount } from "./harness.ts";
-import type { TestNode } from "./harness.ts";
+import { closeAll, eventually, FakeSystem, freePorts, makeNode, makePair, outbound, upCount, type TestNode } from "./harness.ts";
 
 const exitsOf = (node: TestNode): string[] => node.watch.of("exited").map(({ peer, evidence }) => `${peer} ${evidence}`);
 
@@ -33,7 +30,11 @@ async function proxied(t: TestContext): Promise<{ a: TestNode; b: TestNode; end:
   const server = createServer((near) => {
     const far = connect(ports["b"] ?? 0, "127.0.0.1");
     sockets.push(near, far);
-    for (const [from, to] of [[near, far], [far, near]] as const) from.on("error", () => to.destroy()).pipe(to);
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ] as const)
+      from.on("error", () => to.destroy()).pipe(to);
   });
   await new Promise<void>((resolve) => server.listen(proxy, "127.0.0.1", resolve));
   const [a, b] = [makeNode("a", { ...ports, b: proxy }), makeNode("b", ports)];
@@ -88,7 +89,10 @@ test("a newer process of the peer is evidence, before the link is up again", asy
   await next.links.start();
   await a.watch.until(() => upCount(a, "b") === 2);
   assert.deepEqual(exitsOf(a), ["b restarted"]);
-  assert.deepEqual(a.watch.seen.map(({ kind }) => kind).filter((kind) => kind === "up" || kind === "exited"), ["up", "exited", "up"]);
+  assert.deepEqual(
+    a.watch.seen.map(({ kind }) => kind).filter((kind) => kind === "up" || kind === "exited"),
+    ["up", "exited", "up"],
+  );
 });
 
 function watching(): { watch: ExitWatch; system: FakeSystem; seen: string[] } {

@@ -4,14 +4,11 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
-import type { AddressInfo, Socket } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
-import { usersAt, usersIn } from "../../src/net/localusers.ts";
-import type { Ends } from "../../src/net/localusers.ts";
+import { usersAt, usersIn, type Ends } from "../../src/net/localusers.ts";
 import { linux, requires, rootUser } from "../support/requires.ts";
-import { closeAll, freePorts, makeNode, upCount } from "./harness.ts";
-import type { TestNode } from "./harness.ts";
+import { closeAll, freePorts, makeNode, upCount, type TestNode } from "./harness.ts";
 
 const SOMEBODY = 65_534;
 
@@ -44,7 +41,9 @@ test("a connection of another user is seen to be one", async (t) => {
 
 /** Two nodes of a cluster whose processes belong to two users, as both see it. */
 async function pair(
-  tokens: readonly [string, string | undefined], isStrict: () => boolean, isStrictToo = isStrict,
+  tokens: readonly [string, string | undefined],
+  isStrict: () => boolean,
+  isStrictToo = isStrict,
 ): Promise<[TestNode, TestNode]> {
   const ports = await freePorts("a", "b");
   const node = (id: string, token: string | undefined, isStrict: () => boolean): TestNode =>
@@ -63,12 +62,20 @@ test("a process of another user is refused until it proves that it has the same 
   await Promise.all([a.watch.until(() => upCount(a, "b") === 1), b.watch.until(() => upCount(b, "a") === 1)]);
   const reasons = [...a.watch.of("refused"), ...b.watch.of("refused")].map(({ reason }) => reason);
   assert.deepEqual([...new Set(reasons)], ["foreign_user"]);
-  assert.equal(a.watch.of("log").some(({ message }) => message.includes("refused this node")), false, "to be asked is no failure");
+  assert.equal(
+    a.watch.of("log").some(({ message }) => message.includes("refused this node")),
+    false,
+    "to be asked is no failure",
+  );
   await closeAll(a, b);
 });
 
 test("one that joins has no state yet, and proves what it is asked", async () => {
-  const [a, b] = await pair(["the token of all", "the token of all"], () => true, () => false);
+  const [a, b] = await pair(
+    ["the token of all", "the token of all"],
+    () => true,
+    () => false,
+  );
   await b.watch.until(() => b.watch.of("refused").length >= 2);
   nextDials(b);
   await Promise.all([a.watch.until(() => upCount(a, "b") === 1), b.watch.until(() => upCount(b, "a") === 1)]);
@@ -82,7 +89,10 @@ test("without the token, or with another one, it is told what to do", async () =
       await b.watch.until(() => b.watch.of("refused").length >= 2 * round);
       nextDials(b);
     }
-    const told = b.watch.of("log").map(({ message }) => message).filter((message) => message.includes("refused this node"));
+    const told = b.watch
+      .of("log")
+      .map(({ message }) => message)
+      .filter((message) => message.includes("refused this node"));
     assert.match(told.join(), /runs as a different system user.*the same auth\.admin_token_file, or use TLS/);
     assert.deepEqual([upCount(a, "b"), upCount(b, "a")], [0, 0]);
     await closeAll(a, b);

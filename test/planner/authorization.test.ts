@@ -11,8 +11,7 @@ import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { startAbout } from "../../src/jobs/views/abouts.ts";
-import { planChange } from "../../src/planner/changes.ts";
-import type { Plannable } from "../../src/planner/changes.ts";
+import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { judge } from "../../src/planner/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { limits } from "../../src/limits.ts";
@@ -88,10 +87,16 @@ test("nothing gets in behind a revocation, and a repeated key is still answered"
   const cluster = new Cluster();
   const number = cluster.grant("ci", "submitter@*");
   assert.equal(cluster.ask(number, create("x", "a"), "k"), "submitted");
-  assert.equal(cluster.ask(number, create("y", "a"), undefined, () => cluster.revoke(number)), "stale");
+  assert.equal(
+    cluster.ask(number, create("y", "a"), undefined, () => cluster.revoke(number)),
+    "stale",
+  );
   assert.match(cluster.ask(number, create("y", "a")), /^unauthorized/);
   assert.equal(cluster.ask(number, create("x", "a"), "k"), "submitted");
-  assert.deepEqual(cluster.records("work").map(({ target }) => target), ["x"]);
+  assert.deepEqual(
+    cluster.records("work").map(({ target }) => target),
+    ["x"],
+  );
   assert.notEqual(cluster.grant("ci", "viewer@a"), number, "a number is never used again");
 });
 
@@ -122,7 +127,10 @@ test("a namespace has as many jobs as it may, alone or in a batch, and one more 
   const writer = new BulkWriter();
   for (const jobId of ["z1", "z2"]) writer.add(jobId, spec(hourly, { namespace: "a" }, { namespace: "a" }));
   machine.one({ kind: "createMany", key: undefined, batch: writer.take() });
-  assert.deepEqual(["z1", "z2"].map((jobId) => machine.job(jobId) !== 0), [true, false]);
+  assert.deepEqual(
+    ["z1", "z2"].map((jobId) => machine.job(jobId) !== 0),
+    [true, false],
+  );
   quota(undefined);
   assert.equal(make("z2"), "submitted");
 });
@@ -187,7 +195,10 @@ test("a start is told the secrets that its payload names, as they are now, of it
   assert.match(reseal("sealed 1"), /^conflict/, "a value that was set meanwhile stays");
   assert.match(reseal("sealed 2", operator), /^forbidden: op lacks cluster:admin/);
   assert.equal(reseal("sealed 2"), "changed");
-  assert.match(startAbout(state, machine.only("x"), definitionOf(state, machine.job("x")), () => undefined), /sealed 3/);
+  assert.match(
+    startAbout(state, machine.only("x"), definitionOf(state, machine.job("x")), () => undefined),
+    /sealed 3/,
+  );
   cluster.ask(0, { kind: "set", name: "key", value: { fingerprint: "abcdef0123" }, what: "secrets" });
   assert.match(put("a", "1.abcdee.x"), /^unavailable: the cluster key was just replaced/);
   assert.equal(put("a", "1.abcdef.x"), "changed");
@@ -227,15 +238,25 @@ test("what was done to a user is told in one word, with the namespace that it co
   const anna = { kind: "user", name: "anna", grants: ["viewer@a"] } as const;
   const code = { hash: "c", expiresAtMs: 1 };
   const steps: readonly (PrincipalFields | undefined)[] = [
-    { ...anna, code }, { ...anna, password: "p" }, { ...anna, password: "p", code },
-    { ...anna, password: "p", endedLogins: [{ id: "l", untilMs: 1 }] }, { ...anna, password: "p", grants: ["viewer@a", "viewer@b"] },
+    { ...anna, code },
+    { ...anna, password: "p" },
+    { ...anna, password: "p", code },
+    { ...anna, password: "p", endedLogins: [{ id: "l", untilMs: 1 }] },
+    { ...anna, password: "p", grants: ["viewer@a", "viewer@b"] },
     undefined,
   ];
   for (const step of steps) assert.equal(put(step), "changed");
-  assert.deepEqual(cluster.records("access").map(({ action, namespace, change }) => [action, namespace, change !== undefined]), [
-    ["user.create", "a", true], ["user.password", "a", false], ["user.code", "a", false], ["user.logout", "a", false],
-    ["user.update", undefined, true], ["user.delete", undefined, true],
-  ]);
+  assert.deepEqual(
+    cluster.records("access").map(({ action, namespace, change }) => [action, namespace, change !== undefined]),
+    [
+      ["user.create", "a", true],
+      ["user.password", "a", false],
+      ["user.code", "a", false],
+      ["user.logout", "a", false],
+      ["user.update", undefined, true],
+      ["user.delete", undefined, true],
+    ],
+  );
 });
 
 test("a key that expires between the judgement and its entry lends no rights", () => {

@@ -14,20 +14,16 @@ import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { runsOf } from "../../src/jobs/views/demand.ts";
 import { queuesIn } from "../../src/jobs/views/queues.ts";
 import { executionWaitsFor, jobWaitsFor } from "../../src/jobs/views/waiting.ts";
-import { planChange } from "../../src/planner/changes.ts";
-import type { Plannable } from "../../src/planner/changes.ts";
+import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { overdueNotices } from "../../src/planner/overdue.ts";
-import { Planner } from "../../src/planner/planner.ts";
-import type { Planned } from "../../src/planner/planner.ts";
+import { Planner, type Planned } from "../../src/planner/planner.ts";
 import { CalendarRefresh } from "../../src/planner/refresh.ts";
 import { agedRows } from "../../src/planner/retention.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
-import { realSystem } from "../../src/system.ts";
-import type { System } from "../../src/system.ts";
+import { realSystem, type System } from "../../src/system.ts";
 import { MemoryHistory } from "../../src/testing/memory.ts";
 import { entryOf, HOUR, Machine, NOON } from "../jobs/machine.ts";
-import { pick, seeded } from "../schedule/random.ts";
-import type { Random } from "../schedule/random.ts";
+import { pick, seeded, type Random } from "../schedule/random.ts";
 import { Changes, nodeIds, queueNames, usedIn } from "./churnchanges.ts";
 
 type Entry = { readonly data: Uint8Array; readonly planned: Planned | undefined; readonly hasStep: boolean };
@@ -101,14 +97,26 @@ export class Churn {
     const { state, wheel, cold } = this.machine;
     const book = new ScheduleBook(state);
     const sinceMs = this.nowMs;
-    const planner = new Planner(state, wheel, book, sinceMs, () => true, () => 0.5, () => sinceMs);
+    const planner = new Planner(
+      state,
+      wheel,
+      book,
+      sinceMs,
+      () => true,
+      () => 0.5,
+      () => sinceMs,
+    );
     const runner = new OperationRunner({ state, cold }, book, this.system, assert.ifError);
     return { planner, runner, refresh: new CalendarRefresh(state, book), book, sinceMs };
   }
 
   /** Puts an entry together in the order that the real leader uses. One in twenty is refused by the log. */
   private propose(own: readonly Command[], asked: readonly Plannable[], results: Uint8Array | undefined, budget: number): void {
-    const { state, nowMs, leader: { planner, runner, refresh, book, sinceMs } } = this;
+    const {
+      state,
+      nowMs,
+      leader: { planner, runner, refresh, book, sinceMs },
+    } = this;
     while (this.machine.wheel.advance(nowMs));
     const commands: Command[] = results === undefined ? [...own] : [{ kind: "results", items: results }, ...own];
     if (state.links.tellings.size > 0) commands.push({ kind: "tell" });
@@ -156,7 +164,11 @@ export class Churn {
   }
 
   private restore(): void {
-    const { random, nowMs, state: { tokenCounter } } = this;
+    const {
+      random,
+      nowMs,
+      state: { tokenCounter },
+    } = this;
     const how = { reason: pick(random, ["restore", "forced"] as const), catchUp: random(2) === 0 };
     this.apply(entryOf([{ kind: "restored", ...how, clusterId: "heir", atMs: nowMs, tokenFloor: tokenCounter }], nowMs));
     this.openAll();
@@ -211,7 +223,11 @@ export class Churn {
   }
 
   private async query(): Promise<void> {
-    const { queries, nowMs, witness: { state } } = this;
+    const {
+      queries,
+      nowMs,
+      witness: { state },
+    } = this;
     for (const job of usedIn(state.jobs.pool)) jobWaitsFor(state, job);
     for (const slot of usedIn(state.live.pool)) executionWaitsFor(state, slot);
     const jobId = this.changes.jobId();
@@ -237,7 +253,8 @@ export class Churn {
     const offer = JSON.stringify({ cpuMilli: 4_000, memoryMib: 1_024 });
     const nodes = nodeIds.flatMap((node): Command[] => [
       { kind: "nodeUp", node, incarnation: ++this.incarnation, slots: 8, tags: ["gpu"], held: [] },
-      put(settingNames.offer(node), offer), put(settingNames.nodeHalt(node), ""),
+      put(settingNames.offer(node), offer),
+      put(settingNames.nodeHalt(node), ""),
     ]);
     const queues = queueNames.flatMap((name) => [put(settingNames.queue(name), ""), put(settingNames.queueHalt(name), "")]);
     this.apply(entryOf([...nodes, ...queues, put(settingNames.halt, "")], this.nowMs));
@@ -268,7 +285,10 @@ function countersOf({ groups, nodes, jobs, live, classes }: State): unknown {
   const byName = (all: Iterable<{ name: string; running: number; classes: number }>): string[] =>
     [...all].map(({ name, running, classes: count }) => `${name} ${running} ${count}`).sort();
   return {
-    keys: byName(groups.keys.values()), queues: byName(groups.queues.values()), classes: classes.size, live: [...live.counts].slice(1),
+    keys: byName(groups.keys.values()),
+    queues: byName(groups.queues.values()),
+    classes: classes.size,
+    live: [...live.counts].slice(1),
     nodes: nodes.rows.map(({ running, cpuMilli, memoryMib }) => [running, cpuMilli, memoryMib]),
     jobs: usedIn(jobs.pool).map((job) => [jobs.running[job], jobs.liveCount[job]]),
   };

@@ -4,16 +4,14 @@
 import { executionId } from "../../src/base/token.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { alertEvents, keyIn } from "../../src/definition/spec.ts";
-import type { ClassSpec, JobSpec, ScheduleSpec, WhenSpec } from "../../src/definition/spec.ts";
+import { alertEvents, keyIn, type ClassSpec, type JobSpec, type ScheduleSpec, type WhenSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { NumberPool } from "../../src/jobs/tables/numberpool.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
 import { at, spec } from "../jobs/machine.ts";
-import { pick } from "../schedule/random.ts";
-import type { Random } from "../schedule/random.ts";
+import { pick, type Random } from "../schedule/random.ts";
 
 export const nodeIds = ["a", "b", "c"];
 export const queueNames = ["default", "mail", "reports"];

@@ -11,8 +11,7 @@ import { at, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { pick } from "../sim/chaingraph.ts";
 import { waitersIn } from "../sim/turns.ts";
 import { sized } from "../support/depth.ts";
-import { cpu, Crowd } from "./crowd.ts";
-import type { CrowdNode, Stream } from "./crowd.ts";
+import { cpu, Crowd, type CrowdNode, type Stream } from "./crowd.ts";
 
 const MINUTE = 60 * SECOND;
 const key = (maxConcurrent: number): Partial<ClassSpec> => ({ concurrencyKey: "default/db", maxConcurrent });
@@ -48,7 +47,10 @@ test("with one key, of 21 starts 16 are of high priority, 4 of medium and 1 of l
   const crowd = crowdOf([{ slots: 20 }], Object.fromEntries(streams));
   crowd.starts.length = 0;
   while (crowd.starts.length < 210) crowd.step();
-  assert.deepEqual(streams.map(([name]) => crowd.startsOf(name).length), [160, 40, 10]);
+  assert.deepEqual(
+    streams.map(([name]) => crowd.startsOf(name).length),
+    [160, 40, 10],
+  );
 });
 
 test("a low-priority run gets its key even if other runs use up the turns of its priority", () => {
@@ -84,7 +86,10 @@ test("room is kept on one node for a job that needs all of it, and the others go
 });
 
 test("a job that needs a whole node moves on from one that a long run holds", () => {
-  const crowd = new Crowd([{ slots: 20, tags: ["a"] }, { slots: 20, tags: ["b"] }]);
+  const crowd = new Crowd([
+    { slots: 20, tags: ["a"] },
+    { slots: 20, tags: ["b"] },
+  ]);
   crowd.addOne("long", { ...cpu(0.5), placement: { tags: ["a"], mode: "all" } }, 60 * MINUTE);
   crowd.add("small", busy({ ...cpu(1), placement: { tags: ["b"], mode: "all" } }));
   crowd.pass(5 * SECOND);
@@ -97,7 +102,10 @@ test("small runs get their turns beside a backlog of large ones", () => {
   crowd.add("small", busy({ ...cpu(1), queue: "other" }));
   crowd.pass(3 * MINUTE);
   const counts = ["large", "small"].map((name) => crowd.startsOf(name).length);
-  assert.ok(counts.every((count) => count >= 6), counts.join());
+  assert.ok(
+    counts.every((count) => count >= 6),
+    counts.join(),
+  );
 });
 
 test("a job that needs a busy key and a whole busy node gets both, however long their runs take", () => {
@@ -114,7 +122,10 @@ test("a job that waits an hour for its node lets its key go after ten seconds", 
   crowd.addOne("both", { ...key(1), ...cpu(4) });
   crowd.pass(5 * MINUTE);
   const times = [...crowd.startsOf("many").map(({ atMs }) => atMs), crowd.machine.clockMs];
-  const gaps = times.slice(1).map((atMs, i) => atMs - (times[i] as number)).filter((gapMs) => gapMs > 4 * SECOND);
+  const gaps = times
+    .slice(1)
+    .map((atMs, i) => atMs - (times[i] as number))
+    .filter((gapMs) => gapMs > 4 * SECOND);
   assert.ok(gaps.length <= 1 && gaps.every((gapMs) => gapMs < 15 * SECOND), gaps.join());
 });
 
@@ -178,7 +189,10 @@ test("a younger run of the same size doesn't hide the run that has claimed the n
   crowd.add("younger", { ...busy({ ...cpu(4), ...key(1) }, 1), total: 1, isTriggered: true });
   crowd.add("small", busy(cpu(1)));
   crowd.pass(2 * MINUTE);
-  assert.deepEqual(["older", "younger"].map((name) => crowd.startsOf(name).length), [1, 1]);
+  assert.deepEqual(
+    ["older", "younger"].map((name) => crowd.startsOf(name).length),
+    [1, 1],
+  );
 });
 
 test("a run lets its key go while an older run keeps the node from it", () => {
@@ -201,7 +215,10 @@ test("a stream of triggers doesn't keep a due time out of a limited queue", () =
   assert.ok(Number.isFinite(waitedMs) && others.length <= 5, `${others.length} went first`);
 });
 
-for (const [what, policy] of [["key", key(1)], ["queue", { queue: "one" }]] as const) {
+for (const [what, policy] of [
+  ["key", key(1)],
+  ["queue", { queue: "one" }],
+] as const) {
   test(`cancel_running stops a run that holds the last place of its ${what}`, () => {
     const crowd = new Crowd([{ slots: 20 }]);
     const { machine } = crowd;
@@ -222,7 +239,10 @@ test("a long chain doesn't keep the only slot from others", () => {
   leader.settle();
   const results = machine.resultsOf([machine.only("link.0")], "completed");
   leader.apply(leader.plan(results), results);
-  assert.deepEqual(["other", "link.1"].map((jobId) => machine.liveOf(jobId).length), [1, 0]);
+  assert.deepEqual(
+    ["other", "link.1"].map((jobId) => machine.liveOf(jobId).length),
+    [1, 0],
+  );
 });
 
 const MIXES = Number(process.env["PAWL_TEST_MIXES"] ?? sized(4, 12));

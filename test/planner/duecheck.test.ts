@@ -15,8 +15,13 @@ import { Leader } from "./leader.ts";
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const DAY = 24 * HOUR;
 
-const daily = (zone: string, hour = 2): ScheduleSpec =>
-  ({ kind: "cron", expression: `0 ${hour} * * *`, timezone: zone, gap: "run_at_gap_end", overlap: "first" });
+const daily = (zone: string, hour = 2): ScheduleSpec => ({
+  kind: "cron",
+  expression: `0 ${hour} * * *`,
+  timezone: zone,
+  gap: "run_at_gap_end",
+  overlap: "first",
+});
 
 /** As a leader has it to whom the schedule of job a means `of`: its text stays, what its zone is changes. */
 function bookOf(machine: Machine, of: ScheduleSpec): ScheduleBook {

@@ -18,8 +18,15 @@ function handed({ machine }: Bench): unknown {
   const slot = machine.only("a");
   const definition = findDefinition(state, machine.job("a"), state.live.version[slot] as number);
   const writer = new DetailsWriter(1);
-  writer.add(definition, startAbout(state, slot, definition, () => undefined));
-  return detailsOf(withOpenSecrets(writer.take("x"), () => undefined), 0, 1)?.inputs;
+  writer.add(
+    definition,
+    startAbout(state, slot, definition, () => undefined),
+  );
+  return detailsOf(
+    withOpenSecrets(writer.take("x"), () => undefined),
+    0,
+    1,
+  )?.inputs;
 }
 
 test("a scheduled run gets the defaults, and stores nothing", () => {
@@ -56,7 +63,10 @@ test("a dead letter that outlives the history is redriven with its values", () =
   for (let redrives = 0; redrives < 2; redrives++) {
     bench.leader.settle();
     machine.result(machine.only("a"), "failed");
-    machine.entry([{ kind: "dropHistory", beforeDay: 1_000_000 }, { kind: "forget", keys: machine.cold.under("about/") }]);
+    machine.entry([
+      { kind: "dropHistory", beforeDay: 1_000_000 },
+      { kind: "forget", keys: machine.cold.under("about/") },
+    ]);
     assert.deepEqual(machine.cold.under("about/"), []);
     assert.equal(bench.ask({ kind: "redrive", jobId: "a" }), "redriven");
     assert.deepEqual(handed(bench), { month: "11", region: "eu" });
@@ -90,5 +100,8 @@ test("triggering allows values; declaring inputs of a command needs shell:write,
   assert.deepEqual(specOf(definitionOf(state, bench.machine.job("a"))).inputs, inputs);
   const audited = cold.under("audit/work/").map((key) => JSON.parse(Buffer.from(cold.get(key) ?? []).toString()) as { change?: object });
   const changes = [{ inputs: [null, { month: "11" }] }, { skip: [null, "next"], reason: [null, "r"] }, undefined];
-  assert.deepEqual(audited.map(({ change }) => change), changes);
+  assert.deepEqual(
+    audited.map(({ change }) => change),
+    changes,
+  );
 });

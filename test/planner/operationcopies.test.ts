@@ -50,7 +50,10 @@ function playing(): Play {
   play.add("j", spec(hourly));
   play.ask({ kind: "cancel", jobId: "gone", running: "leave" });
   play.ask({ kind: "update", jobId: "j", patch: { class: { everyNode: true } } });
-  assert.deepEqual(["j@a", "j", "j@b"].map((jobId) => play.machine.job(jobId)), [1, 2, 3]);
+  assert.deepEqual(
+    ["j@a", "j", "j@b"].map((jobId) => play.machine.job(jobId)),
+    [1, 2, 3],
+  );
   return play;
 }
 

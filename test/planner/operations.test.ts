@@ -19,8 +19,7 @@ import type { Change, DueTimesView } from "../../src/jobs/views.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
-import { planChange } from "../../src/planner/changes.ts";
-import type { Plannable } from "../../src/planner/changes.ts";
+import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
@@ -36,7 +35,10 @@ class Cluster {
   elected(): OperationRunner {
     const { state, cold } = this.machine;
     const page = async ({ gt = "", lt = "", limit }: { gt?: string; lt?: string; limit: number }): Promise<[string, Uint8Array][]> => {
-      const keys = [...cold.rows.keys()].filter((key) => key > gt && key < lt).sort().slice(0, limit);
+      const keys = [...cold.rows.keys()]
+        .filter((key) => key > gt && key < lt)
+        .sort()
+        .slice(0, limit);
       return keys.map((key) => [key, cold.rows.get(key) as Uint8Array]);
     };
     const failed = (error: unknown): never => assert.fail(String(error));
@@ -166,9 +168,10 @@ test("a job that changes between the look and the step is changed once, too; one
   const { done, refused } = await cluster.finish(number);
   assert.deepEqual([done, refused], [98, 0]);
   const { state } = cluster.machine;
-  assert.deepEqual(["late-1", "late-2", "late-3", "job-50"].map((id) => state.jobs.has(findJob(state, id), jobFlags.paused)), [
-    false, false, false, true,
-  ]);
+  assert.deepEqual(
+    ["late-1", "late-2", "late-3", "job-50"].map((id) => state.jobs.has(findJob(state, id), jobFlags.paused)),
+    [false, false, false, true],
+  );
 });
 
 test("a due time that has passed has its record before its job is paused; a resumed job is due next as its schedule says", async () => {
@@ -316,7 +319,10 @@ test("a backfill runs each due time once that has no completed or live execution
   const all = (await cluster.missing("job-1", NOON - 3 * HOUR, Number.MAX_SAFE_INTEGER, true)).times;
   assert.deepEqual(all, hours(-3, -2, -1, 0, 1, 2, 3, 4, 5));
   const { times } = await cluster.missing("job-1", NOON - 3 * HOUR, cluster.machine.clockMs);
-  assert.deepEqual(times, all.filter((each) => !ranAlready.has(each)));
+  assert.deepEqual(
+    times,
+    all.filter((each) => !ranAlready.has(each)),
+  );
   assert.ok(ranAlready.size > 0);
   const number = await cluster.backfill("job-1", NOON - 3 * HOUR, cluster.machine.clockMs);
   await assert.rejects(cluster.backfill("job-1", NOON, cluster.machine.clockMs), /already backfilling job-1/);

@@ -62,5 +62,8 @@ test("an overdue job's event names its owner", () => {
   machine.entry(noticesOf(machine));
   machine.clockMs += 2 * MINUTE;
   machine.entry(noticesOf(machine));
-  assert.deepEqual(machine.state.alerts.rows.get(machine.job("page-me"))?.events.map(({ owner }) => owner), ["data"]);
+  assert.deepEqual(
+    machine.state.alerts.rows.get(machine.job("page-me"))?.events.map(({ owner }) => owner),
+    ["data"],
+  );
 });

@@ -18,7 +18,8 @@ const DAY = 24 * HOUR;
 const DAYS = 12;
 
 const fourADay: AnySpec = {
-  kind: "any", calendar: { name: "off", onHoliday: "skip" },
+  kind: "any",
+  calendar: { name: "off", onHoliday: "skip" },
   of: [{ kind: "cron", expression: "0 0,6,12,18 * * *", timezone: "UTC", gap: "run_at_gap_end", overlap: "first" }],
 };
 const dateOf = (atMs: number): string => new Date(atMs).toISOString().slice(0, 10);
@@ -72,7 +73,10 @@ test("each due time is judged by the calendar that was in force, whoever led and
     }
     refresh(machine, book);
     leader.settle();
-    const ran = machine.liveOf("a").map((slot) => machine.state.live.scheduledAtMs[slot] as number).sort((a, b) => a - b);
+    const ran = machine
+      .liveOf("a")
+      .map((slot) => machine.state.live.scheduledAtMs[slot] as number)
+      .sort((a, b) => a - b);
     const shown = (times: readonly number[]): string[] => times.map((atMs) => new Date(atMs).toISOString().slice(5, 13));
     assert.ok(edits > 0);
     assert.deepEqual(shown(ran), shown(expected), `round ${round}`);

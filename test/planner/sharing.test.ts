@@ -6,11 +6,9 @@ import type { ClassSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
-import { planChange } from "../../src/planner/changes.ts";
-import type { Plannable } from "../../src/planner/changes.ts";
+import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { firstDue, ScheduleBook } from "../../src/planner/schedulebook.ts";
-import { at, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
-import type { UpOptions } from "../jobs/machine.ts";
+import { at, Machine, NOON, SECOND, spec, type UpOptions } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 
 const MINUTE = 60 * SECOND;
@@ -169,7 +167,13 @@ test("max_concurrent: two run, each other one waits for its turn and none is ski
   play.pass(35 * SECOND);
   assert.deepEqual(play.dueOf("a"), [0, 10]);
   play.complete("a");
-  assert.deepEqual([play.dueOf("a"), play.records], [[20, 30], ["completed 0", "completed 10"]]);
+  assert.deepEqual(
+    [play.dueOf("a"), play.records],
+    [
+      [20, 30],
+      ["completed 0", "completed 10"],
+    ],
+  );
 });
 
 test("a concurrency key holds over jobs, who waits for it is next in due order, and a changed key takes along what runs", () => {
@@ -178,10 +182,16 @@ test("a concurrency key holds over jobs, who waits for it is next in due order, 
   for (const [i, jobId] of ["b", "c", "a"].entries()) play.add(jobId, at(NOON + 1 + i), keyed);
   play.add("free", at(NOON + 9), {});
   play.pass(SECOND);
-  assert.deepEqual(play.started.map(({ jobId }) => jobId), ["b", "free"]);
+  assert.deepEqual(
+    play.started.map(({ jobId }) => jobId),
+    ["b", "free"],
+  );
   play.complete("b");
   play.complete("c");
-  assert.deepEqual(play.started.map(({ jobId }) => jobId), ["b", "free", "c", "a"]);
+  assert.deepEqual(
+    play.started.map(({ jobId }) => jobId),
+    ["b", "free", "c", "a"],
+  );
   const { groups } = play.machine.state;
   assert.equal(groups.keys.get("default/c7")?.running, 1);
   play.complete("a");
@@ -311,7 +321,13 @@ test("H1f: what waits while its job is changed runs as it was meant, after what 
     assert.equal(machine.restarted().state.jobs.running[machine.job("a")], state.jobs.running[machine.job("a")], "also after a restart");
     leader.pass(SECOND);
     play.complete("a");
-    const expected = overlap === "queue" ? [[0, 20], ["skipped 10", "completed 0"]] : [[0], ["skipped 10", "skipped 20", "completed 0"]];
+    const expected =
+      overlap === "queue"
+        ? [
+            [0, 20],
+            ["skipped 10", "completed 0"],
+          ]
+        : [[0], ["skipped 10", "skipped 20", "completed 0"]];
     assert.deepEqual([play.dueOf("a"), play.records], expected);
   }
 });
@@ -369,14 +385,20 @@ test("H12: what runs an older definition takes what that says: it is not asked f
   const asked = { large: 5_000, small: 600, second: 600 };
   for (const [jobId, memoryMib] of Object.entries(asked)) play.add(jobId, at(NOON + 1), needs(memoryMib));
   play.pass(2 * SECOND);
-  assert.deepEqual(play.started.map(({ jobId }) => jobId), ["small"]);
+  assert.deepEqual(
+    play.started.map(({ jobId }) => jobId),
+    ["small"],
+  );
   change(play, { kind: "update", jobId: "large", patch: { class: needs(100) } });
   change(play, { kind: "update", jobId: "second", patch: { class: needs(5_000) } });
   assert.equal(leader.settle(20), 0, "there is nothing to propose");
   play.add("other", at(machine.clockMs + 1), needs(100));
   play.pass(SECOND);
   play.complete("small");
-  assert.deepEqual(play.started.map(({ jobId }) => jobId), ["small", "other", "second"]);
+  assert.deepEqual(
+    play.started.map(({ jobId }) => jobId),
+    ["small", "other", "second"],
+  );
 });
 
 test("H17e: a priority of which nothing could start saves nothing up", () => {
@@ -482,5 +504,8 @@ test("due order holds though who stood first somewhere is due later now", () => 
   change(play, { kind: "update", jobId: "moved", patch: { schedule: at(machine.clockMs + MINUTE) } });
   play.started.length = 0;
   for (let i = 0; i < 3; i++) play.end(running(play));
-  assert.deepEqual(play.started.map(({ jobId }) => jobId), ["moved", "a0", "early"]);
+  assert.deepEqual(
+    play.started.map(({ jobId }) => jobId),
+    ["moved", "a0", "early"],
+  );
 });

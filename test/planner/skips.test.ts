@@ -95,7 +95,11 @@ for (const schedule of [tenMinutes, every(10)]) {
       bench.backAt(55);
       bench.complete("a");
       assert.equal(bench.dueOf("a"), 60);
-      return bench.records().map((text) => text.replace(/:.*/, "")).toSorted().join(", ");
+      return bench
+        .records()
+        .map((text) => text.replace(/:.*/, ""))
+        .toSorted()
+        .join(", ");
     };
     assert.equal(after("fire_once", [30]), "10-20 missed, 30 skipped, 40 missed, 50 completed");
     assert.equal(after("fire_once", [40, 50]), "10-20 missed, 30 completed, 40 skipped, 50 skipped");
@@ -142,7 +146,10 @@ test("a skip is recorded on time while the cluster is paused, and is never overd
   bench.ask({ kind: "set", name: settingNames.halt, value: { by: "x", atMs: NOON, reason: "" }, what: "pause" });
   bench.skip("a");
   const notices = [...overdueNotices(bench.machine.state, minute(12))];
-  assert.deepEqual(notices.flatMap((each) => (each?.kind === "notice" ? [each.events] : [])), [[]]);
+  assert.deepEqual(
+    notices.flatMap((each) => (each?.kind === "notice" ? [each.events] : [])),
+    [[]],
+  );
   bench.at(10);
   assert.deepEqual(bench.records(), ["10 skipped: by admin"]);
 });
@@ -173,9 +180,14 @@ test("jobs after a skipped run don't run, a limit of runs doesn't count it, and 
 test("skips, inputs and after_end wait until every member knows them", () => {
   const schedule = { ...every(1), afterEnd: true } as const;
   const changes = [
-    { kind: "skip", jobId: "a" }, { kind: "trigger", jobId: "a", inputs: { month: "11" } },
-    { kind: "update", jobId: "a", patch: { schedule } }, { kind: "update", jobId: "a", patch: { inputs: { month: "" } } },
+    { kind: "skip", jobId: "a" },
+    { kind: "trigger", jobId: "a", inputs: { month: "11" } },
+    { kind: "update", jobId: "a", patch: { schedule } },
+    { kind: "update", jobId: "a", patch: { inputs: { month: "" } } },
   ] as const;
-  assert.deepEqual(changes.map((change) => upgradePending(2, change)?.field), ["skip", "inputs", "schedule.after_end", "inputs"]);
+  assert.deepEqual(
+    changes.map((change) => upgradePending(2, change)?.field),
+    ["skip", "inputs", "schedule.after_end", "inputs"],
+  );
   assert.equal(upgradePending(2, { kind: "trigger", jobId: "a" }), undefined);
 });

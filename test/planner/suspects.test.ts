@@ -59,7 +59,12 @@ class Crashes extends Leader {
   }
 }
 
-const cases = [[1, 4, 1, 3], [1, 10, 2, 8], [1, limits.slotsMax, 1, 40], [3, 4, 2, 20]] as const;
+const cases = [
+  [1, 4, 1, 3],
+  [1, 10, 2, 8],
+  [1, limits.slotsMax, 1, 40],
+  [3, 4, 2, 20],
+] as const;
 for (const [workers, slots, culprits, healthy] of cases) {
   for (const changesLeader of [false, true]) {
     const name = `${workers} × ${slots} slots, ${culprits} of ${culprits + healthy} jobs crash${changesLeader ? ", leaders change" : ""}`;

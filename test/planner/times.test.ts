@@ -53,7 +53,11 @@ test("jobs share a schedule, each is always the same time later, and all end aft
   const dueAt = played(leader, 60 * MINUTE);
   for (const jobId of jobIds) {
     const delayMs = delayOf(hashText(jobId), 5 * MINUTE);
-    assert.deepEqual(dueAt.get(jobId), [10, 20, 30].map((minute) => NOON + minute * MINUTE + delayMs), jobId);
+    assert.deepEqual(
+      dueAt.get(jobId),
+      [10, 20, 30].map((minute) => NOON + minute * MINUTE + delayMs),
+      jobId,
+    );
     assert.equal(leader.machine.job(jobId), 0, "it has ended");
   }
   assert.equal(state.schedules.size, 0);

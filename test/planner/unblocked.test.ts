@@ -27,7 +27,10 @@ function chain(): Leader {
 test("each link of a chain starts with the result of the one before", () => {
   const leader = chain();
   const { machine } = leader;
-  for (const [before, next] of [["a", "b"], ["b", "c"]] as const) {
+  for (const [before, next] of [
+    ["a", "b"],
+    ["b", "c"],
+  ] as const) {
     const results = machine.resultsOf([machine.only(before)], "completed");
     leader.apply(leader.plan(results), results);
     assert.equal(machine.stateOf(machine.only(next)), "running", next);
@@ -35,7 +38,10 @@ test("each link of a chain starts with the result of the one before", () => {
   const results = machine.resultsOf([machine.only("c")], "completed");
   leader.apply(leader.plan(results), results);
   assert.equal(machine.state.jobs.pool.count, 0);
-  assert.deepEqual(machine.history.map(({ how }) => how), ["completed", "completed", "completed"]);
+  assert.deepEqual(
+    machine.history.map(({ how }) => how),
+    ["completed", "completed", "completed"],
+  );
 });
 
 test("where the entry is lost, or the job was paused meanwhile, nothing starts twice or not at all", () => {

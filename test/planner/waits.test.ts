@@ -24,36 +24,47 @@ type Case = {
 const cases: readonly Case[] = [
   { reason: "slot", text: "no free slot: 1 of 1 are in use", isBeside: true, slots: 1 },
   {
-    reason: "key", text: "waits for its concurrency key customer-7: 1 running with it, and this job starts only while none is",
-    own: { concurrencyKey: "default/customer-7" }, isBeside: true,
+    reason: "key",
+    text: "waits for its concurrency key customer-7: 1 running with it, and this job starts only while none is",
+    own: { concurrencyKey: "default/customer-7" },
+    isBeside: true,
   },
   {
-    reason: "queue", text: "its queue etl is full: 1 of 1 running", own: { queue: "etl" }, isBeside: true,
+    reason: "queue",
+    text: "its queue etl is full: 1 of 1 running",
+    own: { queue: "etl" },
+    isBeside: true,
     set: [settingNames.queue("etl"), { weight: 1, maxConcurrent: 1 }],
   },
   {
-    reason: "rate", text: "its queue etl is rate limited to 1 per 60 s: next start at 2026-11-21T12:01:01.000Z",
-    own: { queue: "etl" }, isBeside: true,
+    reason: "rate",
+    text: "its queue etl is rate limited to 1 per 60 s: next start at 2026-11-21T12:01:01.000Z",
+    own: { queue: "etl" },
+    isBeside: true,
     set: [settingNames.queue("etl"), { weight: 1, rate: { count: 1, perMs: 60_000, burst: 0 } }],
   },
   {
-    reason: "paused", text: "its queue etl is paused by alice: a backup", own: { queue: "etl" },
+    reason: "paused",
+    text: "its queue etl is paused by alice: a backup",
+    own: { queue: "etl" },
     set: [settingNames.queueHalt("etl"), halt],
   },
   { reason: "paused", text: "the cluster is paused by alice: a backup", set: [settingNames.halt, halt] },
   { reason: "placement", text: "no node has the tag gpu", own: { placement: { tags: ["gpu"], mode: "all" } } },
   {
-    reason: "placement", text: "no node has 64 CPUs; the most any node has is 4 CPUs and 1000 MiB",
-    own: { resources: { cpuMilli: 64_000, memoryMib: 0 } }, set: [settingNames.offer("a"), { cpuMilli: 4_000, memoryMib: 1_000 }],
-  },
-  {
-    reason: "slot", text: "no node has 3 CPUs free right now", own: { resources: { cpuMilli: 3_000, memoryMib: 0 } }, isBeside: true,
+    reason: "placement",
+    text: "no node has 64 CPUs; the most any node has is 4 CPUs and 1000 MiB",
+    own: { resources: { cpuMilli: 64_000, memoryMib: 0 } },
     set: [settingNames.offer("a"), { cpuMilli: 4_000, memoryMib: 1_000 }],
   },
   {
-    reason: "placement", text: "a could run it, but is drained: `pawl node resume` undoes that",
-    set: [settingNames.nodeHalt("a"), halt],
+    reason: "slot",
+    text: "no node has 3 CPUs free right now",
+    own: { resources: { cpuMilli: 3_000, memoryMib: 0 } },
+    isBeside: true,
+    set: [settingNames.offer("a"), { cpuMilli: 4_000, memoryMib: 1_000 }],
   },
+  { reason: "placement", text: "a could run it, but is drained: `pawl node resume` undoes that", set: [settingNames.nodeHalt("a"), halt] },
 ];
 
 function leaderOf(): Leader {

@@ -4,11 +4,9 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { sized } from "../support/depth.ts";
-import { layOut, Pawl, program, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { layOut, Pawl, program, until, type RealNode } from "../support/processes.ts";
 import { after, Project, yearly } from "./project.ts";
 
 const SETTINGS = `# What the jobs need.
@@ -60,14 +58,17 @@ async function everyKind(project: Project): Promise<void> {
 }
 
 async function allProblems(project: Project): Promise<void> {
-  project.write("jobs.yaml", `- {job_id: tagged, job_type: noop, schedule: {every: often}, description: !vault x}
+  project.write(
+    "jobs.yaml",
+    `- {job_id: tagged, job_type: noop, schedule: {every: often}, description: !vault x}
 - {job_id: mixed, job_type: noop, timout: 5m, schedule: {cron: "61 * * * *"}}
 - {job_id: typed, job_type: shel, schedule: {every: 1h}}
 - {job_id: fine, job_type: noop, schedule: {every: 1h}}
 - 7
 ---
 a: &a {b: *a}
-`);
+`,
+  );
   const imported = await project.pawl("job", "import", join(project.path, "jobs.yaml"));
   assert.equal(imported.code, 2);
   for (const said of [await project.apply(2, "--yes"), imported.stderr]) {
@@ -146,7 +147,12 @@ async function oneShotsAndSecrets(project: Project): Promise<void> {
   const payload = { url: "http://127.0.0.1:1/", headers: { authorization: { $secret: "stripe" } } };
   project.has({ job_id: "migrate", job_type: "noop", schedule_time: "2040-01-01T00:00:00Z" }, yearly("pay", { job_type: "http", payload }));
   assert.match(await project.apply(1, "--yes"), /job pay: payload: there is no secret stripe/);
-  await until("the cluster has its key", 30_000, () => client.secrets.set("stripe", "only-for-this-test").then(() => true, () => false));
+  await until("the cluster has its key", 30_000, () =>
+    client.secrets.set("stripe", "only-for-this-test").then(
+      () => true,
+      () => false,
+    ),
+  );
   assert.match(await project.apply(0, "--yes"), /-\/\+ job migrate/);
   assert.equal((await client.jobs.get("migrate")).status, "scheduled");
 }
@@ -229,7 +235,11 @@ async function kills(project: Project, node: RealNode, t: TestContext): Promise<
 }
 
 test("pawl apply", async (t) => {
-  const { nodes: [node], client, folder } = await layOut(t, ["a"], "[shell]\nenabled = true\n");
+  const {
+    nodes: [node],
+    client,
+    folder,
+  } = await layOut(t, ["a"], "[shell]\nenabled = true\n");
   assert.ok(node);
   node.start();
   await node.ready();

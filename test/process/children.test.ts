@@ -5,15 +5,22 @@ import { execFileSync, spawn } from "node:child_process";
 import { hash } from "node:crypto";
 import { once } from "node:events";
 import {
-  chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readdirSync, readlinkSync, statSync, writeFileSync,
+  chmodSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  readlinkSync,
+  statSync,
+  writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Client, NewJob } from "../../src/client/index.ts";
 import { underLoad } from "../support/load.ts";
-import { TOKEN, launcher, layOut, processesNaming, program, root, temporaryFolder, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { TOKEN, launcher, layOut, processesNaming, program, root, temporaryFolder, until, type RealNode } from "../support/processes.ts";
 
 const skip = process.platform !== "linux";
 const isRoot = process.getuid?.() === 0;
@@ -37,7 +44,9 @@ async function withProcess([file = "", ...args]: readonly string[], use: (pid: n
   const fd = openSync(import.meta.filename, "r");
   const unused = Array.from({ length: LEFT_OPEN_FD - 3 }, () => "ignore" as const);
   const child = spawn(file, args, {
-    stdio: ["ignore", "ignore", "inherit", ...unused, fd], env: { PATH: process.env["PATH"], ...env }, ...bounded,
+    stdio: ["ignore", "ignore", "inherit", ...unused, fd],
+    env: { PATH: process.env["PATH"], ...env },
+    ...bounded,
   });
   closeSync(fd);
   const ended = once(child, "exit");
@@ -64,7 +73,12 @@ async function outputOf(client: Client, job: NewJob): Promise<string> {
     return (await client.executions.page({ job_id })).items.find(({ status }) => status === "completed");
   });
   return until("its output is there", 20_000, async () => {
-    return (await client.executions.logs(execution_id ?? "")).map(({ text }) => text).join("").trim() || undefined;
+    return (
+      (await client.executions.logs(execution_id ?? ""))
+        .map(({ text }) => text)
+        .join("")
+        .trim() || undefined
+    );
   });
 }
 
@@ -119,21 +133,32 @@ test("a worker passes on nothing that its starter left open; a node's files are 
   node.start();
   await node.ready();
   const worker = ["worker", "--join", node.api, "--token-file", join(folder, "admin.token"), "--shell", ...plugins];
-  await withProcess([...program, ...worker], async (pid) => {
-    await until("the worker has joined", 60_000, async () => JSON.stringify(await client.nodes.list()).includes('"list"'));
-    await assertStreamsOnly(client);
-    const guardians = processesNaming(join(folder, "pawl-worker-"));
-    assertNotPassedOn(pid, guardians);
-  }, { TMPDIR: folder });
-  assert.deepEqual(readdirSync(node.dataDir).filter((name) => (statSync(join(node.dataDir, name)).mode & 0o077) !== 0), []);
+  await withProcess(
+    [...program, ...worker],
+    async (pid) => {
+      await until("the worker has joined", 60_000, async () => JSON.stringify(await client.nodes.list()).includes('"list"'));
+      await assertStreamsOnly(client);
+      const guardians = processesNaming(join(folder, "pawl-worker-"));
+      assertNotPassedOn(pid, guardians);
+    },
+    { TMPDIR: folder },
+  );
+  assert.deepEqual(
+    readdirSync(node.dataDir).filter((name) => (statSync(join(node.dataDir, name)).mode & 0o077) !== 0),
+    [],
+  );
 });
 
 test("the nodes of `pawl dev` get nothing that its starter left open", { skip }, async (t) => {
   const home = temporaryFolder(t);
-  await withProcess([...program, "dev", "--nodes", "1"], async (pid) => {
-    await until("it is ready", 60_000, () => existsSync(join(home, ".pawl", "dev.json")));
-    assertNotPassedOn(pid, processesNaming(home));
-  }, { HOME: home, TMPDIR: home });
+  await withProcess(
+    [...program, "dev", "--nodes", "1"],
+    async (pid) => {
+      await until("it is ready", 60_000, () => existsSync(join(home, ".pawl", "dev.json")));
+      assertNotPassedOn(pid, processesNaming(home));
+    },
+    { HOME: home, TMPDIR: home },
+  );
 });
 
 test("a program that embeds a node passes on the descriptors that it lists, and none of the node's", { skip }, (t) => {
@@ -177,21 +202,25 @@ test("a worker's commands run as --shell-user, with results and checkpoints, and
   chmodSync(token, 0o600);
   const worker = [...program, "worker", "--join", node.api, "--token-file", token];
   assert.throws(() => execFileSync(worker[0] ?? "", [...worker.slice(1), "--shell-user", "root"], bounded), /user root has full access/);
-  await withProcess([...asService, ...worker], async (pid) => {
-    await until("the worker has joined", 60_000, async () => JSON.stringify(await client.nodes.list()).includes('"shell"'));
-    const who = `id -un; grep CapEff /proc/self/status; test -r ${token} || echo closed`;
-    assert.match(await outputOf(client, { job_type: "shell", payload: { command: who } }), /^nobody\nCapEff:\s+0+\nclosed$/);
-    const command = "test -s $PAWL_CHECKPOINT || { echo 7 > $PAWL_CHECKPOINT; exit 1; }; tee $PAWL_RESULT < $PAWL_CHECKPOINT";
-    assert.equal(await outputOf(client, { job_id: "twice", job_type: "shell", keep_result: true, payload: { command } }), "7");
-    const [run] = (await client.executions.page({ job_id: "twice" })).items;
-    assert.equal((await client.executions.get(run?.execution_id ?? "")).result, 7);
-    const seconds = `600.${process.pid}`;
-    await client.jobs.submit({ job_type: "shell", payload: { argv: ["sleep", seconds] }, schedule_time: new Date().toISOString() });
-    await until("the command runs", 20_000, () => processesNaming(seconds).length > 0);
-    process.kill(pid, "SIGKILL");
-    await until("the command is gone", 20_000, () => processesNaming(seconds).length === 0);
-    await until("its folders are gone", 20_000, () => !readdirSync(folder).some((name) => /^pawl-(?:worker|results)-/.test(name)));
-  }, { TMPDIR: folder, PAWL_WORKER_SHELL_USER: "nobody" });
+  await withProcess(
+    [...asService, ...worker],
+    async (pid) => {
+      await until("the worker has joined", 60_000, async () => JSON.stringify(await client.nodes.list()).includes('"shell"'));
+      const who = `id -un; grep CapEff /proc/self/status; test -r ${token} || echo closed`;
+      assert.match(await outputOf(client, { job_type: "shell", payload: { command: who } }), /^nobody\nCapEff:\s+0+\nclosed$/);
+      const command = "test -s $PAWL_CHECKPOINT || { echo 7 > $PAWL_CHECKPOINT; exit 1; }; tee $PAWL_RESULT < $PAWL_CHECKPOINT";
+      assert.equal(await outputOf(client, { job_id: "twice", job_type: "shell", keep_result: true, payload: { command } }), "7");
+      const [run] = (await client.executions.page({ job_id: "twice" })).items;
+      assert.equal((await client.executions.get(run?.execution_id ?? "")).result, 7);
+      const seconds = `600.${process.pid}`;
+      await client.jobs.submit({ job_type: "shell", payload: { argv: ["sleep", seconds] }, schedule_time: new Date().toISOString() });
+      await until("the command runs", 20_000, () => processesNaming(seconds).length > 0);
+      process.kill(pid, "SIGKILL");
+      await until("the command is gone", 20_000, () => processesNaming(seconds).length === 0);
+      await until("its folders are gone", 20_000, () => !readdirSync(folder).some((name) => /^pawl-(?:worker|results)-/.test(name)));
+    },
+    { TMPDIR: folder, PAWL_WORKER_SHELL_USER: "nobody" },
+  );
 });
 
 test("without the fork handler, the warning sees that files leak", { skip }, (t) => {
@@ -207,6 +236,12 @@ test("without the fork handler, the warning sees that files leak", { skip }, (t)
 
 test("the committed addons were built from today's source: else run `node bin/native.mjs`", () => {
   const read = (name: string): Buffer => readFileSync(join(root, "src", "base", "native", name));
-  const sums = String(read("SHA256SUMS")).trim().split("\n").map((line) => line.split("  "));
-  assert.deepEqual(sums.map(([, name = ""]) => [hash("sha256", read(name)), name]), sums);
+  const sums = String(read("SHA256SUMS"))
+    .trim()
+    .split("\n")
+    .map((line) => line.split("  "));
+  assert.deepEqual(
+    sums.map(([, name = ""]) => [hash("sha256", read(name)), name]),
+    sums,
+  );
 });

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { realSystem } from "../../src/system.ts";
 import { ranWith } from "../cli/helpers.ts";
-import { layOut, Pawl, TOKEN, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { layOut, Pawl, TOKEN, until, type RealNode } from "../support/processes.ts";
 
 const PATIENCE_MS = 30_000;
 

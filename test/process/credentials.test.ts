@@ -5,8 +5,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Pawl, TOKEN, layOut, ran, until } from "../support/processes.ts";
-import type { RealCluster, RealNode } from "../support/processes.ts";
+import { Pawl, TOKEN, layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 
 type Credential = Readonly<Record<string, string>>;
 type Answer = { readonly status: number; readonly body: Record<string, string>; readonly cookie: Credential };
@@ -70,7 +69,11 @@ class Desk {
     for (const node of this.cluster.nodes) {
       await until(`${node.id} has caught up`, 30_000, async () => (await this.ask(admin, "GET /users", undefined, node)).status === 200);
       const answers = await Promise.all(credentials.map((by) => this.ask(by, "GET /auth/me", undefined, node)));
-      assert.deepEqual(answers.map(({ status, body }) => body["name"] ?? status), credentials.map(() => wanted), node.id);
+      assert.deepEqual(
+        answers.map(({ status, body }) => body["name"] ?? status),
+        credentials.map(() => wanted),
+        node.id,
+      );
     }
   }
 
@@ -89,7 +92,9 @@ class Desk {
   }
 
   async newestRecord(): Promise<string> {
-    const { items: [record] } = await this.cluster.client.audit.page({ book: "access", limit: 1 });
+    const {
+      items: [record],
+    } = await this.cluster.client.audit.page({ book: "access", limit: 1 });
     return [record?.action, record?.principal, record?.via].join(" ").trim();
   }
 
@@ -104,7 +109,12 @@ class Desk {
 async function eachEnds(desk: Desk): Promise<void> {
   const login = await desk.newUser("anna");
   const [own, ci] = [await desk.newToken("laptop", login), await desk.newToken("ci")];
-  const makers = [[login, "anna", " login"], [own, "anna", " token anna:laptop"], [ci, "ci", " token ci"], [admin, "admin", ""]] as const;
+  const makers = [
+    [login, "anna", " login"],
+    [own, "anna", " token anna:laptop"],
+    [ci, "ci", " token ci"],
+    [admin, "admin", ""],
+  ] as const;
   for (const [by, name, via] of makers) {
     const session = await desk.session(by);
     assert.equal(await desk.newestRecord(), `dashboard.code ${name}${via}`);

@@ -4,13 +4,11 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
-import type { TestContext } from "node:test";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Client, Execution } from "../../src/client/index.ts";
 import { underLoad } from "../support/load.ts";
-import { layOut, TOKEN, until } from "../support/processes.ts";
-import type { RealCluster } from "../support/processes.ts";
+import { layOut, TOKEN, until, type RealCluster } from "../support/processes.ts";
 
 const FAN = 3_000;
 const FAILURES = 40;
@@ -96,11 +94,21 @@ test("leaders die between an end and what follows it: each runs once, each failu
     const isOver = found?.size === FAN && [...found.values()].flat().every(({ end_time: at }) => at !== null);
     return isOver ? found : undefined;
   });
-  for (const [jobId, executions] of ended) assert.deepEqual(executions.map(({ status }) => status), ["completed"], jobId);
-  const { items: [first] } = await client.executions.page({ job_id: "first" });
+  for (const [jobId, executions] of ended)
+    assert.deepEqual(
+      executions.map(({ status }) => status),
+      ["completed"],
+      jobId,
+    );
+  const {
+    items: [first],
+  } = await client.executions.page({ job_id: "first" });
   const [one] = ended.get("after-7") as [Execution];
   const { upstream } = await client.executions.get(one.execution_id as string);
-  assert.deepEqual(upstream?.map(({ job_id: id, execution_id: by }) => [id, by]), [["first", first?.execution_id]]);
+  assert.deepEqual(
+    upstream?.map(({ job_id: id, execution_id: by }) => [id, by]),
+    [["first", first?.execution_id]],
+  );
   const count = (): number => [...target.told.values()].reduce((sum, { events, more }) => sum + events.length + more, 0);
   await until("each failure was told", SETTLED_MS, () => count() >= FAILURES);
   assert.equal(count(), FAILURES);

@@ -48,8 +48,13 @@ test("H26: each machine has exactly one run or one missed run for each due time"
   await Promise.all(nodes.map((node) => node.ready()));
   for (const name of workerNames.slice(0, 7)) start(name);
   await client.jobs.submit({
-    job_id: "tick", job_type: "noop", schedule: { every: "PT2S" }, every_node: true, placement: { tags: ["web"] },
-    overlap: "allow", misfire: { policy: "skip", within: "PT3S" },
+    job_id: "tick",
+    job_type: "noop",
+    schedule: { every: "PT2S" },
+    every_node: true,
+    placement: { tags: ["web"] },
+    overlap: "allow",
+    misfire: { policy: "skip", within: "PT3S" },
   });
   const firstMs = await runsOn(client, [...members, ...workerNames.slice(0, 7)]);
 
@@ -73,14 +78,22 @@ test("H26: each machine has exactly one run or one missed run for each due time"
   for (const name of [...members, ...workerNames]) {
     const outcomes = await outcomesOn(client, name);
     const fromMs = outcomes[0]?.dueMs ?? 0;
-    assert.deepEqual(outcomes.map(({ dueMs }) => dueMs), outcomes.map((_, at) => fromMs + at * EVERY_MS), name);
+    assert.deepEqual(
+      outcomes.map(({ dueMs }) => dueMs),
+      outcomes.map((_, at) => fromMs + at * EVERY_MS),
+      name,
+    );
     const isLate = workerNames.indexOf(name) >= 7;
     assert.ok((isLate ? fromMs > firstMs : fromMs < lateMs) && (outcomes.at(-1)?.dueMs ?? 0) > lastMs, name);
     for (const { status, node } of outcomes) {
       assert.ok(status === "missed" || (status === "completed" && node === name), `${name}: ${status} on ${node}`);
       counts.set(status, (counts.get(status) ?? 0) + 1);
     }
-    if (["w1", "w2", "w3", leaderId].includes(name)) assert.ok(outcomes.some(({ status }) => status === "missed"), `${name} missed none`);
+    if (["w1", "w2", "w3", leaderId].includes(name))
+      assert.ok(
+        outcomes.some(({ status }) => status === "missed"),
+        `${name} missed none`,
+      );
   }
   t.diagnostic(JSON.stringify(Object.fromEntries(counts)));
 });

@@ -43,13 +43,21 @@ test("one file, in a folder that nobody may write to, as another user, without H
   const [api, peer] = await freePorts(2);
   const server = `http://127.0.0.1:${api}`;
   const settings = {
-    PAWL_NODE_ID: "a", PAWL_CLUSTER_NAME: "one", PAWL_NODE_DATA_DIR: join(data, "node"), PAWL_AUTH_ADMIN_TOKEN_FILE: join(data, "token"),
-    PAWL_API_LISTEN: `127.0.0.1:${api}`, PAWL_PEER_LISTEN: `127.0.0.1:${peer}`, PAWL_SHELL_ENABLED: "true",
+    PAWL_NODE_ID: "a",
+    PAWL_CLUSTER_NAME: "one",
+    PAWL_NODE_DATA_DIR: join(data, "node"),
+    PAWL_AUTH_ADMIN_TOKEN_FILE: join(data, "token"),
+    PAWL_API_LISTEN: `127.0.0.1:${api}`,
+    PAWL_PEER_LISTEN: `127.0.0.1:${peer}`,
+    PAWL_SHELL_ENABLED: "true",
     PAWL_PLUGINS: `greet=${join(program, "greet.mjs")}`,
   };
   const pawl = (args: readonly string[], env = {}) => run(join(program, "pawl"), args, { cwd: "/", env, ...user });
   const node = pawl(["start"], settings);
-  const ended = node.then(() => 0, (error: { code?: number; stderr?: string }) => error.stderr ?? error.code);
+  const ended = node.then(
+    () => 0,
+    (error: { code?: number; stderr?: string }) => error.stderr ?? error.code,
+  );
   t.after(() => node.child.kill("SIGKILL"));
   await until("it is ready", 20_000, async () => (await fetch(`${server}/readyz`).catch(() => undefined))?.ok);
 
@@ -63,7 +71,10 @@ test("one file, in a folder that nobody may write to, as another user, without H
   const asked = { PAWL_SERVER: server, PAWL_TOKEN: TOKEN };
   await pawl(["job", "add", "--id", "hi", "--", "echo", "hi there"], asked);
   await pawl(["job", "add", "--id", "greet", "--type", "greet"], asked);
-  for (const [job, said] of [["hi", /hi there/], ["greet", /hello/]] as const) {
+  for (const [job, said] of [
+    ["hi", /hi there/],
+    ["greet", /hello/],
+  ] as const) {
     const ran = await until(`${job} has run`, 20_000, async () => {
       const found: unknown = JSON.parse((await pawl(["job", "history", job, "--json"], asked)).stdout);
       return (found as { execution_id: string; status: string }[]).find(({ status }) => status === "completed");

@@ -7,8 +7,7 @@ import { test } from "node:test";
 import type { Execution } from "../../src/client/index.ts";
 import { ranWith } from "../cli/helpers.ts";
 import { realSystem } from "../../src/system.ts";
-import { Pawl, TOKEN, gauge, layOut, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { Pawl, TOKEN, gauge, layOut, until, type RealNode } from "../support/processes.ts";
 
 const PATIENCE_MS = 30_000;
 
@@ -25,19 +24,29 @@ test("exit codes decide on a worker, and a warning shows everywhere", async (t) 
     assert.equal(code, 0, stderr);
     return stdout;
   };
-  const ended = (id: string): Promise<Execution> => until(`${id} has ended`, PATIENCE_MS, async () => {
-    const [run] = (await client.executions.page({ job_id: id })).items;
-    return run?.end_time ? run : undefined;
-  });
+  const ended = (id: string): Promise<Execution> =>
+    until(`${id} has ended`, PATIENCE_MS, async () => {
+      const [run] = (await client.executions.page({ job_id: id })).items;
+      return run?.end_time ? run : undefined;
+    });
   await client.jobs.submit({ job_id: "tell", job_type: "shell", payload: { command: 'echo "$PAWL_DETAILS"' }, alert: { on: ["warned"] } });
-  for (const [id, code, keep] of [["fine", 100, "1s"], ["odd", 1, "90d"], ["hopeless", 3, "1s"]] as const) {
+  for (const [id, code, keep] of [
+    ["fine", 100, "1s"],
+    ["odd", 1, "90d"],
+    ["hopeless", 3, "1s"],
+  ] as const) {
     const flags = ["--in", "0s", "--tag", "sh", "--exit-codes", "100=ok 3=give-up 1=warn", "--keep-output", keep];
     await pawl("job", "add", "--id", id, ...flags, "--", "sh", "-c", `echo said by ${id}; exit ${code}`);
   }
   const runs = await Promise.all(["fine", "odd", "hopeless"].map(ended));
-  assert.deepEqual(runs.map(({ status, detail, warning, attempt }) => [status, detail, warning, attempt]), [
-    ["completed", undefined, undefined, 1], ["completed", "warned", "exit code 1", 1], ["failed", undefined, undefined, 1],
-  ]);
+  assert.deepEqual(
+    runs.map(({ status, detail, warning, attempt }) => [status, detail, warning, attempt]),
+    [
+      ["completed", undefined, undefined, 1],
+      ["completed", "warned", "exit code 1", 1],
+      ["failed", undefined, undefined, 1],
+    ],
+  );
   const message = await client.executions.logs((await ended("tell")).execution_id ?? "");
   assert.match(JSON.stringify(message), /odd completed with a warning at .*: exit code 1.*\| said by odd/);
   assert.equal(await gauge(node, "pawl_executions_warned_total"), 1);
@@ -52,7 +61,10 @@ test("exit codes decide on a worker, and a warning shows everywhere", async (t) 
   assert.match(await pawl("job", "ls"), /^odd .* warned /m);
   assert.match(await pawl("job", "logs", "odd"), /said by odd/);
   assert.doesNotMatch(await pawl("job", "logs", "fine"), /said by/);
-  for (const list of [["execution", "ls"], ["job", "history", "odd"]]) {
+  for (const list of [
+    ["execution", "ls"],
+    ["job", "history", "odd"],
+  ]) {
     assert.match(await pawl(...list, "--status", "warned"), /^RUN .*\n\S+ +odd .* warned .* exit code 1\n$/);
   }
   assert.equal((await client.executions.page({ job_id: "fine", status: "warned" })).items.length, 0);

@@ -2,14 +2,12 @@
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { IncomingHttpHeaders } from "node:http";
+import { createServer, type IncomingHttpHeaders } from "node:http";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { Webhook } from "standardwebhooks";
 import type { Client } from "../../src/client/index.ts";
-import { TOKEN, until } from "../support/processes.ts";
-import type { RealCluster } from "../support/processes.ts";
+import { TOKEN, until, type RealCluster } from "../support/processes.ts";
 
 export const VALUE = "t0p/s3cret+val ue";
 const KEY = `whsec_${Buffer.from("k".repeat(32)).toString("base64")}`;
@@ -20,13 +18,16 @@ type Asked = { readonly headers: IncomingHttpHeaders; readonly body: string; rea
 /** Refuses the first request and takes the second; asks meanwhile whether the tokens of both still count. */
 async function target(t: TestContext, client: Client): Promise<{ readonly url: string; readonly asked: Asked[] }> {
   const asked: Asked[] = [];
-  const server = createServer((request, response) => void request.toArray().then(async (pieces) => {
-    const { headers } = request;
-    const tokens = [...asked.map((each) => each.headers), headers].map((each) => String(each["pawl-fencing-token"]));
-    const answers = await Promise.all(tokens.map((token) => client.executions.verify(String(headers["webhook-id"]), token)));
-    asked.push({ headers, body: Buffer.concat(pieces).toString(), verified: answers.map(({ newest }) => newest) });
-    response.writeHead(asked.length === 1 ? 500 : 200).end(`you are ${headers.authorization}, ${headers.authorization?.slice(0, 14)}`);
-  }));
+  const server = createServer(
+    (request, response) =>
+      void request.toArray().then(async (pieces) => {
+        const { headers } = request;
+        const tokens = [...asked.map((each) => each.headers), headers].map((each) => String(each["pawl-fencing-token"]));
+        const answers = await Promise.all(tokens.map((token) => client.executions.verify(String(headers["webhook-id"]), token)));
+        asked.push({ headers, body: Buffer.concat(pieces).toString(), verified: answers.map(({ newest }) => newest) });
+        response.writeHead(asked.length === 1 ? 500 : 200).end(`you are ${headers.authorization}, ${headers.authorization?.slice(0, 14)}`);
+      }),
+  );
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
   const address = server.address();
@@ -38,7 +39,12 @@ async function target(t: TestContext, client: Client): Promise<{ readonly url: s
 export async function useSecrets(t: TestContext, { client, nodes }: RealCluster): Promise<void> {
   const { url, asked } = await target(t, client);
   // All members have the cluster's key a moment after they found each other.
-  await until("a secret is taken", 30_000, () => client.secrets.set("stripe", VALUE).then(() => true, () => false));
+  await until("a secret is taken", 30_000, () =>
+    client.secrets.set("stripe", VALUE).then(
+      () => true,
+      () => false,
+    ),
+  );
   await client.secrets.set("hook", KEY);
   const headers = { authorization: { $secret: "stripe", prefix: "Bearer " } };
   const payload = { url, method: "POST", headers, body: { n: 1 }, sign: { $secret: "hook" } };
@@ -46,14 +52,23 @@ export async function useSecrets(t: TestContext, { client, nodes }: RealCluster)
   await client.jobs.submit({ ...job, job_id: "charge", schedule_time: new Date().toISOString() });
   await until("the second request is taken", 20_000, async () => (await client.jobs.get("charge")).status === "completed");
 
-  assert.deepEqual(asked.map((each) => each.headers.authorization), [`Bearer ${VALUE}`, `Bearer ${VALUE}`]);
+  assert.deepEqual(
+    asked.map((each) => each.headers.authorization),
+    [`Bearer ${VALUE}`, `Bearer ${VALUE}`],
+  );
   assert.equal(new Set(asked.map((each) => each.headers["webhook-id"])).size, 1);
   for (const each of asked) new Webhook(KEY).verify(each.body, each.headers as Record<string, string>);
-  assert.deepEqual(asked.map(({ verified }) => verified), [[true], [false, true]]);
+  assert.deepEqual(
+    asked.map(({ verified }) => verified),
+    [[true], [false, true]],
+  );
 
   const { payload: shown, execution_id: id } = await client.jobs.get("charge");
   assert.deepEqual(shown, payload);
-  const said = await tellsAll(nodes.map(({ api }) => api), id ?? "");
+  const said = await tellsAll(
+    nodes.map(({ api }) => api),
+    id ?? "",
+  );
   assert.match(said, /you are Bearer \[secret stripe\], Bearer \[secret stripe\]/);
   for (const text of [said, ...nodes.map(({ process }) => `${process?.stdout}${process?.stderr}`)]) hides(Buffer.from(text), "told");
   for (const node of nodes) for (const file of filesIn(node.dataDir)) hides(readFileSync(file), file);
@@ -68,8 +83,17 @@ export function hides(bytes: Buffer, where: string): void {
 
 async function tellsAll(apis: readonly string[], id: string): Promise<string> {
   const paths = [
-    "jobs?payload=true", "jobs/charge", "executions", `executions/${id}`, `executions/${id}/logs`, "secrets", "secrets/stripe",
-    "events?after=0", "cluster", "metrics", "dead-letters",
+    "jobs?payload=true",
+    "jobs/charge",
+    "executions",
+    `executions/${id}`,
+    `executions/${id}/logs`,
+    "secrets",
+    "secrets/stripe",
+    "events?after=0",
+    "cluster",
+    "metrics",
+    "dead-letters",
   ];
   const read = async (url: string): Promise<string> => {
     const enough = new AbortController();

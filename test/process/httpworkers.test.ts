@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient } from "../../src/client/index.ts";
 import type { Client, Execution, NewJob, TakeAnswer, TakeRequest, TakenAttempt } from "../../src/client/index.ts";
-import { gauge, layOut, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { gauge, layOut, until, type RealNode } from "../support/processes.ts";
 
 class Worker {
   readonly client: Client;
@@ -48,10 +47,16 @@ async function chain(worker: Worker): Promise<void> {
   await worker.take({ results: [{ token: first.token, error: "again", checkpoint: { row: 3 }, output: "two\n" }], limit: 0 });
   const retry = await worker.next();
   assert.partialDeepStrictEqual(retry, { execution_id: first.execution_id, attempt: 2, checkpoint: { row: 3 } });
-  const results = [{ token: first.token, result: "stale", output: "stale\n" }, { token: retry.token, result: [7], warning: "a\nb" }];
+  const results = [
+    { token: first.token, result: "stale", output: "stale\n" },
+    { token: retry.token, result: [7], warning: "a\nb" },
+  ];
   assert.deepEqual((await worker.take({ results, limit: 0 })).confirmed, [first.token, retry.token]);
   assert.partialDeepStrictEqual(await worker.runOf(first), { status: "completed", result: [7], warning: "a b" });
-  assert.deepEqual((await client.executions.logs(first.execution_id)).map(({ text }) => text), ["one\ntwo\n"]);
+  assert.deepEqual(
+    (await client.executions.logs(first.execution_id)).map(({ text }) => text),
+    ["one\ntwo\n"],
+  );
   const second = await worker.next();
   assert.partialDeepStrictEqual(second, { type: "noop", payload: null, upstream: [{ job_id: "first", status: "completed", result: [7] }] });
   await worker.take({ results: [{ token: second.token, result: "unwanted" }] });
@@ -126,6 +131,9 @@ test("an HTTP worker at a real node", async (t) => {
   await t.test("ends its call by hanging up", () => hungUp(node, client));
   await t.test("leaves", async () => {
     assert.equal((await worker.take({ leaving: true })).leave, true);
-    assert.partialDeepStrictEqual((await client.nodes.list()).find(({ node_id: id }) => id === "w"), { state: "down", kind: "worker" });
+    assert.partialDeepStrictEqual(
+      (await client.nodes.list()).find(({ node_id: id }) => id === "w"),
+      { state: "down", kind: "worker" },
+    );
   });
 });

@@ -191,7 +191,11 @@ async function olderExport(project: Project): Promise<void> {
 }
 
 test("what people bring, with the fields for placement, inputs and codes", async (t) => {
-  const { nodes: [node], client, folder } = await layOut(t, ["a"], "[shell]\nenabled = true\n");
+  const {
+    nodes: [node],
+    client,
+    folder,
+  } = await layOut(t, ["a"], "[shell]\nenabled = true\n");
   assert.ok(node);
   node.start();
   await node.ready();

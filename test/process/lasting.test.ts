@@ -5,12 +5,10 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
 import { ask, yearly } from "../support/asking.ts";
-import { Pawl, layOut, processesNaming, program, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { Pawl, layOut, processesNaming, program, until, type RealNode } from "../support/processes.ts";
 import { installed, requires } from "../support/requires.ts";
 
 const skip = process.platform !== "linux";
@@ -48,7 +46,10 @@ test("without a terminal, neither HUP, USR1 and USR2 nor a log reader that goes 
   const { node, client, start, worker } = await stage(t);
   node.process = new Pawl(start);
   await node.ready();
-  for (const [pawl, type] of [[new Pawl(worker), "there"], [node.process, "here"]] as const) {
+  for (const [pawl, type] of [
+    [new Pawl(worker), "there"],
+    [node.process, "here"],
+  ] as const) {
     await runs(client, type);
     for (const signal of ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const) pawl.child.kill(signal);
     await runs(client, type);
@@ -102,12 +103,13 @@ test("a disk that runs out of inodes, then of bytes: the node says which, and go
   await node.ready();
   const kept: string[] = [];
   let count = 0;
-  const answers = (status: number): Promise<unknown> => until(`it answers ${status}`, PATIENCE_MS, async () => {
-    assert.ok(node.process?.isRunning, node.process?.tail);
-    const answer = await ask(node, "POST", "/jobs", yearly(`job-${++count}`));
-    if (answer?.status === 201) kept.push(`job-${count}`);
-    return answer?.status === status;
-  });
+  const answers = (status: number): Promise<unknown> =>
+    until(`it answers ${status}`, PATIENCE_MS, async () => {
+      assert.ok(node.process?.isRunning, node.process?.tail);
+      const answer = await ask(node, "POST", "/jobs", yearly(`job-${++count}`));
+      if (answer?.status === 201) kept.push(`job-${count}`);
+      return answer?.status === status;
+    });
   const filler = join(mounted, "filler");
   mkdirSync(filler);
   for (let left = statfsSync(mounted).ffree; left > 100; left--) writeFileSync(join(filler, String(left)), "");

@@ -21,8 +21,13 @@ test("a Node that is too old and a missing program are told with what to do abou
   const wrong = "needs Node 22.19 or newer, this is v20.20.2";
   const cases: readonly [string, readonly string[], boolean, (home: string) => string][] = [
     ["installed", ["dist/cli/main.js"], true, () => `${wrong}; install a newer one, see https://nodejs.org`],
-    ["installed-without-program", [], false, (home) => `the program is missing from ${home}: install pawl again, and let npm run its ` +
-      "scripts if you install it from its repository"],
+    [
+      "installed-without-program",
+      [],
+      false,
+      (home) =>
+        `the program is missing from ${home}: install pawl again, and let npm run its ` + "scripts if you install it from its repository",
+    ],
     ["clone", ["src/index.ts", "dist/cli/main.js"], true, (home) => `${wrong}; run \`npm ci\` in ${home} to get one beside it`],
     ["clone-without-program", ["src/index.ts"], true, (home) => `not built yet: run \`npm run build\` in ${home}`],
   ];

@@ -3,12 +3,10 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Page } from "playwright-core";
 import { withChromium, launch } from "../dashboard/chromium.ts";
-import { Pawl, layOut, ran, until } from "../support/processes.ts";
-import type { RealCluster, RealNode } from "../support/processes.ts";
+import { Pawl, layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { CLIENT_SECRET, TestProvider, Visitor } from "../support/provider.ts";
 
 type Stage = RealCluster & { readonly provider: TestProvider; readonly first: RealNode; readonly env: Record<string, string> };
@@ -20,12 +18,19 @@ async function stage(t: TestContext): Promise<Stage> {
   const first = cluster.nodes[0] as RealNode;
   const provider = await new TestProvider().start(t, first.api);
   const env = {
-    PAWL_LOGIN_ISSUER: provider.issuer, PAWL_LOGIN_CLIENT_ID: "pawl", PAWL_LOGIN_CLIENT_SECRET: CLIENT_SECRET,
+    PAWL_LOGIN_ISSUER: provider.issuer,
+    PAWL_LOGIN_CLIENT_ID: "pawl",
+    PAWL_LOGIN_CLIENT_SECRET: CLIENT_SECRET,
     PAWL_LOGIN_DASHBOARD_URL: first.api,
   };
   for (const node of cluster.nodes) node.start(env);
   await Promise.all(cluster.nodes.map((node) => node.ready()));
-  await until("a group can be mapped", 20_000, () => cluster.client.groups.map("ops", ["admin@*"]).then(() => true, () => false));
+  await until("a group can be mapped", 20_000, () =>
+    cluster.client.groups.map("ops", ["admin@*"]).then(
+      () => true,
+      () => false,
+    ),
+  );
   return { ...cluster, provider, first, env };
 }
 
@@ -80,7 +85,10 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
   await page.context().pages()[1]?.close();
   await page.getByRole("button", { name: "Map the group" }).click();
   await page.getByRole("cell", { name: "Data Team/EU", exact: true }).waitFor();
-  assert.deepEqual((await client.groups.list()).map(({ group, made_by: by }) => `${group} ${by}`), ["Data Team/EU anna", "ops admin"]);
+  assert.deepEqual(
+    (await client.groups.list()).map(({ group, made_by: by }) => `${group} ${by}`),
+    ["Data Team/EU anna", "ops admin"],
+  );
   await changeAndRemove(page, "Data Team/EU", expire);
 
   await page.reload();
@@ -156,16 +164,19 @@ async function afterRestore({ nodes, folder, first, env, client }: Stage): Promi
 
 test("company login in a cluster of three", async (t) => {
   const staged = await stage(t);
-  await t.test("in Chromium", withChromium(async (inner, path) => {
-    const browser = await launch(path);
-    inner.after(() => browser.close());
-    const page = await (await browser.newContext()).newPage();
-    const addresses: string[] = [];
-    page.context().on("request", (request) => addresses.push(request.url()));
-    await inner.test("the dashboard", () => inDashboard(staged, page));
-    await inner.test("pawl login", () => withBrowser(staged, page));
-    for (const token of staged.provider.issued) assert.ok(!addresses.join().includes(token));
-  }));
+  await t.test(
+    "in Chromium",
+    withChromium(async (inner, path) => {
+      const browser = await launch(path);
+      inner.after(() => browser.close());
+      const page = await (await browser.newContext()).newPage();
+      const addresses: string[] = [];
+      page.context().on("request", (request) => addresses.push(request.url()));
+      await inner.test("the dashboard", () => inDashboard(staged, page));
+      await inner.test("pawl login", () => withBrowser(staged, page));
+      for (const token of staged.provider.issued) assert.ok(!addresses.join().includes(token));
+    }),
+  );
   await t.test("pawl login by a code, while the member that began it is killed", () => withCode(staged));
   await t.test("a restored cluster has the mappings", () => afterRestore(staged));
 });

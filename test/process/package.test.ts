@@ -5,8 +5,7 @@ import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { root, temporaryFolder, until } from "../support/processes.ts";
 
@@ -78,8 +77,17 @@ test("a clone that was never built builds itself before it is packed", async (t)
   writeFileSync(join(clone, "src", "index.ts"), "export const one: number = 1;\n");
   // The dashboard, and what it shares with the nodes.
   const shared = [
-    "base/alertservices", "base/errors", "client/alertforms", "client/auditwords", "jobs/access", "definition/fields", "definition/row",
-    "definition/table", "base/nearest", "definition/codes", "limits",
+    "base/alertservices",
+    "base/errors",
+    "client/alertforms",
+    "client/auditwords",
+    "jobs/access",
+    "definition/fields",
+    "definition/row",
+    "definition/table",
+    "base/nearest",
+    "definition/codes",
+    "limits",
     ...readdirSync(join(root, "src/limits")).map((name) => `limits/${name.replace(".ts", "")}`),
   ];
   for (const name of ["dashboard", "base/native", ...shared.map((each) => `${each}.ts`)]) {
@@ -90,9 +98,16 @@ test("a clone that was never built builds itself before it is packed", async (t)
   const native = readdirSync(join(root, "src/base/native")).map((name) => `dist/base/native/${name}`);
   const files = ["bin/package.json", "bin/pawl", "bin/process.json", ...compiled, ...native, "package.json"].sort();
   const [pages, others] = [true, false].map((isPage) => {
-    return stdout.trim().split("\n").filter((file) => file.startsWith("package/dist/dashboard/") === isPage).sort();
+    return stdout
+      .trim()
+      .split("\n")
+      .filter((file) => file.startsWith("package/dist/dashboard/") === isPage)
+      .sort();
   }) as [string[], string[]];
-  assert.deepEqual(others, files.map((file) => `package/${file}`));
+  assert.deepEqual(
+    others,
+    files.map((file) => `package/${file}`),
+  );
   assert.ok(pages.includes("package/dist/dashboard/index.html"));
 });
 

@@ -6,10 +6,8 @@ import { dirname, join } from "node:path";
 import { run } from "../../src/cli/program.ts";
 import type { Client } from "../../src/client/index.ts";
 import { realSystem } from "../../src/system.ts";
-import { ranWith } from "../cli/helpers.ts";
-import type { Ran } from "../cli/helpers.ts";
-import { TOKEN } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { ranWith, type Ran } from "../cli/helpers.ts";
+import { TOKEN, type RealNode } from "../support/processes.ts";
 
 export function yearly(id: string, more: object = {}): object {
   return { job_id: id, job_type: "noop", schedule: { cron: "0 0 1 1 *" }, ...more };
@@ -59,7 +57,9 @@ export class Project {
 
   /** `planned` is called when the first plan is printed. */
   async applyWatched(
-    flags: readonly string[], answers: readonly (() => Promise<string>)[], planned: () => void,
+    flags: readonly string[],
+    answers: readonly (() => Promise<string>)[],
+    planned: () => void,
   ): Promise<{ code: number; said: string }> {
     let said = "";
     const left = [...answers];

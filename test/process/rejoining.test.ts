@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Pawl, layOut, ran, until } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { Pawl, layOut, ran, until, type RealNode } from "../support/processes.ts";
 
 async function pawl(...args: readonly string[]): Promise<void> {
   const { code, stderr } = await ran(args, 60_000);

@@ -49,7 +49,8 @@ async function arrangements(project: Project): Promise<void> {
   await project.pawl("job", "skip", "report");
   await project.pawl("alert", "mute", "pager", "1h");
   const arranged = async (): Promise<unknown[]> => [
-    (await client.jobs.get("report")).skips, (await client.alerts.list()).find(({ job_id: id }) => id === "pager")?.muted_until,
+    (await client.jobs.get("report")).skips,
+    (await client.alerts.list()).find(({ job_id: id }) => id === "pager")?.muted_until,
   ];
   const before = await arranged();
   assert.ok(before.every(Boolean));
@@ -84,7 +85,12 @@ async function skipsOfOneNode(project: Project): Promise<void> {
   project.has(yearly("each", { every_node: true }));
   await project.apply(0, "--yes");
   project.has(yearly("each", { every_node: true, namespace: "moved" }));
-  const cases = [[["each@a"], true], [["each@a", "--undo"], false], [["each"], false], [["each@a", "--undo"], true]] as const;
+  const cases = [
+    [["each@a"], true],
+    [["each@a", "--undo"], false],
+    [["each"], false],
+    [["each@a", "--undo"], true],
+  ] as const;
   for (const [words, isLost] of cases) {
     assert.equal((await project.pawl("job", "skip", ...words)).code, 0);
     assert.equal((await project.apply(0, "--dry-run")).includes("loses: skips set or undone on 1 node"), isLost, words.join(" "));
@@ -103,8 +109,11 @@ async function slowReader(project: Project): Promise<void> {
     done();
   };
   const io: Io = {
-    stdout: { write: () => seen.add("plan") }, stderr: { write: (_, done) => done && readLate(done) },
-    env: { HOME: "/nonexistent", ...project.env }, system: realSystem, input: () => assert.fail("nothing is asked"),
+    stdout: { write: () => seen.add("plan") },
+    stderr: { write: (_, done) => done && readLate(done) },
+    env: { HOME: "/nonexistent", ...project.env },
+    system: realSystem,
+    input: () => assert.fail("nothing is asked"),
   };
   const parts = { onSignal: none, onInputEnd: none, exitNow: none, outliveOutput: () => void seen.add("outlives") };
   const code = await run(["apply", project.path, "--yes"], io, parts);
@@ -117,7 +126,10 @@ function git({ path }: Project, ...words: readonly string[]): void {
 }
 
 async function repositories(ours: Project, theirs: Project): Promise<void> {
-  for (const [project, id] of [[ours, "ours"], [theirs, "theirs"]] as const) {
+  for (const [project, id] of [
+    [ours, "ours"],
+    [theirs, "theirs"],
+  ] as const) {
     project.env["PATH"] = process.env["PATH"] ?? "";
     project.has(yearly(id));
     for (const words of [["init"], ["add", "."], ["commit", "-m", id]]) git(project, ...words);
@@ -136,7 +148,11 @@ async function repositories(ours: Project, theirs: Project): Promise<void> {
 }
 
 test("pawl apply replaces jobs", async (t) => {
-  const { nodes: [node], client, folder } = await layOut(t, ["a"]);
+  const {
+    nodes: [node],
+    client,
+    folder,
+  } = await layOut(t, ["a"]);
   assert.ok(node);
   node.start();
   await node.ready();

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { leaderAmong } from "../support/asking.ts";
-import { TOKEN, layOut } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { TOKEN, layOut, type RealNode } from "../support/processes.ts";
 
 const ROUNDS = 3;
 
@@ -37,5 +36,8 @@ async function tokenOf(node: RealNode, name: string): Promise<string> {
 /** 0 without an answer. */
 function statusFor(node: RealNode, token: string): Promise<number> {
   const headers = { authorization: `Bearer ${token}` };
-  return fetch(`${node.api}/api/v1/jobs`, { headers }).then(async (answer) => (await answer.body?.cancel(), answer.status), () => 0);
+  return fetch(`${node.api}/api/v1/jobs`, { headers }).then(
+    async (answer) => (await answer.body?.cancel(), answer.status),
+    () => 0,
+  );
 }

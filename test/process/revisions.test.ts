@@ -4,11 +4,9 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { createClient } from "../../src/client/index.ts";
-import type { ApplyCommit, Client } from "../../src/client/index.ts";
+import { createClient, type ApplyCommit, type Client } from "../../src/client/index.ts";
 import { realSystem } from "../../src/system.ts";
-import { ranWith } from "../cli/helpers.ts";
-import type { Ran } from "../cli/helpers.ts";
+import { ranWith, type Ran } from "../cli/helpers.ts";
 import { layOut, ran, TOKEN, until } from "../support/processes.ts";
 
 const yearly = { cron: "0 6 1 1 *" };
@@ -26,7 +24,10 @@ async function byApply(client: Client, pawl: (...words: string[]) => Promise<Ran
   await applied(client, "two", commit("bbbbbbb"));
   await applied(client, "three");
   const { revisions, managed } = await client.jobs.revisions("from-git");
-  assert.deepEqual(revisions.map(({ apply }) => apply), [null, "bbbbbbb", "aaaaaaa"].map((id) => ({ name: "shop", commit: id })));
+  assert.deepEqual(
+    revisions.map(({ apply }) => apply),
+    [null, "bbbbbbb", "aaaaaaa"].map((id) => ({ name: "shop", commit: id })),
+  );
   assert.deepEqual(managed, { name: "shop", changes: [] });
   assert.match((await pawl("rollback", "from-git")).stderr, /--name shop` manages this job[^]*back to revision 2/);
   const now = await client.jobs.revisions("from-git");
@@ -52,7 +53,11 @@ async function hiddenPayloads({ jobs, secrets, operations }: Client, writer: Cli
 }
 
 test("revisions on a real node", async (t) => {
-  const { nodes: [node], client, folder } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  const {
+    nodes: [node],
+    client,
+    folder,
+  } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
   assert.ok(node);
   node.start();
   await node.ready();
@@ -96,7 +101,10 @@ test("revisions on a real node", async (t) => {
   });
   await t.test("name who imported a job", async () => {
     for await (const _ of anna.jobs.import([{ job_id: "listed", job_type: "noop", schedule: yearly }]));
-    assert.deepEqual((await jobs.revisions("listed")).revisions.map(({ by }) => by), ["anna"]);
+    assert.deepEqual(
+      (await jobs.revisions("listed")).revisions.map(({ by }) => by),
+      ["anna"],
+    );
   });
   await t.test("survive a crash and a restore, and go with the job", async () => {
     const before = await jobs.revisions("report");
@@ -118,6 +126,9 @@ test("revisions on a real node", async (t) => {
     assert.deepEqual((await jobs.revisions("report")).revisions.map(({ action }) => action).slice(0, 2), ["deleted", "changed"]);
     await assert.rejects(jobs.rollback("report", 1), { code: "not_found" });
     await jobs.submit({ job_id: "report", job_type: "noop", schedule: yearly });
-    assert.deepEqual((await jobs.revisions("report")).revisions.map(({ revision, by }) => [revision, by]), [[1, "admin"]]);
+    assert.deepEqual(
+      (await jobs.revisions("report")).revisions.map(({ revision, by }) => [revision, by]),
+      [[1, "admin"]],
+    );
   });
 });

@@ -3,8 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { layOut, TOKEN } from "../support/processes.ts";
-import type { RealNode } from "../support/processes.ts";
+import { layOut, TOKEN, type RealNode } from "../support/processes.ts";
 
 /**
  * Lowest role, and where it is needed: of the "job" or "execution" in the path, "any"where, or in all ("cluster"); "list" leaves out what
@@ -138,10 +137,13 @@ type Row = {
 type Caller = { readonly name: string; readonly token: string | undefined; rank(namespace: string): number };
 type Told = { readonly status: number; readonly text: string };
 
-const rows = table.trim().split("\n").map((line): Row => {
-  const [, role = "", reach = "", method = "", path = "", body] = /^(\S+) +(\S+) +(\S+) +(\S+) *(.*)$/.exec(line) ?? [];
-  return { lowest: (ranks as readonly string[]).indexOf(role), reach, method, path, body: body === "" ? undefined : body };
-});
+const rows = table
+  .trim()
+  .split("\n")
+  .map((line): Row => {
+    const [, role = "", reach = "", method = "", path = "", body] = /^(\S+) +(\S+) +(\S+) +(\S+) *(.*)$/.exec(line) ?? [];
+    return { lowest: (ranks as readonly string[]).indexOf(role), reach, method, path, body: body === "" ? undefined : body };
+  });
 const isThing = ({ reach }: Row): boolean => reach === "job" || reach === "execution";
 
 /** What the table says of a thing in this namespace. */
@@ -178,9 +180,14 @@ async function unlisted(node: RealNode): Promise<string[]> {
   const { paths } = JSON.parse(text) as { paths: Record<string, object> };
   const named = rows.map(({ method, path }) => `${method} ${path.split("?")[0]}`);
   return Object.entries(paths).flatMap(([path, methods]) => {
-    const like = path.split("/").map((part) => (part.startsWith("{") ? "[^/]+" : part.replaceAll(".", "[.]"))).join("/");
+    const like = path
+      .split("/")
+      .map((part) => (part.startsWith("{") ? "[^/]+" : part.replaceAll(".", "[.]")))
+      .join("/");
     const isNamed = (method: string): boolean => named.some((each) => new RegExp(`^${method} ${like}$`).test(each));
-    const lacking = Object.keys(methods).map((method) => method.toUpperCase()).filter((method) => !isNamed(method));
+    const lacking = Object.keys(methods)
+      .map((method) => method.toUpperCase())
+      .filter((method) => !isNamed(method));
     return lacking.map((method) => `${method} ${path}`);
   });
 }
@@ -211,7 +218,9 @@ function isRight({ status, text }: Told, row: Row, wanted: ReturnType<typeof exp
 }
 
 test("each route answers each role as the table says, here and in a foreign namespace", async (t) => {
-  const { nodes: [node] } = await layOut(t, ["a"]);
+  const {
+    nodes: [node],
+  } = await layOut(t, ["a"]);
   assert.ok(node);
   node.start();
   await node.ready();

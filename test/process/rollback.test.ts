@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { Client, Execution, NewJob } from "../../src/client/index.ts";
 import { Ledger } from "../support/ledger.ts";
-import { layOut, ran, until } from "../support/processes.ts";
-import type { RealCluster, RealNode } from "../support/processes.ts";
+import { layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 
 const NEVER = "2090-01-01T00:00:00Z";
 const NOWHERE = { tags: ["nowhere"] };

@@ -4,8 +4,7 @@
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Cluster } from "../../src/client/index.ts";
 import { commandsOf, steady } from "../docs/console.ts";
 import { blocksOf, pageAt, root } from "../docs/pages.ts";
@@ -18,8 +17,12 @@ const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binar
 const MACHINES = { web1: "10.0.0.1", web2: "10.0.0.2", web3: "10.0.0.3" };
 const AS_ANNA = "setpriv --reuid 1000 --regid 1000 --clear-groups env HOME=/tmp";
 const PRIVATE = [
-  "/etc/pawl/admin.token", "/etc/pawl/environment", "/var/lib/pawl/tls/node-key.pem", "/var/lib/pawl/cluster.key",
-  "/run/credentials/pawl.service/admin.token", "/proc/$PPID/environ",
+  "/etc/pawl/admin.token",
+  "/etc/pawl/environment",
+  "/var/lib/pawl/tls/node-key.pem",
+  "/var/lib/pawl/cluster.key",
+  "/run/credentials/pawl.service/admin.token",
+  "/proc/$PPID/environ",
 ];
 
 const commands = commandsOf(page);
@@ -44,7 +47,10 @@ async function statusOf(lan: Lan): Promise<Cluster> {
 
 async function assertMail(lan: Lan, at: number): Promise<void> {
   const { login, to, raw } = await until("the mail has arrived", 60_000, () => lan.mails[at]);
-  const [head = "", body = ""] = raw.replaceAll("=\r\n", "").replaceAll("\r\n", "\n").split(/\n\n(.*)/s);
+  const [head = "", body = ""] = raw
+    .replaceAll("=\r\n", "")
+    .replaceAll("\r\n", "\n")
+    .split(/\n\n(.*)/s);
   assert.deepEqual([login, to], ["pawl:secret", ["ops@example.com"]]);
   assert.equal(steady(`${/^Subject: .*/m.exec(head)?.[0]}\n\n${body}`), steady(blocksOf(page, "text")[0] ?? ""));
 }

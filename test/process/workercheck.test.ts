@@ -21,7 +21,10 @@ const mistakes: Readonly<Record<string, readonly [mistake: string, why: RegExp]>
 
 test("the help lists the cases that the program runs", async () => {
   const [, list = ""] = (await ran(["worker", "check", "--help"])).stdout.split("Cases:");
-  assert.deepEqual([...list.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name), Object.keys(workerCases));
+  assert.deepEqual(
+    [...list.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name),
+    Object.keys(workerCases),
+  );
 });
 
 test("pawl worker check", { concurrency: true }, async (t) => {

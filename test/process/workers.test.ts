@@ -4,8 +4,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { Client, Execution, NewJob } from "../../src/client/index.ts";
 import { createWorker } from "../../src/workernode.ts";
 import { layOut, Pawl, TOKEN, until } from "../support/processes.ts";
@@ -26,7 +25,10 @@ async function refused(t: TestContext, folder: string, api: string): Promise<voi
 async function alerted(client: Client, api: string): Promise<void> {
   let details: string | undefined;
   const worker = await createWorker({
-    servers: [api], token: TOKEN, name: "pager", http: false,
+    servers: [api],
+    token: TOKEN,
+    name: "pager",
+    http: false,
     handlers: {
       broken: ({ logger }) => {
         logger.error("disk full");
@@ -56,11 +58,12 @@ test("workers take work, outlive the member that they speak to, and leave in ord
     return undefined;
   };
   const submit = (job: NewJob): Promise<unknown> => client.jobs.submit({ schedule_time: new Date().toISOString(), ...job });
-  const ended = (jobId: string): ReturnType<typeof runs> => until(`${jobId} has ended`, 40_000, async () => {
-    // A member that is down is still asked now and then.
-    const run = await runs(jobId).catch(() => undefined);
-    return run !== undefined && ["completed", "failed", "unknown"].includes(run.status) ? run : undefined;
-  });
+  const ended = (jobId: string): ReturnType<typeof runs> =>
+    until(`${jobId} has ended`, 40_000, async () => {
+      // A member that is down is still asked now and then.
+      const run = await runs(jobId).catch(() => undefined);
+      return run !== undefined && ["completed", "failed", "unknown"].includes(run.status) ? run : undefined;
+    });
 
   await Promise.all([refused(t, folder, first.api), alerted(client, first.api)]);
 
@@ -70,7 +73,11 @@ test("workers take work, outlive the member that they speak to, and leave in ord
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
   const own = await createWorker({
-    servers: [first.api], token: TOKEN, name: "greeter", tags: ["own"], lostAfterMs: 15_000,
+    servers: [first.api],
+    token: TOKEN,
+    name: "greeter",
+    tags: ["own"],
+    lostAfterMs: 15_000,
     handlers: {
       greet: ({ payload, attempt, logger }) => {
         greeted.push([payload, attempt]);

@@ -10,7 +10,11 @@ import { layOut, until } from "../support/processes.ts";
 const WORKER = new URL("../../src/workernode.ts", import.meta.url).href;
 
 test("an application's worker doesn't fail in silence", async (t) => {
-  const { nodes: [node], client, folder } = await layOut(t, ["a"]);
+  const {
+    nodes: [node],
+    client,
+    folder,
+  } = await layOut(t, ["a"]);
   assert.ok(node);
   node.start();
   await node.ready();

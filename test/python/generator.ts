@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ask, face } from "../api/harness.ts";
-import { PythonTypes, identifier, pascal, wrapped } from "./pytypes.ts";
-import type { JsonSchema } from "./pytypes.ts";
+import { PythonTypes, identifier, pascal, wrapped, type JsonSchema } from "./pytypes.ts";
 
 type Content = Readonly<Record<string, { readonly schema: JsonSchema }>>;
 type ApiParameter = { readonly in: string; readonly name: string; readonly required?: boolean; readonly schema: JsonSchema };
@@ -103,7 +102,8 @@ function routesOf({ paths }: OpenApiDocument): NamedRoute[] {
     Object.entries(methods).flatMap(([lower, operation]) => {
       const [method, short] = [lower.toUpperCase(), path.replace("/api/v1", "")];
       return (names[`${method} ${short}`] ?? [nameOf(method, short)]).map((name) => ({ ...operation, method, path, name }));
-    }));
+    }),
+  );
   for (const [name, same] of Map.groupBy(routes, (route) => route.name)) {
     assert.equal(same.length, 1, `several routes would be client.${name}() in Python; name them in test/python/generator.ts`);
   }
@@ -127,7 +127,8 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
   const isPaged = "Link" in (success?.headers ?? {}) && schema.type === "array";
   const isBatch = mediaType === "application/x-ndjson";
   const body = bodyOf(route, types);
-  const given = all.filter(({ name }) => !ownParameters.has(name) && !(name === "cursor" && (isPaged || isBatch)))
+  const given = all
+    .filter(({ name }) => !ownParameters.has(name) && !(name === "cursor" && (isPaged || isBatch)))
     .filter(({ name }) => !body.keywords.some((keyword) => keyword.startsWith(`${identifier(name)}:`)));
   const where = (place: string): ApiParameter[] => given.filter((parameter) => parameter.in === place);
   const hasKey = all.some(({ name }) => name === "Idempotency-Key");
@@ -139,7 +140,8 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
   const positional = [...where("path").map(({ name }) => `${identifier(name)}: str`), ...body.positional];
   const path = route.path.replaceAll(/\{(\w+)\}/g, (_, name: string) => `{segment(${identifier(name)})}`);
   const call = [
-    `"${route.method}"`, `${path.includes("{") ? "f" : ""}"${path}"`,
+    `"${route.method}"`,
+    `${path.includes("{") ? "f" : ""}"${path}"`,
     ...(where("query").length > 0 ? [`query=${dictOf(where("query").map(({ name }) => name))}`] : []),
     ...(where("header").length > 0 ? [`headers=${dictOf(where("header").map(({ name }) => name))}`] : []),
     ...(body.code === undefined ? [] : [`body=${body.code}`]),
@@ -148,13 +150,17 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
   const [returned, code] = readerOf(route, { mediaType, schema, isPaged }, types);
   const parameters = ["self", ...positional, ...(keywords.length > 0 ? ["*", ...keywords] : [])];
   // In a class with a method named list, the plain word means that method.
-  const signature = `    def ${route.name.split(".").at(-1)}(${parameters.join(", ")}) -> ${returned}:`
-    .replaceAll("list[", "builtins.list[");
+  const signature = `    def ${route.name.split(".").at(-1)}(${parameters.join(", ")}) -> ${returned}:`.replaceAll(
+    "list[",
+    "builtins.list[",
+  );
   return [wrapped(signature), docstringOf(route), wrapped(`        call = Call(${call.join(", ")})`), `        return ${code}`].join("\n");
 }
 
 function readerOf(
-  { name }: NamedRoute, { mediaType, schema, isPaged }: { mediaType: string; schema: JsonSchema; isPaged: boolean }, types: PythonTypes,
+  { name }: NamedRoute,
+  { mediaType, schema, isPaged }: { mediaType: string; schema: JsonSchema; isPaged: boolean },
+  types: PythonTypes,
 ): [returned: string, code: string] {
   const stream = streams[name];
   if (stream !== undefined) return ["Iterator[dict[str, Any]]", `_streams.${stream}(self._caller, call)`];

@@ -9,7 +9,10 @@ import { root } from "../support/processes.ts";
 export const python = process.env["PAWL_TEST_PYTHON"] ?? "python3";
 export const packageFolder = join(root, "clients", "python");
 export const pythonEnv: Readonly<Record<string, string>> = {
-  PATH: process.env["PATH"] ?? "", PYTHONPATH: join(packageFolder, "src"), PYTHONDONTWRITEBYTECODE: "1", PYTHONUNBUFFERED: "1",
+  PATH: process.env["PATH"] ?? "",
+  PYTHONPATH: join(packageFolder, "src"),
+  PYTHONDONTWRITEBYTECODE: "1",
+  PYTHONUNBUFFERED: "1",
 };
 
 /** Options that skip a test unless Python 3.9 or later has these modules. */

@@ -18,8 +18,10 @@ type PythonField = { readonly name: string; readonly type: string; readonly isRe
 const LINE_MAX = 140;
 const scalars: Readonly<Record<string, string>> = { string: "str", integer: "int", number: "float", boolean: "bool", null: "None" };
 const keywords = new Set(
-  ("and as assert async await break class continue def del elif else except finally for from global if import in is lambda nonlocal not " +
-    "or pass raise return try while with yield").split(" "),
+  (
+    "and as assert async await break class continue def del elif else except finally for from global if import in is lambda nonlocal not " +
+    "or pass raise return try while with yield"
+  ).split(" "),
 );
 
 export function identifier(name: string): string {
@@ -85,7 +87,9 @@ export class PythonTypes {
 
   private object(schema: JsonSchema, name: string): string {
     const fields = Object.entries(schema.properties ?? {}).map(([field, value]) => ({
-      name: field, type: this.of(value, name + pascal(field)), isRequired: schema.required?.includes(field) === true,
+      name: field,
+      type: this.of(value, name + pascal(field)),
+      isRequired: schema.required?.includes(field) === true,
     }));
     const known = this.shapes.get(JSON.stringify(fields));
     if (known !== undefined) return known;

@@ -11,15 +11,17 @@ import { play } from "./calls/play.ts";
 import { namedCalls } from "./commands/play.ts";
 import { corrected } from "./corrected.ts";
 import { assertAllKept } from "./kept.ts";
-import { recorded, versions } from "./versions.ts";
-import type { Version } from "./versions.ts";
+import { recorded, versions, type Version } from "./versions.ts";
 
 type Answers = Readonly<Record<string, unknown>>;
 const DATA_CALL = /^data of /;
 
 test("every call is answered as released versions did, or with more", async (t) => {
   const now = await play(await presentBuild(), temporaryFolder(t));
-  assertAllKept(versions.map((version) => [version, recorded(version, "answers") as Answers]), now);
+  assertAllKept(
+    versions.map((version) => [version, recorded(version, "answers") as Answers]),
+    now,
+  );
   const known = new Set([...Object.keys(now), ...namedCalls().map(({ name }) => name)]);
   const unknown = corrected.filter(({ call }) => !known.has(call) && !DATA_CALL.test(call));
   assert.deepEqual(unknown, [], "corrected.ts names calls that there are");
@@ -35,11 +37,21 @@ test("every route, command and client function of version 1 is called", () => {
   const commands = leaves.filter((path) => path !== "pawl " && !leaves.some((other) => other !== path && other.startsWith(path)));
   const parts = Object.entries((recorded(version, "answers") as Record<string, object>)["createClient()"] ?? {});
   const functions = parts.flatMap(([name, inner]) =>
-    (typeof inner === "string" ? [name] : Object.keys(inner).map((each) => `${name}.${each}`)));
+    typeof inner === "string" ? [name] : Object.keys(inner).map((each) => `${name}.${each}`),
+  );
   assert.ok(routes.length >= 30 && commands.length > 30 && functions.length > 25);
-  assert.deepEqual(routes.filter((route) => !calls.some((call) => route.test(call))), []);
-  assert.deepEqual(commands.filter((path) => !calls.some((call) => `${call} `.startsWith(path) && !call.endsWith("--help"))), []);
-  assert.deepEqual(functions.filter((name) => name !== "close" && !calls.some((call) => call.startsWith(`client.${name}`))), []);
+  assert.deepEqual(
+    routes.filter((route) => !calls.some((call) => route.test(call))),
+    [],
+  );
+  assert.deepEqual(
+    commands.filter((path) => !calls.some((call) => `${call} `.startsWith(path) && !call.endsWith("--help"))),
+    [],
+  );
+  assert.deepEqual(
+    functions.filter((name) => name !== "close" && !calls.some((call) => call.startsWith(`client.${name}`))),
+    [],
+  );
 });
 
 test("programs of released versions are compiled with the types of today", () => {

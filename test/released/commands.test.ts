@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { temporaryFolder } from "../support/processes.ts";
 import { presentBuild } from "./calls/builds.ts";
-import { namedCalls, playCommands } from "./commands/play.ts";
-import type { Answers } from "./commands/play.ts";
+import { namedCalls, playCommands, type Answers } from "./commands/play.ts";
 import { FIRST_RECORDED, commandIn, commandsOf } from "./commands/released.ts";
 import { assertAllKept } from "./kept.ts";
 import { recorded, versions } from "./versions.ts";
@@ -22,14 +21,21 @@ for (const [version, then] of recordings) {
     const called = new Set(lines.map((line) => commandIn(line, commands)));
     const isGroup = (command: string): boolean => commands.some((other) => other.startsWith(`${command} `));
     assert.ok(commands.length > 100);
-    assert.deepEqual(commands.filter((command) => !called.has(command) && !isGroup(command)), []);
+    assert.deepEqual(
+      commands.filter((command) => !called.has(command) && !isGroup(command)),
+      [],
+    );
   });
 }
 
 // Each release gets a node of its own, because a call that it lacks would change the answers to later ones.
 test("commands answer as those of each release did, or with more", { concurrency: true }, async (t) => {
-  await Promise.all(recordings.map(([version, then]) => t.test(version.commit, async (inner) => {
-    const calls = namedCalls().filter(({ name }) => name in then);
-    assertAllKept([[version, then]], await playCommands(await presentBuild(), temporaryFolder(inner), calls));
-  })));
+  await Promise.all(
+    recordings.map(([version, then]) =>
+      t.test(version.commit, async (inner) => {
+        const calls = namedCalls().filter(({ name }) => name in then);
+        assertAllKept([[version, then]], await playCommands(await presentBuild(), temporaryFolder(inner), calls));
+      }),
+    ),
+  );
 });

@@ -15,7 +15,10 @@ export type Corrected = {
 
 function lostAttempts(version: number, executionIds: readonly string[]): readonly Corrected[] {
   return [["jobs", "carried"], ["jobs", "newest"], ...executionIds.map((id) => ["executions", id])].map((place) => ({
-    version, call: "data of a node", at: [...place, "retries"], now: 0,
+    version,
+    call: "data of a node",
+    at: [...place, "retries"],
+    now: 0,
     why: "attempts that were lost with their node were counted as retries, though they use up none",
   }));
 }
@@ -30,7 +33,11 @@ function nowExits(version: number, code: number, why: string, calls: readonly st
 /** Where two releases contradict each other, a script that succeeded on either keeps succeeding. */
 const contradictions: readonly Corrected[] = [
   ...nowExits(3, 0, "an empty file was an error, which broke `generate-jobs | pawl job import -` on a day without jobs", [
-    "$ pawl job import -", "$ pawl job import - --dry-run", "$ pawl job import - --crontab", `${IMPORT}empty`, `${IMPORT}blank`,
+    "$ pawl job import -",
+    "$ pawl job import - --dry-run",
+    "$ pawl job import - --crontab",
+    `${IMPORT}empty`,
+    `${IMPORT}blank`,
   ]),
   ...[2, 3].flatMap((version) => nowExits(version, 0, "a file with only comments is empty too", [`${IMPORT}comments.cron`])),
   { version: 2, call: `${IMPORT}blank`, at: ["stdout", "lines"], now: 0, why: "a file with only blank lines counts as empty" },
@@ -39,8 +46,11 @@ const contradictions: readonly Corrected[] = [
   ...nowExits(2, 0, "version 3 released this id for the same line", ["$ pawl job get backup-6edcc5"]),
   ...[
     { call: "$ pawl job get cron-6edcc5", at: ["stdout", "job_id"], now: "backup-6edcc5" },
-    ...Object.entries({ 0: "backup-6edcc5", 3: "rotate-bdb4a5", 4: "sync-a5832a", 7: "my-254dbb" })
-      .map(([place, now]) => ({ call: `${IMPORT}user.cron --tz UTC --dry-run`, at: ["stdout", "jobs", place, "job_id"], now })),
+    ...Object.entries({ 0: "backup-6edcc5", 3: "rotate-bdb4a5", 4: "sync-a5832a", 7: "my-254dbb" }).map(([place, now]) => ({
+      call: `${IMPORT}user.cron --tz UTC --dry-run`,
+      at: ["stdout", "jobs", place, "job_id"],
+      now,
+    })),
   ].map((row) => ({ ...row, version: 2, why: "both ids are released: new imports get version 3's, and commands accept version 2's too" })),
 ];
 
@@ -55,11 +65,15 @@ const additions: readonly Corrected[] = [
   ...nowExits(2, 4, "commands took only one job", ["$ pawl job pause other nobody"]),
   { version: 2, call: "$ pawl job ls --prefix oth", at: ["stdout", "0", "revision"], now: 7, why: "those two calls now change the job" },
   {
-    version: 2, call: "$ pawl audit ls --limit 1", at: ["stdout"], now: [{ action: "dashboard.code" }],
+    version: 2,
+    call: "$ pawl audit ls --limit 1",
+    at: ["stdout"],
+    now: [{ action: "dashboard.code" }],
     why: "a link that logs in to the dashboard left no audit record",
   },
 ];
 
+// oxfmt-ignore
 export const corrected: readonly Corrected[] = [
   ...contradictions,
   ...additions,

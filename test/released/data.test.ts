@@ -4,8 +4,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { root, temporaryFolder } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
 import type { Credentials } from "./fill2.ts";
@@ -14,17 +13,15 @@ import { ids, openAlone, openLater, openMember, unpack } from "./opened.ts";
 import type { Row, Rows, Seen } from "./seen.ts";
 import { recordsOn, resume } from "./seen2.ts";
 import { thirdOn } from "./seen3.ts";
-import { folderOf, recorded, versions } from "./versions.ts";
-import type { Version } from "./versions.ts";
+import { folderOf, recorded, versions, type Version } from "./versions.ts";
 
+// oxfmt-ignore
 const definition = [
   "job_type", "schedule", "priority", "namespace", "description", "labels", "overlap", "delivery", "timeout", "retry", "misfire",
   "placement", "payload", "revision",
 ];
 /** An answer may have more fields than it had, but a job that had none of these must not get one. */
-const sinceSecond = [
-  "heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert",
-];
+const sinceSecond = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert"];
 const sinceThird = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
 
 type Recorded = {
@@ -47,10 +44,12 @@ async function nodeOn(t: TestContext, version: Version, id: string): Promise<Dat
 }
 
 function chosen(rows: Rows, choose: (row: Row) => Row | undefined): Rows {
-  return Object.fromEntries(Object.entries(rows).flatMap(([name, row]) => {
-    const part = choose(row);
-    return part === undefined ? [] : [[name, part]];
-  }));
+  return Object.fromEntries(
+    Object.entries(rows).flatMap(([name, row]) => {
+      const part = choose(row);
+      return part === undefined ? [] : [[name, part]];
+    }),
+  );
 }
 
 /** What no time changes: how jobs are defined, and what had ended. */
@@ -96,7 +95,11 @@ for (const version of versions) {
     const { told, seen, lasting } = await openMember(await nodeOn(t, version, ids.member), root);
     assertKept(version, "data of a member", member, { told, ...lasting });
     const [running, ended] = [true, false].map((isRunning) =>
-      Object.keys(seen.executions).filter((id) => (seen.executions[id]?.["status"] === "running") === isRunning)) as [string[], string[]];
-    assert.ok(running.every((id) => ended.every((older) => tokenOf(seen, older) < tokenOf(seen, id))), "with higher tokens");
+      Object.keys(seen.executions).filter((id) => (seen.executions[id]?.["status"] === "running") === isRunning),
+    ) as [string[], string[]];
+    assert.ok(
+      running.every((id) => ended.every((older) => tokenOf(seen, older) < tokenOf(seen, id))),
+      "with higher tokens",
+    );
   });
 }

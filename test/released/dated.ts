@@ -83,7 +83,8 @@ export class DatedNode {
   async send({ method, path, body, headers }: Request): Promise<Response> {
     const type = { "content-type": typeof body === "string" ? "application/x-ndjson" : "application/json" };
     return fetch(this.api + path, {
-      method, headers: { authorization: `Bearer ${TOKEN}`, ...(body === undefined ? {} : type), ...headers },
+      method,
+      headers: { authorization: `Bearer ${TOKEN}`, ...(body === undefined ? {} : type), ...headers },
       ...(body === undefined ? {} : { body: typeof body === "string" ? body : JSON.stringify(body) }),
     });
   }
@@ -96,6 +97,10 @@ export class DatedNode {
 }
 
 function bodyOf(type: string, text: string): unknown {
-  if (type.includes("ndjson")) return text.trimEnd().split("\n").map((line) => JSON.parse(line));
+  if (type.includes("ndjson"))
+    return text
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line));
   return type.includes("json") ? JSON.parse(text) : text;
 }

@@ -4,8 +4,7 @@
 import { Ledger } from "../support/ledger.ts";
 import { until } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
-import { fillAge } from "./fill2.ts";
-import type { Age, Credentials } from "./fill2.ts";
+import { fillAge, type Age, type Credentials } from "./fill2.ts";
 import { fillThird } from "./fill3.ts";
 import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
@@ -19,7 +18,9 @@ const LISTED = 20;
 /** A list as `pawl job import` sends it, with one line that is wrong. */
 const list = Array.from({ length: LISTED }, (_, at) =>
   JSON.stringify({ job_id: `listed-${at}`, job_type: "noop", schedule_time: "2096-01-01T00:00:00Z", payload: { data: { line: at } } }),
-).concat('{"job_id": "listed-wrong"}').join("\n");
+)
+  .concat('{"job_id": "listed-wrong"}')
+  .join("\n");
 
 /** Changes with a key: whoever sends one again, with the same body, is given the first answer. */
 export const keyed = [
@@ -31,11 +32,19 @@ export const keyed = [
 function firstJobs(url: string): readonly object[] {
   return [
     {
-      job_id: "full", job_type: "noop", payload: { data: { "größe": [1, 2.5, null, true, "日本"] } }, priority: "high", namespace: "billing",
+      job_id: "full",
+      job_type: "noop",
+      payload: { data: { größe: [1, 2.5, null, true, "日本"] } },
+      priority: "high",
+      namespace: "billing",
       schedule: { cron: "30 2 * * *", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" } },
-      description: "every field is given", labels: { team: "billing", "example.org/tier": "1" }, timeout: "PT5M",
+      description: "every field is given",
+      labels: { team: "billing", "example.org/tier": "1" },
+      timeout: "PT5M",
       retry: { max_attempts: 7, backoff: "fixed", initial_delay: "PT2S", max_delay: "PT1M", multiplier: 3, jitter: 0.5 },
-      overlap: "allow", misfire: { policy: "fire_all", within: "PT2M", max: 5 }, delivery: "at_most_once",
+      overlap: "allow",
+      misfire: { policy: "fire_all", within: "PT2M", max: 5 },
+      delivery: "at_most_once",
       placement: { tags: ["eu", "us"], mode: "any" },
     },
     { job_id: "later", job_type: "noop", ...later },

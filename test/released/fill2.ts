@@ -5,8 +5,7 @@
 import assert from "node:assert/strict";
 import { until } from "../support/processes.ts";
 import { bodies } from "./bodies.ts";
-import { WAIT_MAX_MS, later, now, tenMinutes } from "./filler.ts";
-import type { Filler } from "./filler.ts";
+import { WAIT_MAX_MS, later, now, tenMinutes, type Filler } from "./filler.ts";
 
 export type Age = "early" | "late";
 export const PASSWORD = "a throwaway phrase for old data";
@@ -53,11 +52,24 @@ async function fillDefinitions(filler: Filler, age: Age): Promise<void> {
   const progress = await filler.send<readonly { refused?: number }[]>("POST", "/jobs/batch", lines.join("\n"));
   assert.equal(progress.at(-1)?.refused, 0);
   const limits = {
-    heartbeat_timeout: "PT45S", max_concurrent: 7, concurrency_key: "customer-7", queue: "bulk", keep_result: true,
-    resources: { cpu: 0.25, memory_mb: 48 }, overlap: "queue", priority: "high", timeout: "PT2M", description: "text", labels: { a: "b" },
+    heartbeat_timeout: "PT45S",
+    max_concurrent: 7,
+    concurrency_key: "customer-7",
+    queue: "bulk",
+    keep_result: true,
+    resources: { cpu: 0.25, memory_mb: 48 },
+    overlap: "queue",
+    priority: "high",
+    timeout: "PT2M",
+    description: "text",
+    labels: { a: "b" },
   };
   const bounds = {
-    start_at: "2027-01-01T00:00:00Z", end_at: "2096-01-01T00:00:00Z", jitter: "PT5M", max_executions: 9, calendar: { name: age },
+    start_at: "2027-01-01T00:00:00Z",
+    end_at: "2096-01-01T00:00:00Z",
+    jitter: "PT5M",
+    max_executions: 9,
+    calendar: { name: age },
   };
   const nulls = (fields: object): object => Object.fromEntries(Object.keys(fields).map((name) => [name, null]));
   const all = { ...limits, namespace: "reports", schedule: { ...YEARLY.schedule, ...bounds } };
@@ -107,8 +119,11 @@ async function fillOperations(filler: Filler, age: Age): Promise<void> {
   const held = { ...YEARLY, queue: `${age}-held` };
   await add(filler, age, { selected: { ...later, labels: { age } }, backfilled: held, abandoned: held });
   const pausing = await filler.send<Operation>("POST", "/operations", { action: "pause", select: { labels: { age } }, rate: 50 });
-  await until("the operation is done", WAIT_MAX_MS, async () =>
-    (await filler.send<Operation>("GET", `/operations/${pausing.operation_id}`)).status === "done");
+  await until(
+    "the operation is done",
+    WAIT_MAX_MS,
+    async () => (await filler.send<Operation>("GET", `/operations/${pausing.operation_id}`)).status === "done",
+  );
   const range = { from: "2024-01-01T00:00:00Z", to: "2026-06-01T00:00:00Z" };
   await filler.send("POST", `/jobs/${age}-backfilled/backfill`, range);
   const abandoned = await filler.send<Operation>("POST", `/jobs/${age}-abandoned/backfill`, range);

@@ -2,17 +2,18 @@
 // Unfinished work waits in a paused queue until seen3.ts resumes it.
 
 import assert from "node:assert/strict";
-import { add, returning } from "./fill2.ts";
-import type { Age } from "./fill2.ts";
-import { later, now } from "./filler.ts";
-import type { Filler } from "./filler.ts";
+import { add, returning, type Age } from "./fill2.ts";
+import { later, now, type Filler } from "./filler.ts";
 
 const YEARLY = { schedule: { cron: "0 12 1 1 *" } };
 
 /** What the apply named after an age manages. */
 export function appliedItems(age: Age): readonly object[] {
-  const job = (name: string, rest: object): object =>
-    ({ kind: "job", name: `${age}-${name}`, definition: { job_id: `${age}-${name}`, job_type: "noop", ...rest } });
+  const job = (name: string, rest: object): object => ({
+    kind: "job",
+    name: `${age}-${name}`,
+    definition: { job_id: `${age}-${name}`, job_type: "noop", ...rest },
+  });
   return [
     { kind: "queue", name: `${age}-applied`, definition: { weight: 4 } },
     { kind: "calendar", name: `${age}-applied`, definition: { weekend: ["SUN"] } },

@@ -29,5 +29,11 @@ test("a failure says the call, both answers, and the row by which a correction i
   assertKept(version, "GET /x", released, now, rows);
   assert.throws(() => assertKept(version, "GET /x", released, released, rows), /every: was "P28D", now "P1M"/);
   assert.throws(() => assertKept(version, "GET /y", released, now, rows));
-  assertKept(version, "GET /x", released, released, rows.map((row) => ({ ...row, version: 2 })));
+  assertKept(
+    version,
+    "GET /x",
+    released,
+    released,
+    rows.map((row) => ({ ...row, version: 2 })),
+  );
 });

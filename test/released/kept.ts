@@ -1,8 +1,7 @@
 // Owns: whether an answer of today is the released one, or more: fields may be added, everything else must be equal.
 
 import assert from "node:assert/strict";
-import { corrected } from "./corrected.ts";
-import type { Corrected } from "./corrected.ts";
+import { corrected, type Corrected } from "./corrected.ts";
 import type { Version } from "./versions.ts";
 
 export type Difference = { readonly at: readonly string[]; readonly was: unknown; readonly now: unknown };
@@ -41,17 +40,25 @@ function shown(value: unknown): string {
 export function assertKept(version: Version, call: string, was: unknown, now: unknown, rows: readonly Corrected[] = corrected): void {
   const { number, commit } = version;
   const own = rows.filter((row) => row.call === call && (row.version ?? number) === number);
-  const found = differences(own.reduce((answer, row) => replaced(answer, row.at, row.now), was), now);
+  const found = differences(
+    own.reduce((answer, row) => replaced(answer, row.at, row.now), was),
+    now,
+  );
   if (found.length === 0) return;
   const line = ({ at, was, now: is }: Difference): string => `  ${at.join(" > ") || "all of it"}: was ${shown(was)}, now ${shown(is)}`;
   const lines = found.slice(0, DIFFERENCES_MAX).map(line);
   const more = found.length > DIFFERENCES_MAX ? [`  and ${found.length - DIFFERENCES_MAX} more`] : [];
   const [first] = found as [Difference];
   const row = `{ call: ${JSON.stringify(call)}, at: ${JSON.stringify(first.at)}, now: ${shown(first.now)}, why: "..." }`;
-  assert.fail([
-    `${call}: not what ${commit} answered, which programs out there rely on:`, ...lines, ...more,
-    "Bring the old answer back. Only if it was wrong, and is corrected on purpose, say so in test/released/corrected.ts:", `  ${row},`,
-  ].join("\n"));
+  assert.fail(
+    [
+      `${call}: not what ${commit} answered, which programs out there rely on:`,
+      ...lines,
+      ...more,
+      "Bring the old answer back. Only if it was wrong, and is corrected on purpose, say so in test/released/corrected.ts:",
+      `  ${row},`,
+    ].join("\n"),
+  );
 }
 
 function failureOf(check: () => void): string | undefined {
@@ -67,6 +74,7 @@ function failureOf(check: () => void): string | undefined {
 /** Like assertKept for whole recordings. It reports every call that differs, not only the first. */
 export function assertAllKept(recordings: readonly (readonly [Version, Fields])[], now: Fields): void {
   const failures = recordings.flatMap(([version, then]) =>
-    Object.entries(then).flatMap(([call, was]) => failureOf(() => assertKept(version, call, was, now[call])) ?? []));
+    Object.entries(then).flatMap(([call, was]) => failureOf(() => assertKept(version, call, was, now[call])) ?? []),
+  );
   if (failures.length > 0) assert.fail(`${failures.length} calls differ\n${failures.join("\n")}`);
 }

@@ -19,8 +19,7 @@ import { ids, openAlone, openLater, openMember, pack, unpack } from "./opened.ts
 import { seenOn } from "./seen.ts";
 import { recordsOn, resume } from "./seen2.ts";
 import { thirdOn } from "./seen3.ts";
-import { folderOf, versions } from "./versions.ts";
-import type { Version } from "./versions.ts";
+import { folderOf, versions, type Version } from "./versions.ts";
 
 const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
 

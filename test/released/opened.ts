@@ -6,8 +6,7 @@ import { spawnSync } from "node:child_process";
 import { Pawl, until } from "../support/processes.ts";
 import { DatedNode, dated } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
-import { lasting, repeatedOn, seenOn } from "./seen.ts";
-import type { Row, Seen } from "./seen.ts";
+import { lasting, repeatedOn, seenOn, type Row, type Seen } from "./seen.ts";
 
 /** From the start of a process to an answer, also on a busy machine. */
 const SETTLED_MAX_MS = 30_000;
@@ -74,7 +73,10 @@ export async function openMember(node: DatedNode, build: string): Promise<Recove
   const seen = await seenRunning(node, ["runs-0", "runs-5"]);
   const { voters, last_index, checkpoint_index, jobs, executions, done } = JSON.parse(recover.stdout);
   const told = { voters, last_index, checkpoint_index, jobs, executions, done };
-  const { cluster: { members }, ...rest } = lasting(seen, reopenedAtMs);
+  const {
+    cluster: { members },
+    ...rest
+  } = lasting(seen, reopenedAtMs);
   // Its cluster has a new id.
   return { told, seen, lasting: { ...rest, cluster: { members } } };
 }

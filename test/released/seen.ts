@@ -13,7 +13,7 @@ export const OPENING_MS = 400_000;
 
 export async function rows(node: DatedNode, path: string): Promise<readonly Row[]> {
   const found: Row[] = [];
-  for (let next: string | undefined = path; next !== undefined; ) {
+  for (let next: string | undefined = path; next !== undefined;) {
     const { body, headers } = await node.ask({ method: "GET", path: next });
     found.push(...(body as readonly Row[]));
     next = /<([^>]+)>; rel="next"/.exec(headers.get("link") ?? "")?.[1];

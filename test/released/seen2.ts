@@ -4,12 +4,11 @@ import { until } from "../support/processes.ts";
 import { normal } from "./calls/normal.ts";
 import type { DatedNode } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
-import { PASSWORD } from "./fill2.ts";
-import type { Credentials } from "./fill2.ts";
+import { PASSWORD, type Credentials } from "./fill2.ts";
 import { Filler, WAIT_MAX_MS } from "./filler.ts";
-import { OPENING_MS, rows } from "./seen.ts";
-import type { Row, Rows } from "./seen.ts";
+import { OPENING_MS, rows, type Row, type Rows } from "./seen.ts";
 
+// oxfmt-ignore
 /** Each list with the fields that name one of its rows. */
 const lists = {
   queues: ["name"], namespaces: ["name"], secrets: ["namespace", "name"], calendars: ["name"], users: ["name"], tokens: ["name"],
@@ -26,8 +25,9 @@ export async function recordsOn(node: DatedNode): Promise<Row> {
   }
   // What runs and waits in a queue is counted anew after a start.
   const queues = Object.entries(records["queues"] as Rows);
-  records["queues"] = Object.fromEntries(queues.map(([name, { weight, max_concurrent, rate_limit, paused }]) =>
-    [name, { weight, max_concurrent, rate_limit, paused }]));
+  records["queues"] = Object.fromEntries(
+    queues.map(([name, { weight, max_concurrent, rate_limit, paused }]) => [name, { weight, max_concurrent, rate_limit, paused }]),
+  );
   // An alert's error is a text for people.
   const alerts = Object.entries(records["alerts"] as Rows);
   records["alerts"] = Object.fromEntries(alerts.map(([id, alert]) => [id, { ...alert, error: alert["error"] && "<error>" }]));
@@ -73,7 +73,8 @@ export async function resume(node: DatedNode, credentials: Readonly<Record<strin
     answers[age] = { ...(await admitted(node, age, given)), ...(await finished(filler, age)) };
   }
   await until("the backfills are done", WAIT_MAX_MS, async () =>
-    (await filler.send<readonly Row[]>("GET", "/operations")).every(({ status }) => status !== "running"));
+    (await filler.send<readonly Row[]>("GET", "/operations")).every(({ status }) => status !== "running"),
+  );
   // How late a message is depends on how quickly the node came up.
   const lasting: unknown = JSON.parse(JSON.stringify(answers, (name, value: unknown) => (name === "age_ms" ? undefined : value)));
   return normal(lasting, { names: [], fromMs: reopenedAtMs, toMs: reopenedAtMs + OPENING_MS });

@@ -29,8 +29,11 @@ export async function thirdOn(node: DatedNode): Promise<Row> {
     seen[`${age} plan`] = planned.results.map(({ at, plan: { action, drift, changes } }) => ({ at, action, drift, changes }));
     await filler.send("POST", `/queues/${age}-third/resume`);
     for (const id of [`${age}-inputs`, `${age}-everywhere-held@${node.id}`]) seen[id] = await resultOf(filler, id);
-    await until("the every-node job ends with its copy", WAIT_MAX_MS, async () =>
-      (await filler.send<Row>("GET", `/jobs/${age}-everywhere-held`))["status"] === "completed");
+    await until(
+      "the every-node job ends with its copy",
+      WAIT_MAX_MS,
+      async () => (await filler.send<Row>("GET", `/jobs/${age}-everywhere-held`))["status"] === "completed",
+    );
   }
   return seen;
 }

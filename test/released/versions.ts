@@ -7,7 +7,9 @@ import { join } from "node:path";
 export type Version = { readonly number: number; readonly commit: string };
 
 export const versions: readonly Version[] = [
-  { number: 1, commit: "a6a5e51" }, { number: 2, commit: "c831a5e" }, { number: 3, commit: "4ac0644d" },
+  { number: 1, commit: "a6a5e51" },
+  { number: 2, commit: "c831a5e" },
+  { number: 3, commit: "4ac0644d" },
 ];
 
 export function folderOf({ number }: Version): string {

@@ -5,8 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
-import { pick, seeded } from "./random.ts";
-import type { Random } from "./random.ts";
+import { pick, seeded, type Random } from "./random.ts";
 
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const DAY_MS = 86_400_000;

@@ -4,8 +4,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { aroundHolidays, calendarDays } from "../../src/schedule/holidays.ts";
-import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
-import type { DueTimes } from "../../src/schedule/schedule.ts";
+import { compileSchedule, parseCron, type DueTimes } from "../../src/schedule/schedule.ts";
 
 const DAY = 86_400_000;
 const FROM = Date.UTC(2026, 0, 1);

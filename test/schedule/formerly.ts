@@ -3,8 +3,7 @@
 
 import { CronExpressionParser } from "cron-parser";
 import { noDays } from "../../src/schedule/days.ts";
-import { elapses } from "../../src/schedule/fields.ts";
-import type { CronFields } from "../../src/schedule/fields.ts";
+import { elapses, type CronFields } from "../../src/schedule/fields.ts";
 import { firstAliases } from "../../src/schedule/firstreading.ts";
 
 const LOWEST = [0, 0, 0, 1, 1, 0];

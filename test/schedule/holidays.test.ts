@@ -6,12 +6,10 @@ import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { aroundHolidays, calendarDays, holidayPolicies, weekdayNames } from "../../src/schedule/holidays.ts";
 import type { CalendarDays, HolidayPolicy, WeekdayName } from "../../src/schedule/holidays.ts";
-import { compileSchedule, fieldsOf } from "../../src/schedule/schedule.ts";
-import type { DueTimes, ScheduleSpec } from "../../src/schedule/schedule.ts";
+import { compileSchedule, fieldsOf, type DueTimes, type ScheduleSpec } from "../../src/schedule/schedule.ts";
 import type { CronSpec } from "../../src/definition/spec.ts";
 import { changesOf, clockOf } from "./oracle.ts";
-import { expression, pick, seeded } from "./random.ts";
-import type { Random } from "./random.ts";
+import { expression, pick, seeded, type Random } from "./random.ts";
 
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_220);
 const DAY = 86_400_000;
@@ -98,11 +96,13 @@ function compare(random: Random, timezone: string, clock: (second: number) => nu
   const written = spec.kind === "cron" ? compileSchedule({ ...spec, timezone: "UTC" }) : schedule;
   const all = listed(written, fromMs - 20 * DAY, untilMs + 20 * DAY);
   if (all.length > DUE_TIMES_MAX) return 0;
-  const kept = new Set(all.flatMap((dueMs) => {
-    if (spec.kind !== "cron") return moved(dueMs, plain, onHoliday, clock) ?? [];
-    const localMs = moved(dueMs, plain, onHoliday, (second) => second);
-    return localMs === undefined ? [] : instantsOf(localMs, spec, clock);
-  }));
+  const kept = new Set(
+    all.flatMap((dueMs) => {
+      if (spec.kind !== "cron") return moved(dueMs, plain, onHoliday, clock) ?? [];
+      const localMs = moved(dueMs, plain, onHoliday, (second) => second);
+      return localMs === undefined ? [] : instantsOf(localMs, spec, clock);
+    }),
+  );
   const expected = [...kept].filter((dueMs) => dueMs >= fromMs && dueMs < untilMs).sort((a, b) => a - b);
   const around = aroundHolidays(schedule, timezone, calendarDays(plain.dates, plain.weekend), onHoliday);
   const shown = (list: readonly number[]): string[] => list.map((dueMs) => new Date(dueMs).toISOString());
@@ -144,7 +144,10 @@ test("a holiday is left out, or its run comes on the nearest working day", () =>
 });
 
 test("a moved run keeps the time that was written, and follows the DST rules of the day on which it lands", () => {
-  const [weekend, fridays] = [["SAT", "SUN"], ["FRI", "SAT"]];
+  const [weekend, fridays] = [
+    ["SAT", "SUN"],
+    ["FRI", "SAT"],
+  ];
   const berlin = { kind: "cron", timezone: "Europe/Berlin", gap: "run_at_gap_end", overlap: "first" } as const;
   const weekly = { ...berlin, kind: "days", everyDays: 7, anchorMs: Date.parse("2027-03-21T02:30:00Z") } as const;
   const rows: readonly (readonly [ScheduleSpec, readonly string[], HolidayPolicy, string, readonly string[]])[] = [
@@ -161,7 +164,11 @@ test("a moved run keeps the time that was written, and follows the DST rules of 
   for (const [spec, off, onHoliday, from, expected] of rows) {
     const schedule = aroundHolidays(compileSchedule(spec), berlin.timezone, calendarDays([], off), onHoliday);
     const due = listed(schedule, Date.parse(from), Date.parse(from) + 3.5 * DAY);
-    assert.deepEqual(due.map((atMs) => new Date(atMs).toISOString().slice(5, 16)), expected, `${JSON.stringify(spec)} ${onHoliday}`);
+    assert.deepEqual(
+      due.map((atMs) => new Date(atMs).toISOString().slice(5, 16)),
+      expected,
+      `${JSON.stringify(spec)} ${onHoliday}`,
+    );
   }
 });
 

@@ -131,11 +131,13 @@ const bounds = fc.subarray([
   part("starting 2027-04-10", (day) => day >= new Date("2027-04-10")),
   part("until 2028-06-20", (day) => day <= new Date("2028-06-20")),
 ]);
-const times = some(0, 47).chain((halves) => fc.boolean().map((is24) => {
-  const clock = (half: number): string => `${String(half >> 1).padStart(2, "0")}:${half % 2 === 0 ? "00" : "30"}`;
-  const spoken = (half: number): string => `${(half >> 1) % 12 || 12}${clock(half).slice(2)}${half < 24 ? "am" : "pm"}`;
-  return { words: `at ${halves.map(is24 ? clock : spoken).join(" and ")}`, clocks: halves.map(clock).toSorted() };
-}));
+const times = some(0, 47).chain((halves) =>
+  fc.boolean().map((is24) => {
+    const clock = (half: number): string => `${String(half >> 1).padStart(2, "0")}:${half % 2 === 0 ? "00" : "30"}`;
+    const spoken = (half: number): string => `${(half >> 1) % 12 || 12}${clock(half).slice(2)}${half < 24 ? "am" : "pm"}`;
+    return { words: `at ${halves.map(is24 ? clock : spoken).join(" and ")}`, clocks: halves.map(clock).toSorted() };
+  }),
+);
 
 function runsOrRefusal(when: string, count: number): string[] | undefined {
   try {
@@ -147,22 +149,31 @@ function runsOrRefusal(when: string, count: number): string[] | undefined {
 }
 
 test(`every clause of a phrase has its effect in any order, and its words read back the same (seed ${seed})`, () => {
-  fc.assert(fc.property(days, bounds, times, fc.nat(9), (own, limits, { words, clocks }, turn) => {
-    const clauses = [own.words, words, ...limits.map((each) => each.words)];
-    const when = [...clauses.slice(turn % clauses.length), ...clauses.slice(0, turn % clauses.length)].join(", ");
-    const twoYears = Array.from({ length: 731 }, (_, at) => new Date(NOW_MS + 1 + at * DAY_MS));
-    const meant = twoYears.filter((day) => [own, ...limits].every(({ allows }) => allows(day)))
-      .flatMap((day) => clocks.map((clock) => `${day.toISOString().slice(0, 11)}${clock}`));
-    if (when.includes("yearly") && when.includes("in March to")) {
-      assert.throws(() => runsOf({ when }, 1), /which dates belong to which months/);
-      return;
-    }
-    const runs = runsOf({ when }, meant.length + 1);
-    assert.deepEqual(runs.filter((run) => run < "2029"), meant, when);
-    assert.deepEqual(runsOf({ when: scheduleInWords(scheduleSpecOf({ when })) }, meant.length + 1), runs, when);
-  }), { seed, numRuns: sized(60, 600) });
+  fc.assert(
+    fc.property(days, bounds, times, fc.nat(9), (own, limits, { words, clocks }, turn) => {
+      const clauses = [own.words, words, ...limits.map((each) => each.words)];
+      const when = [...clauses.slice(turn % clauses.length), ...clauses.slice(0, turn % clauses.length)].join(", ");
+      const twoYears = Array.from({ length: 731 }, (_, at) => new Date(NOW_MS + 1 + at * DAY_MS));
+      const meant = twoYears
+        .filter((day) => [own, ...limits].every(({ allows }) => allows(day)))
+        .flatMap((day) => clocks.map((clock) => `${day.toISOString().slice(0, 11)}${clock}`));
+      if (when.includes("yearly") && when.includes("in March to")) {
+        assert.throws(() => runsOf({ when }, 1), /which dates belong to which months/);
+        return;
+      }
+      const runs = runsOf({ when }, meant.length + 1);
+      assert.deepEqual(
+        runs.filter((run) => run < "2029"),
+        meant,
+        when,
+      );
+      assert.deepEqual(runsOf({ when: scheduleInWords(scheduleSpecOf({ when })) }, meant.length + 1), runs, when);
+    }),
+    { seed, numRuns: sized(60, 600) },
+  );
 });
 
+// oxfmt-ignore
 /** Clauses of schedules with times. Braces hold words that mean different things, and an empty choice drops the word. */
 const CLAUSES = [
   "at {9|10}:{15|45}{am|pm}", "at {noon|midnight}{ and 17:00|}", "every {2|3} {seconds|minutes|hours|days|weeks}",
@@ -208,8 +219,9 @@ test(`changing a word of an accepted phrase changes the schedule or is refused, 
     const implied = when.includes("at minute") ? /every (?:hour|day|week)/ : /every (?:day|week)/;
     for (const changed of [...template.matchAll(CHOICE)].map((_, at) => filled(at))) {
       // Days that are listed twice are redundant. Named weekdays come every week anyway, and named minutes every hour.
-      const isRedundant = /weekdays|weekends/.test(when) && /every (?:Mon|Tues)day/.test(when)
-        || changed.replace(implied, "") === when.replace(implied, "");
+      const isRedundant =
+        (/weekdays|weekends/.test(when) && /every (?:Mon|Tues)day/.test(when)) ||
+        changed.replace(implied, "") === when.replace(implied, "");
       if (isRedundant || runsOrRefusal(changed, 0) === undefined) continue;
       assert.notDeepEqual(readPhrase(changed, { nowMs: NOW_MS }), schedule, `"${when}" and "${changed}"`);
     }

@@ -70,7 +70,10 @@ const crons: Readonly<Record<string, string>> = {
 for (const [phrase, expected] of Object.entries(crons)) {
   test(`"${phrase}" is ${expected}`, () => {
     const read = readPhrase(phrase);
-    assert.deepEqual(read.any_of ?? [read], expected.split(" | ").map((cron) => ({ cron })));
+    assert.deepEqual(
+      read.any_of ?? [read],
+      expected.split(" | ").map((cron) => ({ cron })),
+    );
   });
 }
 
@@ -96,12 +99,26 @@ const others: readonly (readonly [phrase: string, expected: ScheduleBody, timezo
   ["daily at 9:00 in berlin", { cron: "0 9 * * *", timezone: "Europe/Berlin" }],
   ["0 9 * * 1-5 Europe/Berlin", { cron: "0 9 * * 1-5", timezone: "Europe/Berlin" }],
   ["every other week on Monday at 9:00, beginning with 2027-01-04", { every: "P2W", anchor: "2027-01-04T09:00:00", timezone: "UTC" }],
-  ["Mondays at 9:00; Fridays at 17:00, Asia/Tokyo", {
-    any_of: [{ cron: "0 9 * * 1", timezone: "Asia/Tokyo" }, { cron: "0 17 * * 5", timezone: "Asia/Tokyo" }],
-  }],
-  ["daily at 9:00 starting 2027-02-01 until 2027-02-28, 10 times", {
-    cron: "0 9 * * *", timezone: "Asia/Tokyo", start_at: "2027-01-31T15:00:00.000Z", end_at: "2027-02-28T14:59:59.000Z", max_executions: 10,
-  }, "Asia/Tokyo"],
+  [
+    "Mondays at 9:00; Fridays at 17:00, Asia/Tokyo",
+    {
+      any_of: [
+        { cron: "0 9 * * 1", timezone: "Asia/Tokyo" },
+        { cron: "0 17 * * 5", timezone: "Asia/Tokyo" },
+      ],
+    },
+  ],
+  [
+    "daily at 9:00 starting 2027-02-01 until 2027-02-28, 10 times",
+    {
+      cron: "0 9 * * *",
+      timezone: "Asia/Tokyo",
+      start_at: "2027-01-31T15:00:00.000Z",
+      end_at: "2027-02-28T14:59:59.000Z",
+      max_executions: 10,
+    },
+    "Asia/Tokyo",
+  ],
 ];
 
 for (const [phrase, expected, timezone] of others) {
@@ -115,7 +132,7 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "daily at 5": /"5" could be morning or evening/,
   "daily at 25:00": /"25:00" isn't a time of day/,
   "daily at 13pm": /"13pm" isn't a time of day/,
-  "daily": /add the time of day/,
+  daily: /add the time of day/,
   "every monday": /add the time of day/,
   "weekly at 9:00": /add the day/,
   "monthly at 9:00": /add the day/,
@@ -123,7 +140,7 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "monday at 9:00": /once, or repeatedly.*every Monday/,
   "on 1 March at 9:00": /once, or repeatedly.*yearly/,
   "next monday at 9:00": /"next" can mean different things/,
-  "biweekly": /"biweekly" can mean different things/,
+  biweekly: /"biweekly" can mean different things/,
   "twice a day": /"twice" can mean different things/,
   "3 times a day": /"times" can mean different things/,
   "every 3 months": /"months" can mean different things/,
@@ -141,7 +158,7 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "2027-02-30 at 9:00": /isn't a date/,
   "Tue 2027-01-04 09:00": /is a Monday/,
   "today at 9:00": /has already passed/,
-  "tomorrow": /add the time of day/,
+  tomorrow: /add the time of day/,
   "in 2 hours on weekdays": /runs once takes one moment/,
   "daily at 9:00 PST": /"pst" can mean different things. Name the place/,
   "daily at 9am EST": /"est" can mean different things/,
@@ -171,6 +188,7 @@ function timesOf(spec: ScheduleSpec): number[] {
   return times;
 }
 
+// oxfmt-ignore
 const shown: readonly ScheduleBody[] = [
   { at: "2027-03-01T09:00:05Z" },
   ...["PT1S", "PT1.5S", "PT90S", "PT2H", "P1D", "P3D", "P1W"].map((every) => ({ every })),
@@ -202,8 +220,19 @@ for (const body of shown) {
 
 test("the dashboard's short words can be typed", () => {
   const expressions = [
-    "* * * * * *", "*/5 * * * * *", "*/10 * * * *", "@hourly", "15 * * * *", "5 */6 * * *", "0 9,17 * * *", "0 9 * * 1-5", "0 9 * * 0,6",
-    "30 9 * * 3", "0 6 15 * *", "@yearly", "0 9 1 1 *",
+    "* * * * * *",
+    "*/5 * * * * *",
+    "*/10 * * * *",
+    "@hourly",
+    "15 * * * *",
+    "5 */6 * * *",
+    "0 9,17 * * *",
+    "0 9 * * 1-5",
+    "0 9 * * 0,6",
+    "30 9 * * 3",
+    "0 6 15 * *",
+    "@yearly",
+    "0 9 1 1 *",
   ];
   const zoned = ["UTC", "America/New_York"].flatMap((timezone) => expressions.map((cron) => ({ cron, timezone })));
   for (const body of [...zoned, { every: "PT1H30M" }, { every: "PT45S" }]) {

@@ -5,14 +5,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { parseFields } from "../../src/schedule/expression.ts";
-import { sameTimes } from "../../src/schedule/fields.ts";
-import type { CronFields } from "../../src/schedule/fields.ts";
+import { sameTimes, type CronFields } from "../../src/schedule/fields.ts";
 import { firstReading } from "../../src/schedule/firstreading.ts";
 import { changedWhenSaved, withoutStars } from "../../src/schedule/resaved.ts";
 import { parseCron } from "../../src/schedule/schedule.ts";
 import { formerly } from "./formerly.ts";
-import { pick, seeded } from "./random.ts";
-import type { Random } from "./random.ts";
+import { pick, seeded, type Random } from "./random.ts";
 
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const TEXTS = 6_000;
@@ -47,7 +45,11 @@ function texts(seed: number): string[] {
   return Array.from({ length: TEXTS }, () => {
     const hasSeconds = random(3) === 0;
     const fields = Array.from({ length: 6 }, (_, index) => (random(3) === 0 ? "*" : field(random, index)));
-    return fields.slice(hasSeconds ? 0 : 1).join(" ").replace(/ +/g, " ").trim();
+    return fields
+      .slice(hasSeconds ? 0 : 1)
+      .join(" ")
+      .replace(/ +/g, " ")
+      .trim();
   });
 }
 

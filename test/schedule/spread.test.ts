@@ -54,7 +54,10 @@ describe("H", () => {
   const WRONG = ["H(5-1) * * * *", "H(0-70) * * * *", "H/61 * * * *", "H(1-3)/9 * * * *", "Hourly * * * *", "H H H(1-31) * *"];
   for (const wrong of WRONG) {
     test(`${wrong} is refused with what to write`, () => {
-      assert.throws(() => filled(wrong, 1), (error) => error instanceof PawlError && /between|within|write /.test(error.message));
+      assert.throws(
+        () => filled(wrong, 1),
+        (error) => error instanceof PawlError && /between|within|write /.test(error.message),
+      );
     });
   }
 });

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
-import type { DueTimes } from "../../src/schedule/schedule.ts";
+import { compileSchedule, parseCron, type DueTimes } from "../../src/schedule/schedule.ts";
 import type { AnySpec, DaysSpec } from "../../src/definition/spec.ts";
 
 const at = (text: string): number => Date.parse(text);
@@ -47,7 +46,13 @@ test("what several schedules name is one due time", () => {
 describe("every so many days at a local time", () => {
   const days = (everyDays: number, first: string, changes: Partial<DaysSpec> = {}): DueTimes =>
     compileSchedule({
-      kind: "days", everyDays, anchorMs: at(`${first}Z`), timezone: "Europe/Berlin", gap: "run_at_gap_end", overlap: "first", ...changes,
+      kind: "days",
+      everyDays,
+      anchorMs: at(`${first}Z`),
+      timezone: "Europe/Berlin",
+      gap: "run_at_gap_end",
+      overlap: "first",
+      ...changes,
     });
 
   test("every second Monday at nine, whatever the clocks do", () => {

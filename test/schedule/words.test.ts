@@ -46,9 +46,10 @@ describe("schedules in words", () => {
 
   test("intervals and single instants", () => {
     const every = (everyMs: number, anchorMs = 0): string => scheduleInWords({ kind: "every", everyMs, anchorMs });
-    assert.deepEqual([1000, 90_000, 3_600_000, 1500, 14 * 86_400_000].map((ms) => every(ms)), [
-      "Every second", "Every 90 seconds", "Every hour", "Every 1.5 seconds", "Every 2 weeks",
-    ]);
+    assert.deepEqual(
+      [1000, 90_000, 3_600_000, 1500, 14 * 86_400_000].map((ms) => every(ms)),
+      ["Every second", "Every 90 seconds", "Every hour", "Every 1.5 seconds", "Every 2 weeks"],
+    );
     assert.equal(every(86_400_000, Date.parse("2026-01-05T09:00:00Z")), "Every day, counted from Mon 2026-01-05 09:00 UTC");
     assert.equal(scheduleInWords({ kind: "at", atMs: Date.parse("2026-12-24T18:00:00Z") }), "Once, Thu 2026-12-24 18:00 UTC");
   });

@@ -53,11 +53,12 @@ function applier(simulation: Simulation, outcomes: Map<string, number>): void {
   let apply = 0;
   const send = (change: Change): void => {
     const node = world.pick(nodes);
-    if (node.up) node.assembled?.replica.submit(change, undefined, 200, (outcome) => {
-      const what = `${change.kind} ${outcome instanceof PawlError ? outcome.code : "done"}`;
-      outcomes.set(what, (outcomes.get(what) ?? 0) + 1);
-      if (change.kind === "manage_begin" && !(outcome instanceof PawlError)) apply = outcome.index;
-    });
+    if (node.up)
+      node.assembled?.replica.submit(change, undefined, 200, (outcome) => {
+        const what = `${change.kind} ${outcome instanceof PawlError ? outcome.code : "done"}`;
+        outcomes.set(what, (outcomes.get(what) ?? 0) + 1);
+        if (change.kind === "manage_begin" && !(outcome instanceof PawlError)) apply = outcome.index;
+      });
   };
   const turn = (): void => {
     if (!simulation.storming) return;
@@ -100,22 +101,31 @@ type Kept = {
 
 const kept: readonly Kept[] = [
   {
-    jobId: "skipped", spec: spec(at(FAR_MS)), arrange: { kind: "skip", jobId: "skipped" },
+    jobId: "skipped",
+    spec: spec(at(FAR_MS)),
+    arrange: { kind: "skip", jobId: "skipped" },
     amount: ({ skips }, job) => skips.of(job).filter(({ atMs }) => atMs === FAR_MS).length,
   },
   {
-    jobId: "muted", spec: spec({ kind: "alert", on: ["failed"], match: { namespace: "empty" }, everyMs: 2_000 }),
-    arrange: { kind: "mute", jobId: "muted", untilMs: FAR_MS }, amount: ({ alerts }, job) => alerts.rows.get(job)?.mutedUntilMs ?? 0,
+    jobId: "muted",
+    spec: spec({ kind: "alert", on: ["failed"], match: { namespace: "empty" }, everyMs: 2_000 }),
+    arrange: { kind: "mute", jobId: "muted", untilMs: FAR_MS },
+    amount: ({ alerts }, job) => alerts.rows.get(job)?.mutedUntilMs ?? 0,
   },
   {
-    jobId: "counted", spec: spec({ kind: "any", of: [{ kind: "every", everyMs: 1_000, anchorMs: 0 }], runsMax: 10_000 }),
+    jobId: "counted",
+    spec: spec({ kind: "any", of: [{ kind: "every", everyMs: 1_000, anchorMs: 0 }], runsMax: 10_000 }),
     amount: (state, job) => runCountOf(state, job)?.made ?? 0,
   },
 ];
 
 /** Replaces one job again and again, as soon as it has something to lose. */
 function replacer(simulation: Simulation, { jobId, spec: wanted, arrange, amount }: Kept, outcomes: Map<string, number>): void {
-  const { world, nodes, judge: { reference } } = simulation;
+  const {
+    world,
+    nodes,
+    judge: { reference },
+  } = simulation;
   const { state } = reference;
   const applyEntry = reference.apply.bind(reference);
   let before = { uid: 0, amount: 0 };
@@ -147,8 +157,15 @@ test("I22: of applies that race, only the newest changes anything, and replaceme
     await simulation.run().catch((error: Error) => assert.fail(`seed ${seed}: ${error.message}`));
   }
   const wanted = [
-    "manage_begin done", "manage_begin superseded", "manage_step done", "manage_step superseded", "manage_step unprocessable",
+    "manage_begin done",
+    "manage_begin superseded",
+    "manage_step done",
+    "manage_step superseded",
+    "manage_step unprocessable",
     ...kept.map(({ jobId }) => `${jobId} replaced`),
   ];
-  assert.deepEqual(wanted.filter((what) => !outcomes.has(what)), []);
+  assert.deepEqual(
+    wanted.filter((what) => !outcomes.has(what)),
+    [],
+  );
 });

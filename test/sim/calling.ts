@@ -40,7 +40,16 @@ class CallingProcess {
       around.started(seen);
     };
     const report = (batch: ResultBatch): void => this.ended(batch);
-    this.face = new SimFace(world, this.process, node, around.face, () => world.wallMs, report, started, () => undefined);
+    this.face = new SimFace(
+      world,
+      this.process,
+      node,
+      around.face,
+      () => world.wallMs,
+      report,
+      started,
+      () => undefined,
+    );
     this.poll();
   }
 
@@ -62,10 +71,16 @@ class CallingProcess {
     const call = { worker, newest, isLeaving, waitMs, limit, running, alive: [], results };
     const { world } = this.around;
     const sentAtMs = world.nowMs;
-    this.deliver(call, (verdict) => world.at(0, () => {
-      this.answered(call, verdict, sentAtMs);
-      then?.(verdict);
-    }, this.process));
+    this.deliver(call, (verdict) =>
+      world.at(
+        0,
+        () => {
+          this.answered(call, verdict, sentAtMs);
+          then?.(verdict);
+        },
+        this.process,
+      ),
+    );
   }
 
   private answered(call: TakeCall, verdict: CallVerdict, sentAtMs: number): void {
@@ -112,8 +127,11 @@ function rest(batch: StartBatch, from: number): StartBatch {
   const { idSpace, ends, bytes } = batch.details;
   const offset = ends[from - 1] ?? 0;
   return {
-    ...batch, count: batch.count - from,
-    sequences: batch.sequences.subarray(from), tokens: batch.tokens.subarray(from), timeoutsMs: batch.timeoutsMs.subarray(from),
+    ...batch,
+    count: batch.count - from,
+    sequences: batch.sequences.subarray(from),
+    tokens: batch.tokens.subarray(from),
+    timeoutsMs: batch.timeoutsMs.subarray(from),
     details: { idSpace, ends: ends.subarray(from).map((end) => end - offset), bytes: bytes.subarray(offset) },
   };
 }

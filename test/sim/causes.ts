@@ -23,7 +23,10 @@ type Told = { readonly id: string; readonly uid: number; readonly expected: Expe
 /** So many of the newest of each job that became the same are asked for. */
 const ASKED = 3;
 const ended: Readonly<Partial<Record<StoredEvent["type"], Code>>> = {
-  "execution.completed": "ran", "execution.failed": "ran", "execution.cancelled": "cancelled", "execution.unknown": "unknown",
+  "execution.completed": "ran",
+  "execution.failed": "ran",
+  "execution.cancelled": "cancelled",
+  "execution.unknown": "unknown",
 };
 
 export class Causes {
@@ -85,7 +88,10 @@ export class Causes {
   }
 
   private compare(
-    job: JobView, { atMs, sequence, code }: Expected, rows: readonly HistoryRow[], all: ReadonlyMap<number, HistoryRow>,
+    job: JobView,
+    { atMs, sequence, code }: Expected,
+    rows: readonly HistoryRow[],
+    all: ReadonlyMap<number, HistoryRow>,
   ): void {
     const { state } = this;
     const known = { job, past: wholePast(job), nowMs: state.clockMs, clock: new Clock("UTC", atMs) };

@@ -40,11 +40,23 @@ function specFor(schedule: JobSpec["schedule"], everyNode: boolean, fails: boole
   return {
     schedule,
     class: {
-      jobType: "noop", priority: "high", overlap: "skip", misfire: { policy: "skip", withinMs: 2_000, max: 1 }, namespace: NAMESPACE,
+      jobType: "noop",
+      priority: "high",
+      overlap: "skip",
+      misfire: { policy: "skip", withinMs: 2_000, max: 1 },
+      namespace: NAMESPACE,
       retry: { maxAttempts: 1, backoff: "fixed", initialMs: 1_000, maxMs: 1_000, multiplier: 1, jitter: 0 },
-      timeoutMs: 5_000, delivery: "at_least_once", placement: { tags: [], mode: "any" }, hasPayload: true, ...(everyNode && { everyNode }),
+      timeoutMs: 5_000,
+      delivery: "at_least_once",
+      placement: { tags: [], mode: "any" },
+      hasPayload: true,
+      ...(everyNode && { everyNode }),
     },
-    payload: { duration_ms: 700, fail: fails }, namespace: NAMESPACE, description: "", labels: {}, paused: false,
+    payload: { duration_ms: 700, fail: fails },
+    namespace: NAMESPACE,
+    description: "",
+    labels: {},
+    paused: false,
   };
 }
 
@@ -95,9 +107,13 @@ export class Conversions {
     const tags = jobId.includes("counted") && world.chance(0.3) ? [nodeTag(node)] : [];
     const redrive = (id: string): Change => ({ kind: "redrive", jobId: id });
     return world.pick<Change>([
-      update({ class: { everyNode: true } }), update({ class: { everyNode: false } }), update({ description: String(world.nowMs) }),
+      update({ class: { everyNode: true } }),
+      update({ class: { everyNode: false } }),
+      update({ description: String(world.nowMs) }),
       update({ class: { placement: { tags, mode: "any" } } }),
-      redrive(anyId), redrive(`${anyId}@${node}`), redrive(`${anyId}@${node}`),
+      redrive(anyId),
+      redrive(`${anyId}@${node}`),
+      redrive(`${anyId}@${node}`),
       world.chance(0.4) ? { kind: "cancel", jobId: anyId, running: "leave" } : redrive(anyId),
       { kind: "set", name: settingNames.nodeHalt("n3"), value: world.chance(0.4) ? halt : undefined, what: "drain" },
       { kind: "set", name: settingNames.namespace(NAMESPACE), value: { jobs: world.pick([3, 4, 5, 100]) }, what: "limit" },

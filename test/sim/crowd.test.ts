@@ -5,14 +5,16 @@ import { test } from "node:test";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { ClassSpec, ScheduleSpec } from "../../src/definition/spec.ts";
 import { at, spec } from "../jobs/machine.ts";
-import { OFFER } from "./node.ts";
-import type { SimNode } from "./node.ts";
+import { OFFER, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 
 const key = (maxConcurrent: number): Partial<ClassSpec> => ({ concurrencyKey: "default/crowd", maxConcurrent });
 const part = (share: number): Partial<ClassSpec> => ({ resources: { cpuMilli: share * OFFER.cpuMilli, memoryMib: 0 } });
 
-for (const [what, nodes, busy, lone] of [["a key to itself", 3, key(4), key(1)], ["a whole node", 1, part(0.5), part(1)]] as const) {
+for (const [what, nodes, busy, lone] of [
+  ["a key to itself", 3, key(4), key(1)],
+  ["a whole node", 1, part(0.5), part(1)],
+] as const) {
   test(`I18: a low-priority job that needs ${what} starts beside busy jobs, although the leader is killed meanwhile`, async () => {
     const simulation = new Simulation({ seed: 71, nodes, faults: [], attached: 0 });
     const { world, judge } = simulation;

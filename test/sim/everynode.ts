@@ -28,11 +28,22 @@ function specFor(schedule: JobSpec["schedule"], policy: "skip" | "fire_once"): J
   return {
     schedule,
     class: {
-      jobType: "noop", priority: "high", overlap: "allow", misfire: { policy, withinMs: 2_000, max: 2 }, everyNode: true,
+      jobType: "noop",
+      priority: "high",
+      overlap: "allow",
+      misfire: { policy, withinMs: 2_000, max: 2 },
+      everyNode: true,
       retry: { maxAttempts: 1, backoff: "fixed", initialMs: 1_000, maxMs: 1_000, multiplier: 1, jitter: 0 },
-      timeoutMs: 5_000, delivery: "at_least_once", placement: { tags, mode: "any" }, hasPayload: false,
+      timeoutMs: 5_000,
+      delivery: "at_least_once",
+      placement: { tags, mode: "any" },
+      hasPayload: false,
     },
-    payload: null, namespace: "default", description: "", labels: {}, paused: false,
+    payload: null,
+    namespace: "default",
+    description: "",
+    labels: {},
+    paused: false,
   };
 }
 

@@ -9,8 +9,7 @@ import { limits } from "../../src/limits.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { sized } from "../support/depth.ts";
 import { reject } from "./faults/forwarders.ts";
-import { OFFER } from "./node.ts";
-import type { SimNode } from "./node.ts";
+import { OFFER, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 import type { Exit } from "./sockets.ts";
 
@@ -53,7 +52,14 @@ class Cluster extends Simulation {
 
   /** The time from `strike` to the start of a job that is due right after it. Some followers lack the leader's last entry. */
   async firstStartAfter(strike: (leader: SimNode) => void): Promise<number> {
-    const { world, head, judge: { target, reference: { state } } } = this;
+    const {
+      world,
+      head,
+      judge: {
+        target,
+        reference: { state },
+      },
+    } = this;
     const before = state.lastSequence;
     // Two, because the simulated face gives back an attempt now and then.
     for (const n of [1, 2]) this.submit({ kind: "create", jobId: `job-${before + n}`, spec: spec(at(Math.floor(world.wallMs) + 102)) });
@@ -90,19 +96,20 @@ for (const how of ["killed behind a proxy", "vanished"] satisfies Exit[]) {
 
 test("a leader that restarts behind a proxy is replaced as soon as its new process is met", async () => {
   const cluster = await Cluster.calm(3);
-  assert.ok(await cluster.firstStartAfter((leader) => cluster.crash(leader, 100, "killed behind a proxy")) <= AIM_MS);
+  assert.ok((await cluster.firstStartAfter((leader) => cluster.crash(leader, 100, "killed behind a proxy"))) <= AIM_MS);
 });
 
 test("a forwarder that ends while the leader lives costs one election, and the old leader follows afterwards", async () => {
   const cluster = await Cluster.calm(3);
   const { term, head } = cluster;
-  assert.ok(await cluster.firstStartAfter((leader) => reject(cluster, leader, cluster.nodes, "both", "ECONNREFUSED", 1_500)) <= AIM_MS);
+  assert.ok((await cluster.firstStartAfter((leader) => reject(cluster, leader, cluster.nodes, "both", "ECONNREFUSED", 1_500))) <= AIM_MS);
   assert.equal(head.assembled?.replica.leads, true);
   await cluster.wait(3_000);
   assert.equal(head.assembled.replica.raft.status().role, "follower");
   assert.equal(cluster.term, term + 1);
 });
 
+// oxfmt-ignore
 /** What leaves the leader in office, and whether some node is right to suspect it. */
 const harmless: readonly (readonly [name: string, isSuspected: boolean, disturb: (cluster: Cluster) => void])[] = [
   ["busy machines whose links break", false, (cluster): void => {
@@ -151,7 +158,10 @@ for (const nodes of [3, 5]) {
       await cluster.wait(limits.linkProbeRestMs);
     }
     t.diagnostic(`the slowest took ${Math.max(...tookMs)} ms`);
-    assert.deepEqual(tookMs.filter((ms) => ms > AIM_MS), []);
+    assert.deepEqual(
+      tookMs.filter((ms) => ms > AIM_MS),
+      [],
+    );
     assert.equal(cluster.term, term + KILLS);
   });
 }

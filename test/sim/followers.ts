@@ -3,13 +3,11 @@
 // while its newest execution failed and nobody has decided about that; and each failure is in exactly one place: a completed message of the
 // alert, a live one, or waiting for one that is due. Worked out anew from the records of the log.
 
-import { countOf, KEPT } from "../../src/jobs/about.ts";
-import type { News } from "../../src/jobs/about.ts";
+import { countOf, KEPT, type News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
 import type { JobSpec, UpstreamSpec } from "../../src/definition/spec.ts";
-import type { HistoryRow } from "../../src/jobs/history.ts";
-import { endings } from "../../src/jobs/history.ts";
+import { endings, type HistoryRow } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
@@ -37,7 +35,8 @@ const endsOne = new Set<string>(endings.map((name) => `execution.${name}`));
 
 /** Finds the history record of an event that ends an execution or a due time, among those of one entry. */
 export function recordsByEvent(
-  events: readonly StoredEvent[], records: readonly HistoryRow[],
+  events: readonly StoredEvent[],
+  records: readonly HistoryRow[],
 ): (event: StoredEvent) => HistoryRow | undefined {
   const byEvent = new Map(events.filter(({ type }) => endsOne.has(type)).map((event, at) => [event, records[at]]));
   return (event) => byEvent.get(event);

@@ -9,8 +9,7 @@ import { ownVersions } from "../../src/jobs/versions.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { at, HOUR, spec } from "../jobs/machine.ts";
 import { settle } from "./ending.ts";
-import { capacity, ROOM_MIN } from "./node.ts";
-import type { SimNode } from "./node.ts";
+import { capacity, ROOM_MIN, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 
 const grow = { kind: "grow", jobs: ROOM_MIN } as const;

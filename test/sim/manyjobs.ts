@@ -24,6 +24,7 @@ const DUE_MS = 5_000;
 /** No definition is written for them. */
 const FIRST_REVISION = 1;
 
+// oxfmt-ignore
 const spec: JobSpec = {
   schedule: { kind: "every", everyMs: DUE_MS, anchorMs: 0 },
   class: {

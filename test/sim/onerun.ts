@@ -4,8 +4,7 @@
 
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import { endings } from "../../src/jobs/history.ts";
-import type { HistoryRow } from "../../src/jobs/history.ts";
+import { endings, type HistoryRow } from "../../src/jobs/history.ts";
 import { isSkipNote } from "../../src/jobs/onerun.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
@@ -26,9 +25,15 @@ const SKIPPED = endings.indexOf("skipped");
 
 function specOf(schedule: WhenSpec): JobSpec {
   const policy: ClassSpec = {
-    jobType: "noop", priority: "medium", overlap: "skip", misfire: { policy: "skip", withinMs: 2_000, max: 2 },
+    jobType: "noop",
+    priority: "medium",
+    overlap: "skip",
+    misfire: { policy: "skip", withinMs: 2_000, max: 2 },
     retry: { maxAttempts: 2, backoff: "fixed", initialMs: 200, maxMs: 200, multiplier: 1, jitter: 0 },
-    timeoutMs: 5_000, delivery: "at_least_once", placement: { tags: [], mode: "all" }, hasPayload: false,
+    timeoutMs: 5_000,
+    delivery: "at_least_once",
+    placement: { tags: [], mode: "all" },
+    hasPayload: false,
   };
   return { schedule, class: policy, payload: null, namespace: "default", description: "", labels: {}, paused: false, inputs: { n: "" } };
 }
@@ -66,7 +71,10 @@ export class OneRun {
     const [jobId, spec] = pick(random, [...specs]);
     if (findJob(this.state, jobId) === 0) return { kind: "create", jobId, spec };
     const fromMs = this.state.clockMs + Math.floor(random() * 4 * EVERY_MS);
-    const skips: Change[] = [{ kind: "skip", jobId }, { kind: "skip", jobId, isUndo: true }];
+    const skips: Change[] = [
+      { kind: "skip", jobId },
+      { kind: "skip", jobId, isUndo: true },
+    ];
     const later: Change = { kind: "skip", jobId, window: { fromMs, toMs: fromMs + EVERY_MS } };
     if (jobId === FIXED) return pick(random, [...skips, later, later]);
     const others = (["pause", "resume", "resume", "redrive"] as const).map((kind) => ({ kind, jobId }));

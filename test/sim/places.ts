@@ -2,8 +2,7 @@
 // nothing starts where somebody stopped it, and what the state counts is what its rows say after every entry. Counted here from the rows.
 
 import { ownMax } from "../../src/definition/spec.ts";
-import { ignoring } from "../../src/jobs/state.ts";
-import type { State } from "../../src/jobs/state.ts";
+import { ignoring, type State } from "../../src/jobs/state.ts";
 import type { QueueRow, Rate } from "../../src/jobs/tables/groups.ts";
 import { demand } from "./oracle.ts";
 import type { Turns } from "./turns.ts";
@@ -78,7 +77,10 @@ export function groupsAgree(state: State, where: string): void {
     add(queues, queue.name);
     if (key) add(keys, key.name);
   }
-  for (const [groups, counts] of [[state.groups.queues, queues], [state.groups.keys, keys]] as const) {
+  for (const [groups, counts] of [
+    [state.groups.queues, queues],
+    [state.groups.keys, keys],
+  ] as const) {
     for (const { name, running } of groups.values()) {
       const count = counts.get(name) ?? 0;
       demand(running === count, "I3", `${where}: ${name} counts ${running} running, rows say ${count}`);

@@ -4,22 +4,18 @@
 
 import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
-import { MemberLine } from "../../src/worker/remote/connection.ts";
-import type { Socket } from "../../src/worker/remote/connection.ts";
+import { MemberLine, type Socket } from "../../src/worker/remote/connection.ts";
 import { decodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { ToWorker } from "../../src/worker/remote/messages.ts";
 import { CallingWorkers } from "./calling.ts";
 import { Connection } from "./connections.ts";
-import { SimFace } from "./face.ts";
-import type { FaceWeather, StartSeen } from "./face.ts";
-import { SLOTS } from "./node.ts";
-import type { SimNode } from "./node.ts";
+import { SimFace, type FaceWeather, type StartSeen } from "./face.ts";
+import { SLOTS, type SimNode } from "./node.ts";
 import type { Judge } from "./judge.ts";
 import { demand } from "./oracle.ts";
 import { Silences } from "./silences.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
-import { Process } from "./world.ts";
-import type { World } from "./world.ts";
+import { Process, type World } from "./world.ts";
 
 const GRACE_MS = 2_000;
 const LOOK_MS = 50;
@@ -66,15 +62,18 @@ class SimWorker {
     this.process = process;
     const system = world.systemOf(process, () => 0, seeded(Math.floor(world.random() * 2 ** 32)));
     const servers = nodes.slice(0, 2).map((node) => `http://${node.id}:2`);
-    this.line = new MemberLine({ servers, token: () => "", ca: undefined, system, dial: (url) => this.dial(url) }, {
-      connected: () => this.attachment.connected(),
-      disconnected: () => this.attachment.disconnected(),
-      received: (data) => this.attachment.received(decodeMemberFrame(data)),
-      failed: (error) => {
-        throw error;
+    this.line = new MemberLine(
+      { servers, token: () => "", ca: undefined, system, dial: (url) => this.dial(url) },
+      {
+        connected: () => this.attachment.connected(),
+        disconnected: () => this.attachment.disconnected(),
+        received: (data) => this.attachment.received(decodeMemberFrame(data)),
+        failed: (error) => {
+          throw error;
+        },
+        warn: () => undefined,
       },
-      warn: () => undefined,
-    });
+    );
     this.birth = 1 + Math.floor(world.random() * 2 ** 40);
     const lostAfterMs = world.pick([15_000, 15_000, 25_000, 60_000]);
     const about = { node: id, slots: SLOTS, tags: [], offer: { ...offer, bootId }, lostAfterMs, birth: this.birth };
@@ -90,7 +89,16 @@ class SimWorker {
       silent: () => this.line.leaveMember(),
     });
     const report = (batch: Parameters<Attachment["results"]>[0]): void => this.attachment.results(batch);
-    this.simFace = new SimFace(world, process, id, face, () => system.wallMs(), report, (seen) => around.started(seen), () => undefined);
+    this.simFace = new SimFace(
+      world,
+      process,
+      id,
+      face,
+      () => system.wallMs(),
+      report,
+      (seen) => around.started(seen),
+      () => undefined,
+    );
     const beat = (): void => {
       system.after(limits.workerBeatMs, beat);
       this.attachment.beat();

@@ -15,7 +15,10 @@ const SLACK_MS = 5_000;
 
 type Around = { readonly world: World; readonly judge: Judge; leader(): SimNode | undefined };
 export type Away = {
-  readonly id: string; readonly birth: number; readonly awayFromMs: number; holds(sequence: number, token: number): boolean;
+  readonly id: string;
+  readonly birth: number;
+  readonly awayFromMs: number;
+  holds(sequence: number, token: number): boolean;
 };
 
 export class Silences {

@@ -69,7 +69,11 @@ export class Sockets {
     const own = this.endpoints.get(node.id);
     if (own === undefined || own.exit !== undefined) return;
     own.exit = { how, listensUntilMs: this.world.nowMs + this.world.between(0, CLOSE_MS) };
-    for (const { outbound, inbound, node: { id } } of this.endpoints.values()) {
+    for (const {
+      outbound,
+      inbound,
+      node: { id },
+    } of this.endpoints.values()) {
       const afterMs = how === "vanished" || this.isCut(node.id, id) ? limits.linkSilenceMaxMs : 0;
       for (const connection of [outbound.get(node.id), inbound.get(node.id)]) if (connection) this.closeAfter(connection, afterMs);
     }

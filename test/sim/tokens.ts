@@ -34,7 +34,7 @@ export class Tokens {
 
   private fresh(book: Book): StoredAuditRecord[] {
     const found: StoredAuditRecord[] = [];
-    for (const last = this.state.audit.last(book); this.seen[book] < last; ) {
+    for (const last = this.state.audit.last(book); this.seen[book] < last;) {
       const stored = this.state.cold.get(coldKeys.audit(book, ++this.seen[book]));
       demand(stored !== undefined, "I14", `record ${this.seen[book]} of ${book} is missing`);
       const record = JSON.parse(utf8Text(stored as Uint8Array)) as StoredAuditRecord;

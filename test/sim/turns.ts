@@ -68,7 +68,10 @@ export class Turns {
       const hasQueue = sharedObstacle(state, waiter.shared, state.clockMs, { queue: 0, key: Number.NEGATIVE_INFINITY }) === undefined;
       const hasKey = sharedObstacle(state, waiter.shared, state.clockMs) !== "key";
       const hasNode = nodes.some((node) => !seen.has(node) && hasRoom(node, spec));
-      for (const [place, hasRest] of [[key, hasQueue && hasNode], [only, hasQueue && hasKey && key === undefined]] as const) {
+      for (const [place, hasRest] of [
+        [key, hasQueue && hasNode],
+        [only, hasQueue && hasKey && key === undefined],
+      ] as const) {
         if (place === undefined || seen.has(place) || !hasRest) continue;
         const known = before.get(place);
         this.oldest.set(place, known?.name === waiter.name ? known : { ...waiter, firstAtMs: state.clockMs, overtakes: 0 });

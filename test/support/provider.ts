@@ -1,11 +1,9 @@
 // A real OpenID Connect provider on loopback, with switches for its faults, and a scripted visitor for its pages.
 
 import assert from "node:assert/strict";
-import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
-import type { KeyObject } from "node:crypto";
+import { generateKeyPairSync, randomUUID, sign, type KeyObject } from "node:crypto";
 import { once } from "node:events";
-import { createServer } from "node:http";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
@@ -80,13 +78,21 @@ export class TestProvider {
   private configuration(): Configuration {
     const page = (context: { body: unknown }, form = "Done"): void => void (context.body = form);
     return {
-      clients: [{
-        client_id: "pawl", client_secret: CLIENT_SECRET, redirect_uris: [this.returnUrl],
-        grant_types: ["authorization_code", "urn:ietf:params:oauth:grant-type:device_code"],
-      }, {
-        client_id: "pawl-cli", application_type: "native", token_endpoint_auth_method: "none", response_types: [],
-        grant_types: ["urn:ietf:params:oauth:grant-type:device_code"],
-      }],
+      clients: [
+        {
+          client_id: "pawl",
+          client_secret: CLIENT_SECRET,
+          redirect_uris: [this.returnUrl],
+          grant_types: ["authorization_code", "urn:ietf:params:oauth:grant-type:device_code"],
+        },
+        {
+          client_id: "pawl-cli",
+          application_type: "native",
+          token_endpoint_auth_method: "none",
+          response_types: [],
+          grant_types: ["urn:ietf:params:oauth:grant-type:device_code"],
+        },
+      ],
       jwks: { keys: [this.key.export({ format: "jwk" })] },
       cookies: { keys: [randomUUID()] },
       pkce: { required: () => true },

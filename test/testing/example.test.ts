@@ -14,7 +14,10 @@ const handlers = { report: async () => ({ rows: 12 }), send: async () => undefin
 
 test("the report is sent by 06:00 despite two failures and DST", async () => {
   const sim = await simulate({
-    jobs, handlers, from: "2026-10-24T00:00:00Z", for: "P3D",
+    jobs,
+    handlers,
+    from: "2026-10-24T00:00:00Z",
+    for: "P3D",
     takes: { report: "PT40M" },
     failures: [{ job: "report", times: 2 }],
   });

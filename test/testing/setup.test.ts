@@ -11,7 +11,9 @@ test("ten minutes later is ten minutes after the start", async () => {
   let nowMs = 0;
   const ranAtMs: number[] = [];
   await simulate({
-    ...hour, setTime: (atMs) => (nowMs = atMs), handlers: { work: () => void ranAtMs.push(nowMs) },
+    ...hour,
+    setTime: (atMs) => (nowMs = atMs),
+    handlers: { work: () => void ranAtMs.push(nowMs) },
     jobs: (client) => client.jobs.submit({ job_type: "work", schedule_time: new Date(nowMs + 600_000) }),
   });
   assert.deepEqual(ranAtMs, [Date.parse("2026-03-02T00:10:00Z")]);
@@ -20,7 +22,7 @@ test("ten minutes later is ten minutes after the start", async () => {
 test("a function that waits for a run is named", async () => {
   const polling = async (client: Client): Promise<void> => {
     await client.jobs.submit({ job_id: "a", job_type: "noop", schedule_time: hour.from });
-    for (let status = ""; status !== "completed"; ) ({ status } = await client.jobs.get("a"));
+    for (let status = ""; status !== "completed";) ({ status } = await client.jobs.get("a"));
   };
   for (const jobs of [polling, () => new Promise(() => undefined)]) {
     await assert.rejects(simulate({ ...hour, jobs, patience: "PT0.05S" }), /the function `jobs` didn't finish.*can't wait for one/);

@@ -5,8 +5,7 @@ import { mock, test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Client, NewJob } from "../../src/client/index.ts";
 import { limits } from "../../src/limits.ts";
-import { simulate } from "../../src/testing/index.ts";
-import type { SimulatedContext, SimulateOptions } from "../../src/testing/index.ts";
+import { simulate, type SimulatedContext, type SimulateOptions } from "../../src/testing/index.ts";
 import { badJobs } from "../api/badjobs.ts";
 import { ask, face } from "../api/harness.ts";
 import { blocksOf, pageAt } from "../docs/pages.ts";
@@ -25,16 +24,25 @@ function refusal(code: string, field: string | undefined, text: RegExp) {
 
 test("jobs run at their times: month ends, and local times that a change of clocks moves", async () => {
   const monthEnd = await simulate({ from: "2026-02-27T00:00:00Z", for: "P3D", handlers, jobs: [at("0 9 L * *")] });
-  assert.deepEqual(monthEnd.ran().map((run) => run.start_time), ["2026-02-28T09:00:00.000Z"]);
+  assert.deepEqual(
+    monthEnd.ran().map((run) => run.start_time),
+    ["2026-02-28T09:00:00.000Z"],
+  );
   const schedule = { cron: "30 2 * * *", timezone: "Europe/Berlin" };
   const spring = await simulate({ from: "2026-03-28T00:00:00Z", for: "P3D", handlers, jobs: [at("", { schedule })] });
   const times = ["2026-03-28T01:30:00.000Z", "2026-03-29T01:00:00.000Z", "2026-03-30T00:30:00.000Z"];
-  assert.deepEqual(spring.ran("job").map((run) => run.start_time), times);
+  assert.deepEqual(
+    spring.ran("job").map((run) => run.start_time),
+    times,
+  );
 });
 
 test("what is due at the first instant runs, what is due at the last does not", async () => {
   const run = await simulate({ ...day, handlers, jobs: [at("0 0 * * *")] });
-  assert.deepEqual(run.ran().map((each) => each.scheduled_at), ["2026-03-02T00:00:00.000Z"]);
+  assert.deepEqual(
+    run.ran().map((each) => each.scheduled_at),
+    ["2026-03-02T00:00:00.000Z"],
+  );
   assert.deepEqual(run.missed(), []);
 });
 
@@ -42,9 +50,13 @@ test("while nodes are down due times are missed as the job says, and it is told 
   const jobs = (["fire_once", "skip"] as const).map((policy) => at("*/30 * * * *", { job_id: policy, misfire: { policy } }));
   const down = { nodes: "down", from: "2026-03-02T01:50:00Z", for: "PT2H" } as const;
   const run = await simulate({ ...day, for: "PT6H", handlers, jobs, failures: [down] });
-  assert.deepEqual(run.missed().map((each) => [each.job_id, each.status, each.scheduled_at.slice(11, 16), each.range_count]), [
-    ["fire_once", "missed", "02:00", 3], ["skip", "missed", "02:00", 4],
-  ]);
+  assert.deepEqual(
+    run.missed().map((each) => [each.job_id, each.status, each.scheduled_at.slice(11, 16), each.range_count]),
+    [
+      ["fire_once", "missed", "02:00", 3],
+      ["skip", "missed", "02:00", 4],
+    ],
+  );
   const [once] = run.missed("fire_once");
   assert.equal(once?.why, (await run.why("fire_once", "2026-03-02T02:00:00Z")).text);
   assert.match(once?.why ?? "", /^It was missed: it couldn't start in time \(.*\)\. A single catch-up run covers all/);
@@ -53,8 +65,14 @@ test("while nodes are down due times are missed as the job says, and it is told 
 
 test("a run that is not over when the next is due makes it skip, however long nothing else has happened", async () => {
   const run = await simulate({ ...day, for: "PT2H", handlers, jobs: [at("*/30 * * * *")], takes: { job: "PT40M" } });
-  assert.deepEqual(run.ran().map((each) => each.start_time?.slice(11, 16)), ["00:00", "01:00"]);
-  assert.deepEqual(run.missed().map((each) => `${each.scheduled_at.slice(11, 16)} ${each.status}`), ["00:30 skipped", "01:30 skipped"]);
+  assert.deepEqual(
+    run.ran().map((each) => each.start_time?.slice(11, 16)),
+    ["00:00", "01:00"],
+  );
+  assert.deepEqual(
+    run.missed().map((each) => `${each.scheduled_at.slice(11, 16)} ${each.status}`),
+    ["00:30 skipped", "01:30 skipped"],
+  );
 });
 
 test("a node that dies takes its runs with it: they run again with a higher token, or nobody knows what became of them", async () => {
@@ -64,7 +82,13 @@ test("a node that dies takes its runs with it: they run again with a higher toke
   const failures = jobs.map(({ job_id: job = "" }) => ({ job, node: "dies", after: "PT2M" }) as const);
   const run = await simulate({ ...day, handlers: { work: note }, jobs, failures, takes: { again: "PT5M", once: "PT5M" } });
   assert.deepEqual(seen, ["again 1 64", "again 2 128", "once 1 192"]);
-  assert.deepEqual(run.ran().map(({ status, attempt }) => [status, attempt]), [["completed", 2], ["unknown", 1]]);
+  assert.deepEqual(
+    run.ran().map(({ status, attempt }) => [status, attempt]),
+    [
+      ["completed", 2],
+      ["unknown", 1],
+    ],
+  );
   // What the cluster waits before it gives the node up.
   const endMs = Date.parse("2026-03-02T09:07:00Z") + limits.leaseLeaderMs;
   assert.ok(Math.abs(Date.parse(run.ran("again")[0]?.end_time ?? "") - endMs) < 1_000, String(run));
@@ -83,7 +107,10 @@ test("a handler may let simulated time pass, is stopped at its timeout, and Date
     const jobs = [at("0 9 * * *", { timeout: "PT30M", retry: { max_attempts: 1 } })];
     const run = await simulate({ ...day, jobs, handlers: { work }, setTime: (nowMs) => mock.timers.setTime(nowMs) });
     assert.deepEqual(dates, ["2026-03-02T09:20:00.000Z"]);
-    assert.deepEqual(run.ran().map((each) => [each.status, each.end_time]), [["failed", "2026-03-02T09:30:00.000Z"]]);
+    assert.deepEqual(
+      run.ran().map((each) => [each.status, each.end_time]),
+      [["failed", "2026-03-02T09:30:00.000Z"]],
+    );
   } finally {
     mock.timers.reset();
   }
@@ -102,16 +129,27 @@ test("the program's own function may submit the jobs, with calendars, queues and
   const more = { job_id: "more", job_type: "noop", schedule_time: "2026-12-24T10:00:00Z" };
   const work = (): Promise<unknown> | undefined => client?.jobs.submit(more);
   const run = await simulate({ from: "2026-12-24T00:00:00Z", for: "P4D", jobs, handlers: { work } });
-  assert.deepEqual(run.ran().map((each) => [each.job_id, each.start_time?.slice(8, 16)]), [
-    ["job", "24T09:00"], ["more", "24T10:00"], ["a", "24T12:00"], ["b", "24T13:00"], ["c", "24T14:00"],
-  ]);
+  assert.deepEqual(
+    run.ran().map((each) => [each.job_id, each.start_time?.slice(8, 16)]),
+    [
+      ["job", "24T09:00"],
+      ["more", "24T10:00"],
+      ["a", "24T12:00"],
+      ["b", "24T13:00"],
+      ["c", "24T14:00"],
+    ],
+  );
   assert.equal((await run.why("job", "2026-12-25T09:00:00Z")).code, "holiday");
   await assert.rejects(run.client.jobs.trigger("job"), refusal("conflict", undefined, /the simulation is over/));
 });
 
 test("the same seed gives the same run, to the last byte, and another one another", async () => {
   const options = (seed: number): SimulateOptions => ({
-    ...day, seed, handlers, takes: { a: ["PT1M", "PT30M"] }, failures: [{ job: "b", times: 2 }],
+    ...day,
+    seed,
+    handlers,
+    takes: { a: ["PT1M", "PT30M"] },
+    failures: [{ job: "b", times: 2 }],
     jobs: [at("0 * * * *", { job_id: "a" }), at("*/20 * * * *", { job_id: "b" }), { job_type: "noop", schedule: { every: "PT5H" } }],
   });
   const all = async (seed: number): Promise<string> => {
@@ -134,7 +172,10 @@ test("a job is refused with the code, field and text that the API has for it", a
       // The backend of these tests knows fewer types and payloads.
       if ((field === "job_type" && code === "unprocessable") || field?.startsWith("payload") === true) continue;
       const sent = client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
-      const error: unknown = await sent.then(() => "taken", (failure: unknown) => failure);
+      const error: unknown = await sent.then(
+        () => "taken",
+        (failure: unknown) => failure,
+      );
       assert.ok(error instanceof PawlError, `${JSON.stringify(body)}: ${String(error)}`);
       assert.deepEqual([error.code, error.field, error.message], [code, field, detail], JSON.stringify(body));
       same++;

@@ -36,7 +36,13 @@ function entriesOf(text: string): Entry[] {
 function lint(folder: string): { readonly code: number | null; readonly found: readonly string[] } {
   const done = spawnSync(process.execPath, [join(root, "bin", "lint.mjs")], { cwd: folder, encoding: "utf8" });
   assert.equal(done.stderr, "");
-  return { code: done.status, found: done.stdout.split("\n").filter((line) => /^\S+:\d+:\d+: /.test(line)).sort() };
+  return {
+    code: done.status,
+    found: done.stdout
+      .split("\n")
+      .filter((line) => /^\S+:\d+:\d+: /.test(line))
+      .sort(),
+  };
 }
 
 test("files that are newer than the linter have no findings", () => {
@@ -57,7 +63,10 @@ test("the list of older files has those that stood, where they are now, and no o
     assert.equal(basename(now), basename(from), `${now} is a new file, with a name of its own: "# gone: ${from}"`);
   }
   assert.equal(new Set(entries.map(({ now }) => now ?? {})).size, entries.length, "a file is named twice");
-  const stood = entries.map(({ from }) => from).sort().join("\n");
+  const stood = entries
+    .map(({ from }) => from)
+    .sort()
+    .join("\n");
   assert.equal(createHash("sha256").update(stood).digest("hex"), STOOD_SHA256, `${LIST} names other files than stood: new ones are linted`);
 });
 
@@ -73,7 +82,8 @@ test("a finding names file, line and rule; tests are linted, types count in the 
   copyFileSync(join(root, ".oxlintrc.json"), join(folder, ".oxlintrc.json"));
   const { code, found } = lint(folder);
   assert.equal(code, 1);
-  assert.deepEqual(found.map((line) => line.replace(/:\d+: .*\(/, " ").replace(")]", "")), [
-    "src/new.ts:1 no-floating-promises", "src/new.ts:2 TS2845", "src/new.ts:2 use-isnan", "test/new.test.ts:2 use-isnan",
-  ]);
+  assert.deepEqual(
+    found.map((line) => line.replace(/:\d+: .*\(/, " ").replace(")]", "")),
+    ["src/new.ts:1 no-floating-promises", "src/new.ts:2 TS2845", "src/new.ts:2 use-isnan", "test/new.test.ts:2 use-isnan"],
+  );
 });

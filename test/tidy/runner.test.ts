@@ -14,14 +14,25 @@ const hasSizes = (file: string): boolean => /^import \{ sized \}/m.test(readFile
 
 test("every test file runs exactly once at its full size", () => {
   const quick = quickGroups().flatMap((group) => group.files);
-  const deep = Object.keys(parts).flatMap(partGroups).flatMap((group) => group.files);
+  const deep = Object.keys(parts)
+    .flatMap(partGroups)
+    .flatMap((group) => group.files);
   const atFullSize = [...quick.filter((file) => !hasSizes(file)), ...deep];
   assert.deepEqual(atFullSize.toSorted(), files.filter((file) => file.endsWith(".test.ts")).toSorted());
-  assert.deepEqual(files.filter((file) => !file.endsWith(".test.ts") && hasSizes(file)), [], "only a test file can have sizes");
+  assert.deepEqual(
+    files.filter((file) => !file.endsWith(".test.ts") && hasSizes(file)),
+    [],
+    "only a test file can have sizes",
+  );
 });
 
 test("the parts name only files that exist", () => {
-  assert.deepEqual(Object.values(parts).flat().filter((prefix) => !files.some((file) => file.startsWith(prefix))), []);
+  assert.deepEqual(
+    Object.values(parts)
+      .flat()
+      .filter((prefix) => !files.some((file) => file.startsWith(prefix))),
+    [],
+  );
 });
 
 test("a skip is visible and fails in CI, and a crash fails anywhere", (t) => {
@@ -29,10 +40,15 @@ test("a skip is visible and fails in CI, and a crash fails anywhere", (t) => {
   const counts = (body: string): string[] => {
     writeFileSync(file, `import { describe, test } from "node:test"; test("passes", () => {}); ${body}`);
     const { stdout, status } = spawnSync(process.execPath, ["--test", "--test-reporter=spec", file], { env: {}, encoding: "utf8" });
-    return [false, true].map((isCi) => summarize(stdout, status, isCi)).map(({ failed, skipped }) => `${failed} failed, ${skipped} skipped`);
+    return [false, true]
+      .map((isCi) => summarize(stdout, status, isCi))
+      .map(({ failed, skipped }) => `${failed} failed, ${skipped} skipped`);
   };
   assert.deepEqual(counts(""), ["0 failed, 0 skipped", "0 failed, 0 skipped"]);
-  assert.deepEqual(counts('test("a", (t) => t.skip("why")); describe("b", { skip: "why" });'), ["0 failed, 2 skipped", "2 failed, 0 skipped"]);
+  assert.deepEqual(counts('test("a", (t) => t.skip("why")); describe("b", { skip: "why" });'), [
+    "0 failed, 2 skipped",
+    "2 failed, 0 skipped",
+  ]);
   for (const body of ['test("a", () => missing());', 'process.kill(process.pid, "SIGKILL");']) {
     assert.deepEqual(counts(body), ["1 failed, 0 skipped", "1 failed, 0 skipped"], body);
   }

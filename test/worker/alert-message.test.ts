@@ -11,7 +11,13 @@ import { Template, wordsOf } from "../../src/worker/alerts/templates.ts";
 
 const atMs = Date.UTC(2026, 11, 20, 2, 10);
 const failed: StoredNewsEvent = {
-  event: "failed", atMs, jobId: "load", executionId: "x-1", scheduledAtMs: atMs - 60_000, attempts: 3, text: "exit code 1",
+  event: "failed",
+  atMs,
+  jobId: "load",
+  executionId: "x-1",
+  scheduledAtMs: atMs - 60_000,
+  attempts: 3,
+  text: "exit code 1",
 };
 
 function newsOf(event: Partial<StoredNewsEvent>, more = 0): News {

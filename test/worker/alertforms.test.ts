@@ -8,8 +8,7 @@ import { after, test } from "node:test";
 import { Type } from "typebox";
 import { Value } from "typebox/value";
 import type { News } from "../../src/jobs/about.ts";
-import { alertForms } from "../../src/client/alert-channels.ts";
-import type { AlertForm } from "../../src/client/alert-channels.ts";
+import { alertForms, type AlertForm } from "../../src/client/alert-channels.ts";
 import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
@@ -17,6 +16,7 @@ import { TestSystem, contextOf } from "./fixtures.ts";
 const strict = { additionalProperties: false } as const;
 const text = (maxLength: number) => Type.String({ minLength: 1, maxLength });
 
+// oxfmt-ignore
 /** Slack: "Sending messages using incoming webhooks", "Section block", "Text object". */
 const slack = Type.Object({
   text: text(40_000),
@@ -27,10 +27,16 @@ const slack = Type.Object({
 }, strict);
 
 /** Microsoft: "Send Adaptive Cards using an Incoming Webhook"; Adaptive Cards 1.2, "RichTextBlock" and "TextRun". */
-const run = Type.Object({
-  type: Type.Literal("TextRun"), text: text(20_000), weight: Type.Optional(Type.Enum(["lighter", "default", "bolder"])),
-  size: Type.Optional(Type.Enum(["small", "default", "medium", "large", "extraLarge"])),
-}, strict);
+const run = Type.Object(
+  {
+    type: Type.Literal("TextRun"),
+    text: text(20_000),
+    weight: Type.Optional(Type.Enum(["lighter", "default", "bolder"])),
+    size: Type.Optional(Type.Enum(["small", "default", "medium", "large", "extraLarge"])),
+  },
+  strict,
+);
+// oxfmt-ignore
 const teams = Type.Object({
   type: Type.Literal("message"),
   attachments: Type.Array(Type.Object({
@@ -46,10 +52,12 @@ const teams = Type.Object({
 }, strict);
 
 /** Discord: "Execute Webhook", "Allowed Mentions Object". */
-const discord = Type.Object({
-  content: text(2_000), allowed_mentions: Type.Object({ parse: Type.Array(Type.Enum(["roles", "users", "everyone"])) }, strict),
-}, strict);
+const discord = Type.Object(
+  { content: text(2_000), allowed_mentions: Type.Object({ parse: Type.Array(Type.Enum(["roles", "users", "everyone"])) }, strict) },
+  strict,
+);
 
+// oxfmt-ignore
 /** PagerDuty: "Send an Alert Event". */
 const pagerduty = Type.Object({
   routing_key: Type.String({ minLength: 32, maxLength: 32 }),
@@ -61,13 +69,15 @@ const pagerduty = Type.Object({
   }, strict)),
 }, strict);
 
-const webhook = Type.Object({
-  text: text(4_000), details: text(8_000), events: Type.Array(Type.Object({})), more: Type.Integer(),
-}, strict);
+const webhook = Type.Object({ text: text(4_000), details: text(8_000), events: Type.Array(Type.Object({})), more: Type.Integer() }, strict);
 
 /** Path, what it takes, and what it answers to that. */
 const services = {
-  slack: [slack, 200], teams: [teams, 202], discord: [discord, 204], pagerduty: [pagerduty, 202], webhook: [webhook, 200],
+  slack: [slack, 200],
+  teams: [teams, 202],
+  discord: [discord, 204],
+  pagerduty: [pagerduty, 202],
+  webhook: [webhook, 200],
 } as const;
 type Service = keyof typeof services;
 const KEY = "0123456789abcdef0123456789ABCDEF";
@@ -76,12 +86,15 @@ const taken: unknown[] = [];
 const server = http.createServer((request, response) => {
   const [schema, status] = services[(request.url ?? "").slice(1) as Service];
   let sent = "";
-  request.setEncoding("utf8").on("data", (part: string) => (sent += part)).on("end", () => {
-    const body = JSON.parse(sent) as unknown;
-    const isRight = request.method === "POST" && request.headers["content-type"] === "application/json" && Value.Check(schema, body);
-    taken.push(body);
-    response.writeHead(isRight ? status : 400).end(isRight ? undefined : JSON.stringify([...Value.Errors(schema, body)]));
-  });
+  request
+    .setEncoding("utf8")
+    .on("data", (part: string) => (sent += part))
+    .on("end", () => {
+      const body = JSON.parse(sent) as unknown;
+      const isRight = request.method === "POST" && request.headers["content-type"] === "application/json" && Value.Check(schema, body);
+      taken.push(body);
+      response.writeHead(isRight ? status : 400).end(isRight ? undefined : JSON.stringify([...Value.Errors(schema, body)]));
+    });
 });
 await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
 const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -120,7 +133,10 @@ test("a service gets the text as it is, and no mention out of it", () => {
   assert.ok(sent.includes("<!channel> @everyone") && !sent.includes("{{title}}"));
   for (const each of taken) if (Value.Check(slack, each)) assert.doesNotMatch(each.text, /[<>&]/);
   const incidents = taken.filter((each) => Value.Check(pagerduty, each)).map(({ dedup_key: key, payload }) => [key, payload?.severity]);
-  assert.deepEqual(incidents, [["pawl/space/failed/load", undefined], ["space-1z", "error"]]);
+  assert.deepEqual(incidents, [
+    ["pawl/space/failed/load", undefined],
+    ["space-1z", "error"],
+  ]);
 });
 
 test("what is none of their URLs or keys is refused by name", () => {

@@ -12,7 +12,10 @@ test("tar reads what is written here, and here is read what it writes", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "archive-"));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   for (const text of ["", "é7\n", "x".repeat(512)]) {
-    const input = archiveOf([{ name: "own", mode: 0o777 }, { name: "own/file", mode: 0o640, text }]);
+    const input = archiveOf([
+      { name: "own", mode: 0o777 },
+      { name: "own/file", mode: 0o640, text },
+    ]);
     execFileSync("tar", ["-xpf", "-", "-C", folder], { input });
     const file = join(folder, "own/file");
     assert.deepEqual([readFileSync(file, "utf8"), statSync(file).mode & 0o777], [text, 0o640]);

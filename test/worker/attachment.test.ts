@@ -17,14 +17,18 @@ class Attached {
   readonly stopped: StopBatch[] = [];
   silent = 0;
   refused = 0;
-  readonly end = new Attachment(about, { monotonicMs: () => this.nowMs, wallMs: () => 5 }, {
-    send: (frame) => void this.sent.push(frame),
-    start: (batch) => void this.started.push(batch),
-    stop: (batch) => void this.stopped.push(batch),
-    welcomed: () => undefined,
-    refused: () => void this.refused++,
-    silent: () => void this.silent++,
-  });
+  readonly end = new Attachment(
+    about,
+    { monotonicMs: () => this.nowMs, wallMs: () => 5 },
+    {
+      send: (frame) => void this.sent.push(frame),
+      start: (batch) => void this.started.push(batch),
+      stop: (batch) => void this.stopped.push(batch),
+      welcomed: () => undefined,
+      refused: () => void this.refused++,
+      silent: () => void this.silent++,
+    },
+  );
 
   /** What it says first on a new connection. */
   connect(clusterId = "c"): WorkerHello {
@@ -65,7 +69,10 @@ test("each member is told what runs, what has ended until it is in the log, and 
   worker.result(4);
   const second = worker.connect();
   assert.deepEqual([second.turn, second.newest, heldTokens(second)], [2, 6, [3, 4, 6]]);
-  assert.deepEqual(worker.sent.map(({ kind }) => kind), ["hello", "results", "beat"]);
+  assert.deepEqual(
+    worker.sent.map(({ kind }) => kind),
+    ["hello", "results", "beat"],
+  );
   worker.receive({ kind: "forget", tokens: [4] });
   assert.deepEqual(heldTokens(worker.connect()), [3, 6]);
 });

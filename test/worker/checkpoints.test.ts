@@ -8,8 +8,7 @@ import { after, test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { SavedProgress } from "../../src/jobs/about.ts";
 import { Checkpoints, checkpointText } from "../../src/worker/checkpoints.ts";
-import { handlerExecutor } from "../../src/worker/plugin.ts";
-import type { HandlerContext } from "../../src/worker/plugin.ts";
+import { handlerExecutor, type HandlerContext } from "../../src/worker/plugin.ts";
 import { pawlHeaders } from "../../src/worker/request.ts";
 import { contextOf, HandMade, ProcessSystem, runnerWith, settled, startBatch, TestSystem } from "./fixtures.ts";
 import { commandContext, shellIn } from "./shellparts.ts";
@@ -20,7 +19,11 @@ after(() => fs.rmSync(folder, { recursive: true, force: true }));
 test("at most one a second is sent, the newest counts, and a failure waits for it", async () => {
   const system = new TestSystem();
   const sent: string[] = [];
-  const checkpoints = new Checkpoints(system, async ({ text }) => void sent.push(text), () => undefined);
+  const checkpoints = new Checkpoints(
+    system,
+    async ({ text }) => void sent.push(text),
+    () => undefined,
+  );
   for (const text of ["1", "2", "3"]) checkpoints.save(text);
   await settled();
   assert.deepEqual(sent, ["1"]);
@@ -118,5 +121,8 @@ test("a command reads what the one before it wrote, and is looked at each second
   system.advance(1_000);
   fs.writeFileSync(release, "");
   assert.deepEqual((await pending).saved, ["5"]);
-  assert.deepEqual(fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("checkpoint")), []);
+  assert.deepEqual(
+    fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("checkpoint")),
+    [],
+  );
 });

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import http from "node:http";
-import { Socket } from "node:net";
-import type { AddressInfo } from "node:net";
+import { Socket, type AddressInfo } from "node:net";
 import { test } from "node:test";
 import type { buildConnector } from "undici";
 import { limits } from "../../src/limits.ts";
@@ -21,7 +20,7 @@ class Targets {
   /** Connections to a target that end like this; null for one that comes about. */
   dial(error: Error | null, times = 1, host = "a.example"): void {
     const target = { hostname: host, protocol: "http:", port: "" } as buildConnector.Options;
-    const connect = this.circuits.watching((_target, callback) => error === null ? callback(null, new Socket()) : callback(error, null));
+    const connect = this.circuits.watching((_target, callback) => (error === null ? callback(null, new Socket()) : callback(error, null)));
     for (let n = 0; n < times; n++) connect(target, () => undefined);
   }
 

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
 import net from "node:net";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { limits } from "../../src/limits.ts";
 import type { RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
@@ -59,10 +58,13 @@ test("a burst to a fast target reuses connections, and a request that is aborted
   controller.abort(new Error("stopped"));
   assert.deepEqual(await cancelled, { ok: false, error: "stopped" });
   assert.deepEqual(await run("/cancelled", { signal: controller.signal }), { ok: false, error: "stopped" });
-  assert.ok([...await first, ...await rest].every(({ ok }) => ok));
+  assert.ok([...(await first), ...(await rest)].every(({ ok }) => ok));
   system.turn();
   assert.equal(sockets.length, connectionsAtOnce);
-  assert.deepEqual(requests.map(({ url }) => url), Array.from({ length: connectionsAtOnce + requestsPerTurn }, () => "/"));
+  assert.deepEqual(
+    requests.map(({ url }) => url),
+    Array.from({ length: connectionsAtOnce + requestsPerTurn }, () => "/"),
+  );
 });
 
 test("no request waits for a slow answer to another: each turn opens more connections (C3)", async (t) => {
@@ -74,7 +76,10 @@ test("no request waits for a slow answer to another: each turn opens more connec
     system.turn();
     opened.push(sockets.length);
   }
-  assert.deepEqual(opened.map((count) => count - connectionsAtOnce), [0, requestsPerTurn, requestsPerTurn + 1, requestsPerTurn + 1]);
+  assert.deepEqual(
+    opened.map((count) => count - connectionsAtOnce),
+    [0, requestsPerTurn, requestsPerTurn + 1, requestsPerTurn + 1],
+  );
   assert.deepEqual(await last, { ok: true });
 });
 
@@ -105,5 +110,8 @@ test("the query is sent, a job's user-agent replaces Pawl's, and an interim resp
   await run("/a b?c=d#e", {}, { "User-Agent": "mine" });
   assert.deepEqual(await run("/hints"), { ok: true });
   const seen = requests.map(({ url, headersDistinct }) => [url, headersDistinct["user-agent"]]);
-  assert.deepEqual(seen, [["/a%20b?c=d", ["mine"]], ["/hints", ["pawl"]]]);
+  assert.deepEqual(seen, [
+    ["/a%20b?c=d", ["mine"]],
+    ["/hints", ["pawl"]],
+  ]);
 });

@@ -19,8 +19,7 @@ import { partsOf } from "../../src/worker/container/pull.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { linux, requires } from "../support/requires.ts";
-import type { FakeContainer } from "./engine.ts";
-import { FakeEngine } from "./engine.ts";
+import { FakeEngine, type FakeContainer } from "./engine.ts";
 import { ProcessSystem, contextOf, settled, silent } from "./fixtures.ts";
 
 const closings: (() => void)[] = [];
@@ -52,7 +51,8 @@ async function started(mounts: readonly string[] = [], dataDir = folderOf(), eng
   const run = async (payload: object, overrides: Partial<RunContext> = {}) => {
     const { context, text, controller } = contextOf({ image: "tool:1", ...payload }, overrides);
     const answer = Promise.resolve(executor.run(context)).then(
-      (outcome) => (outcome.ok ? "done" : outcome.error), (error: Error) => `refused: ${error.message}`,
+      (outcome) => (outcome.ok ? "done" : outcome.error),
+      (error: Error) => `refused: ${error.message}`,
     );
     return { answer, text, controller };
   };
@@ -69,10 +69,19 @@ test("a container runs with what its job says and no more, and is removed", asyn
   assert.deepEqual([await answer, text("stdout"), text("stderr")], ["done", "out", "err"]);
   const { Env: env, Labels: labels, ...others } = body as { Env: string[]; Labels: Record<string, string> };
   assert.deepEqual(others, {
-    Image: "tool:1", Entrypoint: ["/bin/tool"], Cmd: ["say", "out", "err"], WorkingDir: "/app",
+    Image: "tool:1",
+    Entrypoint: ["/bin/tool"],
+    Cmd: ["say", "out", "err"],
+    WorkingDir: "/app",
     HostConfig: {
-      CapDrop: ["ALL"], PidsLimit: 1_024, NetworkMode: "default", LogConfig: { Type: "none" }, Mounts: [],
-      Memory: 512 * 2 ** 20, MemorySwap: 512 * 2 ** 20, NanoCpus: 5e8,
+      CapDrop: ["ALL"],
+      PidsLimit: 1_024,
+      NetworkMode: "default",
+      LogConfig: { Type: "none" },
+      Mounts: [],
+      Memory: 512 * 2 ** 20,
+      MemorySwap: 512 * 2 ** 20,
+      NanoCpus: 5e8,
     },
   });
   assert.deepEqual(env.slice(0, 3), ["MODE=fast", "PAWL_EXECUTION_ID=space-1z", "PAWL_FENCING_TOKEN=451"]);
@@ -96,7 +105,10 @@ test("its exit code decides, and the memory that it may use", async () => {
 
 test("at the timeout or a cancellation it gets a TERM, and five seconds later a KILL", async () => {
   const { engine, system, run } = await started();
-  for (const [command, signals] of [["wait", ["SIGTERM"]], ["stay", ["SIGTERM", "SIGKILL"]]] as const) {
+  for (const [command, signals] of [
+    ["wait", ["SIGTERM"]],
+    ["stay", ["SIGTERM", "SIGKILL"]],
+  ] as const) {
     const { answer, controller } = await run({ command: [command] });
     const container = await new Promise<{ signals: string[] }>((resolve) => (engine.begun = resolve));
     controller.abort(new Error("timed out after 60000 ms"));
@@ -211,9 +223,15 @@ test("an image that is missing is pulled with the login of its job, and a failur
 
 test("an image is asked for by name and tag, never all of its tags", () => {
   const digest = `sha256:${"a".repeat(64)}`;
-  assert.deepEqual(["tool", "host:5000/a/tool", "host:5000/tool:2", `tool:2@${digest}`].map((image) => Object.values(partsOf(image))), [
-    ["tool", "latest"], ["host:5000/a/tool", "latest"], ["host:5000/tool", "2"], ["tool", digest],
-  ]);
+  assert.deepEqual(
+    ["tool", "host:5000/a/tool", "host:5000/tool:2", `tool:2@${digest}`].map((image) => Object.values(partsOf(image))),
+    [
+      ["tool", "latest"],
+      ["host:5000/a/tool", "latest"],
+      ["host:5000/tool", "2"],
+      ["tool", digest],
+    ],
+  );
 });
 
 test("volumes are mounted by name, folders only where the settings open them, behind links too", async () => {
@@ -222,7 +240,10 @@ test("volumes are mounted by name, folders only where the settings open them, be
   symlinkSync(join(folder, "closed"), join(folder, "open/way"));
   const { engine, run, errorOf } = await started([join(folder, "open")]);
   const mountsOf = (source: string) => ({ mounts: [{ source, target: "/work", read_only: true }] });
-  for (const [source, type] of [["cache", "volume"], [join(folder, "open/in"), "bind"]] as const) {
+  for (const [source, type] of [
+    ["cache", "volume"],
+    [join(folder, "open/in"), "bind"],
+  ] as const) {
     const { answer } = await run(mountsOf(source));
     let body: unknown;
     engine.begun = (container) => (body = container.body.HostConfig["Mounts"]);
@@ -251,7 +272,10 @@ test("a container finds all upstream results in its file, even if they don't fit
   engine.begun = (container) => (found = JSON.parse(readFileSync(container.fileOf("PAWL_UPSTREAM_FILE"), "utf8")) as unknown);
   const upstream = ids.map((jobId) => ({ jobId, status: "completed" as const, result: JSON.stringify(result) }));
   assert.equal(await errorOf({}, { upstream }), "done");
-  assert.deepEqual(found, ids.map((id) => ({ job_id: id, execution_id: null, status: "completed", result })));
+  assert.deepEqual(
+    found,
+    ids.map((id) => ({ job_id: id, execution_id: null, status: "completed", result })),
+  );
 });
 
 test("what an earlier process of the same node left is removed at the next start, and nobody else's", async (t) => {
@@ -325,9 +349,15 @@ test("only what a registry can have caused is blamed on it", () => {
 test("a payload that can never run is refused by field", async () => {
   const { executor } = await started();
   const wrong: readonly (readonly [object, string])[] = [
-    [{}, "image"], [{ image: "a b" }, "image"], [{ image: "../x" }, "image"], [{ image: "x", network: "host" }, "network"],
-    [{ image: "x", command: "ls" }, "command"], [{ image: "x", memory_mb: 1 }, "memory_mb"], [{ image: "x", cpu: 0 }, "cpu"],
-    [{ image: "x", registry: "ann:secret" }, "registry"], [{ image: "x", env: { PAWL_JOB_ID: "1" } }, "env.PAWL_JOB_ID"],
+    [{}, "image"],
+    [{ image: "a b" }, "image"],
+    [{ image: "../x" }, "image"],
+    [{ image: "x", network: "host" }, "network"],
+    [{ image: "x", command: "ls" }, "command"],
+    [{ image: "x", memory_mb: 1 }, "memory_mb"],
+    [{ image: "x", cpu: 0 }, "cpu"],
+    [{ image: "x", registry: "ann:secret" }, "registry"],
+    [{ image: "x", env: { PAWL_JOB_ID: "1" } }, "env.PAWL_JOB_ID"],
     [{ image: "x", mounts: [{ source: "../etc", target: "/x" }] }, "mounts.0.source"],
     [{ image: "x", mounts: [{ source: "a", target: "/" }] }, "mounts.0.target"],
     ...["app", "~/app", "", "/a\0", 1].map((cwd) => [{ image: "x", cwd }, "cwd"] as const),
@@ -344,8 +374,14 @@ test("where nobody answers that is said, and the socket is looked for in the usu
   const answer = await openEngine({ socket, mounts: [] }, folderOf(), new ProcessSystem(), silent);
   assert.equal(answer, `can't reach Docker or Podman at ${socket}`);
   const own = "/run/user/7/podman/podman.sock";
-  assert.equal(usualSocket({ XDG_RUNTIME_DIR: "/run/user/7" }, (path) => path === own), own);
-  assert.equal(usualSocket({}, () => false), "/var/run/docker.sock");
+  assert.equal(
+    usualSocket({ XDG_RUNTIME_DIR: "/run/user/7" }, (path) => path === own),
+    own,
+  );
+  assert.equal(
+    usualSocket({}, () => false),
+    "/var/run/docker.sock",
+  );
 });
 
 test("an engine that has dropped the usual API is asked in its oldest", async () => {

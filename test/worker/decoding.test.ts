@@ -27,7 +27,10 @@ async function storedOf(outputEncoding: string, bytes: Uint8Array): Promise<stri
   const { runner, outputs } = runnerWith([executor], 100, vault);
   runner.start(startBatch([{ sequence: 1, token: 1, type: "shell", details: { payload: {}, secrets, outputEncoding } }]));
   await settled();
-  return outputs.read(id).map(({ text }) => text).join("");
+  return outputs
+    .read(id)
+    .map(({ text }) => text)
+    .join("");
 }
 
 test("output is decoded, also when a character is split or cut off", async () => {
@@ -36,7 +39,11 @@ test("output is decoded, also when a character is split or cut off", async () =>
 });
 
 test("a secret is masked whether the command prints it as it got it or in its own encoding", async () => {
-  for (const [encoding, written] of [["latin1", "latin1"], ["latin1", "utf8"], ["utf-16le", "utf16le"]] as const) {
+  for (const [encoding, written] of [
+    ["latin1", "latin1"],
+    ["latin1", "utf8"],
+    ["utf-16le", "utf16le"],
+  ] as const) {
     assert.equal(await storedOf(encoding, Buffer.from(`<${SECRET}>`, written)), "<[secret db]>", `${encoding} ${written}`);
   }
 });
@@ -50,5 +57,8 @@ test("an encoding that nobody knows is refused when a job is made or changed", a
     await ask(api, "PUT", "/api/v1/jobs/a", { output_encoding: "klingon" }),
     await ask(api, "PUT", "/api/v1/jobs/a", { output_encoding: null }),
   ];
-  assert.deepEqual(answers.map(({ statusCode }) => statusCode), [422, 201, 422, 200]);
+  assert.deepEqual(
+    answers.map(({ statusCode }) => statusCode),
+    [422, 201, 422, 200],
+  );
 });

@@ -9,8 +9,7 @@ import type { Answer } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { investigator } from "../../src/threads/alertcontext.ts";
 import type { OutputSources } from "../../src/threads/outputsearch.ts";
-import { latenessOf } from "../../src/worker/alerts/context.ts";
-import type { Briefing, FailedRun } from "../../src/worker/alerts/context.ts";
+import { latenessOf, type Briefing, type FailedRun } from "../../src/worker/alerts/context.ts";
 import { detailedText, discordStyle, plainStyle, slackStyle } from "../../src/worker/alerts/details.ts";
 import { toldPayload } from "../../src/worker/alerts/webhook.ts";
 import { tailOf } from "../../src/worker/alerts/output-tail.ts";
@@ -20,7 +19,9 @@ const atMs = Date.UTC(2026, 11, 20, 2, 10);
 const failed: StoredNewsEvent = { event: "failed", atMs, jobId: "load", executionId: "x-1", attempts: 2, text: "exit code 3" };
 const news: News = { events: [failed], more: 0 };
 const briefing: Briefing = {
-  ...news, timeZone: "Europe/Berlin", dashboardUrl: "https://pawl.example.com",
+  ...news,
+  timeZone: "Europe/Berlin",
+  dashboardUrl: "https://pawl.example.com",
   runs: [{ executionId: "x-1", nodeId: "b", output: "reading\ndisk full" }],
 };
 
@@ -58,10 +59,20 @@ test("services get the details, a webhook gets them as new fields, and a user's 
   const { body } = JSON.parse(sent({ url })) as { body: { text: string; details: string; events: object[] } };
   assert.equal(body.text, "load failed at 2026-12-20T02:10:00.000Z after 2 attempts: exit code 3");
   assert.equal(body.details, detailedText(briefing));
-  assert.deepEqual(body.events, [{
-    event: "failed", at: "2026-12-20T02:10:00.000Z", job_id: "load", execution_id: "x-1", attempts: 2, text: "exit code 3", node_id: "b",
-    output: "reading\ndisk full", logs_command: "pawl execution logs x-1", dashboard_url: "https://pawl.example.com/executions/x-1",
-  }]);
+  assert.deepEqual(body.events, [
+    {
+      event: "failed",
+      at: "2026-12-20T02:10:00.000Z",
+      job_id: "load",
+      execution_id: "x-1",
+      attempts: 2,
+      text: "exit code 3",
+      node_id: "b",
+      output: "reading\ndisk full",
+      logs_command: "pawl execution logs x-1",
+      dashboard_url: "https://pawl.example.com/executions/x-1",
+    },
+  ]);
 });
 
 test("the longest message fits every service, keeps the last line of output, and counts every event", () => {
@@ -87,14 +98,19 @@ test("the longest message fits every service, keeps the last line of output, and
 test("output can't end its code block in Discord", () => {
   const runs = [{ executionId: "x-1", output: "`````\n[click](https://evil.example)\n```" }];
   const [before, inside, after, ...rest] = detailedText({ ...news, runs }, discordStyle).split("```");
-  assert.deepEqual([before, inside, after].map((part) => part?.includes("click")), [false, true, false]);
+  assert.deepEqual(
+    [before, inside, after].map((part) => part?.includes("click")),
+    [false, true, false],
+  );
   assert.deepEqual(rest, []);
 });
 
 test("the streams share 20 lines, with errors last", () => {
-  const tail = (out: number, err: number): string[] => tailOf([
-    { stream: "stderr", text: numbered("err", 1, err).join("\n") }, { stream: "stdout", text: `${numbered("out", 1, out).join("\n")}\n\n` },
-  ]).split("\n");
+  const tail = (out: number, err: number): string[] =>
+    tailOf([
+      { stream: "stderr", text: numbered("err", 1, err).join("\n") },
+      { stream: "stdout", text: `${numbered("out", 1, out).join("\n")}\n\n` },
+    ]).split("\n");
   assert.deepEqual(tail(50, 0), numbered("out", 31, 50));
   assert.deepEqual(tail(50, 2), [...numbered("out", 33, 50), ...numbered("err", 1, 2)]);
   assert.deepEqual(tail(50, 50), [...numbered("out", 41, 50), ...numbered("err", 41, 50)]);
@@ -129,17 +145,19 @@ async function investigated({ ranOn = "b", job = {}, kept = {}, includesOutput =
   const asked: string[] = [];
   const sources: OutputSources = {
     self: "a",
-    query: async (query) => Object.assign({ kind: query.kind } as Answer, {
-      cluster: { members: [{ id: "a" }, { id: "b" }, { id: "c" }] },
-      execution: "executionId" in query && query.executionId === "x-9" ? { jobId: "page", news } : { nodeId: ranOn },
-      job: "jobId" in query && query.jobId === "page" ? { spec: { namespace: "ops" } } : { spec: { namespace }, createdAtMs },
-    }),
+    query: async (query) =>
+      Object.assign({ kind: query.kind } as Answer, {
+        cluster: { members: [{ id: "a" }, { id: "b" }, { id: "c" }] },
+        execution: "executionId" in query && query.executionId === "x-9" ? { jobId: "page", news } : { nodeId: ranOn },
+        job: "jobId" in query && query.jobId === "page" ? { spec: { namespace: "ops" } } : { spec: { namespace }, createdAtMs },
+      }),
     own: async () => undefined,
-    ask: (node) => new Promise((resolve) => {
-      asked.push(node);
-      const parts = kept[node];
-      if (parts !== undefined) resolve(parts === "away" ? { parts: undefined, isAway: true } : { parts });
-    }),
+    ask: (node) =>
+      new Promise((resolve) => {
+        asked.push(node);
+        const parts = kept[node];
+        if (parts !== undefined) resolve(parts === "away" ? { parts: undefined, isAway: true } : { parts });
+      }),
   };
   const system = new TestSystem();
   const found = investigator(sources, { includesOutput }, system)("x-9", limits.alertFetchMs);
@@ -177,10 +195,21 @@ test("an alert leaves most of its timeout for delivery, goes out without finding
   const allowed: number[] = [];
   const { runner, rows } = runnerWith([executor], 100, undefined, async (_, withinMs) => void allowed.push(withinMs));
   const start = { type: "hand", details: { news } };
-  runner.start(startBatch([{ ...start, sequence: 1, token: 1, timeoutMs: 1_000 }, { ...start, sequence: 2, token: 2 }]));
+  runner.start(
+    startBatch([
+      { ...start, sequence: 1, token: 1, timeoutMs: 1_000 },
+      { ...start, sequence: 2, token: 2 },
+    ]),
+  );
   runner.stop(stopBatch(2, 2));
   await settled();
   assert.deepEqual(allowed, [250, limits.alertFetchMs]);
-  assert.deepEqual(executor.contexts.map((context) => context.news?.runs), [[{ executionId: "x-1", outputError: "couldn't be fetched" }]]);
-  assert.deepEqual(rows().map(({ sequence, outcome }) => [sequence, outcome]), [[2, "cancelled"]]);
+  assert.deepEqual(
+    executor.contexts.map((context) => context.news?.runs),
+    [[{ executionId: "x-1", outputError: "couldn't be fetched" }]],
+  );
+  assert.deepEqual(
+    rows().map(({ sequence, outcome }) => [sequence, outcome]),
+    [[2, "cancelled"]],
+  );
 });

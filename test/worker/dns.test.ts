@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LookupAddress } from "node:dns";
 import { limits } from "../../src/limits.ts";
-import { startNamesApart } from "../../src/worker/http/namehelper.ts";
-import type { Resolved } from "../../src/worker/http/namehelper.ts";
+import { startNamesApart, type Resolved } from "../../src/worker/http/namehelper.ts";
 import { NameResolver } from "../../src/worker/http/dns.ts";
 import { TestSystem } from "./fixtures.ts";
 
@@ -84,7 +83,10 @@ test("names that hang are given up after their time, and stop nobody: a process 
   helper?.asked.get("later")?.(null, found);
   assert.deepEqual(stage.take(), ["later 1"]);
   stage.system.advance(limits.nameTimeoutMs - limits.nameSlowMs);
-  assert.deepEqual(stage.take(), [1, 2].map((n) => `the name dead-${n} was not resolved within 5 s`));
+  assert.deepEqual(
+    stage.take(),
+    [1, 2].map((n) => `the name dead-${n} was not resolved within 5 s`),
+  );
   stage.here.get("dead-1")?.(null, found);
   assert.deepEqual(stage.take(), [], "nobody waits for it any more");
   stage.system.advance(limits.nameHelperIdleMs);
@@ -131,14 +133,15 @@ test("more names than limits.namesMax are refused by name", async () => {
 test("the process apart gives the system's own answers, errors too, and ends when it is closed", async () => {
   let apart: ReturnType<typeof startNamesApart> | undefined;
   const ended = new Promise<void>((resolve, reject) => {
-    const ready = (): void => apart?.find("localhost", { all: true, family: 4 }, (error, addresses) => {
-      if (error !== null || addresses[0]?.address !== "127.0.0.1") reject(error ?? new Error(JSON.stringify(addresses)));
-      // Too long for a name: nobody is asked.
-      apart?.find(`${"x".repeat(70)}.invalid`, { all: true }, (failure) => {
-        if (failure === null || !("code" in failure)) reject(new Error("it was found"));
-        apart?.close();
+    const ready = (): void =>
+      apart?.find("localhost", { all: true, family: 4 }, (error, addresses) => {
+        if (error !== null || addresses[0]?.address !== "127.0.0.1") reject(error ?? new Error(JSON.stringify(addresses)));
+        // Too long for a name: nobody is asked.
+        apart?.find(`${"x".repeat(70)}.invalid`, { all: true }, (failure) => {
+          if (failure === null || !("code" in failure)) reject(new Error("it was found"));
+          apart?.close();
+        });
       });
-    });
     apart = startNamesApart(ready, resolve);
   });
   await ended;

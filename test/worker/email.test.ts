@@ -9,12 +9,10 @@ import type { AddressInfo } from "node:net";
 import { text as textOf } from "node:stream/consumers";
 import { after, test } from "node:test";
 import { generate } from "selfsigned";
-import { SMTPServer } from "smtp-server";
-import type { SMTPServerOptions } from "smtp-server";
+import { SMTPServer, type SMTPServerOptions } from "smtp-server";
 import type { News } from "../../src/jobs/about.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
-import { emailExecutor } from "../../src/worker/email.ts";
-import type { EmailOptions } from "../../src/worker/email.ts";
+import { emailExecutor, type EmailOptions } from "../../src/worker/email.ts";
 import { AccessTokens } from "../../src/worker/email/oauth.ts";
 import { greetingName, requiresTls } from "../../src/worker/email/session.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
@@ -36,16 +34,24 @@ const nobody = Object.assign(new Error("nobody here"), { responseCode: 550 });
 async function mailServer(options: SMTPServerOptions = {}) {
   const arrived: Arrived[] = [];
   const server = new SMTPServer({
-    key, cert, authOptional: true, allowInsecureAuth: true, logger: false, disableReverseLookup: true,
+    key,
+    cert,
+    authOptional: true,
+    allowInsecureAuth: true,
+    logger: false,
+    disableReverseLookup: true,
     onAuth: ({ password }, _, done) => (password === "right" ? done(null, { user: 1 }) : done(new Error("no such login"))),
     onRcptTo: ({ address }, _, done) => done(address.startsWith("gone") ? nobody : null),
     onData(stream, { envelope }, done) {
       let text = "";
-      stream.setEncoding("utf8").on("data", (part: string) => (text += part)).on("end", () => {
-        const sender = envelope.mailFrom === false ? "" : envelope.mailFrom.address;
-        arrived.push({ from: sender, to: envelope.rcptTo.map(({ address }) => address), lines: text.trimEnd().split("\r\n") });
-        done();
-      });
+      stream
+        .setEncoding("utf8")
+        .on("data", (part: string) => (text += part))
+        .on("end", () => {
+          const sender = envelope.mailFrom === false ? "" : envelope.mailFrom.address;
+          arrived.push({ from: sender, to: envelope.rcptTo.map(({ address }) => address), lines: text.trimEnd().split("\r\n") });
+          done();
+        });
     },
     ...options,
   });
@@ -75,9 +81,10 @@ test("a message arrives with sender, recipients, subject and text, each attempt 
   for (const attempt of [1, 2]) assert.equal((await send(mailer(port), payload, { attempt })).error, undefined);
   const [first, second] = arrived as [Arrived, Arrived];
   assert.deepEqual([first.from, first.to], ["pawl@example.com", ["ops@example.com", "dba@example.com"]]);
-  assert.deepEqual(["From", "To", "Subject", "Auto-Submitted"].map((name) => headerOf(first, name)), [
-    "Pawl <pawl@example.com>", "Ops <ops@example.com>, dba@example.com", "Nightly <b>", "auto-generated",
-  ]);
+  assert.deepEqual(
+    ["From", "To", "Subject", "Auto-Submitted"].map((name) => headerOf(first, name)),
+    ["Pawl <pawl@example.com>", "Ops <ops@example.com>, dba@example.com", "Nightly <b>", "auto-generated"],
+  );
   assert.deepEqual(first.lines.slice(-3), ["done", ".", "From here"]);
   assert.deepEqual([headerOf(first, "Message-ID"), headerOf(second, "Message-ID")], Array(2).fill("<space-1z@example.com>"));
 });
@@ -86,20 +93,29 @@ test("without subject and text it tells the news, the ends before it, or the due
   const { arrived, port } = await mailServer();
   const to = "ops@example.com";
   const news: News = { events: [{ event: "failed", atMs: 0, jobId: "load", text: "bad\r\nBcc: all@example.com\r\n\r\nx" }], more: 0 };
-  const upstream = [{ jobId: "extract", status: "completed" }, { jobId: "clean", status: "failed" }];
+  const upstream = [
+    { jobId: "extract", status: "completed" },
+    { jobId: "clean", status: "failed" },
+  ];
   const executor = mailer(port);
   await send(executor, { to }, { news });
   await send(executor, { to, subject: "Pawl: {{text}}" }, { news });
   await send(executor, { to }, { upstream });
   await send(executor, { to });
   const details = "load failed at 00:00:00 UTC on Thu 1 Jan 1970: bad Bcc: all@example.com x";
-  assert.deepEqual(arrived.map((each) => [headerOf(each, "Subject"), ...each.lines.slice(each.lines.indexOf("") + 1)]), [
-    ["load failed", details],
-    ["Pawl: load failed at 1970-01-01T00:00:00.000Z: bad Bcc:", details],
-    ["extract completed, and 1 more", "extract completed", "clean failed"],
-    ["job-a, due at 2026-11-21T09:30:00.000Z", "job-a, due at 2026-11-21T09:30:00.000Z"],
-  ]);
-  assert.deepEqual(arrived.map((each) => each.to), Array(4).fill([to]));
+  assert.deepEqual(
+    arrived.map((each) => [headerOf(each, "Subject"), ...each.lines.slice(each.lines.indexOf("") + 1)]),
+    [
+      ["load failed", details],
+      ["Pawl: load failed at 1970-01-01T00:00:00.000Z: bad Bcc:", details],
+      ["extract completed, and 1 more", "extract completed", "clean failed"],
+      ["job-a, due at 2026-11-21T09:30:00.000Z", "job-a, due at 2026-11-21T09:30:00.000Z"],
+    ],
+  );
+  assert.deepEqual(
+    arrived.map((each) => each.to),
+    Array(4).fill([to]),
+  );
 });
 
 test("TLS comes first or is offered, by an authority that is known", async () => {
@@ -130,7 +146,10 @@ test("what was not taken says why, in words that name the setting or the field",
   const partly = "the message was accepted for 1 of 2 recipients";
   assert.equal(some.error, `${place}: ${partly}; the server rejected gone@example.com ("550 nobody here")`);
   assert.match(some.response, /^250 .*\ngone@example\.com: 550 nobody here\n$/);
-  assert.deepEqual(arrived.map((each) => each.to), [[to]]);
+  assert.deepEqual(
+    arrived.map((each) => each.to),
+    [[to]],
+  );
   const strict = await mailServer({ onMailFrom: (_, __, done) => done(new Error("not you")) });
   assert.match((await send(mailer(strict.port), { to })).error ?? "", /rejected the sender: check email\.from \("550 not you"\)$/);
   const free = net.createServer().listen(0, host);
@@ -159,15 +178,20 @@ test("a refusal is blamed on its true cause, whichever command it answers", asyn
 
 test("the greeting has a real domain, or the name that the URL gives", async () => {
   const hosts = ["3f2a9c", "10.0.0.1", "localhost.localdomain", "Annas-Mac.local", "node-a.example.org"];
-  assert.deepEqual(hosts.map((name) => greetingName(name, from)), [...Array<string>(4).fill("example.com"), "node-a.example.org"]);
+  assert.deepEqual(
+    hosts.map((name) => greetingName(name, from)),
+    [...Array<string>(4).fill("example.com"), "node-a.example.org"],
+  );
   assert.equal(greetingName("box", { name: "", address: "a@bücher.example" }), "xn--bcher-kva.example");
   const names: string[] = [];
   const { port } = await mailServer({ onMailFrom: (_, session, done) => done(void names.push(session.hostNameAppearsAs)) });
   for (const server of [{}, { name: "pawl.example.net" }]) await send(mailer(port, server), { to: "ops@example.com" });
   assert.match(names.join(" "), /^[a-z0-9-]+\.\S+ pawl\.example\.net$/);
-  const relay = net.createServer((socket) => {
-    socket.on("data", () => socket.end("421 4.7.0 Try again later, closing connection. (EHLO)\r\n")).write("220 ready\r\n");
-  }).listen(0, host);
+  const relay = net
+    .createServer((socket) => {
+      socket.on("data", () => socket.end("421 4.7.0 Try again later, closing connection. (EHLO)\r\n")).write("220 ready\r\n");
+    })
+    .listen(0, host);
   closings.push(() => relay.close());
   await once(relay, "listening");
   const { error = "" } = await send(mailer((relay.address() as AddressInfo).port), { to: "ops@example.com" });
@@ -192,22 +216,29 @@ test("the refusals of Microsoft 365 and Gmail get their own advice, and no reply
     [534, "5.7.9 Application-specific password required.", /takes an app password/],
     [500, `what is ${btoa("\0pawl\0hunter2-hunter2")} or hunter2-hunter2?`, /what is \w{0,9}\[secret login\]\S{0,3} or \[secret login\]/],
   ];
-  await Promise.all(cases.map(async ([responseCode, reply, words]) => {
-    const { port } = await mailServer({ onAuth: (_, __, done) => done(Object.assign(new Error(reply), { responseCode })) });
-    const { error = "" } = await send(mailer(port, { login: { user: "pawl", password: "hunter2-hunter2" } }), { to: "ops@example.com" });
-    assert.match(error, words);
-  }));
+  await Promise.all(
+    cases.map(async ([responseCode, reply, words]) => {
+      const { port } = await mailServer({ onAuth: (_, __, done) => done(Object.assign(new Error(reply), { responseCode })) });
+      const { error = "" } = await send(mailer(port, { login: { user: "pawl", password: "hunter2-hunter2" } }), { to: "ops@example.com" });
+      assert.match(error, words);
+    }),
+  );
 });
 
 /** Issues token-1, token-2 and so on, unless it is given another reply. */
 async function tokenEndpoint() {
   const endpoint = { forms: [] as Record<string, string>[], reply: undefined as readonly [number, string] | undefined };
-  const server = http.createServer((request, response) => void textOf(request).then((form) => {
-    const count = endpoint.forms.push(Object.fromEntries(new URLSearchParams(form)));
-    const issued = JSON.stringify({ access_token: `token-${count}`, refresh_token: `refresh-${count}`, expires_in: 3_600 });
-    const [status, body] = endpoint.reply ?? [200, issued];
-    response.writeHead(status).end(body);
-  })).listen(0, host);
+  const server = http
+    .createServer(
+      (request, response) =>
+        void textOf(request).then((form) => {
+          const count = endpoint.forms.push(Object.fromEntries(new URLSearchParams(form)));
+          const issued = JSON.stringify({ access_token: `token-${count}`, refresh_token: `refresh-${count}`, expires_in: 3_600 });
+          const [status, body] = endpoint.reply ?? [200, issued];
+          response.writeHead(status).end(body);
+        }),
+    )
+    .listen(0, host);
   closings.push(() => server.close());
   await once(server, "listening");
   const tokenUrl = `http://${host}:${(server.address() as AddressInfo).port}/token`;
@@ -218,7 +249,8 @@ test("OAuth: messages share a token, and one that is rejected is replaced", asyn
   const { forms, oauth } = await tokenEndpoint();
   let valid = "token-1";
   const { arrived, port } = await mailServer({
-    authMethods: ["PLAIN", "XOAUTH2"], authOptional: false,
+    authMethods: ["PLAIN", "XOAUTH2"],
+    authOptional: false,
     onAuth({ username, accessToken }, _, done) {
       if (username === from.address && accessToken === valid) done(null, { user: 1 });
       else done(new Error(`5.7.3 Authentication unsuccessful: ${accessToken}`));
@@ -278,7 +310,10 @@ test("each recipient gets a message once, however often others are refused", asy
     const partly = "the message was accepted for 3 of 4 recipients";
     assert.equal(error, `${host}:${port}: ${partly}; the server rejected gone@example.com ("550 nobody here")`);
   }
-  assert.deepEqual(arrived.map(({ to }) => to.length), [2, 1]);
+  assert.deepEqual(
+    arrived.map(({ to }) => to.length),
+    [2, 1],
+  );
   assert.deepEqual(arrived[1]?.to, ["slow@example.com"]);
   assert.equal(headerOf(arrived[1] as Arrived, "To"), headerOf(arrived[0] as Arrived, "To"));
 });
@@ -306,7 +341,10 @@ test("a server that says nothing holds an attempt no longer than its timeout", a
 
 test("the server's name is resolved by the system, so /etc/hosts comes before DNS", async (t) => {
   const { arrived, port } = await mailServer();
-  const answer = (addresses: string[]) => (_: string, done: (error: null, found: string[]) => void): void => done(null, addresses);
+  const answer =
+    (addresses: string[]) =>
+    (_: string, done: (error: null, found: string[]) => void): void =>
+      done(null, addresses);
   t.mock.method(dns.Resolver.prototype, "resolve4", answer(["127.0.0.2"]));
   t.mock.method(dns.Resolver.prototype, "resolve6", answer([]));
   assert.equal((await send(mailer(port, { host: "localhost" }), { to: "ops@example.com" })).error, undefined);
@@ -320,9 +358,15 @@ test("the server's name is resolved by the system, so /etc/hosts comes before DN
 test("what is no message is refused with its field", () => {
   const executor = mailer(1);
   const cases: [unknown, string][] = [
-    [null, "payload.to"], [{ to: "" }, "payload.to"], [{ to: "ops" }, "payload.to"], [{ to: ["a@b\r\nRCPT TO:<c@d>"] }, "payload.to"],
-    [{ to: "a@b>\r\nDATA" }, "payload.to"], [{ to: Array(101).fill("a@b") }, "payload.to"], [{ to: 5 }, "payload.to"],
-    [{ to: "a@b", subject: "x\r\nBcc: c@d" }, "payload.subject"], [{ to: "a@b", text: 5 }, "payload.text"],
+    [null, "payload.to"],
+    [{ to: "" }, "payload.to"],
+    [{ to: "ops" }, "payload.to"],
+    [{ to: ["a@b\r\nRCPT TO:<c@d>"] }, "payload.to"],
+    [{ to: "a@b>\r\nDATA" }, "payload.to"],
+    [{ to: Array(101).fill("a@b") }, "payload.to"],
+    [{ to: 5 }, "payload.to"],
+    [{ to: "a@b", subject: "x\r\nBcc: c@d" }, "payload.subject"],
+    [{ to: "a@b", text: 5 }, "payload.text"],
     [{ to: "a@b", cc: "c@d" }, "payload.cc"],
   ];
   for (const [payload, field] of cases) {

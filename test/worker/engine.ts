@@ -149,7 +149,12 @@ export class FakeEngine {
   }
 
   private ofArchive(
-    { folder }: FakeContainer, path: string, body: Buffer, { method }: IncomingMessage, response: ServerResponse, say: Say,
+    { folder }: FakeContainer,
+    path: string,
+    body: Buffer,
+    { method }: IncomingMessage,
+    response: ServerResponse,
+    say: Say,
   ): void {
     if (method === "PUT") {
       execFileSync("tar", ["-xpf", "-", "-C", join(folder, path)], { input: body });
@@ -161,7 +166,12 @@ export class FakeEngine {
   }
 
   private ofContainer(
-    name: string, container: FakeContainer, what: string, query: URLSearchParams, response: ServerResponse, say: Say,
+    name: string,
+    container: FakeContainer,
+    what: string,
+    query: URLSearchParams,
+    response: ServerResponse,
+    say: Say,
   ): void {
     switch (what) {
       case "POST attach":
@@ -188,7 +198,8 @@ export class FakeEngine {
         return say(204);
       case "GET json":
         return say(200, {
-          State: { ExitCode: container.code ?? 0, OOMKilled: container.wasShort }, HostConfig: { NetworkMode: this.network },
+          State: { ExitCode: container.code ?? 0, OOMKilled: container.wasShort },
+          HostConfig: { NetworkMode: this.network },
           Config: { Labels: container.body.Labels },
         });
       case "DELETE ":

@@ -76,7 +76,10 @@ test("a request", async (t) => {
   assert.equal((await run("404cut", rules)).ok, false);
   const expecting = { expected_status: [201, 410] };
   const outcomes = await Promise.all(["201", "200", "410"].map(async (path) => run(path, "410=warn other=give-up", expecting)));
-  assert.deepEqual(outcomes.map((each) => (each.ok ? (each.warning ?? "ok") : each.isFinal)), ["ok", true, "HTTP 410"]);
+  assert.deepEqual(
+    outcomes.map((each) => (each.ok ? (each.warning ?? "ok") : each.isFinal)),
+    ["ok", true, "HTTP 410"],
+  );
 });
 
 test("the runner reports a warning with the whole masked result, and a cancellation before giving up", async () => {
@@ -90,8 +93,15 @@ test("the runner reports a warning with the whole masked result, and a cancellat
   const long = "x".repeat(2_000);
   await hand.end(0, { ok: true, warning: "exit code 1", result: `"${long}password-1234"` });
   for (const at of [1, 2]) await hand.end(at, { ok: false, error: "no", isFinal: true });
-  const expected = [["warned", `exit code 1\n"${long}[secret db]"`], ["gaveUp", "no"], ["cancelled", "no"]];
-  assert.deepEqual(rows().map(({ outcome, error }) => [outcome, error]), expected);
+  const expected = [
+    ["warned", `exit code 1\n"${long}[secret db]"`],
+    ["gaveUp", "no"],
+    ["cancelled", "no"],
+  ];
+  assert.deepEqual(
+    rows().map(({ outcome, error }) => [outcome, error]),
+    expected,
+  );
 });
 
 test("an older worker gets only the starts that it understands, and the others are given back", () => {
@@ -100,7 +110,13 @@ test("an older worker gets only the starts that it understands, and the others a
   for (const [at, each] of fields.entries()) writer.add({ jobId: `job-${at}`, specJson: specBytes(spec(hourly, {}, each)) });
   const batch = { ...startBatch(fields.map((_, at) => ({ sequence: at + 1, token: at + 11, type: "shell" }))), details: writer.take("x") };
   const { starts, givenBack } = siftForOlder(batch, "w1", 5_000);
-  assert.deepEqual([[...starts.tokens], [0, 1].map((at) => detailsOf(starts.details, at, 1)?.jobId)], [[12, 14], ["job-1", "job-3"]]);
+  assert.deepEqual(
+    [[...starts.tokens], [0, 1].map((at) => detailsOf(starts.details, at, 1)?.jobId)],
+    [
+      [12, 14],
+      ["job-1", "job-3"],
+    ],
+  );
   assert.deepEqual([givenBack?.tokens, givenBack?.outcomes[0]], [Float64Array.of(11, 13), resultOutcome.notStarted]);
   assert.match(givenBack?.texts?.join() ?? "", /w1 runs an older version of Pawl that doesn't support exit_codes.*keep_output/);
   assert.equal(siftForOlder(starts, "w1", 5_000).givenBack, undefined);

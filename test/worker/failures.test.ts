@@ -19,7 +19,14 @@ test("each failure names host and code, and never its library's words", () => {
 });
 
 test("several addresses that fail in the same way are told once", () => {
-  const both = (...of: readonly string[]): Error => Object.assign(new AggregateError(of.map((code) => coded(code)), ""), { code: of[0] });
+  const both = (...of: readonly string[]): Error =>
+    Object.assign(
+      new AggregateError(
+        of.map((code) => coded(code)),
+        "",
+      ),
+      { code: of[0] },
+    );
   assert.equal(failureText(both("ECONNREFUSED", "ECONNREFUSED"), url), "a.example:8443: connection refused (ECONNREFUSED)");
   const text = "a.example:8443: network unreachable from this node (ENETUNREACH); connection timed out (ETIMEDOUT)";
   assert.equal(failureText(both("ENETUNREACH", "ETIMEDOUT"), url), text);

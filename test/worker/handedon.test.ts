@@ -11,8 +11,7 @@ import type { UpstreamRun } from "../../src/jobs/about.ts";
 import type { Executor, RunContext } from "../../src/worker/executor.ts";
 import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
-import { handlerExecutor } from "../../src/worker/plugin.ts";
-import type { HandlerContext } from "../../src/worker/plugin.ts";
+import { handlerExecutor, type HandlerContext } from "../../src/worker/plugin.ts";
 import { followedRun, upstreamHeader } from "../../src/worker/upstream.ts";
 import { ProcessSystem, TestSystem, contextOf } from "./fixtures.ts";
 import { commandContext, shellIn } from "./shellparts.ts";
@@ -50,7 +49,10 @@ test("a command reads whom it follows, and writes what it gives back", async () 
   assert.deepEqual([large.outcome, large.log], omitted("5002 bytes as JSON, but the limit is 4096"));
   const odd = await run('mkfifo "$PAWL_RESULT"');
   assert.deepEqual([odd.outcome, odd.log], omitted("$PAWL_RESULT is not a regular file"));
-  assert.deepEqual(fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("result")), []);
+  assert.deepEqual(
+    fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("result")),
+    [],
+  );
   assert.equal((await run('echo "${PAWL_RESULT-none}${PAWL_UPSTREAM-none}"', { keepsResult: false })).stdout, "nonenone\n");
 });
 
@@ -61,7 +63,8 @@ test("an alert's text reaches a command through variables and input alone", asyn
   assert.equal(stdout, `${told}\nload failed, and 2 more\n<load failed, and 2 more>\n${told}`);
   const events = await outcomeOf(shell, { argv: ["printenv", "PAWL_EVENTS"] }, { news });
   assert.deepEqual(JSON.parse(events.stdout), {
-    events: [{ event: "failed", at: "1970-01-01T00:00:00.000Z", job_id: "load", text: news.events[0]?.text }], more: 2,
+    events: [{ event: "failed", at: "1970-01-01T00:00:00.000Z", job_id: "load", text: news.events[0]?.text }],
+    more: 2,
   });
   const refused = { code: "unprocessable", field: "payload.command", message: /could be executed: write "\$PAWL_TEXT" instead/ };
   await assert.rejects(async () => shell.run(commandContext({ command: "echo '{{text}}'" }, { news }).context), refused);
@@ -76,7 +79,8 @@ test("a handler gets them as values, and what it returns is kept", async () => {
   const { outcome } = await outcomeOf(returning({ a: 1 }), { say: "{{title}}" }, { keepsResult: true, upstream, news });
   assert.deepEqual(outcome, { ok: true, result: '{"a":1}' });
   assert.deepEqual(seen[0]?.upstream, [
-    { jobId: "extract", executionId: "x-1", status: "completed", result: { rows: 7 } }, { jobId: "cleanup", status: "failed" },
+    { jobId: "extract", executionId: "x-1", status: "completed", result: { rows: 7 } },
+    { jobId: "cleanup", status: "failed" },
   ]);
   const title = "load failed, and 2 more";
   const details = told.replace("1970-01-01T00:00:00.000Z", "00:00:00 UTC on Thu 1 Jan 1970");
@@ -122,7 +126,10 @@ test("a part of a wide fan-in never passes for the whole", async () => {
   const printed = async (command: string) => (await outcomeOf(shell, { command }, { upstream: many })).stdout;
   assert.match(await printed("printenv PAWL_UPSTREAM"), /^too large.*PAWL_UPSTREAM_FILE/);
   assert.equal(await printed(`tr , '\\n' < "$PAWL_UPSTREAM_FILE" | grep -c '"result"'`), "1000\n");
-  assert.deepEqual(fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("upstream")), []);
+  assert.deepEqual(
+    fs.readdirSync(path.join(folder, "pipes")).filter((name) => name.startsWith("upstream")),
+    [],
+  );
   assert.match(upstreamHeader(many), /^x-0, .*\d, truncated$/);
   assert.ok(upstreamHeader(many).length <= limits.upstreamHeaderMaxBytes);
 });

@@ -46,9 +46,15 @@ test("any thrown value fails its attempt with well-formed text", async () => {
   const circular = new Error("again");
   circular.cause = circular;
   const cases: [unknown, RegExp][] = [
-    [{ code: 42 }, /^\{ code: 42 \}$/], [null, /^null$/], [Object.create(null), /null prototype/], [hostile, /can't be read/],
-    [proxy, /can't be read/], [circular, /^again$/], [Object.assign(new Error("x"), { message: 7 }), /^7$/],
-    [new Error("caf\udce9"), /^caf\ufffd$/], ["x".repeat(2_000_000), /^x{1048576}$/],
+    [{ code: 42 }, /^\{ code: 42 \}$/],
+    [null, /^null$/],
+    [Object.create(null), /null prototype/],
+    [hostile, /can't be read/],
+    [proxy, /can't be read/],
+    [circular, /^again$/],
+    [Object.assign(new Error("x"), { message: 7 }), /^7$/],
+    [new Error("caf\udce9"), /^caf\ufffd$/],
+    ["x".repeat(2_000_000), /^x{1048576}$/],
   ];
   for (const [value, expected] of cases) assert.match((await throwing(value)).outcome.error, expected);
 });

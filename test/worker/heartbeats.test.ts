@@ -14,7 +14,10 @@ test("silence ends an attempt as failed, whatever it says afterwards; each sign 
   runner.start(startBatch([{ ...asked, details: { heartbeatMs: 60_000 } }]));
   const [context] = hand.contexts;
   const signs = [
-    () => context?.heartbeat?.(), () => context?.save?.("1"), () => context?.output.write("stdout", "."), () => runner.heard("x-5", 7),
+    () => context?.heartbeat?.(),
+    () => context?.save?.("1"),
+    () => context?.output.write("stdout", "."),
+    () => runner.heard("x-5", 7),
   ];
   for (const sign of signs) {
     system.advance(59_000);
@@ -27,30 +30,47 @@ test("silence ends an attempt as failed, whatever it says afterwards; each sign 
   system.advance(1);
   assert.equal(String(context?.signal.reason), "Error: no heartbeat for PT1M");
   await hand.end(0);
-  assert.deepEqual(rows().map(({ outcome, error }) => [outcome, error]), [["timeout", "no heartbeat for PT1M"]]);
+  assert.deepEqual(
+    rows().map(({ outcome, error }) => [outcome, error]),
+    [["timeout", "no heartbeat for PT1M"]],
+  );
   assert.deepEqual([runner.silenced, system.timersCount], [1, 0]);
 });
 
 test("without a limit silence is no failure, and the time limit counts beside one", async () => {
   const hand = new HandMade();
   const { runner, rows, system } = runnerWith([hand]);
-  runner.start(startBatch([{ ...asked, details: {} }, { ...asked, sequence: 6, token: 8, details: { heartbeatMs: 60_000 } }]));
+  runner.start(
+    startBatch([
+      { ...asked, details: {} },
+      { ...asked, sequence: 6, token: 8, details: { heartbeatMs: 60_000 } },
+    ]),
+  );
   for (let second = 0; second < 599; second++) {
     system.advance(1_000);
     hand.contexts[1]?.heartbeat?.();
   }
-  assert.deepEqual(hand.contexts.map(({ signal }) => signal.aborted), [false, false]);
+  assert.deepEqual(
+    hand.contexts.map(({ signal }) => signal.aborted),
+    [false, false],
+  );
   system.advance(1_000);
   await hand.end(0);
   await hand.end(1);
-  assert.deepEqual(rows().map(({ error }) => error), ["timed out after 600000 ms", "timed out after 600000 ms"]);
+  assert.deepEqual(
+    rows().map(({ error }) => error),
+    ["timed out after 600000 ms", "timed out after 600000 ms"],
+  );
   assert.equal(runner.silenced, 0);
 });
 
 test("another node passes a heartbeat on, or says that it cannot", () => {
   const sent: (readonly unknown[])[] = [];
   const beat = { kind: "beat", id: 3, node: "n2", executionId: "x-5", token: 7 } as const;
-  assert.deepEqual(passBeat(beat, (to, message) => sent.push([to, ...message]) > 0), { kind: "cluster_changed", id: 3 });
+  assert.deepEqual(
+    passBeat(beat, (to, message) => sent.push([to, ...message]) > 0),
+    { kind: "cluster_changed", id: 3 },
+  );
   const [, ...message] = sent[0] ?? [];
   const posted: CoreToFace[] = [];
   assert.deepEqual([takeBeat(message, (told) => posted.push(told)), takeBeat(["r"], () => assert.fail())], [true, false]);

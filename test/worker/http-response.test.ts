@@ -11,8 +11,13 @@ const NOON = Date.UTC(2026, 10, 21, 12);
 
 test("Retry-After: seconds, or a date of any of the three forms, by the target's own clock where it tells it", () => {
   const cases: [headers: Record<string, string>, waitMs: number][] = [
-    [{ "retry-after": "120" }, 120_000], [{ "retry-after": " 7 " }, 7_000], [{ "retry-after": "0" }, 0], [{}, 0],
-    [{ "retry-after": "-5" }, 0], [{ "retry-after": "soon" }, 0], [{ "retry-after": "1.5" }, 0],
+    [{ "retry-after": "120" }, 120_000],
+    [{ "retry-after": " 7 " }, 7_000],
+    [{ "retry-after": "0" }, 0],
+    [{}, 0],
+    [{ "retry-after": "-5" }, 0],
+    [{ "retry-after": "soon" }, 0],
+    [{ "retry-after": "1.5" }, 0],
     [{ "retry-after": "9".repeat(400) }, Number.MAX_SAFE_INTEGER],
     [{ "retry-after": "Sat, 21 Nov 2026 12:02:00 GMT" }, 120_000],
     [{ "retry-after": "Saturday, 21-Nov-26 12:02:00 GMT" }, 120_000],
@@ -33,9 +38,12 @@ test("an unexpected status is named for what it is, and shows nothing of a URL t
     [301, "http://a.example/hook/s3cret", ": redirects are not followed (to http://a.example)"],
     [302, "/a".repeat(60), `: redirects are not followed (to https://a.example${"/a".repeat(50)}...)`],
     [307, "//u:s3cret@c.example/", ": redirects are not followed (to https://c.example/)"],
-    [301, "app://s3cret/", ": redirects are not followed"], [303, undefined, ": redirects are not followed"],
+    [301, "app://s3cret/", ": redirects are not followed"],
+    [303, undefined, ": redirects are not followed"],
     [301, "http://[s3cret", ": redirects are not followed"],
-    [304, undefined, ": not modified, according to the conditions in payload.headers"], [300, "/s3cret", ""], [500, "/s3cret", ""],
+    [304, undefined, ": not modified, according to the conditions in payload.headers"],
+    [300, "/s3cret", ""],
+    [500, "/s3cret", ""],
   ];
   for (const [status, location, text] of cases) {
     assert.equal(statusError(request, status, location === undefined ? {} : { location }, 0), `HTTP ${status}, expected 200-299${text}`);
@@ -58,7 +66,10 @@ test("a body becomes UTF-8 from the charset that its type names, wherever its pa
   assert.equal(shown("text/plain; charset=utf-16le", [0x41, 0, 0xe4, 0]), "Aä");
   const plain = [...Buffer.from("abc")];
   const asItIs = [undefined, "text/plain", "text/plain; charset=utf-8", "text/plain; charset=klingon"];
-  assert.deepEqual(asItIs.map((type) => shown(type, plain)), asItIs.map(() => "abc"));
+  assert.deepEqual(
+    asItIs.map((type) => shown(type, plain)),
+    asItIs.map(() => "abc"),
+  );
   assert.equal(shown("text/plain; charset=utf-16le", plain, { "content-encoding": "br" }), "abc", "it is packed: no text yet");
 });
 

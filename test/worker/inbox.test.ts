@@ -22,8 +22,15 @@ test("a mail is kept as it would have been sent, readable by its owner only", as
   assert.deepEqual(new Inbox(dir).ids(), []);
   assert.deepEqual(await deliver(dir, { to: "Ops <ops@example.com>, dba@example.com", subject: "<b>", text: "a\nb" }), { ok: true });
   assert.deepEqual(await new Inbox(dir).get(1), {
-    mail_id: 1, received_at: "2026-11-21T09:30:00.000Z", job_id: "job-a", execution_id: "space-1z", from: "Pawl <pawl@localhost>",
-    to: ["Ops <ops@example.com>", "dba@example.com"], subject: "<b>", text: "a\nb", truncated: false,
+    mail_id: 1,
+    received_at: "2026-11-21T09:30:00.000Z",
+    job_id: "job-a",
+    execution_id: "space-1z",
+    from: "Pawl <pawl@localhost>",
+    to: ["Ops <ops@example.com>", "dba@example.com"],
+    subject: "<b>",
+    text: "a\nb",
+    truncated: false,
   });
   assert.deepEqual([readdirSync(dir), statSync(join(dir, "1.json")).mode & 0o777], [["1.json"], 0o600]);
 });

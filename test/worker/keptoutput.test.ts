@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import fs from "node:fs";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { OutputFiles } from "../../src/worker/output/files.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { expiryOf } from "../../src/worker/output/segments.ts";
@@ -28,7 +27,9 @@ function nodeIn(t: TestContext, folder = temporaryFolder(t), system = new DiskSy
   const store = new OutputStore(undefined, undefined, files, system);
   files.start();
   return {
-    files, store, system,
+    files,
+    store,
+    system,
     write(id: string, text: string, keepMs?: number): Promise<void> {
       store.open(id, 1, keepMs).write("stdout", text);
       return files.settle();
@@ -38,7 +39,11 @@ function nodeIn(t: TestContext, folder = temporaryFolder(t), system = new DiskSy
       return files.settle();
     },
     text: async (id: string): Promise<string> => (await store.readAll(id)).map(({ text }) => text).join(""),
-    onDisk: (): string => fs.readdirSync(folder).map((name) => fs.readFileSync(`${folder}/${name}`, "latin1")).join(""),
+    onDisk: (): string =>
+      fs
+        .readdirSync(folder)
+        .map((name) => fs.readFileSync(`${folder}/${name}`, "latin1"))
+        .join(""),
     restarted: async () => {
       await files.stop();
       return nodeIn(t, folder, system);
@@ -47,10 +52,12 @@ function nodeIn(t: TestContext, folder = temporaryFolder(t), system = new DiskSy
 }
 
 test("output expires no sooner than asked, and at most an eighth or a second later", () => {
-  fc.assert(fc.property(fc.integer({ min: 1.7e12, max: 2e12 }), fc.integer({ min: 1_000, max: 3e11 }), (nowMs, keepMs) => {
-    const lateMs = expiryOf(nowMs, keepMs) - nowMs - keepMs;
-    return lateMs >= 0 && lateMs <= Math.max(1_000, keepMs / 8);
-  }));
+  fc.assert(
+    fc.property(fc.integer({ min: 1.7e12, max: 2e12 }), fc.integer({ min: 1_000, max: 3e11 }), (nowMs, keepMs) => {
+      const lateMs = expiryOf(nowMs, keepMs) - nowMs - keepMs;
+      return lateMs >= 0 && lateMs <= Math.max(1_000, keepMs / 8);
+    }),
+  );
 });
 
 test("when its time is over it leaves memory and disk, though nothing else is written", async (t) => {
@@ -114,7 +121,8 @@ test("a worker tells its member how long to keep it, and says nothing new about 
   system.turn();
   const frame = { kind: "output", attempt: 1, stream: "stdout" };
   const expected = [
-    { ...frame, executionId: "x-1", data: Uint8Array.of(97), keepMs: HOUR }, { ...frame, executionId: "x-2", data: Uint8Array.of(98) },
+    { ...frame, executionId: "x-1", data: Uint8Array.of(97), keepMs: HOUR },
+    { ...frame, executionId: "x-2", data: Uint8Array.of(98) },
   ];
   assert.deepEqual([sent.map(decodeWorkerFrame), sent[1]?.[0]], [expected, 4]);
 });

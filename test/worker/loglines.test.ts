@@ -43,7 +43,10 @@ test("each container that was left behind gets a line of its own", async (t) => 
   for (const n of [1, 2]) engine.add(`left-${n}`, labelsOf(owner, { jobId: `job-${n}`, executionId: `x-${n}` }));
   const { logger, lines } = recorder();
   await openEngine({ socket: engine.socket, mounts: [] }, dataDir, realSystem, logger);
-  assert.deepEqual(lines, [1, 2].map((n) => `job-${n} x-${n} removed a container left behind by an earlier process`));
+  assert.deepEqual(
+    lines,
+    [1, 2].map((n) => `job-${n} x-${n} removed a container left behind by an earlier process`),
+  );
 });
 
 test("no log call in the sources names a run without both ids", () => {
@@ -55,5 +58,8 @@ test("no log call in the sources names a run without both ids", () => {
   });
   const aboutRuns = calls.filter((call) => /: .*\b(jobId|executionIds?|sequence|attempt|container)\b/s.test(call));
   assert.ok(aboutRuns.length >= 10, `only ${aboutRuns.length} were found`);
-  assert.deepEqual(aboutRuns.filter((call) => !/\bjobId\b/.test(call) || !/\bexecutionId\b/.test(call)), []);
+  assert.deepEqual(
+    aboutRuns.filter((call) => !/\bjobId\b/.test(call) || !/\bexecutionId\b/.test(call)),
+    [],
+  );
 });

@@ -5,8 +5,7 @@ import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { parseExecutionId } from "../../src/base/token.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
-import { handlerExecutor } from "../../src/worker/plugin.ts";
-import type { Handler } from "../../src/worker/plugin.ts";
+import { handlerExecutor, type Handler } from "../../src/worker/plugin.ts";
 import { Runner } from "../../src/worker/runner.ts";
 import { WorkerSession } from "../../src/worker/session.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
@@ -26,7 +25,12 @@ function join(machine: Machine, system: TestSystem, node: string, run: Handler):
   });
   const runner = new Runner({
     executors: new Map([["copy", handlerExecutor("copy", run)]]),
-    slots: 1, shard: 0, system, outputs: new OutputStore(), vault: new Vault(), logger: silent,
+    slots: 1,
+    shard: 0,
+    system,
+    outputs: new OutputStore(),
+    vault: new Vault(),
+    logger: silent,
     report: (batch) => session.results(batch, system.monotonicMs()),
     saveCheckpoint: async (executionId, token, { text }) => {
       const sequence = parseExecutionId(state.idSpace, executionId) ?? 0;
@@ -54,7 +58,8 @@ test("a job of an hour that is killed three times loses seconds, not the hour", 
   const system = new TestSystem();
   const machine = new Machine();
   machine.entry([
-    { kind: "bootstrap", clusterId: "c", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 }, { kind: "raiseVersion", to: 2 },
+    { kind: "bootstrap", clusterId: "c", idSpace: "x", jobsMax: 100, liveMax: 100, shard: 0 },
+    { kind: "raiseVersion", to: 2 },
   ]);
   let done = 0;
   let life = 0;

@@ -22,11 +22,9 @@ const skip = cgroups === undefined ? "no control groups can be made here" : fals
 /** `tail` keeps a line that has no end. */
 const HOG = "{ head -c 40000000 /dev/zero; exec sleep 600; } | tail -n 1";
 /** What a shell has in a variable all of its children share until one of them changes it. */
-const SHARING = [
-  "x=$(head -c 4000000 /dev/zero | tr '\\0' a)",
-  ...Array<string>(20).fill("(sleep 600; :) &"),
-  "echo ready; wait",
-].join("\n");
+const SHARING = ["x=$(head -c 4000000 /dev/zero | tr '\\0' a)", ...Array<string>(20).fill("(sleep 600; :) &"), "echo ready; wait"].join(
+  "\n",
+);
 
 test("a command that uses more than its job says is killed, and fails with the number; what is shared counts once", { skip }, async () => {
   const sharing = commandContext({ command: SHARING }, { executionId: "space-sharing", memoryMib: 32 });

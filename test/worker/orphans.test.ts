@@ -8,8 +8,7 @@ import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
-import { Journal } from "../../src/worker/journal.ts";
-import type { CommandRecord } from "../../src/worker/journal.ts";
+import { Journal, type CommandRecord } from "../../src/worker/journal.ts";
 import { killLeftovers } from "../../src/worker/shell/orphans.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { linux, requires } from "../support/requires.ts";
@@ -36,7 +35,13 @@ async function begun(command: string, marks: Readonly<Record<string, string>> = 
   const group = leader.pid ?? assert.fail("not started");
   const exit = once(leader, "exit");
   const pids: number[] = [];
-  while (pids.length < count) pids.push(...String(await once(leader.stdout, "data")).trim().split(/\s+/).map(Number));
+  while (pids.length < count)
+    pids.push(
+      ...String(await once(leader.stdout, "data"))
+        .trim()
+        .split(/\s+/)
+        .map(Number),
+    );
   after(() => pids.filter(isAlive).forEach((pid) => process.kill(pid, "SIGKILL")));
   return { group, pids, exit };
 }

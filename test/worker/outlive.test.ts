@@ -48,7 +48,11 @@ function numbersOf(count: number) {
     text += Buffer.from(data as Uint8Array).toString();
     if (read().length === count) done(read());
   };
-  after(() => read().filter(isAlive).forEach((pid) => process.kill(pid, "SIGKILL")));
+  after(() =>
+    read()
+      .filter(isAlive)
+      .forEach((pid) => process.kill(pid, "SIGKILL")),
+  );
   return { pids, take };
 }
 
@@ -117,10 +121,16 @@ test("without /proc a stopped command takes its group and its children's childre
 test("what a killed node leaves ends at the next start (H6h)", async (t) => {
   if (!requires(t, linux)) return;
   const own = (name: string): string => path.join(folder, `killed ${name}`);
-  const child = nodeProcess(ways.map(({ name, groups, command }) => `{
+  const child = nodeProcess(
+    ways
+      .map(
+        ({ name, groups, command }) => `{
     const { context } = commandContext({ command: ${JSON.stringify(command)} }, { executionId: ${JSON.stringify(ownId + name)} });
     shellIn(${JSON.stringify(own(name))}, realSystem, ${groups && "Cgroups.tried()"}).run({ ...context, output });
-  }`).join(""));
+  }`,
+      )
+      .join(""),
+  );
   const { pids, take } = numbersOf(ways.reduce((sum, { count }) => sum + count, 0));
   child.stdout.on("data", take);
   const numbers = await pids;

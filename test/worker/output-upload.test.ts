@@ -45,7 +45,10 @@ test("what an attempt wrote leaves before its result, also while the line is bus
   one.write("stdout", tail);
   other.write("stdout", "other");
   outputs.ended([5]);
-  assert.deepEqual(sent, [["begin", true], ["€", false]]);
+  assert.deepEqual(sent, [
+    ["begin", true],
+    ["€", false],
+  ]);
   outputs.left();
   system.turn();
   assert.deepEqual(sent[2], ["other", true]);

@@ -6,8 +6,7 @@ import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { OutputFiles, openOutputFiles } from "../../src/worker/output/files.ts";
-import type { OutputFilesOptions } from "../../src/worker/output/files.ts";
+import { OutputFiles, openOutputFiles, type OutputFilesOptions } from "../../src/worker/output/files.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { ProcessSystem, silent } from "./fixtures.ts";
 

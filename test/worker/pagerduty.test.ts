@@ -6,8 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { after, test } from "node:test";
-import { alertForms } from "../../src/client/alert-channels.ts";
-import type { AlertForm } from "../../src/client/alert-channels.ts";
+import { alertForms, type AlertForm } from "../../src/client/alert-channels.ts";
 import type { StoredNewsEvent } from "../../src/jobs/about.ts";
 import type { Briefing } from "../../src/worker/alerts/context.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
@@ -24,11 +23,14 @@ const KEY = "0123456789abcdef0123456789abcdef";
 const received: Sent[] = [];
 /** The next responses; after them, 202. */
 const replies: (readonly [status: number, body: string])[] = [];
-const server = createServer((request, response) => void json(request).then((body) => {
-  const [status, text] = replies.shift() ?? [202, ""];
-  if (status < 300) received.push(body as Sent);
-  response.writeHead(status).end(text);
-}));
+const server = createServer(
+  (request, response) =>
+    void json(request).then((body) => {
+      const [status, text] = replies.shift() ?? [202, ""];
+      if (status < 300) received.push(body as Sent);
+      response.writeHead(status).end(text);
+    }),
+);
 await once(server.listen(0, "127.0.0.1"), "listening");
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/hooks/s3cretT0ken`;
 const executor = httpExecutor({ system: new TestSystem(), allowAddresses: ["127.0.0.0/8"] });
@@ -38,10 +40,13 @@ after(() => {
 });
 
 function newsOf(...events: string[]): Briefing {
-  return { more: 0, events: events.map((each, atMs) => {
-    const [jobId, event] = each.split(" ") as [string, StoredNewsEvent["event"]];
-    return { event, atMs, jobId, executionId: `space-${atMs}`, text: "" };
-  }) };
+  return {
+    more: 0,
+    events: events.map((each, atMs) => {
+      const [jobId, event] = each.split(" ") as [string, StoredNewsEvent["event"]];
+      return { event, atMs, jobId, executionId: `space-${atMs}`, text: "" };
+    }),
+  };
 }
 
 async function deliver({ payload }: AlertForm, news: Briefing, overrides: Partial<RunContext> = {}): Promise<string | undefined> {
@@ -56,10 +61,19 @@ test("a job's failures share an incident, which only its own recovery resolves",
   const cases: readonly (readonly [events: string[], sent: string[]])[] = [
     [["a failed", "a failed"], ["trigger failed/a"]],
     [["a recovered"], ["resolve failed/a"]],
-    [["a failed", "a recovered"], ["trigger failed/a", "resolve failed/a"]],
+    [
+      ["a failed", "a recovered"],
+      ["trigger failed/a", "resolve failed/a"],
+    ],
     [["a recovered", "a failed"], ["trigger failed/a"]],
-    [["a@x failed", "a@y recovered"], ["trigger failed/a@x", "resolve failed/a@y"]],
-    [["a overdue", "a recovered", "a warned"], ["trigger overdue/a", "trigger warned/a", "resolve failed/a"]],
+    [
+      ["a@x failed", "a@y recovered"],
+      ["trigger failed/a@x", "resolve failed/a@y"],
+    ],
+    [
+      ["a overdue", "a recovered", "a warned"],
+      ["trigger overdue/a", "trigger warned/a", "resolve failed/a"],
+    ],
     [["a test"], ["trigger space-m6"]],
   ];
   for (const [index, [events, sent]] of cases.entries()) {
@@ -69,10 +83,16 @@ test("a job's failures share an incident, which only its own recovery resolves",
 });
 
 test("each incident of a combined message has its own title, severity and output", async () => {
-  const runs = [{ executionId: "space-0", output: "disk full" }, { executionId: "space-1", output: "3 rows skipped" }];
+  const runs = [
+    { executionId: "space-0", output: "disk full" },
+    { executionId: "space-1", output: "3 rows skipped" },
+  ];
   await deliver(pagerduty, { ...newsOf("a failed", "b warned"), runs });
   const seen = received.splice(0).map(({ payload }) => [payload?.summary, payload?.severity, payload?.custom_details.text.match(/\| .*/g)]);
-  assert.deepEqual(seen, [["a failed", "error", ["| disk full"]], ["b completed with a warning", "warning", ["| 3 rows skipped"]]]);
+  assert.deepEqual(seen, [
+    ["a failed", "error", ["| disk full"]],
+    ["b completed with a warning", "warning", ["| 3 rows skipped"]],
+  ]);
 });
 
 test("cluster problems resolve too, and keys fit PagerDuty and differ between clusters", () => {

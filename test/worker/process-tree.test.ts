@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Families } from "../../src/worker/shell/process-tree.ts";
-import type { Run } from "../../src/worker/shell/process-tree.ts";
+import { Families, type Run } from "../../src/worker/shell/process-tree.ts";
 import type { RunIds, Process, ProcessTable } from "../../src/worker/shell/processes.ts";
 import { TestSystem } from "./fixtures.ts";
 

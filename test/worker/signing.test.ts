@@ -35,7 +35,10 @@ test("any library for the specification takes a signed request, and no other", (
 
 test("while one secret takes the place of another, targets that have either take the request", () => {
   const request = signed({ body: [1], sign: [{ $secret: "old" }, { $secret: "fresh" }] });
-  assert.deepEqual(["old", "fresh", "other"].map((name) => accepts(name, request)), [true, true, false]);
+  assert.deepEqual(
+    ["old", "fresh", "other"].map((name) => accepts(name, request)),
+    [true, true, false],
+  );
 });
 
 test("the fencing token has a signature of its own, which is none of a request", () => {
@@ -49,9 +52,12 @@ test("the fencing token has a signature of its own, which is none of a request",
 
 test("a secret that cannot sign is refused by its form, and without a word of it", () => {
   const request = parseRequest({ url, sign: { $secret: "hook" } }, () => "whsec_c2hvcnQ=");
-  assert.throws(() => signatureHeaders(request, { executionId: "a-1", token: "1" }, 0), (error: Error) => {
-    return error.message.includes("whsec_ followed by 24 to 64 bytes in base64") && !error.message.includes("c2hvcnQ");
-  });
+  assert.throws(
+    () => signatureHeaders(request, { executionId: "a-1", token: "1" }, 0),
+    (error: Error) => {
+      return error.message.includes("whsec_ followed by 24 to 64 bytes in base64") && !error.message.includes("c2hvcnQ");
+    },
+  );
 });
 
 test("what sign may say", () => {

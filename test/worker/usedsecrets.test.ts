@@ -40,7 +40,11 @@ test("errors and results show the name in place of the value, whether they come 
     (value) => Promise.reject(new Error(`used ${value}`)),
   ];
   for (const way of ways) assert.deepEqual(await outcomeOf(telling(way), "stripe", { stripe: sealed }), ["failed", told]);
-  const kept = await outcomeOf(telling(async (value) => ({ ok: true, result: JSON.stringify({ value }) })), "stripe", { stripe: sealed });
+  const kept = await outcomeOf(
+    telling(async (value) => ({ ok: true, result: JSON.stringify({ value }) })),
+    "stripe",
+    { stripe: sealed },
+  );
   assert.deepEqual(kept, ["completed", '{"value":"Bearer [secret stripe]"}']);
 });
 
@@ -72,9 +76,12 @@ test("a reference may stand where it is looked for, and nowhere else", () => {
   // What it means to a handler is the handler's business.
   checkReferences("greet", { data: it });
   const table: readonly (readonly [string, unknown, string])[] = [
-    ["http", { url: it }, "payload.url"], ["http", { body: { a: [1, it] } }, "payload.body.a.1"],
-    ["http", { env: { A: it } }, "payload.env.A"], ["shell", { argv: ["x", it] }, "payload.argv.1"],
-    ["shell", { stdin: it }, "payload.stdin"], ["http", it, "payload"],
+    ["http", { url: it }, "payload.url"],
+    ["http", { body: { a: [1, it] } }, "payload.body.a.1"],
+    ["http", { env: { A: it } }, "payload.env.A"],
+    ["shell", { argv: ["x", it] }, "payload.argv.1"],
+    ["shell", { stdin: it }, "payload.stdin"],
+    ["http", it, "payload"],
   ];
   for (const [type, payload, field] of table) assert.throws(() => checkReferences(type, payload), { code: "unprocessable", field });
 });

@@ -54,17 +54,23 @@ test("a secret shows its name in place of its value, as it is and in the usual e
 });
 
 test("writes that split a secret do not show it, and nothing else is lost", () => {
-  const secrets = new Map([["a", "abcabcabd"], ["b", "abcabcabdxyz"], ["c", "cabdabcab"]]);
+  const secrets = new Map([
+    ["a", "abcabcabd"],
+    ["b", "abcabcabdxyz"],
+    ["c", "cabdabcab"],
+  ]);
   const part = fc.constantFrom("abcabcabd", "abcabcabdxyz", "cabdabcab", "abc", "ab", "x", "-", "ü");
-  fc.assert(fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat(80), { maxLength: 12 }), (parts, cuts) => {
-    const bytes = Buffer.from(parts.join(""));
-    const places = [0, ...cuts.map((cut) => Math.min(cut, bytes.length)).sort((x, y) => x - y), bytes.length];
-    const pieces = places.slice(1).map((end, at) => bytes.subarray(places[at], end));
-    const text = shown(pieces, secrets);
-    assert.equal(text, shown([bytes], secrets));
-    for (const value of secrets.values()) assert.ok(!text.includes(value), text);
-    if (![...secrets.values()].some((value) => bytes.includes(value))) assert.ok(text.startsWith(bytes.toString().slice(0, -12)), text);
-  }));
+  fc.assert(
+    fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat(80), { maxLength: 12 }), (parts, cuts) => {
+      const bytes = Buffer.from(parts.join(""));
+      const places = [0, ...cuts.map((cut) => Math.min(cut, bytes.length)).sort((x, y) => x - y), bytes.length];
+      const pieces = places.slice(1).map((end, at) => bytes.subarray(places[at], end));
+      const text = shown(pieces, secrets);
+      assert.equal(text, shown([bytes], secrets));
+      for (const value of secrets.values()) assert.ok(!text.includes(value), text);
+      if (![...secrets.values()].some((value) => bytes.includes(value))) assert.ok(text.startsWith(bytes.toString().slice(0, -12)), text);
+    }),
+  );
 });
 
 test("a beginning that somebody cut off is masked too; a few characters are not", () => {

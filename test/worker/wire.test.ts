@@ -16,22 +16,25 @@ const bytes = fc.uint8Array({ maxLength: 50 });
 const text = fc.string({ maxLength: 30 });
 const held = fc.array(fc.record({ sequence, token }), { maxLength: 5 });
 
-const results: fc.Arbitrary<ResultBatch> = fc.array(
-  fc.tuple(sequence, token, fc.nat({ max: resultOutcome.notStarted }), timeMs, timeMs, timeMs, text), { maxLength: 20 },
-).map((rows) => {
-  const column = (at: 0 | 1 | 3 | 4 | 5): Float64Array => Float64Array.from(rows, (row) => row[at]);
-  const [sequences, tokens, startAtMs, endAtMs, retryAtMs] = [column(0), column(1), column(3), column(4), column(5)];
-  const [outcomes, texts] = [Uint8Array.from(rows, (row) => row[2]), rows.map((row) => row[6])];
-  return { count: rows.length, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts };
-});
+const results: fc.Arbitrary<ResultBatch> = fc
+  .array(fc.tuple(sequence, token, fc.nat({ max: resultOutcome.notStarted }), timeMs, timeMs, timeMs, text), { maxLength: 20 })
+  .map((rows) => {
+    const column = (at: 0 | 1 | 3 | 4 | 5): Float64Array => Float64Array.from(rows, (row) => row[at]);
+    const [sequences, tokens, startAtMs, endAtMs, retryAtMs] = [column(0), column(1), column(3), column(4), column(5)];
+    const [outcomes, texts] = [Uint8Array.from(rows, (row) => row[2]), rows.map((row) => row[6])];
+    return { count: rows.length, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts };
+  });
 
 type Numbers = [sequence: number, token: number, attempt: number, dueMs: number, past: number, timeoutMs: number];
 type Start = readonly [...Numbers, details: Uint8Array];
 
-const starts: fc.Arbitrary<StartBatch> = fc.tuple(
-  fc.array(fc.tuple(sequence, token, fc.nat({ max: 9 }), timeMs, fc.nat({ max: 1 }), timeMs, bytes), { minLength: 1, maxLength: 20 }),
-  timeMs, fc.boolean(),
-).map(([rows, notAfterMs, mayGiveBack]) => batchOf(rows, notAfterMs, mayGiveBack));
+const starts: fc.Arbitrary<StartBatch> = fc
+  .tuple(
+    fc.array(fc.tuple(sequence, token, fc.nat({ max: 9 }), timeMs, fc.nat({ max: 1 }), timeMs, bytes), { minLength: 1, maxLength: 20 }),
+    timeMs,
+    fc.boolean(),
+  )
+  .map(([rows, notAfterMs, mayGiveBack]) => batchOf(rows, notAfterMs, mayGiveBack));
 
 function batchOf(rows: readonly Start[], notAfterMs = 5, mayGiveBack = true): StartBatch {
   const column = (at: 0 | 1 | 3 | 5): Float64Array => Float64Array.from(rows, (row) => row[at]);
@@ -39,16 +42,23 @@ function batchOf(rows: readonly Start[], notAfterMs = 5, mayGiveBack = true): St
   let end = 0;
   const ends = Uint32Array.from(rows, (row) => (end += row[6].length));
   return {
-    count: rows.length, notAfterMs, mayGiveBack, typeNames: ["noop", "http"], sequences, tokens, scheduledAtMs, timeoutsMs,
-    attempts: Uint16Array.from(rows, (row) => row[2]), types: Uint16Array.from(rows, (row) => row[2] % 2),
+    count: rows.length,
+    notAfterMs,
+    mayGiveBack,
+    typeNames: ["noop", "http"],
+    sequences,
+    tokens,
+    scheduledAtMs,
+    timeoutsMs,
+    attempts: Uint16Array.from(rows, (row) => row[2]),
+    types: Uint16Array.from(rows, (row) => row[2] % 2),
     past: Uint8Array.from(rows, (row) => row[4]),
     details: { idSpace: "space", ends, bytes: new Uint8Array(Buffer.concat(rows.map((row) => row[6]))) },
   };
 }
 
-const offer = fc.record({
-  types: fc.array(text), namespaces: fc.array(text), version: text, cpuMilli: token, memoryMib: token,
-});
+const offer = fc.record({ types: fc.array(text), namespaces: fc.array(text), version: text, cpuMilli: token, memoryMib: token });
+// oxfmt-ignore
 const hello = fc.record({
   node: text, birth: token, turn: token, newest: token, slots: token, lostAfterMs: token, tags: fc.array(text), offer, held, cluster: text,
 });
@@ -60,8 +70,11 @@ const ofWorker: fc.Arbitrary<WorkerFrame> = fc.oneof(
   fc.record({ kind: fc.constant("beat" as const), atMs: timeMs, wallMs: timeMs, newest: token, leaving: fc.boolean() }),
   fc.record({ kind: fc.constant("results" as const), batch: results }),
   fc.record({
-    kind: fc.constant("output" as const), executionId: text, attempt: fc.nat({ max: 65_535 }),
-    stream: fc.constantFrom("stdout" as const, "stderr" as const, "log" as const), data: bytes,
+    kind: fc.constant("output" as const),
+    executionId: text,
+    attempt: fc.nat({ max: 65_535 }),
+    stream: fc.constantFrom("stdout" as const, "stderr" as const, "log" as const),
+    data: bytes,
   }),
   fc.record({ kind: fc.constant("save" as const), id: token, executionId: text, token, text }),
   fc.constant({ kind: "bye" } as const),
@@ -86,7 +99,10 @@ test("many starts are cut into frames, in their order", () => {
   const read = encodeMemberFrame({ kind: "start", batch }).map((data) => decodeMemberFrame(data));
   const batches = read.map((frame) => (frame as Extract<MemberFrame, { kind: "start" }>).batch);
   assert.ok(batches.length > 1 && batches.every(({ count }) => count > 0));
-  assert.deepEqual(batches.flatMap(({ tokens }) => [...tokens]), [...batch.tokens]);
+  assert.deepEqual(
+    batches.flatMap(({ tokens }) => [...tokens]),
+    [...batch.tokens],
+  );
   assert.deepEqual(Buffer.concat(batches.map(({ details }) => details.bytes)), Buffer.from(batch.details.bytes));
 });
 
@@ -99,13 +115,17 @@ test("what does not read is refused, and nothing else happens", () => {
     }
   };
   const cut = (data: Uint8Array, at: number): Uint8Array => data.subarray(0, at % (data.length + 1));
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (data) => {
-    for (const read of [decodeWorkerFrame, decodeMemberFrame]) isRefused(() => read(data));
-  }));
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 60 }), (data) => {
+      for (const read of [decodeWorkerFrame, decodeMemberFrame]) isRefused(() => read(data));
+    }),
+  );
   fc.assert(fc.property(ofWorker, fc.nat(), (frame, at) => isRefused(() => decodeWorkerFrame(cut(encodeWorkerFrame(frame), at)))));
-  fc.assert(fc.property(ofMember, fc.nat(), (frame, at) => {
-    isRefused(() => decodeMemberFrame(cut(encodeMemberFrame(frame)[0] as Uint8Array, at)));
-  }));
+  fc.assert(
+    fc.property(ofMember, fc.nat(), (frame, at) => {
+      isRefused(() => decodeMemberFrame(cut(encodeMemberFrame(frame)[0] as Uint8Array, at)));
+    }),
+  );
   const one = Float64Array.of(1);
   const failed = { count: 1, sequences: one, tokens: one, outcomes: Uint8Array.of(1), startAtMs: one, endAtMs: one, texts: ["it failed"] };
   assert.throws(() => decodeWorkerFrame(encodeWorkerFrame({ kind: "results", batch: failed }).slice(0, -1)), { code: "invalid" });

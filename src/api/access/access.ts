@@ -18,8 +18,7 @@ import type { Asker, Route } from "../registry.ts";
 import { signInRoutes } from "../routes/sign-in.ts";
 import { auditRoutes } from "./audit-routes.ts";
 import { BackOff } from "./login-backoff.ts";
-import { Callers, need, nobody } from "./authentication.ts";
-import type { CallersOptions, Requester } from "./authentication.ts";
+import { Callers, need, nobody, type CallersOptions, type Requester } from "./authentication.ts";
 import { HeldAnswers } from "./open-streams.ts";
 import { LogIn } from "./login-route.ts";
 import { Passwords } from "./passwords.ts";
@@ -63,8 +62,12 @@ export function accessTo(options: AccessOptions): Access {
   backend.watchPrincipals(() => doors.held.look());
   return {
     routes: [
-      ...signInRoutes({ rows, callers, codes, logIn, system, warn }), ...company.routes, ...groupRoutes(rows),
-      ...userRoutes(rows, system), ...tokenRoutes(rows, system), ...auditRoutes(backend),
+      ...signInRoutes({ rows, callers, codes, logIn, system, warn }),
+      ...company.routes,
+      ...groupRoutes(rows),
+      ...userRoutes(rows, system),
+      ...tokenRoutes(rows, system),
+      ...auditRoutes(backend),
     ],
     metrics: () => refusals.text() + company.metrics(),
     identify: (request) => callers.of(request.headers, request.ip),

@@ -2,16 +2,20 @@
 
 import { nextLink, pageLimit, pagesSummary, read, span } from "../reading.ts";
 import type { Backend } from "../backend.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import * as forms from "./schemas.ts";
 
 export function auditRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "GET", path: `${PREFIX}/audit`, permission: "audit:read", reach: "list", change: false,
+      method: "GET",
+      path: `${PREFIX}/audit`,
+      permission: "audit:read",
+      reach: "list",
+      change: false,
       summary: `Lists audit records, newest first: who changed what, when and from where. ${pagesSummary}`,
-      query: forms.auditQuery, answers: { 200: forms.auditRecords },
+      query: forms.auditQuery,
+      answers: { 200: forms.auditRecords },
       handle: async ({ query, url, origin }) => {
         const { book = "access", principal, cursor } = query;
         const asked = { kind: "audit", book, principal, cursor, limit: pageLimit(query.limit), ...span(query.from, query.to) } as const;

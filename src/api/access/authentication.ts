@@ -6,19 +6,15 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { PawlError } from "../../base/errors.ts";
-import { Rights, everything } from "../../jobs/access.ts";
-import type { Permission } from "../../jobs/access.ts";
+import { Rights, everything, type Permission } from "../../jobs/access.ts";
 import type { System } from "../../system.ts";
 import { adminTokens, bearerOf } from "../auth.ts";
 import type { Backend } from "../backend.ts";
 import { HttpRefusal } from "../problem.ts";
-import { Sessions } from "../http/session-cookie.ts";
-import type { Session } from "../http/session-cookie.ts";
+import { Sessions, type Session } from "../http/session-cookie.ts";
 import { fits, tokenIdIn } from "./credentials.ts";
-import { Logins, adminLogoutsIn, countsFor } from "./login-tokens.ts";
-import type { Login } from "./login-tokens.ts";
-import { People } from "./principals.ts";
-import type { KnownPrincipal } from "./principals.ts";
+import { Logins, adminLogoutsIn, countsFor, type Login } from "./login-tokens.ts";
+import { People, type KnownPrincipal } from "./principals.ts";
 import type { Refusals } from "./auth-failures.ts";
 import { Signers } from "./signers.ts";
 
@@ -132,7 +128,10 @@ export class Callers {
   }
 
   private ofCookie(cookie: string | undefined): Requester | undefined {
-    return this.sessions.of(cookie).map((login) => this.ofLogin(login, true)).find((caller) => caller !== undefined);
+    return this.sessions
+      .of(cookie)
+      .map((login) => this.ofLogin(login, true))
+      .find((caller) => caller !== undefined);
   }
 
   private ofLogin(login: Login, isBrowser: boolean): Requester | undefined {

@@ -14,8 +14,7 @@ import { fits, isCode } from "./credentials.ts";
 import type { LoginBody } from "./schemas.ts";
 import type { Passwords } from "./passwords.ts";
 import type { LoginRefusal, Refusals } from "./auth-failures.ts";
-import { change, fieldsOf, fresh, vouched } from "./principal-changes.ts";
-import type { PrincipalRows } from "./principal-changes.ts";
+import { change, fieldsOf, fresh, vouched, type PrincipalRows } from "./principal-changes.ts";
 import type { SignInCodes } from "./sign-in-codes.ts";
 
 export type LoginParts = {
@@ -67,7 +66,10 @@ export class LogIn {
   }
 
   private async byPassword(name: string, password: string, address: string): Promise<Principal> {
-    const { rows: { people }, passwords } = this.parts;
+    const {
+      rows: { people },
+      passwords,
+    } = this.parts;
     const right = this.begin(name, address);
     const row = people.named(name);
     // What was hashed is what is looked at: he may be gone by then, and have another password.
@@ -106,7 +108,11 @@ export class LogIn {
 
   /** (I2) */
   private async setPassword(
-    name: string, password: string, origin: ChangeOrigin, field: string, check: (row: Principal) => void,
+    name: string,
+    password: string,
+    origin: ChangeOrigin,
+    field: string,
+    check: (row: Principal) => void,
   ): Promise<Principal> {
     const { rows, passwords } = this.parts;
     const kept = await passwords.keep(password, name, field);

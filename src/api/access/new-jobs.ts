@@ -2,11 +2,9 @@
 // (planner/authorization.ts): it would refuse a list as a whole.
 
 import { PawlError } from "../../base/errors.ts";
-import { runsPrograms } from "../../jobs/access.ts";
-import type { Permission } from "../../jobs/access.ts";
+import { runsPrograms, type Permission } from "../../jobs/access.ts";
 import type { JobPatch, JobSpec } from "../../definition/spec.ts";
-import { need } from "./authentication.ts";
-import type { Requester } from "./authentication.ts";
+import { need, type Requester } from "./authentication.ts";
 
 type Entitled = Pick<Requester, "rights">;
 

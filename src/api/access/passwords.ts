@@ -125,10 +125,13 @@ function checked(password: string, name: string, field: string): string {
   const text = normal(password);
   const chars = Array.from(text).length;
   const why =
-    chars < limits.passwordMinChars ? `must be at least ${limits.passwordMinChars} characters, not ${chars}` :
-    chars > limits.passwordMaxChars ? `must be at most ${limits.passwordMaxChars} characters` :
-    text.toLowerCase().includes(name) && chars < name.length + limits.passwordMinChars / 2 ? "is too similar to the user name" :
-    undefined;
+    chars < limits.passwordMinChars
+      ? `must be at least ${limits.passwordMinChars} characters, not ${chars}`
+      : chars > limits.passwordMaxChars
+        ? `must be at most ${limits.passwordMaxChars} characters`
+        : text.toLowerCase().includes(name) && chars < name.length + limits.passwordMinChars / 2
+          ? "is too similar to the user name"
+          : undefined;
   if (why === undefined) return text;
   throw refused(field, why);
 }

@@ -50,7 +50,8 @@ let judge: Promise<(password: string, known: readonly string[]) => number> | und
 /** Its lists take some megabytes, which only a node needs where passwords are set. */
 async function guesses(): Promise<(password: string, known: readonly string[]) => number> {
   const [{ ZxcvbnFactory }, { adjacencyGraphs, dictionary }] = await Promise.all([
-    import("@zxcvbn-ts/core"), import("@zxcvbn-ts/language-common"),
+    import("@zxcvbn-ts/core"),
+    import("@zxcvbn-ts/language-common"),
   ]);
   const factory = new ZxcvbnFactory({ graphs: adjacencyGraphs, dictionary });
   return (password, known) => factory.check(password, [...known]).guesses;

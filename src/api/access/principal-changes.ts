@@ -30,7 +30,10 @@ export async function make({ backend }: PrincipalRows, value: PrincipalFields, o
 
 /** As often as others change it too. `next` answers what is to become of it, nothing to take it away; it throws to refuse. */
 export async function change(
-  { backend, people }: PrincipalRows, name: string, next: (row: Principal) => PrincipalFields | undefined, origin: ChangeOrigin,
+  { backend, people }: PrincipalRows,
+  name: string,
+  next: (row: Principal) => PrincipalFields | undefined,
+  origin: ChangeOrigin,
 ): Promise<void> {
   await merged(backend, origin, () => {
     const row = people.named(name);

@@ -7,7 +7,10 @@ import type { Backend } from "../backend.ts";
 
 /** Somebody and what he may do now; `scope` is the same text for the same rights. */
 export type KnownPrincipal = {
-  readonly row: Principal; readonly owner: Principal | undefined; readonly rights: Rights; readonly scope: string;
+  readonly row: Principal;
+  readonly owner: Principal | undefined;
+  readonly rights: Rights;
+  readonly scope: string;
 };
 
 /** Of a user's own token that may do all that he may: what both allow together is his. */

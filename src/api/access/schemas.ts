@@ -41,14 +41,19 @@ export const newPassword = input({ password, new_password: password });
 export const newUser = input({ name, grants: Type.Optional(grants), rate: Type.Optional(rate) });
 export const userChange = input({ grants: Type.Optional(grants), rate: Type.Optional(Type.Union([rate, Type.Null()])) });
 export const user = Type.Object({
-  name: text, grants: Type.Array(text), rate: Type.Union([rate, Type.Null()]), made_at: instant, made_by: text,
+  name: text,
+  grants: Type.Array(text),
+  rate: Type.Union([rate, Type.Null()]),
+  made_at: instant,
+  made_by: text,
   has_password: Type.Boolean({ description: "False until the user first logs in with a code" }),
   code_expires_at: instantOrNull,
   company: Type.Optional(Type.Literal(true, { description: "Present if the user logs in with a company account" })),
 });
 export const users = Type.Array(user);
 export const userCode = Type.Object({
-  name: text, code: Type.Union([text, Type.Null()], { description: "Returned only once; null if the request is a repeat" }),
+  name: text,
+  code: Type.Union([text, Type.Null()], { description: "Returned only once; null if the request is a repeat" }),
   expires_at: instant,
 });
 export const deleted = Type.Object({ status: Type.Literal("deleted"), name: text });
@@ -62,12 +67,20 @@ export const newOwnOrService = input({
 });
 export type NewTokenBody = Static<typeof newOwnOrService>;
 export const madeToken = Type.Object({
-  id: text, name: text, expires_at: instant,
+  id: text,
+  name: text,
+  expires_at: instant,
   token: Type.Union([text, Type.Null()], { description: "Returned only once; null if the request is a repeat" }),
 });
 export const token = Type.Object({
-  id: text, name: text, owner: Type.Union([text, Type.Null()]), grants: Type.Array(text), rate: Type.Union([rate, Type.Null()]),
-  made_at: instant, made_by: text, expires_at: instantOrNull,
+  id: text,
+  name: text,
+  owner: Type.Union([text, Type.Null()]),
+  grants: Type.Array(text),
+  rate: Type.Union([rate, Type.Null()]),
+  made_at: instant,
+  made_by: text,
+  expires_at: instantOrNull,
 });
 export const tokens = Type.Array(token);
 
@@ -80,6 +93,7 @@ export const auditQuery = input({
   limit: Type.Optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })),
   cursor: Type.Optional(Type.String({ maxLength: 512 })),
 });
+// oxfmt-ignore
 export const auditRecord = Type.Object({
   number: Type.Integer(), at: instant, book: Type.Enum([...books]), principal: text,
   via: Type.Optional(text), from: Type.Optional(text), node: Type.Optional(text), action: text, target: Type.Optional(text),

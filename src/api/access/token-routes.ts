@@ -8,17 +8,14 @@ import type { Principal } from "../../jobs/tables/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery, readQuery } from "../schemas.ts";
-import { need } from "./authentication.ts";
-import type { Requester } from "./authentication.ts";
+import { need, type Requester } from "./authentication.ts";
 import { newToken } from "./credentials.ts";
 import * as forms from "./schemas.ts";
 import type { NewTokenBody } from "./schemas.ts";
 import { ALL_OF_HIS, grantsOf } from "./principals.ts";
-import { change, fresh, make, unknownName, vouched } from "./principal-changes.ts";
-import type { PrincipalRows } from "./principal-changes.ts";
+import { change, fresh, make, unknownName, vouched, type PrincipalRows } from "./principal-changes.ts";
 import { byName, changeable, checkGrants, grantsSeen, sees } from "./user-routes.ts";
 
 export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route[] {
@@ -27,8 +24,13 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
   const { people } = rows;
   return [
     route({
-      ...own, method: "GET", path, change: false, summary: "Lists your own tokens and those whose grants you can give",
-      query: readQuery, answers: { 200: forms.tokens },
+      ...own,
+      method: "GET",
+      path,
+      change: false,
+      summary: "Lists your own tokens and those whose grants you can give",
+      query: readQuery,
+      answers: { 200: forms.tokens },
       handle: async ({ caller, query }) => {
         const headers = await fresh(rows.backend, query.consistency);
         const tokens = [...people.all()].filter((row) => row.kind === "token" && (isOf(row, caller) || sees(caller, row)));
@@ -36,7 +38,13 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       },
     }),
     route({
-      ...own, method: "POST", path, change: true, audit: "command", body: forms.newOwnOrService, answers: { 201: forms.madeToken },
+      ...own,
+      method: "POST",
+      path,
+      change: true,
+      audit: "command",
+      body: forms.newOwnOrService,
+      answers: { 201: forms.madeToken },
       summary: "Creates a token for a program, or with `own` a personal one. Only this response contains it",
       handle: async ({ body, caller, origin }) => {
         checkGrants(body.grants ?? []);
@@ -54,7 +62,12 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       },
     }),
     route({
-      ...own, method: "DELETE", path: `${path}/{token}`, change: true, audit: "command", answers: { 200: forms.deleted },
+      ...own,
+      method: "DELETE",
+      path: `${path}/{token}`,
+      change: true,
+      audit: "command",
+      answers: { 200: forms.deleted },
       summary: "Revokes a token. For a personal token of yours, you can omit the user name",
       handle: async ({ param, caller, origin }) => {
         await fresh(rows.backend);
@@ -102,8 +115,13 @@ function presentToken({ people }: PrincipalRows, row: Principal, caller: Request
   const owner = people.of(row.number)?.owner;
   const grants = grantsOf({ row, owner });
   return {
-    id: row.id, name: row.name, owner: owner?.name ?? null, grants: isOf(row, caller) ? grants : grantsSeen(caller, { grants }),
-    rate: row.rate ?? null, made_at: formatInstant(row.madeAtMs), made_by: row.madeBy,
+    id: row.id,
+    name: row.name,
+    owner: owner?.name ?? null,
+    grants: isOf(row, caller) ? grants : grantsSeen(caller, { grants }),
+    rate: row.rate ?? null,
+    made_at: formatInstant(row.madeAtMs),
+    made_by: row.madeBy,
     expires_at: row.expiresAtMs === undefined ? null : formatInstant(row.expiresAtMs),
   };
 }

@@ -9,14 +9,12 @@ import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery, readQuery } from "../schemas.ts";
 import type { Requester } from "./authentication.ts";
 import { newCode } from "./credentials.ts";
 import * as forms from "./schemas.ts";
-import { change, fieldsOf, fresh, make, unknownName } from "./principal-changes.ts";
-import type { PrincipalRows } from "./principal-changes.ts";
+import { change, fieldsOf, fresh, make, unknownName, type PrincipalRows } from "./principal-changes.ts";
 
 const own = { permission: "access:admin", reach: "list", query: noQuery } as const;
 const written = { ...own, change: true, audit: "command" } as const;
@@ -26,7 +24,12 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
   const one = `${path}/{user}`;
   return [
     route({
-      ...own, method: "GET", path, change: false, summary: "Lists users and their grants, by name", answers: { 200: forms.users },
+      ...own,
+      method: "GET",
+      path,
+      change: false,
+      summary: "Lists users and their grants, by name",
+      answers: { 200: forms.users },
       query: readQuery,
       handle: async ({ caller, query }) => {
         const headers = await fresh(rows.backend, query.consistency);
@@ -35,14 +38,24 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...own, method: "GET", path: one, change: false, summary: "Returns a user", answers: { 200: forms.user }, query: readQuery,
+      ...own,
+      method: "GET",
+      path: one,
+      change: false,
+      summary: "Returns a user",
+      answers: { 200: forms.user },
+      query: readQuery,
       handle: async ({ caller, param, query }) => {
         const headers = await fresh(rows.backend, query.consistency);
         return { body: presentUser(seen(rows, caller, param("user")), caller), headers };
       },
     }),
     route({
-      ...written, method: "POST", path, body: forms.newUser, answers: { 201: forms.userCode },
+      ...written,
+      method: "POST",
+      path,
+      body: forms.newUser,
+      answers: { 201: forms.userCode },
       summary: "Creates a user, and returns a one-time code for setting their password",
       handle: async ({ body: { name, grants = [], rate }, origin }) => {
         checkGrants(grants);
@@ -53,7 +66,11 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...written, method: "PUT", path: one, body: forms.userChange, answers: { 200: forms.user },
+      ...written,
+      method: "PUT",
+      path: one,
+      body: forms.userChange,
+      answers: { 200: forms.user },
       summary: "Updates a user. The given grants replace all existing ones",
       handle: async ({ body: { grants, rate }, param, origin, caller }) => {
         checkGrants(grants ?? []);
@@ -67,7 +84,10 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...written, method: "DELETE", path: one, summary: "Deletes a user and revokes their tokens and logins",
+      ...written,
+      method: "DELETE",
+      path: one,
+      summary: "Deletes a user and revokes their tokens and logins",
       answers: { 200: forms.deleted },
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
@@ -83,7 +103,10 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
 function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Route[] {
   return [
     route({
-      ...written, method: "POST", path: `${one}/code`, answers: { 201: forms.userCode },
+      ...written,
+      method: "POST",
+      path: `${one}/code`,
+      answers: { 201: forms.userCode },
       summary: "Creates a one-time code with which the user sets a new password",
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
@@ -97,7 +120,10 @@ function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Ro
       },
     }),
     route({
-      ...written, method: "POST", path: `${one}/logout`, answers: { 200: forms.user },
+      ...written,
+      method: "POST",
+      path: `${one}/logout`,
+      answers: { 200: forms.user },
       summary: "Logs a user out everywhere, such as after a lost laptop. The password stays",
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
@@ -170,8 +196,13 @@ export function changeable(row: Principal, caller: Requester): Principal {
 
 function presentUser(row: Principal, caller: Requester): Json {
   return {
-    name: row.name, grants: grantsSeen(caller, row), rate: row.rate ?? null, made_at: formatInstant(row.madeAtMs), made_by: row.madeBy,
-    has_password: row.password !== undefined, code_expires_at: row.code === undefined ? null : formatInstant(row.code.expiresAtMs),
+    name: row.name,
+    grants: grantsSeen(caller, row),
+    rate: row.rate ?? null,
+    made_at: formatInstant(row.madeAtMs),
+    made_by: row.madeBy,
+    has_password: row.password !== undefined,
+    code_expires_at: row.code === undefined ? null : formatInstant(row.code.expiresAtMs),
     ...(row.company && { company: true }),
   };
 }

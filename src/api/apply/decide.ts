@@ -4,12 +4,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
 import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem } from "../../client/apply.ts";
-import { isTimed, keyIn } from "../../definition/spec.ts";
-import type { JobPatch, JobSpec, WhenSpec } from "../../definition/spec.ts";
-import { allFields, policyFields, propertyFields } from "../../definition/table.ts";
-import type { Field, FieldValues } from "../../definition/table.ts";
-import { EVERYWHERE } from "../../jobs/managed.ts";
-import type { ApplyStep, ItemStanding, JobStanding } from "../../jobs/managed.ts";
+import { isTimed, keyIn, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
+import { allFields, policyFields, propertyFields, type Field, type FieldValues } from "../../definition/table.ts";
+import { EVERYWHERE, type ApplyStep, type ItemStanding, type JobStanding } from "../../jobs/managed.ts";
 import type { CalendarFields } from "../../jobs/tables/calendars.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { StepChange } from "../../jobs/views.ts";
@@ -17,8 +14,7 @@ import { checkNotWidened } from "../access/new-jobs.ts";
 import { checkFuture } from "../job-input/schedule.ts";
 import { fieldChanges } from "./field-diff.ts";
 import { checkStorable, freedBy, lossesOf } from "./replacement.ts";
-import { jobFields, settingFields, specIn } from "./desired-state.ts";
-import type { WantedItem } from "./desired-state.ts";
+import { jobFields, settingFields, specIn, type WantedItem } from "./desired-state.ts";
 
 export type ItemCase = {
   readonly set: string;
@@ -43,7 +39,13 @@ const fixedNames: readonly string[] = allFields.filter(({ fixed, name }) => fixe
 
 /** Undefined if there is nothing to do or to say. Throws what keeps the item from being applied. */
 export function decide(given: ItemCase): ItemDecision | undefined {
-  const { set, item, wanted, standing: { row, text, isManaged }, mayAdopt } = given;
+  const {
+    set,
+    item,
+    wanted,
+    standing: { row, text, isManaged },
+    mayAdopt,
+  } = given;
   if (wanted === undefined) return row?.set === set ? removal(given, row.namespace) : undefined;
   if (row !== undefined && row.set !== set) {
     throw new PawlError("exists", `it is managed by \`pawl apply --name ${row.set}\`; prune it there first, or rename it here`);
@@ -101,7 +103,11 @@ function ofSetting({ item, standing: { row, text } }: ItemCase, wanted: WantedIt
 }
 
 function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision | undefined {
-  const { item, standing: { row, text, isManaged, job }, nowMs } = given;
+  const {
+    item,
+    standing: { row, text, isManaged, job },
+    nowMs,
+  } = given;
   if (text === undefined || job === undefined) return creation(given, wanted, spec);
   const present = specIn(text);
   checkNamespace(item, present, spec);

@@ -3,8 +3,7 @@
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { PlannedItem, RoomUse } from "../../client/apply.ts";
-import { isTimed } from "../../definition/spec.ts";
-import type { JobSpec } from "../../definition/spec.ts";
+import { isTimed, type JobSpec } from "../../definition/spec.ts";
 import { whyTooLargeToCopy } from "../../jobs/everynode.ts";
 import type { JobStanding } from "../../jobs/managed.ts";
 
@@ -50,7 +49,10 @@ export function lossesOf(present: JobSpec, wanted: JobSpec, { arranged }: JobSta
 /** `jobs`: the rows that it takes, with its copies. */
 export function roomUse({ namespace, class: shared, schedule }: JobSpec, jobs: number): RoomUse {
   return {
-    namespace, jobs, every_node_jobs: Number(shared.everyNode === true), alerts: Number(schedule.kind === "alert"),
+    namespace,
+    jobs,
+    every_node_jobs: Number(shared.everyNode === true),
+    alerts: Number(schedule.kind === "alert"),
     dependencies: schedule.kind === "after" ? schedule.upstreams.length : 0,
   };
 }

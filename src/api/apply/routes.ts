@@ -6,40 +6,43 @@ import { formatInstant, parseInstant } from "../../base/time.ts";
 import { applyFeatures } from "../../client/apply.ts";
 import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../client/apply.ts";
 import { runsPrograms } from "../../jobs/access.ts";
-import { EVERYWHERE, sourceDigest } from "../../jobs/managed.ts";
-import type { ClassRoom, ItemLook, ItemStanding, SetRow } from "../../jobs/managed.ts";
+import { EVERYWHERE, sourceDigest, type ClassRoom, type ItemLook, type ItemStanding, type SetRow } from "../../jobs/managed.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { secretNamesIn } from "../../jobs/views/abouts.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { need } from "../access/authentication.ts";
-import type { Requester } from "../access/authentication.ts";
+import { need, type Requester } from "../access/authentication.ts";
 import { checkMayMake } from "../access/new-jobs.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
-import { decide } from "./decide.ts";
-import type { ItemDecision } from "./decide.ts";
+import { decide, type ItemDecision } from "./decide.ts";
 import { roomUse, rowsNeeded } from "./replacement.ts";
 import { appliedAnswer, appliedQuery, beginAnswer, beginBody, planAnswer, planBody, stepsAnswer, stepsBody } from "./schemas.ts";
-import { checkName, wantedOf } from "./desired-state.ts";
-import type { WantedItem } from "./desired-state.ts";
+import { checkName, wantedOf, type WantedItem } from "./desired-state.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 
 export function applyRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/apply/{apply_name}`;
   return [
     route({
-      method: "GET", path, permission: "jobs:read", reach: "list", change: false,
+      method: "GET",
+      path,
+      permission: "jobs:read",
+      reach: "list",
+      change: false,
       summary: "Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0",
-      query: appliedQuery, answers: { 200: appliedAnswer },
+      query: appliedQuery,
+      answers: { 200: appliedAnswer },
       handle: async ({ param, query, origin, caller }) => {
         const name = param("apply_name");
         const asked = { kind: "managed_set", set: name, limit: limits.applyPageMax, cursor: query.cursor } as const;
-        const { answer: { row, stateVersion, items, cursor = null }, headers } = await read(backend, origin, asked, query.consistency);
+        const {
+          answer: { row, stateVersion, items, cursor = null },
+          headers,
+        } = await read(backend, origin, asked, query.consistency);
         const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
         const features = stateVersion < 4 ? [] : [...applyFeatures];
         const body = { name, version: row?.version ?? 0, features, last_apply: lastApply(row, caller), items: listed, cursor };
@@ -47,18 +50,31 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST", path: `${path}/plan`, permission: "jobs:read", reach: "list", change: false,
+      method: "POST",
+      path: `${path}/plan`,
+      permission: "jobs:read",
+      reach: "list",
+      change: false,
       summary: "Compares items with the cluster, and lists those that differ or can't be applied. Changes nothing",
-      body: planBody, query: noQuery, answers: { 200: planAnswer },
+      body: planBody,
+      query: noQuery,
+      answers: { 200: planAnswer },
       handle: async ({ param, body: { items, adopt = false }, caller }) => {
         const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
         return { body: { results: await resultsOf(asking, await examine(asking, items)) } };
       },
     }),
     route({
-      method: "POST", path: `${path}/begin`, permission: "jobs:write", reach: "any", change: true, audit: "command",
+      method: "POST",
+      path: `${path}/begin`,
+      permission: "jobs:write",
+      reach: "any",
+      change: true,
+      audit: "command",
       summary: "Begins an apply and stops the one before it. Refused as superseded if the name has changed since `planned_on`",
-      body: beginBody, query: noQuery, answers: { 200: beginAnswer },
+      body: beginBody,
+      query: noQuery,
+      answers: { 200: beginAnswer },
       handle: async ({ param, body: { planned_on: plannedOn, commit: given }, origin }) => {
         const details = { ...(given?.dirty === true && { isDirty: true as const }), repository: given?.repository };
         const commit = given && { id: given.id, atMs: parseInstant(given.committed_at, "commit.committed_at"), ...details };
@@ -67,18 +83,27 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST", path: `${path}/steps`, permission: "jobs:write", reach: "any", change: true, audit: "command",
+      method: "POST",
+      path: `${path}/steps`,
+      permission: "jobs:write",
+      reach: "any",
+      change: true,
+      audit: "command",
       summary: "Carries out planned items, in any order, and lists those that failed",
-      body: stepsBody, query: noQuery, answers: { 200: stepsAnswer },
+      body: stepsBody,
+      query: noQuery,
+      answers: { 200: stepsAnswer },
       handle: async ({ param, body: { apply_id: apply, items, adopt = false }, origin, caller }) => {
         // The door lets a request with an Idempotency-Key pass unchecked.
         need(caller, "jobs:write", undefined);
         const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
         const keyless = { ...origin, key: undefined, bodyHash: undefined };
-        const errors = await Promise.all((await examine(asking, items)).map(async (each) => {
-          const error = "error" in each ? each.error : await refusalOf(carryOut(asking, each, apply, keyless));
-          return error === undefined ? [] : [{ at: each.at, error: shown(error) }];
-        }));
+        const errors = await Promise.all(
+          (await examine(asking, items)).map(async (each) => {
+            const error = "error" in each ? each.error : await refusalOf(carryOut(asking, each, apply, keyless));
+            return error === undefined ? [] : [{ at: each.at, error: shown(error) }];
+          }),
+        );
         return { body: { failed: errors.flat() } };
       },
     }),
@@ -163,7 +188,9 @@ async function looksOf({ backend, caller, set }: Asking, readable: readonly Read
 
 /** Jobs mostly refer to the same few secrets, so each combination is looked up once. */
 function secretCheck(
-  { backend, caller }: Asking, wanted: WantedItem | undefined, known: Map<string, Promise<void>>,
+  { backend, caller }: Asking,
+  wanted: WantedItem | undefined,
+  known: Map<string, Promise<void>>,
 ): Promise<void> | undefined {
   const spec = wanted?.text.includes('"$secret"') === true ? wanted.spec : undefined;
   if (spec === undefined) return undefined;
@@ -196,7 +223,12 @@ async function resultsOf({ backend, caller, set }: Asking, examined: readonly Ex
 
 function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult {
   if ("error" in examined) return { at: examined.at, error: shown(examined.error) };
-  const { at, wanted, standing: { fingerprint }, decision } = examined;
+  const {
+    at,
+    wanted,
+    standing: { fingerprint },
+    decision,
+  } = examined;
   const plan: PlannedItem = { ...decision.plan, fingerprint };
   if (wanted?.spec?.class.everyNode === true) plan.every_node = true;
   try {
@@ -218,7 +250,12 @@ function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, cha
 }
 
 async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: number, origin: ChangeOrigin): Promise<void> {
-  const { item, wanted, standing, decision: { plan, namespace, changes, row } } = decided;
+  const {
+    item,
+    wanted,
+    standing,
+    decision: { plan, namespace, changes, row },
+  } = decided;
   // The first half of a replacement was done before.
   if (plan.action === "none" || (item.replace === true && item.atomic !== true && plan.action === "create")) return;
   if (item.fingerprint !== standing.fingerprint || (item.replace === true) !== (plan.action === "replace")) {

@@ -4,8 +4,7 @@
 import { fastify } from "fastify";
 import type { Member } from "../backend.ts";
 import { describedFor } from "./openapi.ts";
-import { mount } from "../registry.ts";
-import type { Asker, Route } from "../registry.ts";
+import { mount, type Asker, type Route } from "../registry.ts";
 
 export class ApiDocument {
   private readonly about: Member;

@@ -4,8 +4,7 @@
 import type { TSchema } from "typebox";
 import { payloadForms } from "../../worker/payload-schemas.ts";
 import * as answers from "../answers.ts";
-import { PREFIX } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, type Route } from "../registry.ts";
 import * as schemas from "../schemas.ts";
 import { takeAnswer, takeRequest } from "../workers/take-schemas.ts";
 
@@ -66,10 +65,12 @@ export function describedFor(document: object, routes: readonly Route[], url: st
   const { paths, components, ...rest } = plain(document) as { paths: Record<string, Record<string, Json>>; components: Json };
   const described = Object.entries(paths).map(([path, methods]) => [
     path,
-    Object.fromEntries(Object.entries(methods).map(([method, operation]) => {
-      const route = routes.find((each) => each.path === path && each.method.toLowerCase() === method);
-      return [method, withHeaders(withNames(operation, names) as Json, route)];
-    })),
+    Object.fromEntries(
+      Object.entries(methods).map(([method, operation]) => {
+        const route = routes.find((each) => each.path === path && each.method.toLowerCase() === method);
+        return [method, withHeaders(withNames(operation, names) as Json, route)];
+      }),
+    ),
   ]);
   return {
     ...rest,

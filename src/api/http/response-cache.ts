@@ -52,7 +52,10 @@ export class SharedAnswers {
       if (body !== undefined) this.kept.add(name, { ...shared, bytes: LEAST_BYTES + (body as Buffer).length });
     };
     this.kept.add(name, shared);
-    shared.result.then(({ body }) => settle(body), () => settle());
+    shared.result.then(
+      ({ body }) => settle(body),
+      () => settle(),
+    );
     return shared;
   }
 }

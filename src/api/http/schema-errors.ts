@@ -33,6 +33,7 @@ type Fields = Readonly<Record<string, unknown>>;
 type Place = { readonly path: string; readonly root: Form };
 type Found = Generator<FieldError, void, undefined>;
 
+// oxfmt-ignore
 /** How others call a field. */
 const otherNames: Readonly<Record<string, string>> = {
   id: "job_id", name: "job_id", type: "job_type", kind: "job_type",
@@ -146,7 +147,12 @@ function* wordMismatch(words: readonly unknown[], value: unknown, path: string):
 }
 
 const kinds: Readonly<Record<string, string>> = {
-  object: "an object", array: "a list", string: "a string", number: "a number", integer: "a whole number", boolean: "true or false",
+  object: "an object",
+  array: "a list",
+  string: "a string",
+  number: "a number",
+  integer: "a whole number",
+  boolean: "true or false",
 };
 
 function wrongKind({ type = [], description, properties }: Form, value: unknown, path: string): FieldError {

@@ -1,8 +1,7 @@
 // Owns: what a node answers while the rest of it is being loaded: that it lives, and that it starts. server.ts takes its place.
 // - It gives way to every real reason why a node cannot start: where it cannot listen it is not there, and the API will say why.
 
-import { createServer } from "node:http";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
@@ -17,7 +16,9 @@ export function starting(node: string): PawlError {
 
 /** Without TLS alone: certificates are read with the rest. */
 export async function openDoor(
-  node: string, listen: { readonly host: string; readonly port: number }, refusal = starting(node),
+  node: string,
+  listen: { readonly host: string; readonly port: number },
+  refusal = starting(node),
 ): Promise<Door> {
   const server = createServer({ maxHeaderSize: limits.headersMaxBytes }, (request, response) => {
     linger(request, realSystem);

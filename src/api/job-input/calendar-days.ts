@@ -2,8 +2,7 @@
 
 import type { CalendarUse, WhenSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
-import { namedCalendarDays } from "../../schedule/holidays.ts";
-import type { CalendarDays } from "../../schedule/holidays.ts";
+import { namedCalendarDays, type CalendarDays } from "../../schedule/holidays.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
 
@@ -33,7 +32,10 @@ export async function calendared<T extends WhenSpec>(backend: Backend, schedule:
 }
 
 export async function calendaredAll<T extends WhenSpec>(backend: Backend, schedules: readonly T[]): Promise<T[]> {
-  const days = await daysOf(backend, schedules.flatMap((schedule) => useIn(schedule)?.name ?? []));
+  const days = await daysOf(
+    backend,
+    schedules.flatMap((schedule) => useIn(schedule)?.name ?? []),
+  );
   return schedules.map((schedule) => withDaysOf(schedule, days));
 }
 

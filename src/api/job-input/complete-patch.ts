@@ -1,10 +1,8 @@
 // Owns: whether a change of a job names all that it means, so that nobody has to look at the job first. How one that does not is completed
 // is merge-patch.ts's business, which also has the rules.
 
-import { allFields } from "../../definition/table.ts";
-import type { FieldValues } from "../../definition/table.ts";
-import { boundNames } from "./merge-patch.ts";
-import type { SchedulePart } from "./merge-patch.ts";
+import { allFields, type FieldValues } from "../../definition/table.ts";
+import { boundNames, type SchedulePart } from "./merge-patch.ts";
 import type { JobChangeBody } from "../schemas.ts";
 
 /** Whether the change can be told without the job (M1). */

@@ -54,7 +54,11 @@ function presentAlert({ on, overdueMs, match: { jobId, namespace, labels }, ever
 
 /** Refuses another `depends_on` than the job has: so nobody comes to run after itself. */
 export function checkUnchanged(upstreams: DependsOnBody | null, present: WhenSpec | undefined): void {
-  const textOf = (each: AfterSpec): string => each.upstreams.map(({ jobId, on }) => `${jobId}:${on}`).sort().join(" ");
+  const textOf = (each: AfterSpec): string =>
+    each.upstreams
+      .map(({ jobId, on }) => `${jobId}:${on}`)
+      .sort()
+      .join(" ");
   const was = present?.kind === "after" ? textOf(present) : "";
   if ((upstreams === null ? "" : textOf(afterOf(upstreams))) === was) return;
   throw refused("depends_on", "a job's upstream jobs can't be changed; delete the job and create it again");

@@ -3,8 +3,7 @@
 import Type from "typebox";
 import type { TOptional, TSchema, TUnsafe } from "typebox";
 import type { FieldKind } from "../../definition/row.ts";
-import { inputFields, shownFields } from "../../definition/table.ts";
-import type { ChangeableFields, Field, NewFields, ShownFields } from "../../definition/table.ts";
+import { inputFields, shownFields, type ChangeableFields, type Field, type NewFields, type ShownFields } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
 
 type Shapes<T> = {
@@ -24,7 +23,8 @@ export function labelsUpTo(maxProperties: number): TUnsafe<Readonly<Record<strin
 }
 
 const inputValues = Type.Record(text, Type.String({ maxLength: limits.inputValueMaxChars }), {
-  maxProperties: limits.inputsMax, propertyNames: { maxLength: limits.inputNameMaxChars },
+  maxProperties: limits.inputsMax,
+  propertyNames: { maxLength: limits.inputNameMaxChars },
   description: "Strings by name. In a job, these are the defaults, and an empty string means no default",
 });
 
@@ -56,10 +56,12 @@ function inputsOf(fields: readonly Field[]): Record<string, TSchema> {
 }
 
 function outputsOf(fields: readonly Field[]): Record<string, TSchema> {
-  return Object.fromEntries(fields.map((field) => {
-    const shape = field.optional && field.kind === "group" ? inputOf(field) : shapers[field.kind][1](field);
-    return [field.name, field.optional ? Type.Optional(shape) : shape];
-  }));
+  return Object.fromEntries(
+    fields.map((field) => {
+      const shape = field.optional && field.kind === "group" ? inputOf(field) : shapers[field.kind][1](field);
+      return [field.name, field.optional ? Type.Optional(shape) : shape];
+    }),
+  );
 }
 
 export const newShapes = inputsOf(inputFields) as Shapes<NewFields>;

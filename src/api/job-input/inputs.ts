@@ -2,8 +2,7 @@
 // job's is checked when it is applied.
 
 import { PawlError } from "../../base/errors.ts";
-import { declarationProblem, valueProblem } from "../../definition/inputs.ts";
-import type { InputValues } from "../../definition/inputs.ts";
+import { declarationProblem, valueProblem, type InputValues } from "../../definition/inputs.ts";
 import type { WhenSpec } from "../../definition/spec.ts";
 import { hasFields } from "../../worker/inputs.ts";
 

@@ -7,8 +7,7 @@
 
 import { parseDuration } from "../../base/time.ts";
 import { hasZone } from "../../schedule/schedule.ts";
-import { groupNames } from "../../definition/table.ts";
-import type { FieldValues, GroupFields, ShownFields } from "../../definition/table.ts";
+import { groupNames, type FieldValues, type GroupFields, type ShownFields } from "../../definition/table.ts";
 import type { AlertBody, JobChangeBody, ScheduleBody } from "../schemas.ts";
 
 /** Of a job as GET answers it. */
@@ -19,10 +18,8 @@ export type Mergeable = Pick<ShownFields, keyof GroupFields> & {
 };
 
 /** A change whose objects need nothing of the job any more. */
-export type WholeChange = Omit<JobChangeBody, keyof Mergeable> & GroupFields & {
-  readonly schedule?: ScheduleBody | undefined;
-  readonly alert?: AlertBody | null | undefined;
-};
+export type WholeChange = Omit<JobChangeBody, keyof Mergeable> &
+  GroupFields & { readonly schedule?: ScheduleBody | undefined; readonly alert?: AlertBody | null | undefined };
 
 export type SchedulePart = NonNullable<JobChangeBody["schedule"]>;
 type RetryPart = NonNullable<JobChangeBody["retry"]>;

@@ -1,8 +1,7 @@
 // Turns a schedule that has `when` into an ordinary one. The grammar is in src/schedule/phrase.ts.
 
 import { PawlError } from "../../base/errors.ts";
-import { readPhrase } from "../../schedule/phrase.ts";
-import type { PhraseContext } from "../../schedule/phrase.ts";
+import { readPhrase, type PhraseContext } from "../../schedule/phrase.ts";
 import type { SchedulePart } from "./merge-patch.ts";
 import type { ScheduleBody } from "../schemas.ts";
 

@@ -8,8 +8,7 @@ import type { ChangeOrigin } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { hashOf } from "../access/credentials.ts";
 import { isPrincipalName } from "../access/schemas.ts";
-import { fieldsOf, fresh, vouched } from "../access/principal-changes.ts";
-import type { PrincipalRows } from "../access/principal-changes.ts";
+import { fieldsOf, fresh, vouched, type PrincipalRows } from "../access/principal-changes.ts";
 import type { CompanyPerson } from "./provider.ts";
 
 const GROUPS_SHOWN = 10;
@@ -35,7 +34,7 @@ export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin
       throw new PawlError("forbidden", `${person.name} is in ${groups.length} mapped groups; the limit is ${limits.companyGroupsMax}`);
     }
     if (row === undefined) needRoom(rows);
-    const present = row === undefined ? { kind: "user", name: freeName(rows, person) } as const : fieldsOf(row);
+    const present = row === undefined ? ({ kind: "user", name: freeName(rows, person) } as const) : fieldsOf(row);
     const value = { ...present, grants: groupGrantsIn(people.all())(groups), company: { subject, groups } };
     const change = { kind: "principal", name: value.name, number: row?.number ?? 0, from: row?.index ?? 0, value } as const;
     await backend.change(change, vouched(value.name, origin, "company login")).catch((error: unknown) => {
@@ -69,7 +68,10 @@ function noAccess({ name, groups, hasDomain }: CompanyPerson, groupsClaim: strin
       : "An admin should check login.groups_claim, login.scopes, and which groups the provider sends to Pawl";
     return new PawlError("forbidden", `${name} has no access, because the provider sent no "${groupsClaim}" claim. ${how}`);
   }
-  const shown = groups.slice(0, GROUPS_SHOWN).map((group) => JSON.stringify(group.slice(0, limits.groupNameMaxChars))).join(", ");
+  const shown = groups
+    .slice(0, GROUPS_SHOWN)
+    .map((group) => JSON.stringify(group.slice(0, limits.groupNameMaxChars)))
+    .join(", ");
   const more = groups.length > GROUPS_SHOWN ? ` and ${groups.length - GROUPS_SHOWN} more` : "";
   const how = "Ask an admin to run `pawl access map GROUP --grant ROLE@NAMESPACE`";
   return new PawlError("forbidden", `${name} isn't in any group that has access to Pawl. Your groups: ${shown || "none"}${more}. ${how}`);

@@ -24,7 +24,9 @@ export function groupsIn(claims: Claims, { groupsClaim }: Pick<CompanySettings, 
   if (typeof value === "string") return [value];
   if (Array.isArray(value)) return value.filter((each) => typeof each === "string" || typeof each === "number").map(String);
   if (typeof value !== "object" || value === null) return undefined;
-  return Object.entries(value).filter(([, held]) => held !== false && held !== null).map(([name]) => name);
+  return Object.entries(value)
+    .filter(([, held]) => held !== false && held !== null)
+    .map(([name]) => name);
 }
 
 /** Above 200 groups, Entra ID replaces the claim by a pointer to its own API. */
@@ -41,5 +43,8 @@ export function nameIn(claims: Claims, { nameClaim }: Pick<CompanySettings, "nam
 export function userNameOf(value: unknown): string {
   if (typeof value !== "string") return "";
   const plain = value.normalize("NFKD").replaceAll(/\p{M}/gu, "").toLowerCase();
-  return plain.replaceAll(/[^a-z0-9._@+-]+/g, "-").replace(/^[^a-z0-9]+/, "").slice(0, NAME_MAX_CHARS);
+  return plain
+    .replaceAll(/[^a-z0-9._@+-]+/g, "-")
+    .replace(/^[^a-z0-9]+/, "")
+    .slice(0, NAME_MAX_CHARS);
 }

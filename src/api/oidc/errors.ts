@@ -85,7 +85,7 @@ export function refusalOf(error: unknown, client: UsedClient): PawlError {
   const texts = (field: string): string[] => causes.map((cause) => cause[field]).filter((value) => typeof value === "string");
   const word = (field: string): string | undefined => texts(field).find((value) => /^\w{1,48}$/.test(value));
   const challenge = error instanceof oidc.WWWAuthenticateChallengeError ? { ...error.cause[0]?.parameters } : undefined;
-  const code = challenge === undefined ? word("error") : challenge.error ?? "invalid_client";
+  const code = challenge === undefined ? word("error") : (challenge.error ?? "invalid_client");
   if (code !== undefined) {
     const description = challenge?.error_description ?? texts("error_description")[0] ?? "";
     const number = /\bAADSTS\d{4,8}\b/.exec(description)?.[0];

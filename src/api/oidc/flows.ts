@@ -11,14 +11,12 @@ import type { System } from "../../system.ts";
 import type { Callers } from "../access/authentication.ts";
 import type { Warn } from "../access/audited-actions.ts";
 import { Rates } from "../access/rate-limit.ts";
-import { fresh } from "../access/principal-changes.ts";
-import type { PrincipalRows } from "../access/principal-changes.ts";
+import { fresh, type PrincipalRows } from "../access/principal-changes.ts";
 import type { Call, Result } from "../registry.ts";
 import { securedFor } from "../http/session-cookie.ts";
 import { userFor } from "./accounts.ts";
 import type * as forms from "./schemas.ts";
-import { PendingCookies, openPending, sealPending } from "./pending-logins.ts";
-import type { PendingLogin } from "./pending-logins.ts";
+import { PendingCookies, openPending, sealPending, type PendingLogin } from "./pending-logins.ts";
 import { Provider } from "./provider.ts";
 import { NotLoggedIn } from "./errors.ts";
 
@@ -78,7 +76,11 @@ export class Flows {
   }
 
   async finish(call: Finish): Promise<Result> {
-    const { rows, callers: { sessions }, system } = this.parts;
+    const {
+      rows,
+      callers: { sessions },
+      system,
+    } = this.parts;
     this.admit(call);
     const pending = await this.counted(call, async () => this.pendingOf(call));
     // A code works only once, so it is saved for a retry while the cluster has no majority.

@@ -7,12 +7,10 @@ import { groupOfRow, rowNameOfGroup } from "../../jobs/companygroups.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import type { Requester } from "../access/authentication.ts";
 import { deleted } from "../access/schemas.ts";
-import { fresh, merged } from "../access/principal-changes.ts";
-import type { PrincipalRows } from "../access/principal-changes.ts";
+import { fresh, merged, type PrincipalRows } from "../access/principal-changes.ts";
 import { byName, checkGrants, grantsSeen, sees } from "../access/user-routes.ts";
 import type { Json } from "../present.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery, readQuery } from "../schemas.ts";
 import * as forms from "./schemas.ts";
 
@@ -28,7 +26,12 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   };
   return [
     route({
-      ...shared, method: "GET", path, change: false, query: readQuery, answers: { 200: forms.groups },
+      ...shared,
+      method: "GET",
+      path,
+      change: false,
+      query: readQuery,
+      answers: { 200: forms.groups },
       summary: "Lists the groups of the company login that have grants",
       handle: async ({ caller, query }) => {
         const headers = await fresh(backend, query.consistency);
@@ -37,7 +40,10 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
       },
     }),
     route({
-      ...written, method: "PUT", body: forms.mapping, answers: { 200: forms.group },
+      ...written,
+      method: "PUT",
+      body: forms.mapping,
+      answers: { 200: forms.group },
       summary: "Sets the grants of a group of the company login, replacing the ones it had",
       handle: async ({ body: { grants }, param, origin, caller }) => {
         checkGrants(grants);
@@ -52,7 +58,9 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
       },
     }),
     route({
-      ...written, method: "DELETE", answers: { 200: deleted },
+      ...written,
+      method: "DELETE",
+      answers: { 200: deleted },
       summary: "Removes a group's grants, also from members who are logged in",
       handle: async ({ param, origin, caller }) => {
         const group = param("group");

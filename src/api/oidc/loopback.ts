@@ -18,18 +18,19 @@ export async function listenForLogin(): Promise<LoginListener> {
   await once(server, "listening");
   return {
     port: (server.address() as AddressInfo).port,
-    answer: (state) => new Promise((resolve) => {
-      server.on("request", (request, response) => {
-        const url = URL.parse(request.url ?? "", "http://127.0.0.1");
-        if (url?.searchParams.get("state") !== state) return void response.writeHead(404, HEADERS).end("This isn't the current login.\n");
-        const closed = new Promise<void>((done) => response.once("close", done));
-        const reply = (text: string): Promise<void> => {
-          response.writeHead(200, HEADERS).end(`${text}\n`);
-          return closed;
-        };
-        resolve({ query: url.search, reply });
-      });
-    }),
+    answer: (state) =>
+      new Promise((resolve) => {
+        server.on("request", (request, response) => {
+          const url = URL.parse(request.url ?? "", "http://127.0.0.1");
+          if (url?.searchParams.get("state") !== state) return void response.writeHead(404, HEADERS).end("This isn't the current login.\n");
+          const closed = new Promise<void>((done) => response.once("close", done));
+          const reply = (text: string): Promise<void> => {
+            response.writeHead(200, HEADERS).end(`${text}\n`);
+            return closed;
+          };
+          resolve({ query: url.search, reply });
+        });
+      }),
     close: () => server.close().closeAllConnections(),
   };
 }

@@ -27,7 +27,10 @@ export function sealPending(signers: Signers, pending: PendingLogin): string {
 /** Undefined if no member made this text, or if it has expired. */
 export function openPending(signers: Signers, text: string, nowMs: number): PendingLogin | undefined {
   const bytes = Buffer.from(text, "base64url");
-  const pending = signers.all().map((signer) => decrypted(keyOf(signer), bytes)).find((each) => each !== undefined);
+  const pending = signers
+    .all()
+    .map((signer) => decrypted(keyOf(signer), bytes))
+    .find((each) => each !== undefined);
   return pending !== undefined && pending.expiresAtMs > nowMs ? pending : undefined;
 }
 

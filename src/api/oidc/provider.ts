@@ -2,19 +2,20 @@
 // Metadata and keys are fetched anew for each step, so rotated keys work at once and a browser is never sent to a provider that is down.
 
 import * as oidc from "openid-client";
-import { COMPANY_RETURN_PATH } from "../../base/oidc.ts";
-import type { CompanySettings } from "../../base/oidc.ts";
+import { COMPANY_RETURN_PATH, type CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { groupsIn, hasTooManyGroups, nameIn, userNameOf } from "./claims.ts";
-import { NotLoggedIn, discoveryFailure, refusalOf } from "./errors.ts";
-import type { UsedClient } from "./errors.ts";
+import { NotLoggedIn, discoveryFailure, refusalOf, type UsedClient } from "./errors.ts";
 import { ProviderBusy, transportTo } from "./transport.ts";
 
 /** `groups` is undefined if the provider sent no such claim. */
 export type CompanyPerson = {
-  readonly issuer: string; readonly subject: string; readonly name: string; readonly groups: readonly string[] | undefined;
+  readonly issuer: string;
+  readonly subject: string;
+  readonly name: string;
+  readonly groups: readonly string[] | undefined;
   /** The provider left the groups out because of their number. */
   readonly hasTooManyGroups: boolean;
   /** Google's `hd` claim: the domain of a Workspace account. */
@@ -99,7 +100,11 @@ export class Provider {
     const name = nameIn(own, settings) ?? nameIn(more, settings) ?? userNameOf(own.sub);
     const groups = groupsIn(own, settings) ?? groupsIn(more, settings);
     return {
-      issuer: own.iss, subject: own.sub, name, groups, hasTooManyGroups: groups === undefined && hasTooManyGroups(own, settings),
+      issuer: own.iss,
+      subject: own.sub,
+      name,
+      groups,
+      hasTooManyGroups: groups === undefined && hasTooManyGroups(own, settings),
       hasDomain: typeof own["hd"] === "string",
     };
   }
@@ -130,8 +135,9 @@ export class Provider {
     // The settings allow http: on loopback only.
     const execute = [oidc.enableNonRepudiationChecks, ...(url.protocol === "http:" ? [oidc.allowInsecureRequests] : [])];
     const metadata = { [oidc.clockTolerance]: limits.companyClockSkewMs / 1_000 };
-    return oidc.discovery(url, clientId, metadata, authenticate, { execute, [oidc.customFetch]: this.fetchUntil(signal) }).catch(
-      (error: unknown) => {
+    return oidc
+      .discovery(url, clientId, metadata, authenticate, { execute, [oidc.customFetch]: this.fetchUntil(signal) })
+      .catch((error: unknown) => {
         throw discoveryFailure(error);
       });
   }

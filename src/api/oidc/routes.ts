@@ -3,8 +3,7 @@
 import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import { Exposition } from "../../base/exposition.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import { checkSite } from "../routes/sign-in.ts";
 import type { CompanyOutcome, CompanyParts, Flows } from "./flows.ts";
@@ -30,11 +29,19 @@ export function companyLogin(settings: CompanySettings | undefined, parts: Compa
     metrics: () => companyMetrics(counts),
     routes: [
       route({
-        ...open, method: "GET", path, answers: { 200: forms.offer }, summary: "Returns whether this node offers company login",
+        ...open,
+        method: "GET",
+        path,
+        answers: { 200: forms.offer },
+        summary: "Returns whether this node offers company login",
         handle: () => ({ body: { enabled: settings !== undefined, dashboard_url: settings?.dashboardUrl } }),
       }),
       route({
-        ...open, method: "POST", path: `${path}/begin`, body: forms.begin, answers: { 200: forms.begun },
+        ...open,
+        method: "POST",
+        path: `${path}/begin`,
+        body: forms.begin,
+        answers: { 200: forms.begun },
         summary: "Begins a company login, and returns the provider's page to open",
         handle: async (call) => {
           checkSite(call);
@@ -42,7 +49,11 @@ export function companyLogin(settings: CompanySettings | undefined, parts: Compa
         },
       }),
       route({
-        ...open, method: "POST", path: `${path}/finish`, body: forms.finish, isSecret: true,
+        ...open,
+        method: "POST",
+        path: `${path}/finish`,
+        body: forms.finish,
+        isSecret: true,
         answers: { 200: forms.finished, 202: forms.waiting },
         summary: "Finishes a company login, at any member. The dashboard gets a cookie, the command line a token",
         handle: async (call) => {

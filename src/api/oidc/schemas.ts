@@ -10,17 +10,17 @@ const optional = (description: string, maxLength = 3_000): Type.TOptional<Type.T
   return Type.Optional(Type.String({ maxLength, description }));
 };
 
-export const offer = Type.Object({
-  enabled: Type.Boolean(),
-  dashboard_url: optional("The address at which a browser must begin"),
-});
+export const offer = Type.Object({ enabled: Type.Boolean(), dashboard_url: optional("The address at which a browser must begin") });
 
-export const begin = Type.Object({
-  flow: Type.Enum(["dashboard", "browser", "device"], { description: "browser and device are for the command line" }),
-  back: optional("dashboard: the path to return to", limits.companyBackMaxChars),
-  silent: Type.Optional(Type.Boolean({ description: "dashboard: come back at once if the provider would have to ask" })),
-  port: Type.Optional(Type.Integer({ minimum: 1_024, maximum: 65_535, description: "browser: where the caller listens on 127.0.0.1" })),
-}, closed);
+export const begin = Type.Object(
+  {
+    flow: Type.Enum(["dashboard", "browser", "device"], { description: "browser and device are for the command line" }),
+    back: optional("dashboard: the path to return to", limits.companyBackMaxChars),
+    silent: Type.Optional(Type.Boolean({ description: "dashboard: come back at once if the provider would have to ask" })),
+    port: Type.Optional(Type.Integer({ minimum: 1_024, maximum: 65_535, description: "browser: where the caller listens on 127.0.0.1" })),
+  },
+  closed,
+);
 
 export const begun = Type.Object({
   url: Type.String({ description: "The provider's page to open" }),
@@ -30,24 +30,31 @@ export const begun = Type.Object({
   interval_seconds: Type.Optional(Type.Integer({ description: "device: how long to wait between calls to finish" })),
 });
 
-export const finish = Type.Object({
-  pending: optional("From begin"),
-  answer: optional("The query string that the provider sent the browser back with", 3_500),
-}, closed);
+export const finish = Type.Object(
+  { pending: optional("From begin"), answer: optional("The query string that the provider sent the browser back with", 3_500) },
+  closed,
+);
 
 export const finished = Type.Object({
-  name: text, expires_at: instant, token: optional("For the command line"), back: optional("For the dashboard"),
+  name: text,
+  expires_at: instant,
+  token: optional("For the command line"),
+  back: optional("For the dashboard"),
 });
 
 export const waiting = Type.Object({
   status: Type.Enum(["pending", "slow_down"], { description: "After slow_down, wait 5 seconds longer between calls" }),
 });
 
-export const mapping = Type.Object({
-  grants: Type.Array(Type.String({ maxLength: 100, examples: ["submitter@reports"] }), { minItems: 1, maxItems: limits.grantsMax }),
-}, closed);
+export const mapping = Type.Object(
+  { grants: Type.Array(Type.String({ maxLength: 100, examples: ["submitter@reports"] }), { minItems: 1, maxItems: limits.grantsMax }) },
+  closed,
+);
 export const group = Type.Object({
-  group: text, grants: Type.Array(text), made_at: instant, made_by: text,
+  group: text,
+  grants: Type.Array(text),
+  made_at: instant,
+  made_by: text,
   users: Type.Integer({ description: "Users who were in this group at their last login" }),
 });
 export const groups = Type.Array(group);

@@ -29,13 +29,14 @@ export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">
     const pairs = Object.entries(answer.headers).map(([name, value]): [string, string] => [name, String(value)]);
     return new Response(content.length === 0 ? null : withStandardNames(content), { status: answer.statusCode, headers: pairs });
   };
-  return (signal) => (url, options) => exchange(url, options, signal).catch((error: unknown) => {
-    const why = signal.aborted ? `no answer within ${limits.companyProviderMs / 1_000} s` : reasonOf(error, proxy);
-    const away = error instanceof ProviderAway ? error : new ProviderAway(why);
-    // A provider's endpoints can be on several hosts.
-    const { origin, pathname } = new URL(url);
-    throw Object.assign(away, { message: `${away.message} (at ${origin}${pathname})` });
-  });
+  return (signal) => (url, options) =>
+    exchange(url, options, signal).catch((error: unknown) => {
+      const why = signal.aborted ? `no answer within ${limits.companyProviderMs / 1_000} s` : reasonOf(error, proxy);
+      const away = error instanceof ProviderAway ? error : new ProviderAway(why);
+      // A provider's endpoints can be on several hosts.
+      const { origin, pathname } = new URL(url);
+      throw Object.assign(away, { message: `${away.message} (at ${origin}${pathname})` });
+    });
 }
 
 /** Google's device authorization response says verification_url, where RFC 8628 says verification_uri. */

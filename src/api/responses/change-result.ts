@@ -33,7 +33,10 @@ export async function changedJob(backend: Backend, change: Change & { readonly j
   } catch (error) {
     if (!isNotFound(error)) throw error;
     const { jobId } = change;
-    const job = await read(backend, origin, { kind: "job", jobId }).then(({ answer }) => answer.job, () => undefined);
+    const job = await read(backend, origin, { kind: "job", jobId }).then(
+      ({ answer }) => answer.job,
+      () => undefined,
+    );
     throw notThere(jobId, job);
   }
 }

@@ -6,15 +6,19 @@ import { copyStatuses } from "../../jobs/views/statuses.ts";
 const text = Type.String();
 const count = Type.Integer({ minimum: 0 });
 const copy = Type.Object({
-  node_id: text, job_id: text, status: Type.Enum([...copyStatuses]),
+  node_id: text,
+  job_id: text,
+  status: Type.Enum([...copyStatuses]),
   reason: Type.Optional(Type.String({ description: "Why the node has no copy" })),
   warning: Type.Optional(Type.String({ description: "The warning with which its last run completed" })),
 });
 
 export const copyShapes = {
-  copies: Type.Optional(Type.Object(
-    { total: count, completed: count, text, nodes: Type.Optional(Type.Array(copy, { description: "Not in lists" })) },
-    { description: "For a job that runs on every node: on how many its last run completed, and what happened on the others" },
-  )),
+  copies: Type.Optional(
+    Type.Object(
+      { total: count, completed: count, text, nodes: Type.Optional(Type.Array(copy, { description: "Not in lists" })) },
+      { description: "For a job that runs on every node: on how many its last run completed, and what happened on the others" },
+    ),
+  ),
   copy_of: Type.Optional(Type.String({ description: "The job that this one is a copy of, for one node" })),
 };

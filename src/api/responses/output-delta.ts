@@ -8,7 +8,9 @@ const LEFT_OUT = /\n\[\.\.\. (\d+) bytes left out \.\.\.\]\n/;
 
 /** `toldBytes`: how far the stream was told. `isWhole`: nothing more will come. */
 export function outputSince(
-  { text, truncated }: Pick<OutputPart, "text" | "truncated">, toldBytes: number, isWhole: boolean,
+  { text, truncated }: Pick<OutputPart, "text" | "truncated">,
+  toldBytes: number,
+  isWhole: boolean,
 ): { readonly text: string; readonly writtenBytes: number } {
   const whole = isWhole ? text : text.replace(/\uFFFD{1,3}$/, "");
   const cut = truncated ? LEFT_OUT.exec(whole) : null;

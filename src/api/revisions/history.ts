@@ -6,8 +6,7 @@ import { formatInstant } from "../../base/time.ts";
 import type { JobRevision, RevisionChange, RevisionChanges } from "../../client/revisions.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { specFrom, specText } from "../../definition/stored.ts";
-import { onlyRevision, pastOf } from "../../jobs/past.ts";
-import type { OldestRevision, Turn } from "../../jobs/past.ts";
+import { onlyRevision, pastOf, type OldestRevision, type Turn } from "../../jobs/past.ts";
 import { undone } from "../../jobs/undo.ts";
 import type { JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -78,7 +77,11 @@ export function storyOf(job: JobView, { seesPayload, seesNames }: StorySight): J
   const sinceMs = kept.at(-1)?.atMs ?? 0;
   for (const turn of wholePast(job)?.turns ?? []) {
     if ((turn.did !== "delete" && turn.withOthers === undefined) || turn.atMs < sinceMs) continue;
-    story.splice(story.findIndex(({ at }) => at === null || Date.parse(at) <= turn.atMs), 0, entry(turn));
+    story.splice(
+      story.findIndex(({ at }) => at === null || Date.parse(at) <= turn.atMs),
+      0,
+      entry(turn),
+    );
   }
   return story;
 }

@@ -5,8 +5,7 @@
 import { PawlError } from "../../base/errors.ts";
 import type { JobRevision, JobRevisions } from "../../client/revisions.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import { isTimed } from "../../definition/spec.ts";
-import type { JobPatch } from "../../definition/spec.ts";
+import { isTimed, type JobPatch } from "../../definition/spec.ts";
 import { ownCommit } from "../../jobs/managed.ts";
 import type { Consistency, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -21,10 +20,8 @@ import type { Backend } from "../backend.ts";
 import { changed, isNotFound, notThere } from "../responses/change-result.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
 import { withoutPayloadDetails } from "../job-input/redacted-errors.ts";
-import { read } from "../reading.ts";
-import type { Reader } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Call, Result, Route } from "../registry.ts";
+import { read, type Reader } from "../reading.ts";
+import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { noQuery, readQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { checkFuture } from "../job-input/schedule.ts";
@@ -40,26 +37,38 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
   const one = `${PREFIX}/jobs/{job_id}`;
   return [
     route({
-      method: "GET", path: `${one}/revisions`, permission: "jobs:read", reach: "job", change: false,
+      method: "GET",
+      path: `${one}/revisions`,
+      permission: "jobs:read",
+      reach: "job",
+      change: false,
       summary: `Lists who changed the job, when and how, newest first: the current revision and up to ${limits.revisionsKeptMax} before it`,
-      query: readQuery, answers: { 200: revisionsAnswer },
+      query: readQuery,
+      answers: { 200: revisionsAnswer },
       handle: async ({ param, query, origin, caller: { rights } }) => {
         const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
         const { namespace } = job.spec;
         const sight = { seesPayload: rights.may("jobs:payload", namespace), seesNames: rights.may("audit:read", namespace) };
-        const revisions = await Promise.all(storyOf(job, sight).map(async (each) => {
-          if (each.action !== "created") return each;
-          const { by, apply } = await creatorOf(backend, job);
-          return { ...each, by: sight.seesNames ? by : null, ...(apply && { apply }) };
-        }));
+        const revisions = await Promise.all(
+          storyOf(job, sight).map(async (each) => {
+            if (each.action !== "created") return each;
+            const { by, apply } = await creatorOf(backend, job);
+            return { ...each, by: sight.seesNames ? by : null, ...(apply && { apply }) };
+          }),
+        );
         const managed = await driftOf(backend, job, sight.seesPayload);
         return { body: { job_id: job.jobId, revision: job.revision, revisions, ...(managed && { managed }) }, headers };
       },
     }),
     route({
-      method: "GET", path: `${one}/diff`, permission: "jobs:read", reach: "job", change: false,
+      method: "GET",
+      path: `${one}/diff`,
+      permission: "jobs:read",
+      reach: "job",
+      change: false,
       summary: "Lists the fields that differ between two revisions of the job",
-      query: diffQuery, answers: { 200: diffAnswer },
+      query: diffQuery,
+      answers: { 200: diffAnswer },
       handle: async ({ param, query, origin, caller }) => {
         const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
         const { to = job.revision, from = Math.max(1, to - 1) } = query;
@@ -69,9 +78,16 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "POST", path: `${one}/rollback`, permission: "jobs:write", reach: "job", change: true, audit: "command",
+      method: "POST",
+      path: `${one}/rollback`,
+      permission: "jobs:write",
+      reach: "job",
+      change: true,
+      audit: "command",
       summary: "Creates a new revision from an earlier one, without pausing or resuming the job. Accepts If-Match, like PUT",
-      body: rollbackBody, query: noQuery, answers: { 200: answers.updated },
+      body: rollbackBody,
+      query: noQuery,
+      answers: { 200: answers.updated },
       handle: (call) => rollBack(backend, system, call),
     }),
   ];
@@ -80,7 +96,10 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
 type ReadJob = { readonly job: JobView; readonly headers: Readonly<Record<string, string>> };
 
 async function readJob(backend: Backend, reader: Reader, jobId: string, consistency: Consistency | undefined): Promise<ReadJob> {
-  const { answer: { job }, headers } = await read(backend, reader, { kind: "job", jobId }, consistency);
+  const {
+    answer: { job },
+    headers,
+  } = await read(backend, reader, { kind: "job", jobId }, consistency);
   if (job === undefined) throw notThere(jobId, undefined);
   return { job, headers: { ...headers, etag: etagOf(job) } };
 }
@@ -150,7 +169,11 @@ async function rollBack(backend: Backend, system: System, call: Call<{ readonly 
 /** What was valid then may not be now: a job type can be off, a secret gone, a schedule over. */
 async function patchBack(backend: Backend, caller: Requester, job: JobView, to: number, nowMs: number): Promise<JobPatch> {
   const wanted = specOfRevision(job, to, "to");
-  const { schedule, payload, class: { jobType } } = wanted;
+  const {
+    schedule,
+    payload,
+    class: { jobType },
+  } = wanted;
   const isRetimed = fieldChanges(jobFields(job.spec), jobFields(wanted), undefined).some(({ field }) => DUE_FIELD.test(field));
   if (isRetimed && schedule.kind === "at" && schedule.atMs <= nowMs) {
     const why = `the time of revision ${to} has passed, so the job would run immediately; update its other fields instead`;

@@ -11,26 +11,38 @@ import { changedJob } from "../responses/change-result.ts";
 import { presentFollowing } from "../job-input/dependencies.ts";
 import type { Json } from "../present.ts";
 import { read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { muting, noQuery, readQuery } from "../schemas.ts";
 
 export function alertRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/alerts`;
   return [
     route({
-      method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path,
+      permission: "jobs:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: "Lists alerts: what each reports, when it last did, and whether its messages are undelivered or were late",
-      query: readQuery, answers: { 200: answers.alerts },
+      query: readQuery,
+      answers: { 200: answers.alerts },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "alerts" }, query.consistency);
         return { body: answer.alerts.map(presentAlert), headers };
       },
     }),
     route({
-      method: "POST", path: `${path}/{job_id}/mute`, permission: "settings:write", reach: "job", change: true, audit: "command",
+      method: "POST",
+      path: `${path}/{job_id}/mute`,
+      permission: "settings:write",
+      reach: "job",
+      change: true,
+      audit: "command",
       summary: "Mutes an alert for a while. Events during that time are dropped",
-      body: muting, query: noQuery, answers: { 200: answers.muted },
+      body: muting,
+      query: noQuery,
+      answers: { 200: answers.muted },
       handle: async ({ param, body, origin }) => {
         const jobId = param("job_id");
         const forMs = mutedFor(body.for);
@@ -41,9 +53,15 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST", path: `${path}/{job_id}/test`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
+      method: "POST",
+      path: `${path}/{job_id}/test`,
+      permission: "jobs:trigger",
+      reach: "job",
+      change: true,
+      audit: "command",
       summary: "Sends a test message. Its execution shows whether it was delivered",
-      query: noQuery, answers: { 200: answers.triggered },
+      query: noQuery,
+      answers: { 200: answers.triggered },
       handle: async ({ param, origin }) => {
         const jobId = param("job_id");
         const { answer } = await read(backend, origin, { kind: "job", jobId });

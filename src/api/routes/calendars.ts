@@ -11,12 +11,9 @@ import type { System } from "../../system.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { Json } from "../present.ts";
-import { read } from "../reading.ts";
-import type { Reader } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
-import { newCalendar, noQuery, readQuery } from "../schemas.ts";
-import type { NewCalendarBody } from "../schemas.ts";
+import { read, type Reader } from "../reading.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
+import { newCalendar, noQuery, readQuery, type NewCalendarBody } from "../schemas.ts";
 
 const LOOK_EVERY_MS = 50;
 
@@ -27,17 +24,28 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
   const one = `${path}/{calendar}`;
   return [
     route({
-      method: "GET", path, permission: "schedules:preview", reach: "any", change: false,
+      method: "GET",
+      path,
+      permission: "schedules:preview",
+      reach: "any",
+      change: false,
       summary: "Lists calendars by name, each with its next holidays",
-      query: readQuery, answers: { 200: answers.calendars },
+      query: readQuery,
+      answers: { 200: answers.calendars },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "calendars" }, query.consistency);
         return { body: answer.calendars.map(presentInList), headers };
       },
     }),
     route({
-      method: "GET", path: one, permission: "schedules:preview", reach: "any", change: false, summary: "Returns a calendar and its dates",
-      query: readQuery, answers: { 200: answers.calendar },
+      method: "GET",
+      path: one,
+      permission: "schedules:preview",
+      reach: "any",
+      change: false,
+      summary: "Returns a calendar and its dates",
+      query: readQuery,
+      answers: { 200: answers.calendar },
       handle: async ({ param, query, origin }) => {
         const name = param("calendar");
         const { answer, headers } = await read(backend, origin, { kind: "calendars", name }, query.consistency);
@@ -45,9 +53,16 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "PUT", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      method: "PUT",
+      path: one,
+      permission: "settings:write",
+      reach: "cluster",
+      change: true,
+      audit: "command",
       summary: "Creates a calendar or replaces its days off. Jobs that use it are rescheduled",
-      body: newCalendar, query: noQuery, answers: { 200: answers.calendar },
+      body: newCalendar,
+      query: noQuery,
+      answers: { 200: answers.calendar },
       handle: async ({ param, body, origin }) => {
         const name = param("calendar");
         await change(backend, name, fieldsOf(body), origin);
@@ -55,9 +70,15 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "DELETE", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      method: "DELETE",
+      path: one,
+      permission: "settings:write",
+      reach: "cluster",
+      change: true,
+      audit: "command",
       summary: "Deletes a calendar that no job uses",
-      query: noQuery, answers: { 200: answers.calendarDeleted },
+      query: noQuery,
+      answers: { 200: answers.calendarDeleted },
       handle: async ({ param, origin }) => {
         const name = param("calendar");
         await change(backend, name, undefined, origin);
@@ -98,7 +119,10 @@ async function known(backend: Backend, name: string, reader: Reader, consistency
 
 async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "calendars" }, "stale");
-  const near = nearest(name, answer.calendars.map((each) => each.name));
+  const near = nearest(
+    name,
+    answer.calendars.map((each) => each.name),
+  );
   const way = near === undefined ? `create it with \`pawl calendar import ${name} FILE.ics\`` : `did you mean ${near}?`;
   throw new PawlError("not_found", `there is no calendar ${name}; ${way}`, { field: "calendar" });
 }

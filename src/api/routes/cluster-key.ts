@@ -8,16 +8,21 @@ import { limits } from "../../limits.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 
 export function clusterKeyRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "POST", path: `${PREFIX}/cluster/key`, permission: "cluster:admin", reach: "cluster", change: true, audit: "cluster.key",
+      method: "POST",
+      path: `${PREFIX}/cluster/key`,
+      permission: "cluster:admin",
+      reach: "cluster",
+      change: true,
+      audit: "cluster.key",
       summary: "Rotates the cluster key and re-encrypts all secrets. Every member must be reachable",
-      query: noQuery, answers: { 200: answers.keyReplaced },
+      query: noQuery,
+      answers: { 200: answers.keyReplaced },
       handle: async ({ origin }) => {
         await backend.cluster.renewKey("replace");
         const secrets = await reencryptAll(backend, { ...origin, key: undefined, bodyHash: undefined });

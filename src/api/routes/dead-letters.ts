@@ -12,8 +12,7 @@ import type { Backend } from "../backend.ts";
 import { changed, changedJob } from "../responses/change-result.ts";
 import type { Json } from "../present.ts";
 import { nextLink, pageLimit, pagesSummary, read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Result, Route } from "../registry.ts";
+import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import { asideQuery, deadLettersQuery, errorsQuery, noQuery, redrive, redrives } from "../schemas.ts";
 import type { DeadLettersQuery, RedrivesBody } from "../schemas.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
@@ -26,9 +25,15 @@ function listRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/dead-letters`;
   return [
     route({
-      method: "GET", path, permission: "executions:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path,
+      permission: "executions:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: `Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. ${pagesSummary}`,
-      query: deadLettersQuery, answers: { 200: answers.deadLetters },
+      query: deadLettersQuery,
+      answers: { 200: answers.deadLetters },
       handle: async ({ query, url, origin }) => {
         const asked = { kind: "dead_letters", filter: filterOf(query), limit: pageLimit(query.limit), cursor: query.cursor } as const;
         const { answer, headers } = await read(backend, origin, asked, query.consistency);
@@ -37,9 +42,15 @@ function listRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET", path: `${path}/errors`, permission: "executions:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path: `${path}/errors`,
+      permission: "executions:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: "Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together",
-      query: errorsQuery, answers: { 200: answers.errors },
+      query: errorsQuery,
+      answers: { 200: answers.errors },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "failures", filter: filterOf(query) }, query.consistency);
         return { body: { count: answer.count, errors: answer.failures.map(presentError) }, headers };
@@ -53,20 +64,28 @@ function decisionRoutes(backend: Backend): readonly Route[] {
   const one = { method: "POST", permission: "jobs:trigger", reach: "job", change: true, audit: "command", query: noQuery } as const;
   return [
     route({
-      ...one, path: `${path}/redrive`, summary: "Redrives many dead letters, each at most once, and lists those that were refused",
-      body: redrives, answers: { 200: answers.allRedriven },
+      ...one,
+      path: `${path}/redrive`,
+      summary: "Redrives many dead letters, each at most once, and lists those that were refused",
+      body: redrives,
+      answers: { 200: answers.allRedriven },
       handle: ({ body, origin }) => redriveAll(backend, body, origin),
     }),
     route({
-      ...one, path: `${path}/{job_id}/redrive`, answers: { 200: answers.redriven },
+      ...one,
+      path: `${path}/{job_id}/redrive`,
+      answers: { 200: answers.redriven },
       summary: "Redrives a job whose last execution failed. With an execution id, only if that is still the last one",
-      body: redrive, revised: (body) => body ?? {},
+      body: redrive,
+      revised: (body) => body ?? {},
       handle: ({ param, body, origin }) => {
         return changedJob(backend, { kind: "redrive", jobId: param("job_id"), executionId: body.execution_id }, origin);
       },
     }),
     route({
-      ...one, path: `${PREFIX}/executions/{execution_id}/redrive`, answers: { 200: answers.redriven },
+      ...one,
+      path: `${PREFIX}/executions/{execution_id}/redrive`,
+      answers: { 200: answers.redriven },
       summary: "Redrives a failed execution, if it is its job's latest",
       handle: async ({ param, origin }) => {
         const executionId = param("execution_id");
@@ -77,9 +96,15 @@ function decisionRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "DELETE", path: `${path}/{job_id}`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
+      method: "DELETE",
+      path: `${path}/{job_id}`,
+      permission: "jobs:trigger",
+      reach: "job",
+      change: true,
+      audit: "command",
       summary: "Sets a dead letter aside without running it again. The job itself continues",
-      query: asideQuery, answers: { 200: answers.putAside },
+      query: asideQuery,
+      answers: { 200: answers.putAside },
       handle: ({ param, query: { reason = "", execution_id: executionId }, origin }) => {
         return changedJob(backend, { kind: "put_aside", jobId: param("job_id"), executionId, reason }, origin);
       },
@@ -94,8 +119,17 @@ function filterOf({ namespace, error, prefix }: DeadLettersQuery): DeadLetterQue
 function presentLetter(letter: DeadLetterView): Json {
   const { jobId, executionId, jobType, namespace, status, error, attempts, scheduledAtMs, endedAtMs, failures, sinceMs } = letter;
   return {
-    job_id: jobId, execution_id: executionId === "" ? null : executionId, job_type: jobType, namespace, status, error, attempts,
-    scheduled_at: formatInstant(scheduledAtMs), ended_at: formatInstant(endedAtMs), failures, failing_since: formatInstant(sinceMs),
+    job_id: jobId,
+    execution_id: executionId === "" ? null : executionId,
+    job_type: jobType,
+    namespace,
+    status,
+    error,
+    attempts,
+    scheduled_at: formatInstant(scheduledAtMs),
+    ended_at: formatInstant(endedAtMs),
+    failures,
+    failing_since: formatInstant(sinceMs),
   };
 }
 

@@ -117,7 +117,7 @@ class Follower {
   private *news(key: string, part: OutputPart, isWhole: boolean): Generator<string, void, undefined> {
     const { text, writtenBytes } = outputSince(part, this.told.get(key) ?? 0, isWhole);
     this.told.set(key, writtenBytes);
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       const isPair = /[\uD800-\uDBFF]/.test(text.charAt(at + PIECE_CHARS - 1));
       const end = at + PIECE_CHARS - (isPair ? 1 : 0);
       yield text.slice(at, end);

@@ -4,14 +4,18 @@ import Type from "typebox";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { MailSource } from "../backend.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 
 const text = Type.String();
 const heading = {
-  mail_id: Type.Integer({ minimum: 1 }), received_at: Type.String({ format: "date-time" }), job_id: text, execution_id: text,
-  from: text, to: Type.Array(text), subject: text,
+  mail_id: Type.Integer({ minimum: 1 }),
+  received_at: Type.String({ format: "date-time" }),
+  job_id: text,
+  execution_id: text,
+  from: text,
+  to: Type.Array(text),
+  subject: text,
 };
 export const listedMails = Type.Array(Type.Object(heading));
 export const wholeMail = Type.Object({ ...heading, text, truncated: Type.Boolean({ description: "Whether the text was truncated" }) });
@@ -26,16 +30,28 @@ export function inboxRoutes(inbox: MailSource): readonly Route[] {
   const reading = { method: "GET", permission: "jobs:payload", reach: "cluster", change: false } as const;
   return [
     route({
-      ...reading, path: `${PREFIX}/inbox`, summary: "Lists the emails that were caught instead of sent, newest first, without text",
-      query: listQuery, answers: { 200: listedMails },
+      ...reading,
+      path: `${PREFIX}/inbox`,
+      summary: "Lists the emails that were caught instead of sent, newest first, without text",
+      query: listQuery,
+      answers: { 200: listedMails },
       handle: async ({ query: { after = 0 } }) => {
-        const mails = await Promise.all(inbox.ids().filter((id) => id > after).slice(0, limits.inboxMailsMax).map((id) => inbox.get(id)));
+        const mails = await Promise.all(
+          inbox
+            .ids()
+            .filter((id) => id > after)
+            .slice(0, limits.inboxMailsMax)
+            .map((id) => inbox.get(id)),
+        );
         return { body: mails.filter((mail) => mail !== undefined).map(({ text: _text, truncated: _truncated, ...listed }) => listed) };
       },
     }),
     route({
-      ...reading, path: `${PREFIX}/inbox/{mail_id}`, summary: "Returns an email from the inbox, with its text",
-      query: noQuery, answers: { 200: wholeMail },
+      ...reading,
+      path: `${PREFIX}/inbox/{mail_id}`,
+      summary: "Returns an email from the inbox, with its text",
+      query: noQuery,
+      answers: { 200: wholeMail },
       handle: async ({ param }) => {
         const mail = await inbox.get(Number(param("mail_id")));
         if (mail === undefined) throw new PawlError("not_found", `the inbox has no email ${param("mail_id")}`, { field: "mail_id" });

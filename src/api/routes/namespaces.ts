@@ -7,26 +7,38 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { Json } from "../present.ts";
 import { read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { namespaceChange, noQuery, readQuery } from "../schemas.ts";
 
 export function namespaceRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/namespaces`;
   return [
     route({
-      method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path,
+      permission: "jobs:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: "Lists namespaces by name, with each one's job count and limit",
-      query: readQuery, answers: { 200: answers.namespaces },
+      query: readQuery,
+      answers: { 200: answers.namespaces },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "namespaces" }, query.consistency);
         return { body: answer.namespaces.map(presentNamespace), headers };
       },
     }),
     route({
-      method: "PUT", path: `${path}/{namespace}`, permission: "access:admin", reach: "cluster", change: true, audit: "command",
+      method: "PUT",
+      path: `${path}/{namespace}`,
+      permission: "access:admin",
+      reach: "cluster",
+      change: true,
+      audit: "command",
       summary: "Sets a namespace's job limit; null removes it. Existing jobs are kept",
-      body: namespaceChange, query: noQuery, answers: { 200: answers.namespace },
+      body: namespaceChange,
+      query: noQuery,
+      answers: { 200: answers.namespace },
       handle: async ({ param, body: { jobs_max: most }, origin }) => {
         const name = param("namespace");
         const value = most === null ? undefined : { jobs: most };

@@ -11,12 +11,9 @@ import { scheduleOfJob } from "../../schedule/schedule.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { calendared } from "../job-input/calendar-days.ts";
-import { presentExecution } from "../present.ts";
-import type { Json } from "../present.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
-import { read, span } from "../reading.ts";
-import type { Reader, Span } from "../reading.ts";
+import { presentExecution, type Json } from "../present.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
+import { read, span, type Reader, type Span } from "../reading.ts";
 import { occurrencesQuery } from "../schemas.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { skipNote } from "../../jobs/onerun.ts";
@@ -27,9 +24,14 @@ const PAGES_MAX = 8;
 export function occurrenceRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "GET", path: `${PREFIX}/jobs/{job_id}/occurrences`, permission: "executions:read", reach: "job", change: false,
+      method: "GET",
+      path: `${PREFIX}/jobs/{job_id}/occurrences`,
+      permission: "executions:read",
+      reach: "job",
+      change: false,
       summary: "Lists a job's past scheduled times with their outcomes, then its next ones, oldest first. The limit applies to each",
-      query: occurrencesQuery, answers: { 200: answers.occurrences },
+      query: occurrencesQuery,
+      answers: { 200: answers.occurrences },
       handle: async ({ param, query, origin }) => {
         const jobId = param("job_id");
         const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
@@ -64,7 +66,12 @@ async function pastOf(backend: Backend, origin: Reader, jobId: string, within: S
 }
 
 function comingOf(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limit: number): Json[] {
-  const { jobId, nextDueAtMs, runsMade = 0, spec: { schedule } } = job;
+  const {
+    jobId,
+    nextDueAtMs,
+    runsMade = 0,
+    spec: { schedule },
+  } = job;
   const runsMax = schedule.kind === "any" ? schedule.runsMax : undefined;
   let left = (runsMax ?? Infinity) - runsMade;
   const coming: Json[] = [];

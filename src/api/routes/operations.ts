@@ -10,12 +10,9 @@ import type { System } from "../../system.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { Json } from "../present.ts";
-import { read, span, startTimeSpan } from "../reading.ts";
-import type { Reader } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Call, Result, Route } from "../registry.ts";
-import { backfill, newOperation, noQuery, readQuery } from "../schemas.ts";
-import type { BackfillBody, NewOperationBody } from "../schemas.ts";
+import { read, span, startTimeSpan, type Reader } from "../reading.ts";
+import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
+import { backfill, newOperation, noQuery, readQuery, type BackfillBody, type NewOperationBody } from "../schemas.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 
 export function operationRoutes(backend: Backend): readonly Route[] {
@@ -23,23 +20,42 @@ export function operationRoutes(backend: Backend): readonly Route[] {
   const one = `${path}/{operation_id}`;
   return [
     route({
-      method: "POST", path, permission: "jobs:trigger", reach: "any", change: true, audit: "command",
+      method: "POST",
+      path,
+      permission: "jobs:trigger",
+      reach: "any",
+      change: true,
+      audit: "command",
       summary: "Starts an operation that pauses, resumes, cancels, triggers or redrives the selected jobs, and returns its id",
-      body: newOperation, query: noQuery, answers: { 202: answers.operation },
+      body: newOperation,
+      query: noQuery,
+      answers: { 202: answers.operation },
       handle: (call) => begin(backend, call),
     }),
     route({
-      method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path,
+      permission: "jobs:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: "Lists operations running or finished in the last day, newest first. Callers limited to some namespaces see only their own",
-      query: readQuery, answers: { 200: answers.operations },
+      query: readQuery,
+      answers: { 200: answers.operations },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "operations" }, query.consistency);
         return { body: answer.operations.map(presentOperation), headers };
       },
     }),
     route({
-      method: "GET", path: one, permission: "jobs:read", reach: "list", change: false, summary: "Returns an operation's progress",
-      query: readQuery, answers: { 200: answers.operation },
+      method: "GET",
+      path: one,
+      permission: "jobs:read",
+      reach: "list",
+      change: false,
+      summary: "Returns an operation's progress",
+      query: readQuery,
+      answers: { 200: answers.operation },
       handle: async ({ param, query, origin }) => {
         const id = param("operation_id");
         const { answer, headers } = await read(backend, origin, { kind: "operations", number: Number(id) }, query.consistency);
@@ -47,9 +63,15 @@ export function operationRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "POST", path: `${one}/cancel`, permission: "jobs:trigger", reach: "any", change: true, audit: "command",
+      method: "POST",
+      path: `${one}/cancel`,
+      permission: "jobs:trigger",
+      reach: "any",
+      change: true,
+      audit: "command",
       summary: "Stops an operation. What it has already done is not undone",
-      query: noQuery, answers: { 200: answers.operation },
+      query: noQuery,
+      answers: { 200: answers.operation },
       handle: async ({ param, origin }) => {
         const id = param("operation_id");
         await known(backend, id, origin);
@@ -64,9 +86,16 @@ export function operationRoutes(backend: Backend): readonly Route[] {
 export function backfillRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
-      method: "POST", path: `${PREFIX}/jobs/{job_id}/backfill`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
+      method: "POST",
+      path: `${PREFIX}/jobs/{job_id}/backfill`,
+      permission: "jobs:trigger",
+      reach: "job",
+      change: true,
+      audit: "command",
       summary: "Starts a backfill of past scheduled times, oldest first, using the current schedule. Returns an operation",
-      body: backfill, query: noQuery, answers: { 202: answers.operation },
+      body: backfill,
+      query: noQuery,
+      answers: { 202: answers.operation },
       handle: (call) => beginBackfill(backend, system, call),
     }),
   ];
@@ -142,11 +171,20 @@ export function presentOperation(operation: OperationView): Json {
   const renamed = Object.entries({ job_type: jobType, last_status: lastStatus, start_time: start }).filter(([, value]) => isSaid(value));
   const { backfill: of } = operation;
   return {
-    operation_id: String(number), action, select: { ...named, ...Object.fromEntries(renamed) },
-    dry_run: isDry, rate: rate ?? null,
-    status: endedAtMs === 0 ? "running" : reason === undefined ? "done" : "cancelled", reason: reason ?? null,
-    began_by: by.principal, began_at: formatInstant(beganAtMs), ended_at: endedAtMs === 0 ? null : formatInstant(endedAtMs),
-    done, refused, left, refusals: refusals.map(({ jobId, code, message }) => ({ job_id: jobId, code, message: shownRefusal(message) })),
+    operation_id: String(number),
+    action,
+    select: { ...named, ...Object.fromEntries(renamed) },
+    dry_run: isDry,
+    rate: rate ?? null,
+    status: endedAtMs === 0 ? "running" : reason === undefined ? "done" : "cancelled",
+    reason: reason ?? null,
+    began_by: by.principal,
+    began_at: formatInstant(beganAtMs),
+    ended_at: endedAtMs === 0 ? null : formatInstant(endedAtMs),
+    done,
+    refused,
+    left,
+    refusals: refusals.map(({ jobId, code, message }) => ({ job_id: jobId, code, message: shownRefusal(message) })),
     ...(of === undefined ? {} : { backfill: presentBackfill(of) }),
   };
 }

@@ -7,14 +7,18 @@ import type { System } from "../../system.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Call, Route } from "../registry.ts";
+import { PREFIX, route, type Call, type Route } from "../registry.ts";
 import { halting, noQuery } from "../schemas.ts";
 
 export function haltRoutes(backend: Backend, system: System): readonly Route[] {
   const node = `${PREFIX}/nodes/{node_id}`;
   const admin = {
-    method: "POST", permission: "cluster:operate", reach: "cluster", change: true, audit: "command", query: noQuery,
+    method: "POST",
+    permission: "cluster:operate",
+    reach: "cluster",
+    change: true,
+    audit: "command",
+    query: noQuery,
   } as const;
   const withReason = { body: halting, revised: (body: unknown) => body ?? {} } as const;
   const halt = ({ body: { reason = "" }, origin }: Call<{ reason?: string }, unknown>): object => {
@@ -23,7 +27,10 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
   const set = (name: string, value: object | undefined, what: string): Change => ({ kind: "set", name, value, what });
   return [
     route({
-      ...admin, ...withReason, path: `${node}/drain`, answers: { 200: answers.nodeDrained },
+      ...admin,
+      ...withReason,
+      path: `${node}/drain`,
+      answers: { 200: answers.nodeDrained },
       summary: "Drains a node: it gets no new work until resumed. Running attempts continue, and leadership moves to another member",
       handle: async (call) => {
         const id = await knownNode(backend, call.param("node_id"));
@@ -32,7 +39,10 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      ...admin, path: `${node}/resume`, answers: { 200: answers.nodeResumed }, summary: "Resumes a drained node",
+      ...admin,
+      path: `${node}/resume`,
+      answers: { 200: answers.nodeResumed },
+      summary: "Resumes a drained node",
       handle: async ({ param, origin }) => {
         const id = await knownNode(backend, param("node_id"));
         await backend.change(set(settingNames.nodeHalt(id), undefined, "drain"), origin);
@@ -40,7 +50,10 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      ...admin, ...withReason, path: `${PREFIX}/cluster/pause`, answers: { 200: answers.clusterPaused },
+      ...admin,
+      ...withReason,
+      path: `${PREFIX}/cluster/pause`,
+      answers: { 200: answers.clusterPaused },
       summary: "Pauses the cluster: nothing starts until it is resumed. Running attempts continue, and due runs wait",
       handle: async (call) => {
         await backend.change(set(settingNames.halt, halt(call), "pause"), call.origin);
@@ -48,7 +61,10 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      ...admin, path: `${PREFIX}/cluster/resume`, answers: { 200: answers.clusterResumed }, summary: "Resumes the cluster",
+      ...admin,
+      path: `${PREFIX}/cluster/resume`,
+      answers: { 200: answers.clusterResumed },
+      summary: "Resumes the cluster",
       handle: async ({ origin }) => {
         await backend.change(set(settingNames.halt, undefined, "pause"), origin);
         return { body: { status: "resumed" } };

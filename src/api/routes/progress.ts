@@ -15,8 +15,7 @@ import type { Backend } from "../backend.ts";
 import { changed } from "../responses/change-result.ts";
 import { Throttle } from "../http/throttle.ts";
 import { read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Call, Route } from "../registry.ts";
+import { PREFIX, route, type Call, type Route } from "../registry.ts";
 import { beating, noQuery, saving } from "../schemas.ts";
 
 export function progressRoutes(backend: Backend, system: System): readonly Route[] {
@@ -24,9 +23,16 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
   const throttle = new Throttle(system, limits.progressEveryMs, limits.progressThrottledMax);
   return [
     route({
-      method: "POST", path: `${one}/checkpoint`, permission: "executions:report", reach: "execution", change: true, audit: "never",
+      method: "POST",
+      path: `${one}/checkpoint`,
+      permission: "executions:report",
+      reach: "execution",
+      change: true,
+      audit: "never",
       summary: `Saves a checkpoint for the next attempt to start from: up to ${limits.progressMaxBytes} bytes, at most once a second`,
-      body: saving, query: noQuery, answers: { 200: answers.checkpointSaved },
+      body: saving,
+      query: noQuery,
+      answers: { 200: answers.checkpointSaved },
       handle: async (call) => {
         const executionId = call.param("execution_id");
         const text = checkpointText(call.body.checkpoint);
@@ -43,9 +49,16 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "POST", path: `${one}/heartbeat`, permission: "executions:report", reach: "execution", change: false,
+      method: "POST",
+      path: `${one}/heartbeat`,
+      permission: "executions:report",
+      reach: "execution",
+      change: false,
       summary: "Sends a heartbeat, for a job with a heartbeat_timeout. If the response has `cancelling`, the attempt must stop",
-      body: beating, revised: (body) => (body ? undefined : {}), query: noQuery, answers: { 200: answers.heartbeatTaken },
+      body: beating,
+      revised: (body) => (body ? undefined : {}),
+      query: noQuery,
+      answers: { 200: answers.heartbeatTaken },
       handle: async (call) => {
         const executionId = call.param("execution_id");
         const seen = await find(backend, executionId, "stale");
@@ -91,7 +104,10 @@ function tokenOf({ body, header }: Call<{ readonly fencing_token?: string }, unk
 
 /** Work that only reports needs to see nothing of its namespace. */
 async function checkMayReport(
-  backend: Backend, executionId: string, execution: ExecutionView | undefined, { rights, name }: Requester,
+  backend: Backend,
+  executionId: string,
+  execution: ExecutionView | undefined,
+  { rights, name }: Requester,
 ): Promise<void> {
   if (execution !== undefined && rights.where("executions:report") === undefined) return;
   const { job } = execution === undefined ? {} : (await read(backend, "itself", { kind: "job", jobId: execution.jobId }, "stale")).answer;

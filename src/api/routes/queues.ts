@@ -14,12 +14,9 @@ import type { System } from "../../system.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { presentQueue } from "../present.ts";
-import { nextLink, pageLimit, pagesSummary, read } from "../reading.ts";
-import type { Reader } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Result, Route } from "../registry.ts";
-import { halting, noQuery, queueChange, queuesQuery, readQuery } from "../schemas.ts";
-import type { QueueChangeBody } from "../schemas.ts";
+import { nextLink, pageLimit, pagesSummary, read, type Reader } from "../reading.ts";
+import { PREFIX, route, type Result, type Route } from "../registry.ts";
+import { halting, noQuery, queueChange, queuesQuery, readQuery, type QueueChangeBody } from "../schemas.ts";
 
 const ofSome = "Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs";
 
@@ -28,9 +25,15 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
   const one = `${path}/{queue}`;
   return [
     route({
-      method: "GET", path, permission: "cluster:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path,
+      permission: "cluster:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: `Lists queues by name. ${ofSome}. ${pagesSummary}`,
-      query: queuesQuery, answers: { 200: answers.queues },
+      query: queuesQuery,
+      answers: { 200: answers.queues },
       handle: async ({ query, url, origin }) => {
         const asked = { kind: "queues", limit: pageLimit(query.limit), cursor: query.cursor } as const;
         const { answer, headers } = await read(backend, origin, asked, query.consistency);
@@ -38,8 +41,14 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "GET", path: one, permission: "cluster:read", reach: "list", change: false, summary: `Returns a queue. ${ofSome}`,
-      query: readQuery, answers: { 200: answers.queue },
+      method: "GET",
+      path: one,
+      permission: "cluster:read",
+      reach: "list",
+      change: false,
+      summary: `Returns a queue. ${ofSome}`,
+      query: readQuery,
+      answers: { 200: answers.queue },
       handle: async ({ param, query, origin }) => {
         const name = param("queue");
         const { answer, headers } = await read(backend, origin, { kind: "queues", name, limit: 1 }, query.consistency);
@@ -47,9 +56,16 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "PUT", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      method: "PUT",
+      path: one,
+      permission: "settings:write",
+      reach: "cluster",
+      change: true,
+      audit: "command",
       summary: "Creates a queue or updates the given settings; null resets a setting",
-      body: queueChange, query: noQuery, answers: { 200: answers.queue },
+      body: queueChange,
+      query: noQuery,
+      answers: { 200: answers.queue },
       handle: async ({ param, body, origin }) => {
         const name = param("queue");
         await changeQueue(backend, name, body, origin);
@@ -57,9 +73,15 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "DELETE", path: one, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      method: "DELETE",
+      path: one,
+      permission: "settings:write",
+      reach: "cluster",
+      change: true,
+      audit: "command",
       summary: "Resets a queue's settings. Its jobs stay in it, and a paused queue stays paused",
-      query: noQuery, answers: { 200: answers.queueDeleted },
+      query: noQuery,
+      answers: { 200: answers.queueDeleted },
       handle: async ({ param, origin }) => {
         const { name } = await known(backend, param("queue"));
         await set(backend, { name: settingNames.queue(name), value: undefined, what: "queue" }, origin);
@@ -73,9 +95,17 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
 function pauseRoutes(backend: Backend, system: System, one: string): readonly Route[] {
   return [
     route({
-      method: "POST", path: `${one}/pause`, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      method: "POST",
+      path: `${one}/pause`,
+      permission: "settings:write",
+      reach: "cluster",
+      change: true,
+      audit: "command",
       summary: "Pauses a queue. Running attempts continue, and due runs wait",
-      body: halting, revised: (body) => body ?? {}, query: noQuery, answers: { 200: answers.queuePaused },
+      body: halting,
+      revised: (body) => body ?? {},
+      query: noQuery,
+      answers: { 200: answers.queuePaused },
       handle: async ({ param, body: { reason = "" }, origin }) => {
         const { name } = await known(backend, param("queue"));
         const value = { reason, by: origin.principal, atMs: system.wallMs() };
@@ -84,9 +114,15 @@ function pauseRoutes(backend: Backend, system: System, one: string): readonly Ro
       },
     }),
     route({
-      method: "POST", path: `${one}/resume`, permission: "settings:write", reach: "cluster", change: true, audit: "command",
+      method: "POST",
+      path: `${one}/resume`,
+      permission: "settings:write",
+      reach: "cluster",
+      change: true,
+      audit: "command",
       summary: "Resumes a queue",
-      query: noQuery, answers: { 200: answers.queueResumed },
+      query: noQuery,
+      answers: { 200: answers.queueResumed },
       handle: async ({ param, origin }): Promise<Result> => {
         const { name } = await known(backend, param("queue"));
         await set(backend, { name: settingNames.queueHalt(name), value: undefined, what: "queue" }, origin);
@@ -124,7 +160,10 @@ async function known(backend: Backend, name: string, reader: Reader = "itself"):
 
 async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "queues", limit: limits.pageMax }, "stale");
-  const near = nearest(name, answer.page.items.map((each) => each.name));
+  const near = nearest(
+    name,
+    answer.page.items.map((each) => each.name),
+  );
   const way = near === undefined ? "create it with `pawl queue set`, or by using it in a job" : `did you mean ${near}?`;
   throw new PawlError("not_found", `there is no queue ${name}; ${way}`, { field: "queue" });
 }

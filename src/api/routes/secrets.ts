@@ -4,8 +4,7 @@
 import { hash } from "node:crypto";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import { everything } from "../../jobs/access.ts";
-import type { Rights } from "../../jobs/access.ts";
+import { everything, type Rights } from "../../jobs/access.ts";
 import { BulkWriter, Bulk } from "../../jobs/bulk.ts";
 import type { ChangeOrigin, SecretView } from "../../jobs/views.ts";
 import { secretNamesIn } from "../../jobs/views/abouts.ts";
@@ -17,10 +16,8 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { ReadChunk } from "../bulkchunk.ts";
 import type { Json } from "../present.ts";
-import { nextLink, pageLimit, pagesSummary, read } from "../reading.ts";
-import type { Reader } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { nextLink, pageLimit, pagesSummary, read, type Reader } from "../reading.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { newSecret, secretQuery, secretsQuery } from "../schemas.ts";
 
 export function secretRoutes(backend: Backend): readonly Route[] {
@@ -28,9 +25,14 @@ export function secretRoutes(backend: Backend): readonly Route[] {
   const one = `${path}/{secret}`;
   return [
     route({
-      method: "GET", path, permission: "secrets:write", reach: "list", change: false,
+      method: "GET",
+      path,
+      permission: "secrets:write",
+      reach: "list",
+      change: false,
       summary: `Lists secrets by namespace and name, without their values. ${pagesSummary}`,
-      query: secretsQuery, answers: { 200: answers.secrets },
+      query: secretsQuery,
+      answers: { 200: answers.secrets },
       handle: async ({ query, url, origin }) => {
         const { namespace, cursor } = query;
         const asked = { kind: "secrets", namespace, limit: pageLimit(query.limit), cursor } as const;
@@ -40,8 +42,14 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET", path: one, permission: "secrets:write", reach: "list", change: false, summary: "Returns a secret, without its value",
-      query: secretQuery, answers: { 200: answers.secret },
+      method: "GET",
+      path: one,
+      permission: "secrets:write",
+      reach: "list",
+      change: false,
+      summary: "Returns a secret, without its value",
+      query: secretQuery,
+      answers: { 200: answers.secret },
       handle: async ({ param, query, origin, caller }) => {
         const [namespace, name] = [query.namespace ?? usualNamespace(caller, "secrets:write"), param("secret")];
         const { answer, headers } = await read(backend, origin, { kind: "secrets", namespace, name, limit: 1 }, query.consistency);
@@ -51,9 +59,17 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "PUT", path: one, permission: "secrets:write", reach: "body", change: true, audit: "command", isSecret: true,
+      method: "PUT",
+      path: one,
+      permission: "secrets:write",
+      reach: "body",
+      change: true,
+      audit: "command",
+      isSecret: true,
       summary: "Sets a secret. Jobs in its namespace use it from their next start. The API never returns the value",
-      body: newSecret, query: secretQuery, answers: { 200: answers.secretSet },
+      body: newSecret,
+      query: secretQuery,
+      answers: { 200: answers.secretSet },
       handle: async ({ param, query, body, origin, caller }) => {
         const { namespace = query.namespace ?? usualNamespace(caller, "secrets:write"), value } = body;
         const name = param("secret");
@@ -65,9 +81,15 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "DELETE", path: one, permission: "secrets:write", reach: "body", change: true, audit: "command",
+      method: "DELETE",
+      path: one,
+      permission: "secrets:write",
+      reach: "body",
+      change: true,
+      audit: "command",
       summary: "Deletes a secret; jobs that refer to it fail until it is set again",
-      query: secretQuery, answers: { 200: answers.secretDeleted },
+      query: secretQuery,
+      answers: { 200: answers.secretDeleted },
       handle: async ({ param, query, origin, caller }) => {
         const { namespace = usualNamespace(caller, "secrets:write") } = query;
         const name = param("secret");
@@ -109,7 +131,10 @@ function presentSecret(backend: Backend, { namespace, name, revision, atMs, by, 
  * leader refuses him.
  */
 export async function checkSecrets(
-  backend: Backend, rights: Rights, { namespace, class: { jobType } }: Pick<JobSpec, "namespace" | "class">, payload: unknown,
+  backend: Backend,
+  rights: Rights,
+  { namespace, class: { jobType } }: Pick<JobSpec, "namespace" | "class">,
+  payload: unknown,
 ): Promise<void> {
   if (!mayRefer(jobType) || !rights.may("jobs:write", namespace)) return;
   for (const name of new Set(secretNamesIn(payload))) {

@@ -9,15 +9,13 @@ import type { Credential, Requester } from "../access/authentication.ts";
 import * as forms from "../access/schemas.ts";
 import { adminLogoutsIn, withoutLogin } from "../access/login-tokens.ts";
 import type { LogIn, LoginParts } from "../access/login-route.ts";
-import { ifNeeded, unlessLate } from "../access/audited-actions.ts";
-import type { Warn } from "../access/audited-actions.ts";
+import { ifNeeded, unlessLate, type Warn } from "../access/audited-actions.ts";
 import { grantsOf } from "../access/principals.ts";
 import { change, fieldsOf, merged, vouched } from "../access/principal-changes.ts";
 import * as answers from "../answers.ts";
 import { refuseCrossSite } from "../auth.ts";
 import type { Backend } from "../backend.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Call, Result, Route } from "../registry.ts";
+import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { read } from "../reading.ts";
 import { newCode, noQuery } from "../schemas.ts";
 import { securedFor } from "../http/session-cookie.ts";
@@ -27,19 +25,35 @@ const MINUTE_MS = 60_000;
 export type SignInParts = Pick<LoginParts, "rows" | "callers" | "codes" | "system"> & { readonly logIn: LogIn; readonly warn: Warn };
 
 export function signInRoutes(parts: SignInParts): readonly Route[] {
-  const { rows: { backend }, codes, system, warn } = parts;
+  const {
+    rows: { backend },
+    codes,
+    system,
+    warn,
+  } = parts;
   return [
     ...comingAndGoing(parts),
     route({
-      method: "GET", path: `${PREFIX}/auth/me`, permission: "signed-in", reach: "any", change: false,
+      method: "GET",
+      path: `${PREFIX}/auth/me`,
+      permission: "signed-in",
+      reach: "any",
+      change: false,
       summary: "Returns the caller, their permissions, and the cluster they are calling",
-      query: noQuery, answers: { 200: answers.me },
+      query: noQuery,
+      answers: { 200: answers.me },
       handle: async ({ caller }) => ({ body: { ...about(caller, parts), ...(await askedNode(backend)) } }),
     }),
     route({
-      method: "POST", path: `${PREFIX}/auth/codes`, permission: "signed-in", reach: "any", change: false,
+      method: "POST",
+      path: `${PREFIX}/auth/codes`,
+      permission: "signed-in",
+      reach: "any",
+      change: false,
       summary: "Creates a one-time code that logs a browser in as the caller, at this node",
-      body: newCode, query: noQuery, answers: { 201: answers.madeCode },
+      body: newCode,
+      query: noQuery,
+      answers: { 201: answers.madeCode },
       handle: async (call) => {
         const { body, caller, origin } = call;
         const { code, expiresAtMs } = codes.make(caller, credentialOf(call), (body.valid_minutes ?? limits.signInCodeMinutes) * MINUTE_MS);
@@ -54,11 +68,18 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
 }
 
 function comingAndGoing(parts: SignInParts): readonly Route[] {
-  const { callers: { sessions }, logIn } = parts;
+  const {
+    callers: { sessions },
+    logIn,
+  } = parts;
   const open = { method: "POST", reach: "any", change: false, query: noQuery } as const;
   return [
     route({
-      ...open, path: `${PREFIX}/auth/login`, permission: "public", body: forms.login, answers: { 200: answers.signedIn },
+      ...open,
+      path: `${PREFIX}/auth/login`,
+      permission: "public",
+      body: forms.login,
+      answers: { 200: answers.signedIn },
       summary: "Logs in with a name and password, a one-time code, or the admin token. A browser gets a cookie",
       handle: async (call) => {
         checkSite(call);
@@ -72,12 +93,19 @@ function comingAndGoing(parts: SignInParts): readonly Route[] {
       },
     }),
     route({
-      ...open, path: `${PREFIX}/auth/logout`, permission: "public", answers: { 200: answers.signedOut },
+      ...open,
+      path: `${PREFIX}/auth/logout`,
+      permission: "public",
+      answers: { 200: answers.signedOut },
       summary: "Logs out: ends this login on every node",
       handle: (call) => logOut(parts, call),
     }),
     route({
-      ...open, path: `${PREFIX}/auth/password`, permission: "signed-in", body: forms.newPassword, answers: { 200: answers.signedIn },
+      ...open,
+      path: `${PREFIX}/auth/password`,
+      permission: "signed-in",
+      body: forms.newPassword,
+      answers: { 200: answers.signedIn },
       summary: "Changes your own password. Ends all your logins, and returns a new one",
       handle: async ({ body: { password, new_password: next }, caller, origin, header }) => {
         const user = await logIn.changePassword(caller.name, password, next, origin);
@@ -116,7 +144,9 @@ async function logOut(parts: SignInParts, call: Call<unknown, unknown>): Promise
 
 /** It ends for whoever has a copy, too. */
 async function endLogin(
-  { rows, system }: SignInParts, { name, number, via, login }: Requester, call: Call<unknown, unknown>,
+  { rows, system }: SignInParts,
+  { name, number, via, login }: Requester,
+  call: Call<unknown, unknown>,
 ): Promise<void> {
   if (login === undefined) return;
   const origin = vouched(name, call.origin, via);
@@ -136,7 +166,10 @@ function about({ name, number, rights, via, expiresAtMs }: Requester, { callers:
   const known = people.of(number);
   const grants = known === undefined ? ["admin@*"] : grantsOf(known);
   return {
-    name, may: permissions.filter((each) => rights.mayAnywhere(each)), grants, via: via ?? null,
+    name,
+    may: permissions.filter((each) => rights.mayAnywhere(each)),
+    grants,
+    via: via ?? null,
     may_everywhere: permissions.filter((each) => rights.may(each, "*")),
     expires_at: expiresAtMs === undefined ? null : formatInstant(expiresAtMs),
     ...(known?.row.company && { company: true }),

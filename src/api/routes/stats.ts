@@ -15,8 +15,7 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { presentHalt } from "../present.ts";
 import { writeForecast } from "../responses/forecast-json.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { read, span } from "../reading.ts";
 import { activityQuery, forecastQuery, noQuery } from "../schemas.ts";
 
@@ -37,18 +36,30 @@ export function insight(backend: Backend, system: System): Insight {
   const live = new Streams(backend, system);
   const routes = [
     route({
-      method: "GET", path: `${PREFIX}/live`, permission: "cluster:read", reach: "list", change: false,
+      method: "GET",
+      path: `${PREFIX}/live`,
+      permission: "cluster:read",
+      reach: "list",
+      change: false,
       summary: `Streams the status once a second, as server-sent events named live. ${ofSeen}; slots, members and pauses are cluster-wide`,
-      query: noQuery, answers: { 200: Type.String() }, contentType: "text/event-stream",
+      query: noQuery,
+      answers: { 200: Type.String() },
+      contentType: "text/event-stream",
       handle: ({ caller: { rights } }) => {
         const body = live.open(rights.where("cluster:read"));
         return { body, contentType: "text/event-stream", headers: { "x-accel-buffering": "no" } };
       },
     }),
     route({
-      method: "GET", path: `${PREFIX}/activity`, permission: "executions:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path: `${PREFIX}/activity`,
+      permission: "executions:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${ofSeen}`,
-      query: activityQuery, answers: { 200: answers.activity },
+      query: activityQuery,
+      answers: { 200: answers.activity },
       handle: async ({ query, origin }) => {
         const { fromMs, toMs } = spanOf(query, system.wallMs() - 8 * HOUR_MS, system.wallMs());
         const stepMs = (query.step_minutes ?? 5) * MINUTE_MS;
@@ -59,9 +70,15 @@ export function insight(backend: Backend, system: System): Insight {
       },
     }),
     route({
-      method: "GET", path: `${PREFIX}/forecast`, permission: "jobs:read", reach: "list", change: false, isShared: true,
+      method: "GET",
+      path: `${PREFIX}/forecast`,
+      permission: "jobs:read",
+      reach: "list",
+      change: false,
+      isShared: true,
       summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${ofSeen}`,
-      query: forecastQuery, answers: { 200: answers.forecast },
+      query: forecastQuery,
+      answers: { 200: answers.forecast },
       handle: async ({ query, origin }) => {
         const { fromMs, toMs } = spanOf(query, system.wallMs(), system.wallMs() + 24 * HOUR_MS);
         const found = await read(backend, origin, { kind: "forecast", fromMs, toMs, queue: query.queue }, "stale");

@@ -81,7 +81,12 @@ function needsJob(body: JobChangeBody): boolean {
 
 /** The refusal is returned: another one may have to be said in its place (U2). Whether the job exists is not judged here. */
 function madeFrom(
-  backend: Backend, body: JobChangeBody, jobId: string, job: JobView | undefined, condition: Condition | undefined, nowMs: number,
+  backend: Backend,
+  body: JobChangeBody,
+  jobId: string,
+  job: JobView | undefined,
+  condition: Condition | undefined,
+  nowMs: number,
 ): JobPatch | PawlError {
   try {
     if (job !== undefined && condition !== undefined) checkCondition(condition, job);
@@ -98,7 +103,11 @@ function madeFrom(
 
 /** Its secrets are those of its namespace, which may not have been looked at. */
 async function checkNamed(
-  backend: Backend, caller: Requester, jobId: string, job: JobView | undefined, { payload }: JobPatch,
+  backend: Backend,
+  caller: Requester,
+  jobId: string,
+  job: JobView | undefined,
+  { payload }: JobPatch,
 ): Promise<void> {
   if (secretNamesIn(payload).length === 0) return;
   const { spec } = job ?? (await read(backend, caller, { kind: "job", jobId })).answer.job ?? {};

@@ -7,8 +7,7 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { HttpRefusal } from "../problem.ts";
 import { read } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { demandQuery, noQuery } from "../schemas.ts";
 import { WORKERS_PATH } from "../workers/websockets.ts";
 
@@ -22,7 +21,13 @@ const wantedOf = [
 export function workerRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "GET", path: WORKERS_PATH, permission: "worker:run", reach: "cluster", change: false, query: noQuery, answers: {},
+      method: "GET",
+      path: WORKERS_PATH,
+      permission: "worker:run",
+      reach: "cluster",
+      change: false,
+      query: noQuery,
+      answers: {},
       contentType: "application/octet-stream",
       summary: "Opens the WebSocket that `pawl worker` uses. Its protocol is internal and can change between versions",
       handle: () => {
@@ -31,12 +36,22 @@ export function workerRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET", path: `${PREFIX}/workers/demand`, permission: "metrics:read", reach: "cluster", change: false, isShared: true,
-      summary: wantedOf, query: demandQuery, answers: { 200: answers.demand },
+      method: "GET",
+      path: `${PREFIX}/workers/demand`,
+      permission: "metrics:read",
+      reach: "cluster",
+      change: false,
+      isShared: true,
+      summary: wantedOf,
+      query: demandQuery,
+      answers: { 200: answers.demand },
       handle: async ({ query }) => {
         const { tags, types } = { tags: namesIn(query.tags), types: query.types === undefined ? undefined : namesIn(query.types) };
         const aheadMs = aheadOf(query.ahead);
-        const { answer: { demand }, headers } = await read(backend, "itself", { kind: "demand", tags, types, aheadMs }, "stale");
+        const {
+          answer: { demand },
+          headers,
+        } = await read(backend, "itself", { kind: "demand", tags, types, aheadMs }, "stale");
         const { wanted, running, waiting, coming, members, workers, runTimeMs } = demand;
         const within = formatDuration(limits.demandWithinMs);
         const asked = { tags, types: types ?? null, ahead: formatDuration(aheadMs), within };

@@ -6,10 +6,8 @@
 import { hashText } from "../../base/checksum.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
-import { scheduleOfJob } from "../../schedule/schedule.ts";
-import type { DueTimes, ScheduleSpec } from "../../schedule/schedule.ts";
-import { howItWas, presentOf } from "./past-state.ts";
-import type { Then } from "./past-state.ts";
+import { scheduleOfJob, type DueTimes, type ScheduleSpec } from "../../schedule/schedule.ts";
+import { howItWas, presentOf, type Then } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
 import { dueIn, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
@@ -86,7 +84,12 @@ function thenOf({ job, past }: Pick<Facts, "job" | "past">, atMs: number): Then 
 /** Of a job that had ended by then. */
 function endOf(facts: Facts, atMs: number): Cause | undefined {
   const { job, past, clock } = facts;
-  const { jobId, endedAtMs, status, spec: { schedule } } = job;
+  const {
+    jobId,
+    endedAtMs,
+    status,
+    spec: { schedule },
+  } = job;
   if (endedAtMs === undefined) return undefined;
   const deleted = past?.turns.findLast(({ did }) => did === "delete");
   const isDeleted = deleted !== undefined || status === "cancelled";

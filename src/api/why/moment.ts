@@ -85,7 +85,11 @@ export class Clock {
   }
 }
 
-const UNITS = [["day", 86_400_000], ["hour", 3_600_000], ["minute", MINUTE_MS]] as const;
+const UNITS = [
+  ["day", 86_400_000],
+  ["hour", 3_600_000],
+  ["minute", MINUTE_MS],
+] as const;
 
 /** "12 ms", "3.2 s", "5 minutes". */
 export function lengthText(ms: number): string {

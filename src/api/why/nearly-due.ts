@@ -2,8 +2,7 @@
 // schedule's beginning or end.
 
 import { hashText } from "../../base/checksum.ts";
-import { scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
-import type { ScheduleSpec } from "../../schedule/schedule.ts";
+import { scheduleOfJob, timezoneOf, type ScheduleSpec } from "../../schedule/schedule.ts";
 import type { AnySpec, CalendarUse } from "../../definition/spec.ts";
 import { localText } from "../../schedule/zone.ts";
 import { dueIn, lastBefore } from "./due-times.ts";
@@ -17,7 +16,10 @@ type Clocks = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
 
 /** Undefined where the job was not due by any reading. */
 export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Moment): Cause | undefined {
-  const { job: { jobId }, clock } = facts;
+  const {
+    job: { jobId },
+    clock,
+  } = facts;
   const isDueBy = (other: ScheduleSpec): boolean => dueIn(scheduleOfJob(other, hashText(jobId)), fromMs, toMs) !== undefined;
   const next = `\`pawl job trigger ${jobId}\` runs it now`;
   if (spec.kind === "any") {

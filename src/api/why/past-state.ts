@@ -2,8 +2,7 @@
 // - Due times up to a change have their records before it counts: at its own instant a job still is what it was.
 // (B2) An operation on many jobs is no change of one that was paused, or not paused, already.
 
-import { pastOf } from "../../jobs/past.ts";
-import type { Past, Turn } from "../../jobs/past.ts";
+import { pastOf, type Past, type Turn } from "../../jobs/past.ts";
 import type { WhenSpec } from "../../definition/spec.ts";
 import type { JobView } from "../../jobs/views.ts";
 

@@ -12,19 +12,15 @@ import { limits } from "../../limits.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { calendaredAll } from "../job-input/calendar-days.ts";
-import { presentExecution } from "../present.ts";
-import type { Json } from "../present.ts";
-import { read } from "../reading.ts";
-import type { Reader } from "../reading.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { presentExecution, type Json } from "../present.ts";
+import { read, type Reader } from "../reading.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
 import { wholePast } from "./past-state.ts";
 import { asWait, stepFor } from "./blockers.ts";
 import { causeAt, causeNow, soughtIn } from "./cause.ts";
 import type { Cause, Facts } from "./facts.ts";
-import { checkZone, Clock, momentOf } from "./moment.ts";
-import type { Moment } from "./moment.ts";
+import { checkZone, Clock, momentOf, type Moment } from "./moment.ts";
 import { ofCopiesAt, ofCopiesNow, withoutCopies } from "./every-node.ts";
 import { hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
@@ -36,12 +32,20 @@ const BESIDE = 5;
 export function whyRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
-      method: "GET", path: `${PREFIX}/jobs/{job_id}/why`, permission: "executions:read", reach: "job", change: false,
+      method: "GET",
+      path: `${PREFIX}/jobs/{job_id}/why`,
+      permission: "executions:read",
+      reach: "job",
+      change: false,
       summary: "Explain why a job did, didn't or will run at a given time, or without `at`, why it isn't running now",
-      query: whyQuery, answers: { 200: answers.why },
+      query: whyQuery,
+      answers: { 200: answers.why },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
-        const { answer: { job: stored }, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
+        const {
+          answer: { job: stored },
+          headers,
+        } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
         if (stored === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
         const { job, past: changes } = await withDays(backend, stored, wholePast(stored));
         const timezone = query.timezone ?? zoneIn(job);
@@ -73,7 +77,8 @@ type Remembered = { readonly job: JobView; readonly past: Past | undefined };
 async function withDays(backend: Backend, job: JobView, past: Past | undefined): Promise<Remembered> {
   const { turns = [], sinceMs = 0 } = past ?? {};
   const [schedule = job.spec.schedule, ...before] = await calendaredAll(backend, [
-    job.spec.schedule, ...turns.flatMap((turn) => turn.schedule ?? []),
+    job.spec.schedule,
+    ...turns.flatMap((turn) => turn.schedule ?? []),
   ]);
   const dated = turns.map((turn): Turn => (turn.schedule === undefined ? turn : { ...turn, schedule: before.shift() }));
   return { job: { ...job, spec: { ...job.spec, schedule } }, past: past && { sinceMs, turns: dated } };
@@ -122,7 +127,12 @@ async function found(backend: Backend, reader: Reader, known: Omit<Facts, "runs"
 
 function present(job: JobView, { code, text, next, dueAtMs, run }: Cause, atMs: number, timezone: string): Json {
   return {
-    job_id: job.jobId, at: formatInstant(atMs), timezone, code, text, next_step: next,
+    job_id: job.jobId,
+    at: formatInstant(atMs),
+    timezone,
+    code,
+    text,
+    next_step: next,
     due_at: dueAtMs === undefined ? null : formatInstant(dueAtMs),
     execution: run === undefined ? null : presentExecution(run),
     ...(job.waitingFor && { waiting_for: job.waitingFor }),

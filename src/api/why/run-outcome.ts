@@ -139,7 +139,11 @@ export function hadStarted({ attempt, startAtMs }: ExecutionView, atMs: number):
 
 const wanted = { success: "succeeds", failure: "fails", completion: "finishes" } as const;
 const outcomes: Readonly<Partial<Record<ExecutionViewStatus, string>>> = {
-  completed: "succeeded", failed: "failed", unknown: "ended with an unknown outcome", cancelled: "was cancelled", missed: "was missed",
+  completed: "succeeded",
+  failed: "failed",
+  unknown: "ended with an unknown outcome",
+  cancelled: "was cancelled",
+  missed: "was missed",
   skipped: "was skipped",
 };
 
@@ -152,7 +156,9 @@ function deadEnd(upstreams: readonly UpstreamView[]): string {
 }
 
 const countingStatuses: Readonly<Record<UpstreamView["on"], readonly string[]>> = {
-  success: ["completed"], failure: ["failed", "unknown"], completion: ["completed", "failed", "unknown", "cancelled"],
+  success: ["completed"],
+  failure: ["failed", "unknown"],
+  completion: ["completed", "failed", "unknown", "cancelled"],
 };
 
 const instead = {

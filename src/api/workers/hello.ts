@@ -12,28 +12,34 @@ const texts = (most: number, pattern?: string): ReturnType<typeof Type.Array> =>
   return Type.Array(Type.String({ minLength: 1, maxLength: 64, ...(pattern === undefined ? {} : { pattern }) }), { maxItems: most });
 };
 
-const hello = Type.Object({
-  node: Type.String({ pattern: MEMBER_ID }),
-  cluster: Type.Optional(Type.String({ minLength: 1, maxLength: 64 })),
-  birth: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }),
-  turn: Type.Integer({ minimum: 0, maximum: 2 ** 32 - 1 }),
-  newest: number,
-  slots: Type.Integer({ minimum: 1, maximum: limits.slotsMax }),
-  lostAfterMs: Type.Integer({ minimum: limits.workerLostMinMs, maximum: limits.workerLostMaxMs }),
-  tags: texts(limits.workerTagsMax),
-  offer: Type.Object({
-    types: texts(limits.workerTypesMax),
-    namespaces: texts(limits.workerTypesMax, NAMESPACE),
-    version: Type.String({ maxLength: 64 }),
-    leavesIdle: Type.Optional(Type.Boolean()),
-    cpuMilli: number,
-    memoryMib: number,
-  }, { additionalProperties: false }),
-  held: Type.Array(
-    Type.Object({ sequence: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }), token: number }, { additionalProperties: false }),
-    { maxItems: 2 * limits.slotsMax },
-  ),
-}, { additionalProperties: false });
+const hello = Type.Object(
+  {
+    node: Type.String({ pattern: MEMBER_ID }),
+    cluster: Type.Optional(Type.String({ minLength: 1, maxLength: 64 })),
+    birth: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }),
+    turn: Type.Integer({ minimum: 0, maximum: 2 ** 32 - 1 }),
+    newest: number,
+    slots: Type.Integer({ minimum: 1, maximum: limits.slotsMax }),
+    lostAfterMs: Type.Integer({ minimum: limits.workerLostMinMs, maximum: limits.workerLostMaxMs }),
+    tags: texts(limits.workerTagsMax),
+    offer: Type.Object(
+      {
+        types: texts(limits.workerTypesMax),
+        namespaces: texts(limits.workerTypesMax, NAMESPACE),
+        version: Type.String({ maxLength: 64 }),
+        leavesIdle: Type.Optional(Type.Boolean()),
+        cpuMilli: number,
+        memoryMib: number,
+      },
+      { additionalProperties: false },
+    ),
+    held: Type.Array(
+      Type.Object({ sequence: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }), token: number }, { additionalProperties: false }),
+      { maxItems: 2 * limits.slotsMax },
+    ),
+  },
+  { additionalProperties: false },
+);
 
 const check = validator(hello, true);
 

@@ -49,7 +49,10 @@ export class TakeCalls {
     this.parts = parts;
     this.door = workers;
     this.core = workerCalls;
-    workerCalls.listen((reply) => this.settle(reply), (token) => workerCalls.tell({ kind: "alive", token }));
+    workerCalls.listen(
+      (reply) => this.settle(reply),
+      (token) => workerCalls.tell({ kind: "alive", token }),
+    );
   }
 
   async take(asked: Call<TakeBody, unknown>): Promise<TakeReply> {
@@ -145,10 +148,12 @@ export class TakeCalls {
     const verdict = await this.ask(request, { kind: "describe", id: request.id, worker: call.worker, tokens });
     assert(verdict.kind === "described", "attempts are described or refused");
     const own = new Map(verdict.attempts.map((attempt) => [attempt.token, attempt]));
-    await Promise.all(sent.map(async (progress, at) => {
-      const attempt = own.get(tokens[at] as number);
-      if (attempt !== undefined) await this.store(call.worker.node, attempt, progress);
-    }));
+    await Promise.all(
+      sent.map(async (progress, at) => {
+        const attempt = own.get(tokens[at] as number);
+        if (attempt !== undefined) await this.store(call.worker.node, attempt, progress);
+      }),
+    );
   }
 
   private async store(worker: string, own: OwnAttempt, { output, checkpoint, result }: Progress): Promise<void> {

@@ -1,8 +1,7 @@
 // The route by which a worker in any language takes work. The code behind it is loaded with the first call.
 
 import { PawlError } from "../../base/errors.ts";
-import { PREFIX, route } from "../registry.ts";
-import type { Route } from "../registry.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import type { TakeCalls, TakeParts } from "./long-poll.ts";
 import { mendCall } from "./sanitize.ts";
@@ -11,9 +10,17 @@ import { takeAnswer, takeRequest } from "./take-schemas.ts";
 export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[]; close(): void } {
   let loading: Promise<TakeCalls> | undefined;
   const take = route({
-    method: "POST", path: `${PREFIX}/workers/{name}/take`, permission: "worker:run", reach: "cluster", change: false, isLongPoll: true,
+    method: "POST",
+    path: `${PREFIX}/workers/{name}/take`,
+    permission: "worker:run",
+    reach: "cluster",
+    change: false,
+    isLongPoll: true,
     summary: "A worker reports its results and takes the next attempts. Safe to repeat, at any member",
-    body: takeRequest, mend: mendCall, query: noQuery, answers: { 200: takeAnswer },
+    body: takeRequest,
+    mend: mendCall,
+    query: noQuery,
+    answers: { 200: takeAnswer },
     handle: async (call) => {
       const isPage = call.caller.isBrowser || call.header("origin") !== undefined;
       if (isPage) throw new PawlError("forbidden", "a browser can't be a worker");

@@ -8,8 +8,7 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { WebSocketServer } from "ws";
-import type { WebSocket } from "ws";
+import { WebSocketServer, type WebSocket } from "ws";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
@@ -72,7 +71,10 @@ export class WorkerSockets {
   private isClosing = false;
 
   constructor(
-    backend: WorkerSockets["backend"], door: WorkerDoor, system: System, access: WorkerSockets["access"],
+    backend: WorkerSockets["backend"],
+    door: WorkerDoor,
+    system: System,
+    access: WorkerSockets["access"],
     connections: WorkerSockets["connections"],
   ) {
     this.backend = backend;
@@ -80,7 +82,10 @@ export class WorkerSockets {
     this.system = system;
     this.access = access;
     this.connections = connections;
-    door.listen((messages) => messages.forEach((message) => this.pass(message)), (executionId, token) => this.heard(executionId, token));
+    door.listen(
+      (messages) => messages.forEach((message) => this.pass(message)),
+      (executionId, token) => this.heard(executionId, token),
+    );
   }
 
   get count(): number {

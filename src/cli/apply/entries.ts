@@ -9,17 +9,14 @@ import { textOfFile } from "../../base/textfile.ts";
 import type { ApplyItem, Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
-import { RefusedFile } from "../import/imported-jobs.ts";
-import type { Brought } from "../import/imported-jobs.ts";
-import { isRecord, listIn, recordIn, textIn } from "../import/unknown-values.ts";
-import type { Fields } from "../import/unknown-values.ts";
+import { RefusedFile, type Brought } from "../import/imported-jobs.ts";
+import { isRecord, listIn, recordIn, textIn, type Fields } from "../import/unknown-values.ts";
 import { daysOffIn } from "../import/icalendar/icalendar.ts";
 import { withWholeCharacters } from "../import/icalendar/lines.ts";
 import { matchedWithCluster } from "../import/match-ids.ts";
 import { readOptionsOf, zoneNotes } from "../import/options.ts";
 import type { ListedSource } from "../import/source.ts";
-import { hasReadingFlags } from "../flags/import-options.ts";
-import type { ReadingFlags } from "../flags/import-options.ts";
+import { hasReadingFlags, type ReadingFlags } from "../flags/import-options.ts";
 import { attempt, filesIn } from "./folder.ts";
 import { plainEntries } from "./fast-yaml.ts";
 
@@ -182,7 +179,10 @@ class EntryReader implements ReadFiles {
     const text = textOfFile(withWholeCharacters(attempt(ics, () => readFileSync(resolve(dirname(file), ics)))), ics);
     const { dates: found, timed } = inFile(ics, () => daysOffIn(text, this.context.io.system.wallMs(), this.flags.tz));
     if (timed.length > 0) {
-      const lines = timed.slice(0, SKIPPED_SHOWN).map(({ line }) => line).join(", ");
+      const lines = timed
+        .slice(0, SKIPPED_SHOWN)
+        .map(({ line }) => line)
+        .join(", ");
       const more = timed.length > SKIPPED_SHOWN ? ` and ${timed.length - SKIPPED_SHOWN} more` : "";
       this.notes.push(`${ics}: ignored events that aren't all-day: line ${lines}${more}`);
     }
@@ -202,7 +202,12 @@ function inFile<T>(file: string, read: () => T): T {
 /** Undefined for a pipe, or a longer file. */
 function textUpTo(file: string, maxBytes: number): string | undefined {
   const found = file === "-" ? undefined : attempt(file, () => statSync(file));
-  return found?.isFile() === true && found.size <= maxBytes ? textOfFile(attempt(file, () => readFileSync(file)), file) : undefined;
+  return found?.isFile() === true && found.size <= maxBytes
+    ? textOfFile(
+        attempt(file, () => readFileSync(file)),
+        file,
+      )
+    : undefined;
 }
 
 /** Commenting out every entry is deliberate. An empty file is more likely the output of a command that failed. */

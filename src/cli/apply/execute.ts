@@ -3,10 +3,8 @@
 
 import type { ApplyStepItem, Client } from "../../client/index.ts";
 import type { ItemError } from "../../client/apply.ts";
-import { createdJobs, isTied, upstreamsInFiles } from "./plan.ts";
-import type { PlanOrder, WholePlan } from "./plan.ts";
-import { inRequests, requestItem, wavesOf } from "./requests.ts";
-import type { PlanEntry } from "./requests.ts";
+import { createdJobs, isTied, upstreamsInFiles, type PlanOrder, type WholePlan } from "./plan.ts";
+import { inRequests, requestItem, wavesOf, type PlanEntry } from "./requests.ts";
 
 export type FailedStep = { readonly item: PlanEntry; readonly error: ItemError };
 type Wave = { readonly items: readonly PlanEntry[]; readonly stepOf: (item: PlanEntry) => ApplyStepItem };
@@ -24,8 +22,9 @@ function stepWaves({ wanted, left, atomic }: WholePlan, prunes: boolean): Wave[]
     atomic.has(item) ? { ...asPlanned(item), atomic: true } : { ...requestItem(item, false), fingerprint: "" };
   const deletions = wavesOf([...replaced, ...pruned.filter(isJob)], ({ plan }) => plan.after ?? []).waves.toReversed();
   return [
-    ...[wanted.filter((item) => !isJob(item)), changed.filter((item) => !isTied(item)), ...deletions, changed.filter(isTied)]
-      .map((items) => ({ items, stepOf: asPlanned })),
+    ...[wanted.filter((item) => !isJob(item)), changed.filter((item) => !isTied(item)), ...deletions, changed.filter(isTied)].map(
+      (items) => ({ items, stepOf: asPlanned }),
+    ),
     ...wavesOf(createdJobs(wanted), upstreamsInFiles).waves.map((items) => ({ items, stepOf: anew })),
     { items: pruned.filter((item) => !isJob(item)), stepOf: asPlanned },
   ];
@@ -42,7 +41,11 @@ export type StepWatch = {
 
 /** Returns the steps that failed. After a wave with a failure, only the missing jobs are still created. */
 export async function carryOut(
-  { apply }: Client, order: PlanOrder, plan: WholePlan, applyId: number, { advanced, missing }: StepWatch,
+  { apply }: Client,
+  order: PlanOrder,
+  plan: WholePlan,
+  applyId: number,
+  { advanced, missing }: StepWatch,
 ): Promise<FailedStep[]> {
   const failed: FailedStep[] = [];
   let [steps, isOver] = [0, false];

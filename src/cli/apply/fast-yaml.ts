@@ -1,10 +1,8 @@
 // Reads ordinary YAML files of entries with js-yaml, which is more than ten times as fast as the parser that import uses.
 // What the two might read differently, and every mistake, is left to import's reader and its messages.
 
-import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents } from "js-yaml";
-import type { Event } from "js-yaml";
-import { isRecord } from "../import/unknown-values.ts";
-import type { Fields } from "../import/unknown-values.ts";
+import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents, type Event } from "js-yaml";
+import { isRecord, type Fields } from "../import/unknown-values.ts";
 import { FREE_FIELDS, doubtAbout, firstOf } from "../import/documents/yaml-scalars.ts";
 
 export type YamlEntry = { readonly line: number; readonly value: Fields };

@@ -22,7 +22,9 @@ export function filesIn(path: string): FoundFiles {
     const real = attempt(folder, () => realpathSync(folder));
     if (seen.has(real)) continue;
     seen.add(real);
-    for (const name of attempt(folder, () => readdirSync(folder)).filter((each) => !each.startsWith(".")).sort()) {
+    for (const name of attempt(folder, () => readdirSync(folder))
+      .filter((each) => !each.startsWith("."))
+      .sort()) {
       const file = join(folder, name);
       const found = attempt(file, () => statSync(file));
       if (found.isDirectory()) folders.push(file);

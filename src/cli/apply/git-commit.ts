@@ -33,7 +33,11 @@ export function commitOf(git: RunGit): ApplyCommit | undefined {
 export function detailsOf(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
   const dirty = (git("status", "--porcelain", "--", realpathSync(path)) ?? "") !== "";
   const origin = git("config", "--get", "remote.origin.url")?.trim().toLowerCase();
-  const place = origin?.replace(/^[a-z+]+:\/\//, "").replace(/^[^/]*@/, "").replace(/:(?:\d+\/)?/, "/").replace(/(?:\.git)?\/*$/, "");
+  const place = origin
+    ?.replace(/^[a-z+]+:\/\//, "")
+    .replace(/^[^/]*@/, "")
+    .replace(/:(?:\d+\/)?/, "/")
+    .replace(/(?:\.git)?\/*$/, "");
   return { ...(dirty && { dirty }), ...(place !== undefined && { repository: sourceDigest(place) }) };
 }
 

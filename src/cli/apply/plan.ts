@@ -7,11 +7,9 @@ import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";
 import { sourceDigest } from "../../jobs/managed.ts";
 import { recordIn, textIn } from "../import/unknown-values.ts";
 import { refusalText } from "../format/error-messages.ts";
-import { keyOf, upstreamsOf } from "./entries.ts";
-import type { FileEntry } from "./entries.ts";
+import { keyOf, upstreamsOf, type FileEntry } from "./entries.ts";
 import { atomicReplacements, roomProblems } from "./replacements.ts";
-import { inRequests, requestItem, wavesOf } from "./requests.ts";
-import type { NamedItem, PlanEntry } from "./requests.ts";
+import { inRequests, requestItem, wavesOf, type NamedItem, type PlanEntry } from "./requests.ts";
 
 export type WholePlan = Pick<AppliedName, "name" | "version" | "features" | "last_apply"> & {
   /** What the files have and the cluster lacks, in the order of the files. */
@@ -51,7 +49,8 @@ export async function makePlan(client: Client, order: PlanOrder): Promise<WholeP
   const limits = new Map(wanted.flatMap(({ kind, name: id, entry }) => (kind === "namespace" ? [[id, jobsMaxIn(entry)] as const] : [])));
   const absent = await missing(client, order, wanted, left, new Set(Array.from(planner.refusals.keys(), keyOf)));
   const ofWhole = (): string[] => [
-    ...tieProblems(wanted, deleted), ...absent,
+    ...tieProblems(wanted, deleted),
+    ...absent,
     ...roomProblems(wanted, deleted, limits).map(([item, why]) => problemOf(item, why)),
   ];
   const problems = refusals.length > 0 ? [...refusals, ...absent] : ofWhole();
@@ -116,7 +115,11 @@ class ItemPlanner {
   plan(items: readonly NamedItem[], replace: boolean): Promise<void> {
     const { name, adopts } = this.order;
     return inRequests(items, async (part) => {
-      for (const { at, plan, error } of await this.client.apply.plan(name, part.map((item) => requestItem(item, replace)), adopts)) {
+      for (const { at, plan, error } of await this.client.apply.plan(
+        name,
+        part.map((item) => requestItem(item, replace)),
+        adopts,
+      )) {
         const item = part[at] as NamedItem;
         if (plan !== undefined) this.plans.set(item, { ...item, plan });
         const why = error && refusalText(error).replace("; adopt it,", "; add --adopt to take it over,");
@@ -156,7 +159,9 @@ export function isTied({ plan }: PlanEntry): boolean {
 
 function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]): string[] {
   const leaving = new Map<string, number>();
-  for (const { plan: { is_follower: isFollower, after = [] } } of deleted) {
+  for (const {
+    plan: { is_follower: isFollower, after = [] },
+  } of deleted) {
     for (const name of isFollower ? after : []) leaving.set(name, (leaving.get(name) ?? 0) + 1);
   }
   const blocked = [...deleted, ...wanted.filter(isTied)].flatMap((item) => {
@@ -175,7 +180,11 @@ function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]
  * only after it has deleted the old one.
  */
 async function missing(
-  client: Client, order: PlanOrder, wanted: readonly PlanEntry[], left: readonly PlanEntry[], refused: ReadonlySet<string>,
+  client: Client,
+  order: PlanOrder,
+  wanted: readonly PlanEntry[],
+  left: readonly PlanEntry[],
+  refused: ReadonlySet<string>,
 ): Promise<string[]> {
   const { entries, prunes } = order;
   const pruned = new Set(prunes ? left.map(keyOf) : []);

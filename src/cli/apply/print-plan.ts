@@ -3,19 +3,22 @@
 import type { ApplyCommit, FieldChange, PlannedItem } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isRecord } from "../import/unknown-values.ts";
-import { plain } from "../output.ts";
-import type { Output, Style } from "../output.ts";
+import { plain, type Output, type Style } from "../output.ts";
 import { keyOf } from "./entries.ts";
-import { isChange } from "./plan.ts";
-import type { WholePlan } from "./plan.ts";
+import { isChange, type WholePlan } from "./plan.ts";
 import type { PlanEntry } from "./requests.ts";
 
 const LINES_PER_WRITE = 2_000;
 const COMMIT_CHARS = 10;
 
 const looks: Readonly<Record<PlannedItem["action"], readonly [sign: string, style: Style]>> = {
-  create: ["+", "green"], update: ["~", "yellow"], replace: ["-/+", "magenta"], remove: ["-", "red"], adopt: ["~", "yellow"],
-  record: [" ", "gray"], none: [" ", "gray"],
+  create: ["+", "green"],
+  update: ["~", "yellow"],
+  replace: ["-/+", "magenta"],
+  remove: ["-", "red"],
+  adopt: ["~", "yellow"],
+  record: [" ", "gray"],
+  none: [" ", "gray"],
 };
 
 export function commitText({ id, dirty }: ApplyCommit): string {
@@ -90,8 +93,12 @@ export type PlanCounts = Readonly<Record<"create" | "update" | "replace" | "dele
 export function countsOf({ wanted, left, unchangedCount }: WholePlan, prunes: boolean): PlanCounts {
   const count = (...actions: readonly string[]): number => wanted.filter(({ plan }) => actions.includes(plan.action)).length;
   return {
-    create: count("create"), update: count("update", "adopt"), replace: count("replace"),
-    delete: prunes ? left.length : 0, left: prunes ? 0 : left.length, unchanged: unchangedCount,
+    create: count("create"),
+    update: count("update", "adopt"),
+    replace: count("replace"),
+    delete: prunes ? left.length : 0,
+    left: prunes ? 0 : left.length,
+    unchanged: unchangedCount,
     drifted: [...wanted, ...(prunes ? left : [])].filter(({ plan }) => plan.drift !== undefined).length,
   };
 }
@@ -105,8 +112,13 @@ function summaryText(plan: WholePlan, prunes: boolean): string {
   const adopt = plan.wanted.filter(({ plan: { action } }) => action === "adopt").length;
   const shown = { ...counts, adopt, update: counts.update - adopt };
   const words = {
-    create: "to create", adopt: "to adopt unchanged", update: "to change", replace: "to replace", delete: "to delete",
-    left: "no longer in the files", unchanged: "unchanged",
+    create: "to create",
+    adopt: "to adopt unchanged",
+    update: "to change",
+    replace: "to replace",
+    delete: "to delete",
+    left: "no longer in the files",
+    unchanged: "unchanged",
   } as const;
   const parts = Object.entries(words).flatMap(([name, text]) => {
     const count = shown[name as keyof typeof words];
@@ -118,7 +130,12 @@ function summaryText(plan: WholePlan, prunes: boolean): string {
 
 export function planAsJson(plan: WholePlan, prunes: boolean): object {
   const shown = (item: PlanEntry): object => {
-    const { kind, name, entry, plan: { action, changes, drift, adopted, note } } = item;
+    const {
+      kind,
+      name,
+      entry,
+      plan: { action, changes, drift, adopted, note },
+    } = item;
     const replacement = action === "replace" && { atomic: plan.atomic.has(item), loses: lossesOf(item, plan) };
     const definition = action === "create" ? entry?.definition : undefined;
     return { kind, name, action, file: entry?.file, line: entry?.line, definition, changes, drift, adopted, note, ...replacement };

@@ -4,7 +4,9 @@ import type { RoomUse } from "../../client/apply.ts";
 import type { PlanEntry } from "./requests.ts";
 
 const clusterLimits = {
-  jobs: "jobs; delete some, or use `pawl cluster grow`", every_node_jobs: "jobs that run on every node", alerts: "alerts",
+  jobs: "jobs; delete some, or use `pawl cluster grow`",
+  every_node_jobs: "jobs that run on every node",
+  alerts: "alerts",
   dependencies: "dependencies between jobs",
 } as const;
 
@@ -34,14 +36,18 @@ function jobsIn(uses: readonly (RoomUse | undefined)[]): Map<string, number> {
 export function atomicReplacements(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[], limits: NewLimits): Set<PlanEntry> {
   const changing = new Set([...deleted, ...wanted.filter(({ plan }) => plan.followers !== undefined)].map(({ name }) => name));
   const needed = jobsIn(wanted.map(({ plan }) => plan.needs));
-  const tight = new Set(wanted.flatMap((item) => {
-    const { namespace = "" } = item.plan.needs ?? {};
-    return (needed.get(namespace) ?? 0) > freeIn(item, limits) ? namespace : [];
-  }));
-  return new Set(deleted.filter(({ plan: { action, after = [], is_follower: isFollower, frees, needs } }) => {
-    const leavesTightRoom = frees !== undefined && frees.namespace !== needs?.namespace && tight.has(frees.namespace);
-    return action === "replace" && !leavesTightRoom && !(isFollower === true && after.some((name) => changing.has(name)));
-  }));
+  const tight = new Set(
+    wanted.flatMap((item) => {
+      const { namespace = "" } = item.plan.needs ?? {};
+      return (needed.get(namespace) ?? 0) > freeIn(item, limits) ? namespace : [];
+    }),
+  );
+  return new Set(
+    deleted.filter(({ plan: { action, after = [], is_follower: isFollower, frees, needs } }) => {
+      const leavesTightRoom = frees !== undefined && frees.namespace !== needs?.namespace && tight.has(frees.namespace);
+      return action === "replace" && !leavesTightRoom && !(isFollower === true && after.some((name) => changing.has(name)));
+    }),
+  );
 }
 
 /** One problem for each limit, on the last job that needs the room. */

@@ -56,7 +56,9 @@ export function wavesOf<Job extends NamedItem>(jobs: readonly Job[], upstreamsOf
   const waves: Job[][] = [];
   const inCycles: Job[] = [];
   for (const job of upstreamsFirst(jobs, ({ name }) => name, upstreamsOf)) {
-    const before = upstreamsOf(job).filter((name) => depths.has(name)).map((name) => depths.get(name));
+    const before = upstreamsOf(job)
+      .filter((name) => depths.has(name))
+      .map((name) => depths.get(name));
     if (before.includes(undefined)) inCycles.push(job);
     const depth = Math.max(-1, ...before.map((each) => each ?? -1)) + 1;
     depths.set(job.name, depth);

@@ -13,23 +13,22 @@ import { refusalText } from "../format/error-messages.ts";
 import { plain } from "../output.ts";
 import { progress } from "../progress.ts";
 import { carryOut } from "./execute.ts";
-import { commitOf, detailsOf, gitIn, isUnrelated, orderOf } from "./git-commit.ts";
-import type { CommitOrder, RunGit } from "./git-commit.ts";
+import { commitOf, detailsOf, gitIn, isUnrelated, orderOf, type CommitOrder, type RunGit } from "./git-commit.ts";
 import { readFiles } from "./entries.ts";
-import { entryProblems, makePlan, problemOf } from "./plan.ts";
-import type { PlanOrder, WholePlan } from "./plan.ts";
+import { entryProblems, makePlan, problemOf, type PlanOrder, type WholePlan } from "./plan.ts";
 import type { ReadingFlags } from "../flags/import-options.ts";
 import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJson, showPlan } from "./print-plan.ts";
 
-export type ApplyFlags = GlobalOptions & ReadingFlags & {
-  readonly name?: string;
-  readonly yes?: boolean;
-  readonly check?: boolean;
-  readonly dryRun?: boolean;
-  readonly prune?: string | boolean;
-  readonly adopt?: boolean;
-  readonly rollback?: boolean;
-};
+export type ApplyFlags = GlobalOptions &
+  ReadingFlags & {
+    readonly name?: string;
+    readonly yes?: boolean;
+    readonly check?: boolean;
+    readonly dryRun?: boolean;
+    readonly prune?: string | boolean;
+    readonly adopt?: boolean;
+    readonly rollback?: boolean;
+  };
 
 const NOTHING = "nothing was changed";
 const PARTLY = "part of the plan may be applied";
@@ -225,7 +224,9 @@ class Applying {
     }
     this.hasBegun = true;
     // Said in advance, because nothing can be said after a kill. A kill also loses what still waits for a full pipe.
-    const atRisk = deletedFirst(plan).map((name) => plain(name)).join(", ");
+    const atRisk = deletedFirst(plan)
+      .map((name) => plain(name))
+      .join(", ");
     const note = `note: deleting and then creating ${atRisk}; if this is interrupted, ${AGAIN}\n`;
     if (atRisk !== "") await new Promise((written) => void context.io.stderr.write(note, written));
     const shown = progress(context.io, "apply", (steps, perSecond) => `${steps} steps, ${Math.round(perSecond)} per second`);

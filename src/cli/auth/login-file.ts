@@ -61,7 +61,10 @@ export function keepLogin(env: Env, login: StoredLogin): void {
 }
 
 export function forgetLogin(env: Env, { token }: StoredLogin): void {
-  write(env, readLogins(env).filter((login) => login.token !== token));
+  write(
+    env,
+    readLogins(env).filter((login) => login.token !== token),
+  );
 }
 
 /** Who logs in anew is not held up by a file that cannot be read. */

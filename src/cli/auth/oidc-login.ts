@@ -6,8 +6,7 @@ import { listenForLogin } from "../../api/oidc/loopback.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { Client, LoggedIn } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { plain } from "../output.ts";
-import type { Io } from "../output.ts";
+import { plain, type Io } from "../output.ts";
 
 type Calls = Client["companyLogin"];
 

@@ -26,7 +26,9 @@ export function typedShown(io: Pick<Io, "input" | "stderr">, question: string): 
 }
 
 async function typed(
-  { input, stderr }: Pick<Io, "input" | "stderr">, question: string, echo: (text: string) => void,
+  { input, stderr }: Pick<Io, "input" | "stderr">,
+  question: string,
+  echo: (text: string) => void,
 ): Promise<string | undefined> {
   const terminal = input() as Terminal;
   if (terminal.isTTY !== true || terminal.setRawMode === undefined) return undefined;

@@ -24,18 +24,27 @@ export function addAccess(program: Command, context: Context): void {
       if (options.json) context.out.json(mapped);
       else context.out.line(`users in ${plain(group)} get: ${plain(mapped.grants.join(", "))}`);
     });
-  access.command("ls").description("list the mapped groups and their grants").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const groups = await context.connect(options).groups.list();
-    const { out } = context;
-    if (options.json) return out.json(groups);
-    if (groups.length === 0) return out.line("none; map a group with `pawl access map`");
-    out.table(["GROUP", "GRANTS", "USERS", "CREATED", "BY"], groups.map(({ group, grants, users, made_at: at, made_by: by }) => {
-      return [plain(group), plain(grants.join(", ")), String(users), out.time(at), plain(by)];
-    }));
-  });
-  access.command("unmap").argument("<group>").description("remove a group's grants, even from logged-in users").action(
-    async (group: string, _: unknown, command: Command) => {
+  access
+    .command("ls")
+    .description("list the mapped groups and their grants")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const groups = await context.connect(options).groups.list();
+      const { out } = context;
+      if (options.json) return out.json(groups);
+      if (groups.length === 0) return out.line("none; map a group with `pawl access map`");
+      out.table(
+        ["GROUP", "GRANTS", "USERS", "CREATED", "BY"],
+        groups.map(({ group, grants, users, made_at: at, made_by: by }) => {
+          return [plain(group), plain(grants.join(", ")), String(users), out.time(at), plain(by)];
+        }),
+      );
+    });
+  access
+    .command("unmap")
+    .argument("<group>")
+    .description("remove a group's grants, even from logged-in users")
+    .action(async (group: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).groups.unmap(group);
       if (options.json) context.out.json(done);

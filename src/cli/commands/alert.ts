@@ -46,14 +46,17 @@ const ways: readonly (readonly [FormName, string, string])[] = [
 export function addAlert(program: Command, context: Context): void {
   const alert = program.command("alert").description("get notified when jobs fail, are missed or are late");
   addAdd(alert, context);
-  alert.command("ls").description("list alerts and their delivery status").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const alerts = await context.connect(options).alerts.list();
-    if (options.json) return context.out.json(alerts);
-    if (alerts.length === 0) return context.out.line("none");
-    const { head, rows } = alertTable(alerts, context.io.system.wallMs(), context.out);
-    context.out.table(head, rows);
-  });
+  alert
+    .command("ls")
+    .description("list alerts and their delivery status")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const alerts = await context.connect(options).alerts.list();
+      if (options.json) return context.out.json(alerts);
+      if (alerts.length === 0) return context.out.line("none");
+      const { head, rows } = alertTable(alerts, context.io.system.wallMs(), context.out);
+      context.out.table(head, rows);
+    });
   alert
     .command("test")
     .argument("<job>")
@@ -70,13 +73,17 @@ export function addAlert(program: Command, context: Context): void {
   });
   const unmute = alert.command("unmute").argument("<job>").description("turn a muted alert back on");
   unmute.action((id: string, _: unknown, command: Command) => silence(id, null, command.optsWithGlobals<GlobalOptions>(), context));
-  alert.command("rm").argument("<job>").description("delete an alert").action(async (id: string, _: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const client = context.connect(options);
-    const job = await client.jobs.get(id);
-    if (job.alert === undefined) throw new PawlError("conflict", `${id} is not an alert. To delete the job: \`pawl job rm ${id}\``);
-    showDeleted(await client.jobs.cancel(id), options, context);
-  });
+  alert
+    .command("rm")
+    .argument("<job>")
+    .description("delete an alert")
+    .action(async (id: string, _: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const client = context.connect(options);
+      const job = await client.jobs.get(id);
+      if (job.alert === undefined) throw new PawlError("conflict", `${id} is not an alert. To delete the job: \`pawl job rm ${id}\``);
+      showDeleted(await client.jobs.cancel(id), options, context);
+    });
 }
 
 function addAdd(alert: Command, context: Context): void {
@@ -120,7 +127,10 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
 
 /** One without a name is called after its way, with a number when there is one already. */
 async function submitted(
-  client: Client, name: string | undefined, way: FormName, job: Omit<NewJob, "job_id">,
+  client: Client,
+  name: string | undefined,
+  way: FormName,
+  job: Omit<NewJob, "job_id">,
 ): Promise<Changed<"submitted">> {
   for (let count = 1; ; count++) {
     try {

@@ -24,8 +24,10 @@ export function addApply(program: Command, context: Context): void {
     .option("--prune [n]", "delete what is no longer in the files; to delete more than half, give the number: --prune=120")
     .option("--adopt", "take over what already exists, unless it's managed under another name")
     .option("--rollback", "apply this commit even if a newer one was applied");
-  addReadingOptions(apply).addHelpText("after", examples).action(async (path: string | undefined, _: unknown, command: Command) => {
-    const { runApply } = await import("../apply/run.ts");
-    await runApply(path, command.optsWithGlobals<ApplyFlags>(), context);
-  });
+  addReadingOptions(apply)
+    .addHelpText("after", examples)
+    .action(async (path: string | undefined, _: unknown, command: Command) => {
+      const { runApply } = await import("../apply/run.ts");
+      await runApply(path, command.optsWithGlobals<ApplyFlags>(), context);
+    });
 }

@@ -13,11 +13,9 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { isRecord } from "../import/unknown-values.ts";
-import { plain } from "../output.ts";
-import type { Display } from "../output.ts";
+import { plain, type Display } from "../output.ts";
 import type { TableView } from "../views.ts";
-import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
-import type { LimitOptions } from "./paging.ts";
+import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
 
 type Book = AuditRecord["book"];
 type Listing = OfBook & LimitOptions & { readonly by?: string; readonly from?: string; readonly to?: string };
@@ -83,7 +81,11 @@ function headOf(text: string | undefined): Head | undefined {
 
 /** `partial`: only the records of some namespaces were checked. */
 type Verdict = {
-  readonly whole: boolean; readonly text: string; readonly book?: Book | undefined; readonly head?: string; readonly partial?: true;
+  readonly whole: boolean;
+  readonly text: string;
+  readonly book?: Book | undefined;
+  readonly head?: string;
+  readonly partial?: true;
 };
 
 async function verifiedAt({ auth, audit }: Client, book: Book, head: Head | undefined): Promise<Verdict> {
@@ -98,7 +100,9 @@ async function verifiedAt({ auth, audit }: Client, book: Book, head: Head | unde
  * are left out, so only neighbours can be compared.
  */
 export async function verified(
-  records: AsyncIterable<AuditRecord> | Iterable<AuditRecord>, head: Head | undefined, hasGaps = false,
+  records: AsyncIterable<AuditRecord> | Iterable<AuditRecord>,
+  head: Head | undefined,
+  hasGaps = false,
 ): Promise<Verdict> {
   let newest: AuditRecord | undefined;
   let newer: AuditRecord | undefined;
@@ -151,7 +155,13 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
     // The actions of the other book are named like the commands.
     const words = book === "access" && Object.hasOwn(auditWords, action) ? `${auditWords[action]} ${what}`.trim() : "";
     return [
-      time(at), plain(principal), plain(via ?? ""), plain(from ?? ""), plain(action), plain(what), plain(namespace ?? ""),
+      time(at),
+      plain(principal),
+      plain(via ?? ""),
+      plain(from ?? ""),
+      plain(action),
+      plain(what),
+      plain(namespace ?? ""),
       plain(changed.join("; ") || words),
     ];
   });

@@ -6,8 +6,7 @@ import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { backfillerOf, isBackfillable } from "../operations/backfiller.ts";
-import type { BackfillPeriod, BackfillResult } from "../operations/backfiller.ts";
+import { backfillerOf, isBackfillable, type BackfillPeriod, type BackfillResult } from "../operations/backfiller.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -57,8 +56,10 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   if (isOfMany === (id !== undefined)) throw new PawlError("invalid", "either name one job, or use --select label=value or --all");
   const nowMs = context.io.system.wallMs();
   const period: BackfillPeriod = {
-    from: instantOf(from, "--from", nowMs), ...(to !== undefined && { to: instantOf(to, "--to", nowMs) }),
-    ...(rerun && { only: "all" }), ...(most !== undefined && { max_concurrent: numberOf(most, "--max-concurrent") }),
+    from: instantOf(from, "--from", nowMs),
+    ...(to !== undefined && { to: instantOf(to, "--to", nowMs) }),
+    ...(rerun && { only: "all" }),
+    ...(most !== undefined && { max_concurrent: numberOf(most, "--max-concurrent") }),
     ...(dryRun && { dry_run: true }),
   };
   const client = context.connect(options);

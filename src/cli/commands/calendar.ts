@@ -33,13 +33,16 @@ export function addCalendar(program: Command, context: Context): void {
     .action(async (name: string, file: string, _: unknown, command: Command) => {
       await importDays(context, name, file, command.optsWithGlobals<ImportOptions>());
     });
-  calendar.command("ls").description("list calendars with their next holidays").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const calendars = await context.connect(options).calendars.list();
-    if (options.json) return context.out.json(calendars);
-    const { head, rows } = calendarTable(calendars);
-    context.out.table(head, rows);
-  });
+  calendar
+    .command("ls")
+    .description("list calendars with their next holidays")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const calendars = await context.connect(options).calendars.list();
+      if (options.json) return context.out.json(calendars);
+      const { head, rows } = calendarTable(calendars);
+      context.out.table(head, rows);
+    });
   const get = calendar.command("get").argument("<name>").description("show a calendar's days off");
   get.action(async (name: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();

@@ -10,10 +10,8 @@ import { parseAddress } from "../../config/address.ts";
 import { clusterOf } from "../../config/config.ts";
 import { keys } from "../../config/keys.ts";
 import { variableOf } from "../../config/place.ts";
-import { makeCertificates } from "../../net/certificates.ts";
-import type { Certificate, CertificateMember } from "../../net/certificates.ts";
-import { madeBefore } from "../../net/certificatefolder.ts";
-import type { MadeBefore } from "../../net/certificatefolder.ts";
+import { makeCertificates, type Certificate, type CertificateMember } from "../../net/certificates.ts";
+import { madeBefore, type MadeBefore } from "../../net/certificatefolder.ts";
 import type { Context } from "../context.ts";
 
 type Options = {
@@ -66,7 +64,9 @@ async function renewAll(folder: string, { out, days }: Options, context: Context
   const target = newFolder("--out", out);
   const made = usable(folder, daysOf(days), context);
   const { ca, nodes } = await makeCertificates(made.cluster, made.members, {
-    days: daysOf(days), nowMs: context.io.system.wallMs(), authority: made.authority,
+    days: daysOf(days),
+    nowMs: context.io.system.wallMs(),
+    authority: made.authority,
   });
   writeAll(target, ca, made.members, nodes, "", context);
 }
@@ -76,7 +76,9 @@ async function addOne(folder: string, id: string, { host, days }: Options, conte
   const made = usable(folder, daysOf(days), context);
   const member = { id, hosts: host };
   const { nodes } = await makeCertificates(made.cluster, [member], {
-    days: daysOf(days), nowMs: context.io.system.wallMs(), authority: made.authority,
+    days: daysOf(days),
+    nowMs: context.io.system.wallMs(),
+    authority: made.authority,
   });
   writeNode(newFolder("--add", join(folder, id)), made.authority.cert, nodes[id], context);
 }
@@ -117,7 +119,11 @@ function authorityIn(file: string): string {
 }
 
 function writeAll(
-  folder: string, ca: Certificate, members: readonly CertificateMember[], nodes: Readonly<Record<string, Certificate>>, trusted: string,
+  folder: string,
+  ca: Certificate,
+  members: readonly CertificateMember[],
+  nodes: Readonly<Record<string, Certificate>>,
+  trusted: string,
   context: Context,
 ): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -20,27 +20,27 @@ import { createFolder, planIn, updateFolder } from "../install/cluster-folder.ts
 import { byName, serversOf, withAddress, withMachine, withoutMachine } from "../install/cluster-plan.ts";
 import type { ClusterPlan, PlannedMachine } from "../install/cluster-plan.ts";
 import { Machine, ownProgram } from "../install/machine.ts";
-import { withSettings } from "../install/setting-flags.ts";
-import type { SettingFlags } from "../install/setting-flags.ts";
+import { withSettings, type SettingFlags } from "../install/setting-flags.ts";
 import type { Io } from "../output.ts";
 import { daysOf } from "./certs.ts";
 
-type Options = GlobalOptions & SettingFlags & {
-  readonly name?: string;
-  readonly out?: string;
-  readonly shell?: boolean;
-  readonly shellUser?: string;
-  readonly httpAllowAddresses?: string;
-  readonly emailUrl?: string;
-  readonly emailFrom?: string;
-  readonly apiPort?: string;
-  readonly peerPort?: string;
-  readonly days: string;
-  readonly renew?: boolean;
-  readonly add?: readonly string[];
-  readonly move?: readonly string[];
-  readonly remove?: readonly string[];
-};
+type Options = GlobalOptions &
+  SettingFlags & {
+    readonly name?: string;
+    readonly out?: string;
+    readonly shell?: boolean;
+    readonly shellUser?: string;
+    readonly httpAllowAddresses?: string;
+    readonly emailUrl?: string;
+    readonly emailFrom?: string;
+    readonly apiPort?: string;
+    readonly peerPort?: string;
+    readonly days: string;
+    readonly renew?: boolean;
+    readonly add?: readonly string[];
+    readonly move?: readonly string[];
+    readonly remove?: readonly string[];
+  };
 
 type Written = {
   readonly status: string;
@@ -116,7 +116,10 @@ async function init(words: readonly string[], options: Options, context: Context
 }
 
 function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
-  const machines = words.flatMap((word) => word.split(",")).filter((word) => word !== "").map(machineOf);
+  const machines = words
+    .flatMap((word) => word.split(","))
+    .filter((word) => word !== "")
+    .map(machineOf);
   if (machines.length > limits.nodesMax) throw new PawlError("invalid", `a cluster can have up to ${limits.nodesMax} machines`);
   const values = machines.flatMap(({ id, host }) => [`the name ${id.toLowerCase()}`, `the address ${host}`]);
   const twice = values.find((value, at) => values.indexOf(value) !== at);
@@ -213,8 +216,9 @@ async function withPassword(url: URL, io: Io): Promise<string> {
 function refuseSecond(folder: string, plan: ClusterPlan, { env }: Io): void {
   const servers = serversOf(plan);
   const hostsOf = (urls: readonly string[]): readonly string[] => urls.map((url) => URL.parse(url)?.hostname ?? "");
-  const known = readClusterNotes(env).find((note) =>
-    note.name === plan.name || hostsOf(note.servers).some((host) => hostsOf(servers).includes(host)));
+  const known = readClusterNotes(env).find(
+    (note) => note.name === plan.name || hostsOf(note.servers).some((host) => hostsOf(servers).includes(host)),
+  );
   if (known !== undefined) {
     const where = planIn(known.folder) === undefined ? "which is gone; if you moved it, name it with --out" : "so use that";
     const anew = `To start over with a new cluster, delete ${clusterNoteFile(env, known.name)}`;
@@ -230,7 +234,8 @@ function refuseOther(folder: string, before: ClusterPlan, plan: ClusterPlan, { e
     `${name} (${machines.map(({ id, host }) => `${id}=${host}`).join(" ")}, ports ${apiPort} and ${peerPort})`;
   if (describe(before) === describe(plan)) return;
   const ways = [
-    "To change its machines, use --add, --move or --remove", "For a separate cluster, choose another --name",
+    "To change its machines, use --add, --move or --remove",
+    "For a separate cluster, choose another --name",
     `If no machine is installed yet, you can start over: delete the folder and ${clusterNoteFile(env, before.name)}`,
   ];
   throw new PawlError("exists", `${folder} already holds the cluster ${describe(before)}. ${ways.join(". ")}`);
@@ -252,11 +257,15 @@ function tell({ status, folder, plan, changed, isChanged }: Written, options: Op
   const near = relative(".", folder);
   const shown = near === "" || near.startsWith("..") ? folder : near;
   const titles: Readonly<Record<string, string>> = {
-    created: `Created the cluster ${name}`, renewed: `Renewed the certificates of the cluster ${name}`,
+    created: `Created the cluster ${name}`,
+    renewed: `Renewed the certificates of the cluster ${name}`,
     updated: `Changed the settings of the cluster ${name}`,
     exists: changed.length === 0 ? `The cluster ${name} already exists` : `Updated the folders of the cluster ${name}`,
   };
-  const { addresses, program: { isPacked } } = new Machine();
+  const {
+    addresses,
+    program: { isPacked },
+  } = new Machine();
   const isHere = ({ host }: PlannedMachine): boolean => isLoopback(host) || addresses.includes(host);
   const commandOf = (machine: PlannedMachine): string => {
     const from = isHere(machine) ? join(shown, machine.id) : machine.id;
@@ -270,7 +279,10 @@ function tell({ status, folder, plan, changed, isChanged }: Written, options: Op
   } else {
     const copy = isSame ? "No settings changed. If you haven't installed a folder yet, copy it" : "Copy each folder";
     out.line(`${titles[status]} in ${shown}/. ${copy} to its machine and install it there:`);
-    out.table(["FOLDER", "MACHINE", "COMMAND"], machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]));
+    out.table(
+      ["FOLDER", "MACHINE", "COMMAND"],
+      machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]),
+    );
     if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
   }
   const added = (options.add ?? []).map(machineOf);

@@ -11,8 +11,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { inProgressText, runsLeft } from "../operations/wait-for-runs.ts";
 import { counted, plain } from "../output.ts";
 import { writePrivately } from "../auth/private-file.ts";
-import { backlogOf, backlogSince, readBacklog } from "../rollback/backlog.ts";
-import type { Backlog } from "../rollback/backlog.ts";
+import { backlogOf, backlogSince, readBacklog, type Backlog } from "../rollback/backlog.ts";
 import { takeOver } from "../rollback/takeover.ts";
 import { showDone } from "../format/results.ts";
 
@@ -63,13 +62,17 @@ async function pause({ reason, wait, save, ...options }: PauseOptions, context: 
     throw new PawlError("timeout", `the cluster is paused, but ${inProgressText(left)}; ${next}`);
   };
   if (save === undefined) return showDone(await pauseAndWait(), options, context);
-  const { jobs, waiting } = await writePrivately(save, async (write) => {
-    await refuseOperations(client);
-    await pauseAndWait();
-    const backlog = await backlogOf(client);
-    write(`${JSON.stringify(backlog)}\n`);
-    return backlog;
-  }, "--save");
+  const { jobs, waiting } = await writePrivately(
+    save,
+    async (write) => {
+      await refuseOperations(client);
+      await pauseAndWait();
+      const backlog = await backlogOf(client);
+      write(`${JSON.stringify(backlog)}\n`);
+      return backlog;
+    },
+    "--save",
+  );
   if (options.json) return context.out.json({ status: "paused", file: save, jobs: jobs.length, waiting: waiting.length });
   context.out.line(`paused; saved ${counted(jobs.length, "job")} and ${counted(waiting.length, "waiting run")} in ${plain(save)}`);
 }

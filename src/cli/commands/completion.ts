@@ -1,8 +1,7 @@
 // Owns: `pawl completion`, which prints what a shell needs to complete command lines, and `pawl _complete`, which it then asks.
 // (P1) Who presses a key waits a moment at most, and sees no complaint: without an answer there is nothing to choose.
 
-import { Argument } from "commander";
-import type { Command } from "commander";
+import { Argument, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { fitting, nextWords } from "../parser/completion.ts";

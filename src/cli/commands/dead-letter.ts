@@ -11,8 +11,7 @@ import { nothingToRedrive, refusalText } from "../format/error-messages.ts";
 import { plain, shownOn } from "../output.ts";
 import { progress } from "../progress.ts";
 import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
-import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
-import type { LimitOptions } from "./paging.ts";
+import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
 import { showDone, showStarted } from "../format/results.ts";
 
 type FilterOptions = GlobalOptions & { readonly error?: string; readonly namespace?: string; readonly prefix?: string };
@@ -89,10 +88,16 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
   const { dead_letter: letter, job, execution, output, last_completed: last } = details;
   const time = (instant: string): string => context.out.time(instant, instant);
   const fields = {
-    job: letter.job_id, error: letter.error, run: letter.execution_id, scheduled_at: letter.scheduled_at, ended_at: letter.ended_at,
+    job: letter.job_id,
+    error: letter.error,
+    run: letter.execution_id,
+    scheduled_at: letter.scheduled_at,
+    ended_at: letter.ended_at,
     failures: letter.failures < 2 ? undefined : `${letter.failures} in a row, since ${time(letter.failing_since)}`,
     last_success: last === null ? "none in the history" : `${time(last.scheduled_at)} (${last.execution_id})`,
-    attempts: execution?.attempts ?? [], job_type: letter.job_type, payload: job.payload,
+    attempts: execution?.attempts ?? [],
+    job_type: letter.job_type,
+    payload: job.payload,
   };
   const { head, rows } = fieldTable(fields, context.out);
   context.out.table(head, rows);
@@ -158,7 +163,10 @@ async function rehearse(found: AsyncIterable<Named> | Iterable<Named>, options: 
 const SHOWN = 20;
 
 async function redriveAll(
-  found: AsyncIterable<Named> | Iterable<Named>, deadLetters: Client["deadLetters"], options: GlobalOptions, context: Context,
+  found: AsyncIterable<Named> | Iterable<Named>,
+  deadLetters: Client["deadLetters"],
+  options: GlobalOptions,
+  context: Context,
 ): Promise<void> {
   const shown = progress(context.io, "redrive", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
   const refused: AllRedriven["refused"][number][] = [];

@@ -3,8 +3,7 @@
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
 import { graphTable } from "../format/graph.ts";
-import { limitOf } from "./paging.ts";
-import type { LimitOptions } from "./paging.ts";
+import { limitOf, type LimitOptions } from "./paging.ts";
 
 const LIMIT_DEFAULT = "30";
 

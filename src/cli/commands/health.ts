@@ -2,8 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { TransportError, networkTransport } from "../../client/transport.ts";
-import type { Transport } from "../../client/transport.ts";
+import { TransportError, networkTransport, type Transport } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
 import { withAdvice } from "../connect/tls-fallback.ts";
 import { findPlace } from "../connection.ts";

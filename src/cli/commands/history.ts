@@ -7,10 +7,8 @@ import type { Client, Execution, ExecutionFilter } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { executionTable } from "../views.ts";
-import { addExecutionFilter, executionFilterOf } from "./executionfilter.ts";
-import type { ExecutionOptions } from "./executionfilter.ts";
-import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
-import type { LimitOptions } from "./paging.ts";
+import { addExecutionFilter, executionFilterOf, type ExecutionOptions } from "./executionfilter.ts";
+import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
 import { showRevisions } from "./revisions.ts";
 import { runsAreOnNodes } from "../flags/placement.ts";
 
@@ -44,7 +42,11 @@ async function history(id: string, options: Options, context: Context): Promise<
 
 /** They all lie before those of the job that has the id now. */
 async function* withEarlier(
-  own: AsyncIterable<Execution>, id: string, filter: ExecutionFilter, pages: number, executions: Client["executions"],
+  own: AsyncIterable<Execution>,
+  id: string,
+  filter: ExecutionFilter,
+  pages: number,
+  executions: Client["executions"],
   search: { isWhole: boolean; hasOwn: boolean },
 ): AsyncGenerator<Execution, void, undefined> {
   const seen = new Set<string>();

@@ -37,7 +37,10 @@ function wantedOf(text = "ls"): Wanted {
 }
 
 async function showInbox(wanted: Wanted, options: Options, context: Context): Promise<void> {
-  const { io: { system }, out } = context;
+  const {
+    io: { system },
+    out,
+  } = context;
   const waitMs = options.wait === undefined ? 0 : typedDuration(options.wait, "--wait");
   const deadlineMs = system.monotonicMs() + waitMs;
   const client = context.connect(options);

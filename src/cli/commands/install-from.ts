@@ -5,20 +5,20 @@ import { PawlError } from "../../base/errors.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { pathFrom } from "../../config/paths.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { arrivalOf, listedServers, witnessOf } from "../install/join-check.ts";
-import type { Arrival } from "../install/join-check.ts";
+import { arrivalOf, listedServers, witnessOf, type Arrival } from "../install/join-check.ts";
 import { places } from "../install/service.ts";
-import { formFor, planCertificates, planFrom, readFolder } from "../install/from-folder.ts";
-import type { FolderPlan, MachineFolder } from "../install/from-folder.ts";
+import { formFor, planCertificates, planFrom, readFolder, type FolderPlan, type MachineFolder } from "../install/from-folder.ts";
 import type { Machine } from "../install/machine.ts";
-import { managers } from "../install/service-managers.ts";
-import type { ManagerKind } from "../install/service-managers.ts";
+import { managers, type ManagerKind } from "../install/service-managers.ts";
 import type { Kind } from "../install/plan.ts";
 
 type Options = GlobalOptions & { readonly from: string; readonly print?: boolean; readonly certificates?: boolean };
 
 export async function installFrom(
-  kind: Kind, options: Options, context: Pick<Context, "io" | "out" | "open">, machine: Machine,
+  kind: Kind,
+  options: Options,
+  context: Pick<Context, "io" | "out" | "open">,
+  machine: Machine,
 ): Promise<void> {
   const { io, out } = context;
   if (kind !== "systemd" && kind !== "openrc") throw new PawlError("invalid", `--from works with systemd and OpenRC, not --for ${kind}`);
@@ -41,7 +41,13 @@ export async function installFrom(
 }
 
 async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promise<void> {
-  const { config: { node: { id }, cluster }, servers } = folder;
+  const {
+    config: {
+      node: { id },
+      cluster,
+    },
+    servers,
+  } = folder;
   const witness = await witnessOf(folder);
   if (witness !== undefined) {
     const server = listedServers(folder).includes(witness) ? "" : ` --server ${witness}`;
@@ -71,7 +77,11 @@ export function start(kind: ManagerKind, how: "start" | "restart", machine: Mach
 
 /** The node's last refusal, warning or error since systemd last started it. */
 export function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined {
-  const log = machine.ask(managers[kind].log)?.split(/^Starting /m).at(-1) ?? "";
+  const log =
+    machine
+      .ask(managers[kind].log)
+      ?.split(/^Starting /m)
+      .at(-1) ?? "";
   const last = [...log.matchAll(/^pawl: (.*)$|^\{"level":"?(?:[456]0|warn|error|fatal)\b.*"msg":"(.*)"\}$/gm)].at(-1);
   return last?.[1] ?? last?.[2];
 }

@@ -8,8 +8,7 @@ import type { Machine } from "../install/machine.ts";
 import { findLogin } from "../auth/login-file.ts";
 import { dashboardText } from "../monitoring/grafana.ts";
 import { rulesText } from "../monitoring/rules.ts";
-import { exampleCluster, prometheusFiles, scrapeText } from "../monitoring/scrape.ts";
-import type { ScrapedCluster } from "../monitoring/scrape.ts";
+import { exampleCluster, prometheusFiles, scrapeText, type ScrapedCluster } from "../monitoring/scrape.ts";
 import { allNearby } from "../connect/local-clusters.ts";
 
 type Options = GlobalOptions & { readonly print?: boolean; readonly from?: string };
@@ -62,7 +61,10 @@ async function clusterOf(options: Options, context: Parts): Promise<ScrapedClust
   const isKnown = options.server !== undefined || Boolean(env["PAWL_SERVER"]) || allNearby(env).length > 0 || findLogin(env, undefined);
   if (!isKnown) return undefined;
   const { members } = await context.connect(options).cluster.status();
-  const { servers: [server = ""], ca } = findPlace(options, env);
+  const {
+    servers: [server = ""],
+    ca,
+  } = findPlace(options, env);
   const hasTls = server.startsWith("https:");
   // A single node may only know the address that it listens on, like 0.0.0.0.
   const addressOf = (api: string): string => (members.length === 1 ? server : api).replaceAll(/^https?:\/\/|\/$/g, "");
@@ -71,5 +73,8 @@ async function clusterOf(options: Options, context: Parts): Promise<ScrapedClust
 
 /** The copy is readable by everyone, and a CA file may also hold a private key. */
 function certificatesIn(pem: string | undefined): string | undefined {
-  return pem?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)?.map((block) => `${block}\n`).join("");
+  return pem
+    ?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
+    ?.map((block) => `${block}\n`)
+    .join("");
 }

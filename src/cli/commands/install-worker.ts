@@ -4,21 +4,21 @@
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
-import { tryWorker } from "../../workernode.ts";
-import type { WorkerOptions } from "../../workernode.ts";
+import { tryWorker, type WorkerOptions } from "../../workernode.ts";
 import { findConnection, tokenVariable } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { places } from "../install/service.ts";
 import type { Machine } from "../install/machine.ts";
-import { managers } from "../install/service-managers.ts";
-import type { ManagerKind } from "../install/service-managers.ts";
+import { managers, type ManagerKind } from "../install/service-managers.ts";
 import { managerOf } from "../install/plan.ts";
-import { planWorker, refuseNode } from "../install/worker-plan.ts";
-import type { WorkerPlan } from "../install/worker-plan.ts";
+import { planWorker, refuseNode, type WorkerPlan } from "../install/worker-plan.ts";
 import { lastComplaint, start } from "./install-from.ts";
 
 export async function installWorker(
-  options: GlobalOptions, own: Omit<WorkerOptions, "servers">, { io, out }: Pick<Context, "io" | "out">, machine: Machine,
+  options: GlobalOptions,
+  own: Omit<WorkerOptions, "servers">,
+  { io, out }: Pick<Context, "io" | "out">,
+  machine: Machine,
 ): Promise<void> {
   if (own.exitWhenIdleMs !== undefined) {
     throw new PawlError("invalid", "--exit-when-idle doesn't work with a service; remove it, or run `pawl worker` without `install`");

@@ -8,8 +8,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { typedShown } from "../auth/password-prompt.ts";
 import { places } from "../install/service.ts";
 import { Machine } from "../install/machine.ts";
-import { formOf, kindOf, kinds, planOf } from "../install/plan.ts";
-import type { Kind, Plan } from "../install/plan.ts";
+import { formOf, kindOf, kinds, planOf, type Kind, type Plan } from "../install/plan.ts";
 import { removalOf } from "../install/uninstall.ts";
 import { installFrom } from "./install-from.ts";
 
@@ -95,7 +94,10 @@ function tell({ form, steps, left }: Plan, { out }: Pick<Context, "out">): void 
 
 /** (S1) */
 async function allowed(
-  { needsRoot }: Pick<Plan, "needsRoot">, { yes }: InstallOptions, { io }: Pick<Context, "io">, machine: Machine,
+  { needsRoot }: Pick<Plan, "needsRoot">,
+  { yes }: InstallOptions,
+  { io }: Pick<Context, "io">,
+  machine: Machine,
 ): Promise<void> {
   if (needsRoot && !machine.isRoot) throw new PawlError("forbidden", "nothing was changed: this needs root; run it again with sudo");
   if (yes === true) return;

@@ -8,8 +8,7 @@ import type { Context } from "../context.ts";
 import { exitCodeOf } from "../exitcodes.ts";
 import { refusalText } from "../format/error-messages.ts";
 import { plain } from "../output.ts";
-import { changeMany, isOfMany, pastTense, takesMany } from "./operation.ts";
-import type { ManyOptions } from "./operation.ts";
+import { changeMany, isOfMany, pastTense, takesMany, type ManyOptions } from "./operation.ts";
 import { blockersOf, showDeleted, showDone, tellBlockers } from "../format/results.ts";
 import { collect } from "../flags/job-fields.ts";
 import { setInputs } from "../flags/inputs.ts";
@@ -88,7 +87,7 @@ async function changeNamed(action: BulkAction, named: readonly string[], options
 /** "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */
 function summary(action: BulkAction, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
   const idsOf = (outcome: string): string[] => failures.filter(({ error }) => error.outcome === outcome).map(({ id }) => id);
-  const lists = Object.entries({ "failed": idsOf("rejected"), "unknown": idsOf("unknown"), "not attempted": ids.slice(tried) });
+  const lists = Object.entries({ failed: idsOf("rejected"), unknown: idsOf("unknown"), "not attempted": ids.slice(tried) });
   const rest = lists.filter(([, list]) => list.length > 0).map(([what, list]) => `; ${what}: ${list.join(", ")}`);
   return `${pastTense[action]} ${tried - failures.length} of ${ids.length} jobs${rest.join("")}`;
 }

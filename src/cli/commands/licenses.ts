@@ -8,5 +8,11 @@ export function addLicenses(program: Command, context: Context): void {
   program
     .command("licenses")
     .description("print the licenses of everything in this program")
-    .action(() => context.out.line(Buffer.from(readOwn(packed === undefined ? "LICENSE" : "licenses.txt")).toString().trimEnd()));
+    .action(() =>
+      context.out.line(
+        Buffer.from(readOwn(packed === undefined ? "LICENSE" : "licenses.txt"))
+          .toString()
+          .trimEnd(),
+      ),
+    );
 }

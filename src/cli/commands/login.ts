@@ -48,20 +48,21 @@ export function addLogin(program: Command, context: Context): void {
     .description("log out on this machine")
     .action((_: unknown, command: Command) => logOut(command.optsWithGlobals<GlobalOptions>(), context));
   const password = program.command("password").description("change your password; this logs you out everywhere else");
-  password.addHelpText("after", PASSWORD_HELP).action(
-    async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
-      const place = findPlace(options, context.io.env);
-      const { auth } = context.connect(options);
-      const typed = await typedHidden(context.io, "Current password: ");
-      const [present = "", next] = typed === undefined ? await pipedLines(context) : [typed, await newPassword(context)];
-      if (typed === undefined && !next) throw new PawlError("invalid", "expected two lines: the current password, then the new one");
-      const login = await auth.setPassword(present, next ?? "");
-      if (!options.json) context.out.line("changed your password, and ended your other logins");
-      keep(login, place, options, context);
-    });
-  program.command("whoami").description("show who you are and your permissions").action(
-    async (_: unknown, command: Command) => {
+  password.addHelpText("after", PASSWORD_HELP).action(async (_: unknown, command: Command) => {
+    const options = command.optsWithGlobals<GlobalOptions>();
+    const place = findPlace(options, context.io.env);
+    const { auth } = context.connect(options);
+    const typed = await typedHidden(context.io, "Current password: ");
+    const [present = "", next] = typed === undefined ? await pipedLines(context) : [typed, await newPassword(context)];
+    if (typed === undefined && !next) throw new PawlError("invalid", "expected two lines: the current password, then the new one");
+    const login = await auth.setPassword(present, next ?? "");
+    if (!options.json) context.out.line("changed your password, and ended your other logins");
+    keep(login, place, options, context);
+  });
+  program
+    .command("whoami")
+    .description("show who you are and your permissions")
+    .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const me = await context.connect(options).auth.me();
       if (options.json) return context.out.json(me);

@@ -5,8 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, Job, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { plain, shownOn } from "../output.ts";
-import type { Io } from "../output.ts";
+import { plain, shownOn, type Io } from "../output.ts";
 import { typeable } from "../parser/positionals.ts";
 import { runsAreOnNodes } from "../flags/placement.ts";
 

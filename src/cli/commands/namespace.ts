@@ -7,13 +7,16 @@ import { plain } from "../output.ts";
 
 export function addNamespace(program: Command, context: Context): void {
   const namespace = program.command("namespace").description("show and limit how many jobs each team has");
-  namespace.command("ls").description("list namespaces").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const all = await context.connect(options).namespaces.list();
-    if (options.json) return context.out.json(all);
-    const rows = all.map(({ name, jobs, jobs_max: most }) => [plain(name), String(jobs), most === null ? "no limit" : String(most)]);
-    context.out.table(["NAMESPACE", "JOBS", "LIMIT"], rows);
-  });
+  namespace
+    .command("ls")
+    .description("list namespaces")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const all = await context.connect(options).namespaces.list();
+      if (options.json) return context.out.json(all);
+      const rows = all.map(({ name, jobs, jobs_max: most }) => [plain(name), String(jobs), most === null ? "no limit" : String(most)]);
+      context.out.table(["NAMESPACE", "JOBS", "LIMIT"], rows);
+    });
   namespace
     .command("set")
     .argument("<name>")

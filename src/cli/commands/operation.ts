@@ -39,7 +39,12 @@ export const BACKFILL_RESULTS =
   "check the results with `pawl job history`. A regular run that is due while one of these is in progress may be skipped";
 
 export const pastTense: Readonly<Record<Operation["action"], string>> = {
-  pause: "paused", resume: "resumed", cancel: "deleted", trigger: "triggered", redrive: "redriven", backfill: "added",
+  pause: "paused",
+  resume: "resumed",
+  cancel: "deleted",
+  trigger: "triggered",
+  redrive: "redriven",
+  backfill: "added",
 };
 
 /** A command for one job, or for all that are selected. */
@@ -79,9 +84,13 @@ export function isOfMany([jobId]: readonly string[], options: ManyOptions): bool
 export async function changeMany(action: BulkAction, options: ManyOptions, context: Context): Promise<void> {
   const { all, dryRun, rate, running, dependants } = options;
   const asked: NewOperation = {
-    action, select: selectionOf(options), ...(all && { all }), ...(dryRun && { dry_run: true }),
+    action,
+    select: selectionOf(options),
+    ...(all && { all }),
+    ...(dryRun && { dry_run: true }),
     ...(rate !== undefined && { rate: numberOf(rate, "--rate") }),
-    ...(running && { running: "cancel" }), ...(dependants && { dependants: "cancel" }),
+    ...(running && { running: "cancel" }),
+    ...(dependants && { dependants: "cancel" }),
   };
   const client = context.connect(options);
   await follow(await client.operations.begin(asked), client, options, context);
@@ -127,17 +136,27 @@ function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: 
 
 export function addOperation(program: Command, context: Context): void {
   const group = program.command("operation").description("follow and cancel bulk changes and backfills");
-  group.command("ls").description("list current and recent operations").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const operations = await context.connect(options).operations.list();
-    if (options.json) return context.out.json(operations);
-    const { head, rows } = operationTable(operations, context.out);
-    context.out.table(head, rows);
-  });
-  for (const [name, text] of [["get", "show an operation's progress"], ["cancel", "stop an operation; its changes stay"]] as const) {
-    group.command(name).argument("<operation>").description(text).action(async (id: string, _: unknown, command: Command) => {
+  group
+    .command("ls")
+    .description("list current and recent operations")
+    .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
-      showOne(await context.connect(options).operations[name](id), options, context);
+      const operations = await context.connect(options).operations.list();
+      if (options.json) return context.out.json(operations);
+      const { head, rows } = operationTable(operations, context.out);
+      context.out.table(head, rows);
     });
+  for (const [name, text] of [
+    ["get", "show an operation's progress"],
+    ["cancel", "stop an operation; its changes stay"],
+  ] as const) {
+    group
+      .command(name)
+      .argument("<operation>")
+      .description(text)
+      .action(async (id: string, _: unknown, command: Command) => {
+        const options = command.optsWithGlobals<GlobalOptions>();
+        showOne(await context.connect(options).operations[name](id), options, context);
+      });
   }
 }

@@ -24,18 +24,25 @@ Examples:
 
 export function addQueue(program: Command, context: Context): void {
   const queue = program.command("queue").description("list, limit and pause queues");
-  queue.command("ls").description("list queues with their running and waiting runs").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const queues: Queue[] = [];
-    for await (const each of context.connect(options).queues.list()) queues.push(each);
-    if (options.json) return context.out.json(queues);
-    const { head, rows } = queueTable(queues, context.out);
-    context.out.table(head, rows);
-  });
-  queue.command("get").argument("<name>").description("show a queue").action(async (name: string, _: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    showOne(await context.connect(options).queues.get(name), options, context);
-  });
+  queue
+    .command("ls")
+    .description("list queues with their running and waiting runs")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const queues: Queue[] = [];
+      for await (const each of context.connect(options).queues.list()) queues.push(each);
+      if (options.json) return context.out.json(queues);
+      const { head, rows } = queueTable(queues, context.out);
+      context.out.table(head, rows);
+    });
+  queue
+    .command("get")
+    .argument("<name>")
+    .description("show a queue")
+    .action(async (name: string, _: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      showOne(await context.connect(options).queues.get(name), options, context);
+    });
   queue
     .command("set")
     .argument("<name>")
@@ -63,10 +70,14 @@ export function addQueue(program: Command, context: Context): void {
     ["rm", "remove", "reset a queue's settings; its jobs stay in it"],
   ] as const;
   for (const [word, call, text] of others) {
-    queue.command(word).argument("<name>").description(text).action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
-      showDone(await context.connect(options).queues[call](name), options, context);
-    });
+    queue
+      .command(word)
+      .argument("<name>")
+      .description(text)
+      .action(async (name: string, _: unknown, command: Command) => {
+        const options = command.optsWithGlobals<GlobalOptions>();
+        showDone(await context.connect(options).queues[call](name), options, context);
+      });
   }
 }
 

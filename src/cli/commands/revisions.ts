@@ -6,8 +6,7 @@ import type { JobRevision, RevisionChanges } from "../../client/revisions.ts";
 import { changeText } from "../apply/print-plan.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
-import { limitOf } from "./paging.ts";
-import type { LimitOptions } from "./paging.ts";
+import { limitOf, type LimitOptions } from "./paging.ts";
 import { showDone } from "../format/results.ts";
 
 const COMMIT_CHARS = 10;

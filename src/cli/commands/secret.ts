@@ -81,5 +81,7 @@ async function givenValue({ io }: Context, name: string): Promise<string> {
     if (bytes > limits.secretMaxBytes + 2) throw new PawlError("too_large", `a secret can be at most ${limits.secretMaxBytes} bytes`);
     pieces.push(piece);
   }
-  return Buffer.concat(pieces).toString().replace(/\r?\n$/, "");
+  return Buffer.concat(pieces)
+    .toString()
+    .replace(/\r?\n$/, "");
 }

@@ -5,8 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { AccessToken, Client, MadeToken, NewAccessToken } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
-import { plain } from "../output.ts";
-import type { Display } from "../output.ts";
+import { plain, type Display } from "../output.ts";
 import { warnIfOutputIsPublic, writePrivately } from "../auth/private-file.ts";
 import { GRANT, collected, rateOf } from "./user.ts";
 
@@ -36,15 +35,24 @@ export function addToken(program: Command, context: Context): void {
     .option("--out <file>", "write the token to this file, which only you can read")
     .addHelpText("after", examples)
     .action((name: string, _: unknown, command: Command) => add(name, command.optsWithGlobals<Making>(), context));
-  token.command("ls").description("list tokens, without their values").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const tokens = await context.connect(options).tokens.list();
-    if (options.json) return context.out.json(tokens);
-    if (tokens.length === 0) return context.out.line("none that you can see; create one with `pawl token add`");
-    context.out.table(["TOKEN", "GRANTS", "OWNER", "CREATED", "BY", "EXPIRES"], tokens.map((each) => rowOf(each, context.out)));
-  });
-  token.command("rm").argument("<name>").description("revoke a token on all nodes").action(
-    async (name: string, _: unknown, command: Command) => {
+  token
+    .command("ls")
+    .description("list tokens, without their values")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const tokens = await context.connect(options).tokens.list();
+      if (options.json) return context.out.json(tokens);
+      if (tokens.length === 0) return context.out.line("none that you can see; create one with `pawl token add`");
+      context.out.table(
+        ["TOKEN", "GRANTS", "OWNER", "CREATED", "BY", "EXPIRES"],
+        tokens.map((each) => rowOf(each, context.out)),
+      );
+    });
+  token
+    .command("rm")
+    .argument("<name>")
+    .description("revoke a token on all nodes")
+    .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).tokens.remove(name);
       if (options.json) context.out.json(done);

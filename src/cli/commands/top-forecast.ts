@@ -62,7 +62,9 @@ async function forecast(options: ForecastOptions, { connect, io, out }: Context)
   const perHour = hourly(found);
   const most = Math.max(1, ...perHour.values());
   const rows = [...perHour].map(([hour, count]) => [
-    out.time(`${hour.replace(" ", "T")}:00:00Z`, `${hour}:00Z`), String(count), "#".repeat(Math.ceil((BAR_CHARS * count) / most)),
+    out.time(`${hour.replace(" ", "T")}:00:00Z`, `${hour}:00Z`),
+    String(count),
+    "#".repeat(Math.ceil((BAR_CHARS * count) / most)),
   ]);
   const minute = (at: string): string => out.time(at, at.slice(0, 16).replace("T", " "));
   out.table(["HOUR", "DUE", ""], rows);

@@ -5,8 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { User, UserCode } from "../../client/index.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { plain } from "../output.ts";
-import type { Display } from "../output.ts";
+import { plain, type Display } from "../output.ts";
 
 type Granting = GlobalOptions & { readonly grant?: readonly string[]; readonly rate?: string };
 
@@ -27,13 +26,19 @@ export function rateOf(text: string | undefined): number | null | undefined {
 export function addUser(program: Command, context: Context): void {
   const user = program.command("user").description("manage users and their permissions");
   addMaking(user, context);
-  user.command("ls").description("list users and their grants").action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
-    const users = await context.connect(options).users.list();
-    if (options.json) return context.out.json(users);
-    if (users.length === 0) return context.out.line("none that you can see; create one with `pawl user add`");
-    context.out.table(["USER", "GRANTS", "CREATED", "BY", "PASSWORD"], users.map((each) => rowOf(each, context.out)));
-  });
+  user
+    .command("ls")
+    .description("list users and their grants")
+    .action(async (_: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions>();
+      const users = await context.connect(options).users.list();
+      if (options.json) return context.out.json(users);
+      if (users.length === 0) return context.out.line("none that you can see; create one with `pawl user add`");
+      context.out.table(
+        ["USER", "GRANTS", "CREATED", "BY", "PASSWORD"],
+        users.map((each) => rowOf(each, context.out)),
+      );
+    });
   user
     .command("set")
     .argument("<name>")
@@ -49,15 +54,21 @@ export function addUser(program: Command, context: Context): void {
       if (options.json) context.out.json(set);
       else context.out.line(`${name} now has: ${set.grants.join(", ") || "no grants"}`);
     });
-  user.command("logout").argument("<name>").description("log a user out everywhere; their password and tokens stay valid").action(
-    async (name: string, _: unknown, command: Command) => {
+  user
+    .command("logout")
+    .argument("<name>")
+    .description("log a user out everywhere; their password and tokens stay valid")
+    .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).users.logout(name);
       if (options.json) context.out.json(done);
       else context.out.line(`${name} is logged out everywhere; their tokens still work: see \`pawl token ls\``);
     });
-  user.command("rm").argument("<name>").description("delete a user and their personal tokens").action(
-    async (name: string, _: unknown, command: Command) => {
+  user
+    .command("rm")
+    .argument("<name>")
+    .description("delete a user and their personal tokens")
+    .action(async (name: string, _: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions>();
       const done = await context.connect(options).users.remove(name);
       if (options.json) context.out.json(done);

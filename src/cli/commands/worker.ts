@@ -123,12 +123,16 @@ async function work(given: Given, context: Context): Promise<void> {
   // `pawl worker install` waits for this file. A worker that never attaches reports why in `ended`.
   if (io.env["RUNTIME_DIRECTORY"] === places.runtime) worker.attached.then(() => writeFileSync(places.attached, "")).catch(() => undefined);
   if (dev !== undefined) logger.info("this worker joins `pawl dev`, runs what its nodes run, and stops when it stops");
-  const orphaned = new Promise<WorkerEnd>((resolve) => dev && whenGone(dev, io.system, () => {
-    logger.info("`pawl dev` has stopped");
-    // There is nobody left to report to.
-    worker.abandon();
-    resolve({ unsettled: 0 });
-  }));
+  const orphaned = new Promise<WorkerEnd>(
+    (resolve) =>
+      dev &&
+      whenGone(dev, io.system, () => {
+        logger.info("`pawl dev` has stopped");
+        // There is nobody left to report to.
+        worker.abandon();
+        resolve({ unsettled: 0 });
+      }),
+  );
   let asked = 0;
   onStopSignal(context, () => {
     if (++asked === 1) return void worker.stop();
@@ -153,8 +157,10 @@ function likeNodes({ shell, container, http, inbox }: Config, given: Given): Par
 }
 
 function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exitCodes)[keyof typeof exitCodes] {
-  const unheard = unsettled === 0 ? undefined
-    : new PawlError("unavailable", `no member acknowledged ${unsettled} results, so those jobs may run again`, { outcome: "unknown" });
+  const unheard =
+    unsettled === 0
+      ? undefined
+      : new PawlError("unavailable", `no member acknowledged ${unsettled} results, so those jobs may run again`, { outcome: "unknown" });
   const failure = error ?? unheard;
   if (failure === undefined) return exitCodes.ok;
   context.complain(failure);
@@ -164,14 +170,28 @@ function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exit
 /** A flag comes before its variable. */
 function withVariables(given: Given, { env, stderr }: Context["io"]): Given {
   const names = [
-    "name", "slots", "tags", "cpu", "memory", "namespaces", "plugins", "httpAllowAddresses", "grace", "lostAfter", "exitWhenIdle",
-    "containerSocket", "containerMounts", "shellUser",
+    "name",
+    "slots",
+    "tags",
+    "cpu",
+    "memory",
+    "namespaces",
+    "plugins",
+    "httpAllowAddresses",
+    "grace",
+    "lostAfter",
+    "exitWhenIdle",
+    "containerSocket",
+    "containerMounts",
+    "shellUser",
   ] as const;
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;
-  const found = Object.fromEntries(names.flatMap((name) => {
-    const value = given[name] ?? variable(name);
-    return value === undefined ? [] : [[name, value]];
-  }));
+  const found = Object.fromEntries(
+    names.flatMap((name) => {
+      const value = given[name] ?? variable(name);
+      return value === undefined ? [] : [[name, value]];
+    }),
+  );
   const isOn = (name: "shell" | "container"): boolean | undefined => {
     const text = variable(name);
     if (given[name] === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
@@ -188,10 +208,16 @@ function optionsOf(given: Given): Omit<WorkerOptions, "servers"> {
   const { name, tags, namespaces, httpAllowAddresses, grace, lostAfter, exitWhenIdle } = given;
   const idle = exitWhenIdle === true ? IDLE : exitWhenIdle;
   return {
-    name, shell: given.shell, shellUser: given.shellUser,
+    name,
+    shell: given.shell,
+    shellUser: given.shellUser,
     container: given.container === true && { socket: given.containerSocket, mounts: listed(given.containerMounts) },
-    slots: counted(given.slots, "--slots"), cpu: counted(given.cpu, "--cpu"), memoryMb: counted(given.memory, "--memory"),
-    tags: listed(tags), namespaces: listed(namespaces), httpAllowAddresses: listed(httpAllowAddresses),
+    slots: counted(given.slots, "--slots"),
+    cpu: counted(given.cpu, "--cpu"),
+    memoryMb: counted(given.memory, "--memory"),
+    tags: listed(tags),
+    namespaces: listed(namespaces),
+    httpAllowAddresses: listed(httpAllowAddresses),
     plugins: listed(given.plugins).map(pluginOf),
     graceMs: grace === undefined ? undefined : typedDuration(grace, "--grace"),
     lostAfterMs: lostAfter === undefined ? undefined : typedDuration(lostAfter, "--lost-after"),
@@ -200,7 +226,10 @@ function optionsOf(given: Given): Omit<WorkerOptions, "servers"> {
 }
 
 function listed(text = ""): string[] {
-  return text.split(",").map((each) => each.trim()).filter((each) => each !== "");
+  return text
+    .split(",")
+    .map((each) => each.trim())
+    .filter((each) => each !== "");
 }
 
 function counted(text: string | undefined, what: string): number | undefined {

@@ -5,8 +5,7 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client } from "../../client/index.ts";
 import type { Context } from "../context.ts";
-import { listIn, recordIn } from "../import/unknown-values.ts";
-import type { Fields } from "../import/unknown-values.ts";
+import { listIn, recordIn, type Fields } from "../import/unknown-values.ts";
 import { formerIdOf, hashIn } from "../import/derive-ids.ts";
 
 /** Replaces former ids in the command's `<job>` arguments and options, before its action runs. */

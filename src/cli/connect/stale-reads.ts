@@ -6,10 +6,10 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { StaleAnswer, StaleReads } from "../../client/index.ts";
 import { roughDuration } from "../durations.ts";
-import { plain } from "../output.ts";
-import type { Io } from "../output.ts";
+import { plain, type Io } from "../output.ts";
 
 const STATUS = "cluster status";
+// oxfmt-ignore
 const readingCommands: ReadonlySet<string> = new Set([
   STATUS, "job ls", "job get", "job history", "job graph", "job why", "job logs", "job export", "execution ls", "execution get",
   "execution logs", "dead-letter ls", "dead-letter show", "alert ls", "queue ls", "queue get", "operation ls", "operation get",

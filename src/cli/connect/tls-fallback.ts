@@ -2,8 +2,7 @@
 // none, as older versions asked all of them. A wrong certificate is no such case: it is told, and nothing is sent.
 // Also owns the advice for a server that was asked with the wrong scheme, port or certificate authority.
 
-import { TransportError } from "../../client/transport.ts";
-import type { Transport } from "../../client/transport.ts";
+import { TransportError, type Transport } from "../../client/transport.ts";
 
 /** Node's words for an answer that is no TLS. */
 const NO_TLS = /wrong version number|packet length too long|EPROTO|http request/i;

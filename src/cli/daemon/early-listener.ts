@@ -1,12 +1,10 @@
 // Owns: that a node answers before most of the program is loaded. Only where the API will listen is needed for it.
 // (E1) The command line is read here as far as settings go. What is wrong with it, start.ts says: then there is no door yet.
 
-import { openDoor } from "../../api/http/startup-server.ts";
-import type { Door } from "../../api/http/startup-server.ts";
+import { openDoor, type Door } from "../../api/http/startup-server.ts";
 import { isLoopback } from "../../base/address.ts";
 import type { PawlError } from "../../base/errors.ts";
-import { loadConfig } from "../../config/config.ts";
-import type { Config } from "../../config/config.ts";
+import { loadConfig, type Config } from "../../config/config.ts";
 import type { System } from "../../system.ts";
 
 /** One to take the connection, one to read from it. */

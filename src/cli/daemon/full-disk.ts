@@ -4,8 +4,7 @@
 
 import type { Door } from "../../api/http/startup-server.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
-import { shortageOf, unlimitedSpace } from "../../base/freespace.ts";
-import type { FreeSpace } from "../../base/freespace.ts";
+import { shortageOf, unlimitedSpace, type FreeSpace } from "../../base/freespace.ts";
 import { diskReserve, limits } from "../../limits.ts";
 import type { RunningNode } from "../../node.ts";
 import type { System } from "../../system.ts";
@@ -98,7 +97,10 @@ class Lives {
   private async discard(failed: Life, full: PawlError): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       const timer = this.parts.system.after(limits.stopMaxMs, () => reject(full));
-      failed.discard().finally(() => timer.cancel()).then(resolve, reject);
+      failed
+        .discard()
+        .finally(() => timer.cancel())
+        .then(resolve, reject);
     });
     this.current = undefined;
   }

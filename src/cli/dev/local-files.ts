@@ -12,7 +12,10 @@ import { devBehind } from "./attached.ts";
 
 /** `words` is the command as it was typed after `--`. `note` is for the user, once the job was accepted. */
 export function withLocalFiles(
-  job: NewJob, words: readonly string[], options: GlobalOptions, { io: { env } }: Context,
+  job: NewJob,
+  words: readonly string[],
+  options: GlobalOptions,
+  { io: { env } }: Context,
 ): { readonly job: NewJob; readonly note?: string } {
   const payload = recordOf(job.payload);
   const file = job.job_type === "shell" && !("cwd" in payload) ? words.find(isLocalFile) : undefined;

@@ -2,8 +2,7 @@
 // (P1) Nodes take a moment to bind their ports. So that two `pawl dev` never pick the same range meanwhile, each holds the last port of
 //      its range for as long as it runs.
 
-import { createServer } from "node:net";
-import type { AddressInfo, Server } from "node:net";
+import { createServer, type AddressInfo, type Server } from "node:net";
 import { PawlError, messageOf } from "../../base/errors.ts";
 
 export type Ports = { readonly api: number; readonly peer: number };

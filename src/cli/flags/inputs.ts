@@ -9,11 +9,13 @@ export function declaredInputs(texts: readonly string[]): InputValues {
 }
 
 export function setInputs(texts: readonly string[]): InputValues {
-  return Object.fromEntries(texts.map((text) => {
-    const pair = split(text);
-    if (pair === undefined) throw new PawlError("invalid", `--set: expected name=value, got ${JSON.stringify(text)}`);
-    return pair;
-  }));
+  return Object.fromEntries(
+    texts.map((text) => {
+      const pair = split(text);
+      if (pair === undefined) throw new PawlError("invalid", `--set: expected name=value, got ${JSON.stringify(text)}`);
+      return pair;
+    }),
+  );
 }
 
 function split(text: string): readonly [string, string] | undefined {

@@ -3,16 +3,16 @@
 import { Option } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { FieldKind } from "../../definition/row.ts";
-import { leavesOf, typedFields } from "../../definition/table.ts";
-import type { Field, FieldValues } from "../../definition/table.ts";
+import { leavesOf, typedFields, type Field, type FieldValues } from "../../definition/table.ts";
 import { isoOfTyped } from "../durations.ts";
-import { defined, pairs } from "./payload.ts";
-import type { JobBody } from "./payload.ts";
+import { defined, pairs, type JobBody } from "./payload.ts";
 import { declaredInputs } from "./inputs.ts";
 
 const MIB_PER_GIB = 1_024;
 const hints: Readonly<Partial<Record<FieldKind, string>>> = {
-  tags: ", comma-separated", labels: "; can be repeated", mebibytes: "; 2g works too",
+  tags: ", comma-separated",
+  labels: "; can be repeated",
+  mebibytes: "; 2g works too",
   inputs: "; can be repeated",
 };
 
@@ -50,7 +50,11 @@ function typedValue(flags: FieldValues, { kind, parts, flag, sets }: Field): unk
   if (typed === undefined) return undefined;
   if (kind === "labels") return pairs(typed as string[], "=", name);
   if (kind === "inputs") return declaredInputs(typed as string[]);
-  if (kind === "tags") return (typed as string[]).flatMap((text) => text.split(",")).map((tag) => tag.trim()).filter((tag) => tag !== "");
+  if (kind === "tags")
+    return (typed as string[])
+      .flatMap((text) => text.split(","))
+      .map((tag) => tag.trim())
+      .filter((tag) => tag !== "");
   if (typeof typed !== "string") return sets ?? typed;
   if (kind === "duration") return isoOfTyped(typed, name);
   if (kind === "integer") return numberOf(typed, name);

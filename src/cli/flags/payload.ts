@@ -33,11 +33,15 @@ export type Work = {
 export async function workOf(flags: WorkFlags, argv: readonly string[], read: ReadText): Promise<Work> {
   const { type, payload, url, method, header, body, stdin, image } = flags;
   const call = defined({
-    url, method: method?.toUpperCase(), headers: header && pairs(header, ":", "--header"),
+    url,
+    method: method?.toUpperCase(),
+    headers: header && pairs(header, ":", "--header"),
     body: body === undefined ? undefined : await textOrFile(body, read),
   });
   const command = defined({
-    image, argv: argv.length > 0 ? argv : undefined, stdin: stdin === undefined ? undefined : await textOrFile(stdin, read),
+    image,
+    argv: argv.length > 0 ? argv : undefined,
+    stdin: stdin === undefined ? undefined : await textOrFile(stdin, read),
   });
   const [isCall, isCommand] = [call, command].map((parts) => Object.keys(parts).length > 0);
   if ([payload !== undefined, isCall, isCommand].filter(Boolean).length > 1) {
@@ -98,11 +102,13 @@ function headersOver(named: JobBody, present: JobBody): JobBody {
 
 /** {"a": "b"} of ["a=b"]. */
 export function pairs(texts: readonly string[], separator: string, what: string): Record<string, string> {
-  return Object.fromEntries(texts.map((text) => {
-    const at = text.indexOf(separator);
-    if (at < 1) throw new PawlError("invalid", `${what}: expected name${separator}value, got ${JSON.stringify(text)}`);
-    return [text.slice(0, at).trim(), text.slice(at + 1).trim()];
-  }));
+  return Object.fromEntries(
+    texts.map((text) => {
+      const at = text.indexOf(separator);
+      if (at < 1) throw new PawlError("invalid", `${what}: expected name${separator}value, got ${JSON.stringify(text)}`);
+      return [text.slice(0, at).trim(), text.slice(at + 1).trim()];
+    }),
+  );
 }
 
 /** The fields of an object; none of anything else. */

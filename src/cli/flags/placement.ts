@@ -5,8 +5,7 @@ import type { JobCopies } from "../../client/copies.ts";
 import type { Job } from "../../client/index.ts";
 import { isName, nameExpected } from "../../config/keys.ts";
 import { nodeTag } from "../../definition/copies.ts";
-import { recordOf } from "./payload.ts";
-import type { JobBody } from "./payload.ts";
+import { recordOf, type JobBody } from "./payload.ts";
 import { plain } from "../output.ts";
 
 /** Adds the nodes that were typed to the fields that other flags made. Several nodes mean any of them. */

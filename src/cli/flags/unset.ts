@@ -1,8 +1,7 @@
 // Owns: --unset: a field of a job, named by its path, goes back to what it is in a new job.
 
 import { PawlError } from "../../base/errors.ts";
-import { recordOf } from "./payload.ts";
-import type { JobBody } from "./payload.ts";
+import { recordOf, type JobBody } from "./payload.ts";
 
 /** The body with that field taken back. Labels and payload are sent whole, without it; elsewhere null says so to the server. */
 export function takenBack(body: JobBody, present: JobBody, path: string): JobBody {

@@ -2,8 +2,7 @@
 // Only the message changes. The code, the field and the outcome stay, and so does whatever the message quotes.
 
 import type { Command } from "commander";
-import { PawlError } from "../../base/errors.ts";
-import type { ErrorCode } from "../../base/errors.ts";
+import { PawlError, type ErrorCode } from "../../base/errors.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
 import { typeable } from "../parser/positionals.ts";
 
@@ -30,6 +29,7 @@ export function nothingToRedrive(id: string): string {
   return `${id} has nothing to redrive: its last run didn't fail, or it was already handled`;
 }
 
+// oxfmt-ignore
 /** Fields whose flag isn't simply their last name with dashes. */
 const flagsByField: ReadonlyMap<string, readonly string[]> = new Map([
   ...leavesOf(allFields).map(({ path, flag }) => [path, flag?.split(" ", 1) ?? []] as const),

@@ -5,10 +5,8 @@
 // (G2) A job that several lines lead to is shown whole at the first, and named at the others.
 
 import type { JobGraph } from "../../client/index.ts";
-import { plain, statusText } from "../output.ts";
-import type { Paint } from "../output.ts";
-import { runText } from "../views.ts";
-import type { TableView } from "../views.ts";
+import { plain, statusText, type Paint } from "../output.ts";
+import { runText, type TableView } from "../views.ts";
 
 type Node = JobGraph["nodes"][number];
 type Edge = JobGraph["edges"][number];
@@ -53,7 +51,10 @@ class GraphRows {
 
   private nearest(jobId: string, most: number): ReadonlySet<string> {
     const chosen = new Set([jobId]);
-    const around: (readonly [string, Side])[] = [[jobId, "from"], [jobId, "to"]];
+    const around: (readonly [string, Side])[] = [
+      [jobId, "from"],
+      [jobId, "to"],
+    ];
     for (const [id, side] of around) {
       for (const edge of this.edges[side].get(id) ?? []) {
         if (chosen.has(edge[side]) || chosen.size >= most) continue;

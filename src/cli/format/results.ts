@@ -23,7 +23,9 @@ const doneFields: ReadonlySet<string> = new Set(["status", "job_id", "execution_
 /** What a change did: "submitted report-1". */
 export function showDone(value: object, options: GlobalOptions, { out, io }: Context): void {
   if (options.json) return out.json(value);
-  const words = Object.entries(value).filter(([name]) => doneFields.has(name)).map(([, text]) => plain(text));
+  const words = Object.entries(value)
+    .filter(([name]) => doneFields.has(name))
+    .map(([, text]) => plain(text));
   out.line(words.join(" ").replace(/^put_aside /, "set aside "));
   if ("managed_by" in value) io.stderr.write(`note: ${plain(managedNote(value))}\n`);
 }

@@ -16,10 +16,20 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 function partsOf(atMs: number, timeZone: string | undefined, locale: string): Partial<Record<Intl.DateTimeFormatPartTypes, string>> {
   const key = `${locale} ${timeZone}`;
-  const format = formats.get(key) ?? new Intl.DateTimeFormat(locale, {
-    timeZone, timeZoneName: "short", weekday: "short", year: "numeric", month: "2-digit", day: "2-digit",
-    hourCycle: "h23", hour: "2-digit", minute: "2-digit", second: "2-digit",
-  });
+  const format =
+    formats.get(key) ??
+    new Intl.DateTimeFormat(locale, {
+      timeZone,
+      timeZoneName: "short",
+      weekday: "short",
+      year: "numeric",
+      month: "2-digit",
+      day: "2-digit",
+      hourCycle: "h23",
+      hour: "2-digit",
+      minute: "2-digit",
+      second: "2-digit",
+    });
   formats.set(key, format);
   return Object.fromEntries(format.formatToParts(atMs).map(({ type, value }) => [type, value]));
 }

@@ -10,10 +10,8 @@ import { newJob } from "../../api/schemas.ts";
 import { bodyCheck } from "../../api/validation.ts";
 import { definitionOf } from "../../client/definition.ts";
 import type { Job, NewJob } from "../../client/index.ts";
-import { allFields, groupNames } from "../../definition/table.ts";
-import type { FieldValues } from "../../definition/table.ts";
-import { everything } from "../../jobs/access.ts";
-import type { Rights } from "../../jobs/access.ts";
+import { allFields, groupNames, type FieldValues } from "../../definition/table.ts";
+import { everything, type Rights } from "../../jobs/access.ts";
 import { isRecord } from "./unknown-values.ts";
 
 /** One of these replaces the other. */

@@ -39,7 +39,10 @@ export function cronListOf(values: readonly number[], nameOf: (value: number) =>
     if (run?.at(-1) === value - 1) run.push(value);
     else runs.push([value]);
   }
-  return runs.map((run) => run.map(nameOf)).map((run) => (run.length > 2 ? `${run[0]}-${run.at(-1)}` : run.join(","))).join(",");
+  return runs
+    .map((run) => run.map(nameOf))
+    .map((run) => (run.length > 2 ? `${run[0]}-${run.at(-1)}` : run.join(",")))
+    .join(",");
 }
 
 /** Whether the zone skips or repeats local times in one of these hours. */

@@ -5,6 +5,7 @@ import { hash } from "node:crypto";
 
 const NAME_CHARS = 40;
 const HASH_CHARS = 6;
+// oxfmt-ignore
 /** Words that say how something runs, not what. */
 const wrappers: ReadonlySet<string> = new Set([
   "sudo", "nice", "ionice", "flock", "timeout", "env", "exec", "test", "command", "sleep", "chronic", "bash", "sh", "zsh",

@@ -16,7 +16,10 @@ export type Settled = "unchanged" | "updated" | "kept";
 
 /** What is not settled is an error still. */
 export async function settle(
-  lines: readonly RefusedLine[], onExisting: OnExisting, client: Client, nowMs: number,
+  lines: readonly RefusedLine[],
+  onExisting: OnExisting,
+  client: Client,
+  nowMs: number,
 ): Promise<(Settled | RefusedLine)[]> {
   if (onExisting === "keep") return lines.map(() => "kept");
   return lookAtEach(lines, client, nowMs, (line, job, existing) => settleOne(line, job, existing, onExisting === "update", client));
@@ -30,7 +33,10 @@ type Look<Line, Result> = (line: Line, job: NewJob | PawlError, existing: Job | 
 
 /** Looks at all lines, many at once; the results are in their order. Without a client nothing exists. */
 export async function lookAtEach<Line extends { readonly text: string }, Result>(
-  lines: readonly Line[], client: Client | undefined, nowMs: number, look: Look<Line, Result>,
+  lines: readonly Line[],
+  client: Client | undefined,
+  nowMs: number,
+  look: Look<Line, Result>,
 ): Promise<Result[]> {
   const results: Result[] = [];
   const repeated: ReadLine<Line>[] = [];
@@ -53,7 +59,9 @@ export async function lookAtEach<Line extends { readonly text: string }, Result>
 
 /** So many as one request asks for. What names a job that an earlier line has goes to `repeated`. */
 function* groupsOf<Line extends { readonly text: string }>(
-  lines: readonly Line[], nowMs: number, repeated: ReadLine<Line>[],
+  lines: readonly Line[],
+  nowMs: number,
+  repeated: ReadLine<Line>[],
 ): Generator<readonly ReadLine<Line>[], void, undefined> {
   const seen = new Set<string>();
   let group: ReadLine<Line>[] = [];
@@ -84,7 +92,11 @@ function jobOf(text: string, nowMs: number, rights?: Rights): NewJob | PawlError
 }
 
 async function settleOne(
-  line: RefusedLine, wanted: NewJob | PawlError, existing: Job | undefined, isUpdate: boolean, client: Client,
+  line: RefusedLine,
+  wanted: NewJob | PawlError,
+  existing: Job | undefined,
+  isUpdate: boolean,
+  client: Client,
 ): Promise<Settled | RefusedLine> {
   try {
     if (wanted instanceof PawlError) throw wanted;

@@ -6,8 +6,7 @@ import type { Client, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { typeable } from "../parser/positionals.ts";
 import { withEachLine } from "./line-stream.ts";
-import { textIn } from "./unknown-values.ts";
-import type { Fields } from "./unknown-values.ts";
+import { textIn, type Fields } from "./unknown-values.ts";
 import { jobInLine, tagsOf } from "./placement.ts";
 import type { Source } from "./source.ts";
 

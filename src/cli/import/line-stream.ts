@@ -7,7 +7,8 @@ const NEWLINE = 0x0a;
 
 /** A line that is too long for a job may pass without being looked at. */
 export async function* withEachLine(
-  pieces: AsyncIterable<Uint8Array>, change: (line: string) => string,
+  pieces: AsyncIterable<Uint8Array>,
+  change: (line: string) => string,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const changed = (bytes: Uint8Array): string => lenientText(bytes).split("\n").map(change).join("\n");
   let rest: Uint8Array = new Uint8Array(0);

@@ -4,8 +4,7 @@
 import { PawlError } from "../../base/errors.ts";
 import type { Client } from "../../client/index.ts";
 import type { Brought, BroughtJob, RefusedEntry } from "./imported-jobs.ts";
-import { nodeIn, tagsOf } from "./placement.ts";
-import type { ImportPlace } from "./placement.ts";
+import { nodeIn, tagsOf, type ImportPlace } from "./placement.ts";
 
 /**
  * A line keeps the id that an earlier release gave it. Two machines often have the same line, and so the same id: the second one is
@@ -17,7 +16,9 @@ export async function matchedWithCluster(brought: Brought, client: Client): Prom
   const jobs: BroughtJob[] = [];
   const refused: RefusedEntry[] = [...brought.refused];
   for (const each of brought.jobs) {
-    const found = idsOf(each).map((id) => existing?.get(id)).find((job) => job !== undefined);
+    const found = idsOf(each)
+      .map((id) => existing?.get(id))
+      .find((job) => job !== undefined);
     const [here, there] = [nodeIn(tagsOf(each.job)), nodeIn(tagsOf(found ?? {}))];
     const isElsewhere = here !== undefined && there !== undefined && here !== there;
     if (found === undefined) jobs.push(each);
@@ -40,11 +41,13 @@ export async function placeNotes(place: ImportPlace | undefined, jobs: readonly 
   const nodes = places.length === 0 ? undefined : await ifPermitted(client.nodes.list());
   const fits = (tags: readonly string[]): boolean =>
     nodes?.some((node) => tags.every((tag) => node.tags.includes(tag) || nodeIn([tag]) === node.node_id)) ?? true;
-  return [...new Map(places.map((tags) => [tags.join(), tags])).values()].filter((tags) => !fits(tags)).map((tags) => {
-    const what = tags.length === 1 && nodeIn(tags) !== undefined ? `is named ${nodeIn(tags)}` : `is tagged ${tags.join(" and ")}`;
-    const which = tags.join() === place?.tags.join() ? "these jobs" : "jobs that need it";
-    return `no node ${what}, so ${which} won't run until one joins; \`pawl node ls\` lists nodes and their tags`;
-  });
+  return [...new Map(places.map((tags) => [tags.join(), tags])).values()]
+    .filter((tags) => !fits(tags))
+    .map((tags) => {
+      const what = tags.length === 1 && nodeIn(tags) !== undefined ? `is named ${nodeIn(tags)}` : `is tagged ${tags.join(" and ")}`;
+      const which = tags.join() === place?.tags.join() ? "these jobs" : "jobs that need it";
+      return `no node ${what}, so ${which} won't run until one joins; \`pawl node ls\` lists nodes and their tags`;
+    });
 }
 
 /** Someone who may only submit jobs can still import. */

@@ -3,8 +3,7 @@
 import { parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { ReadingFlags } from "../flags/import-options.ts";
-import { isRecord, listIn, recordIn } from "./unknown-values.ts";
-import type { Fields } from "./unknown-values.ts";
+import { isRecord, listIn, recordIn, type Fields } from "./unknown-values.ts";
 
 export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
 

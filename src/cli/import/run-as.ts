@@ -1,8 +1,7 @@
 // --run-as: wraps an imported command in sudo, so that it runs as the user that the old scheduler ran it as.
 
 import { typeable } from "../parser/positionals.ts";
-import { recordIn, textIn } from "./unknown-values.ts";
-import type { Fields } from "./unknown-values.ts";
+import { recordIn, textIn, type Fields } from "./unknown-values.ts";
 
 /** Ends the notes that are left out once the flag is given. */
 export const RUN_AS_ADVICE = "commands run as the node's user, unless you add --run-as root";

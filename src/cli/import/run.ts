@@ -8,28 +8,26 @@ import type { Client, ImportOptions, ImportProgress, RefusedLine } from "../../c
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
-import { bar, progress } from "../progress.ts";
-import type { Words } from "../progress.ts";
-import { readingWords } from "../flags/import-options.ts";
-import type { ReadingFlags } from "../flags/import-options.ts";
+import { bar, progress, type Words } from "../progress.ts";
+import { readingWords, type ReadingFlags } from "../flags/import-options.ts";
 import { typeable } from "../parser/positionals.ts";
 import { JobsOfFile } from "./extra-jobs.ts";
 import { RefusedFile } from "./imported-jobs.ts";
 import type { OnExisting, Settled } from "./existing.ts";
 import { matchedWithCluster, placeNotes } from "./match-ids.ts";
 import { readOptionsOf, zoneNotes } from "./options.ts";
-import { sourceOf } from "./source.ts";
-import type { Source } from "./source.ts";
+import { sourceOf, type Source } from "./source.ts";
 import { ImportTally } from "./report.ts";
 
-export type ImportFlags = GlobalOptions & ReadingFlags & {
-  readonly key?: string;
-  readonly from?: string;
-  readonly parallel?: string;
-  readonly dryRun?: boolean;
-  readonly update?: boolean;
-  readonly keep?: boolean;
-};
+export type ImportFlags = GlobalOptions &
+  ReadingFlags & {
+    readonly key?: string;
+    readonly from?: string;
+    readonly parallel?: string;
+    readonly dryRun?: boolean;
+    readonly update?: boolean;
+    readonly keep?: boolean;
+  };
 
 type Sending = { readonly file: string; readonly source: Source; readonly from: number; readonly parallel: number };
 
@@ -86,7 +84,11 @@ function connected(flags: ImportFlags, context: Context): { readonly client: Cli
 }
 
 async function send(
-  { file, source, from, parallel }: Sending, tally: ImportTally, client: Client, flags: ImportFlags, context: Context,
+  { file, source, from, parallel }: Sending,
+  tally: ImportTally,
+  client: Client,
+  flags: ImportFlags,
+  context: Context,
 ): Promise<void> {
   const stop = new AbortController();
   context.onSignal(["SIGINT", "SIGTERM"], () => stop.abort());
@@ -113,19 +115,29 @@ function numberOf(text: string, flag: string, min: number, max: number): number 
 
 function stepsOf(source: Source, { jobs }: Client, options: ImportOptions): AsyncGenerator<ImportProgress, void> {
   if ("listed" in source) return jobs.importLines(source.listed.text, options);
-  return jobs.import(source.brought.jobs.map(({ job }) => job), options);
+  return jobs.import(
+    source.brought.jobs.map(({ job }) => job),
+    options,
+  );
 }
 
 /** Jobs that exist are looked at before a step counts as done. */
 async function take(step: ImportProgress, tally: ImportTally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
   const existing = step.errors.filter(({ code }) => code === "exists");
   const settled = existing.length === 0 ? [] : await settleAll(existing, flags, client, io.system.wallMs());
-  tally.add(step, step.errors.filter(({ code }) => code !== "exists"), settled);
+  tally.add(
+    step,
+    step.errors.filter(({ code }) => code !== "exists"),
+    settled,
+  );
 }
 
 /** Comparing needs the checks of the API, which take a while to load. */
 async function settleAll(
-  lines: readonly RefusedLine[], { update, keep }: ImportFlags, client: Client, nowMs: number,
+  lines: readonly RefusedLine[],
+  { update, keep }: ImportFlags,
+  client: Client,
+  nowMs: number,
 ): Promise<(Settled | RefusedLine)[]> {
   const onExisting: OnExisting = update ? "update" : keep ? "keep" : "refuse";
   const { settle } = await import("./existing.ts");

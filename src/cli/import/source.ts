@@ -11,14 +11,11 @@ import type { NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { isAnacrontab, readAnacrontab } from "./crontab/anacrontab.ts";
-import { RefusedFile } from "./imported-jobs.ts";
-import type { Brought } from "./imported-jobs.ts";
-import { isCrontab, readCrontab } from "./crontab/crontab.ts";
-import type { CrontabOptions } from "./crontab/crontab.ts";
+import { RefusedFile, type Brought } from "./imported-jobs.ts";
+import { isCrontab, readCrontab, type CrontabOptions } from "./crontab/crontab.ts";
 import { userColumnAt } from "./crontab/user-column.ts";
 import { withEachLine } from "./line-stream.ts";
-import { isRecord, listIn, recordIn } from "./unknown-values.ts";
-import type { Fields } from "./unknown-values.ts";
+import { isRecord, listIn, recordIn, type Fields } from "./unknown-values.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
 import { JsonValues, isOnePerLine } from "./documents/json-values.ts";
 import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./placement.ts";
@@ -87,7 +84,10 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
 /** Dkron's reader has wrapped its commands already. */
 function takesRunAs(source: Source): boolean {
   if ("listed" in source) return false;
-  const { isCrontab: isOfMachine, brought: { jobs } } = source;
+  const {
+    isCrontab: isOfMachine,
+    brought: { jobs },
+  } = source;
   return isOfMachine || jobs.length === 0 || jobs.some(({ job }) => runAsText(listIn(recordIn(job, "payload"), "argv")) !== undefined);
 }
 
@@ -200,9 +200,7 @@ export async function wholeText(file: string, io: Context["io"], mend = (bytes: 
   return textOfFile(mend(await collected(file === "-" ? io.input() : piecesOf(file), name, "")), name);
 }
 
-async function collected(
-  pieces: Pieces, name: string, otherwise = "; only a JSON list of jobs can be that large",
-): Promise<Uint8Array> {
+async function collected(pieces: Pieces, name: string, otherwise = "; only a JSON list of jobs can be that large"): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   let length = 0;
   for await (const piece of pieces) {

@@ -7,11 +7,9 @@ import { dirname, join } from "node:path";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
 import { writeDurably } from "../../config/durable.ts";
-import { makeCertificates } from "../../net/certificates.ts";
-import type { Certificate, CertificateMember } from "../../net/certificates.ts";
+import { makeCertificates, type Certificate, type CertificateMember } from "../../net/certificates.ts";
 import { madeBefore } from "../../net/certificatefolder.ts";
-import { INSTALLED_FILES, SERVERS_FILE, serversOf, settingsFiles } from "./cluster-plan.ts";
-import type { ClusterPlan, MachineAddress } from "./cluster-plan.ts";
+import { INSTALLED_FILES, SERVERS_FILE, serversOf, settingsFiles, type ClusterPlan, type MachineAddress } from "./cluster-plan.ts";
 import type { Program } from "./service.ts";
 
 export type Writing = { readonly program: Program; readonly days: number; readonly nowMs: number; readonly renew: boolean };
@@ -51,7 +49,10 @@ export async function createFolder(folder: string, plan: ClusterPlan, writing: W
 
 /** Writes what is missing, what differs between the two plans, and with `renew` all certificates. Returns the machines to reinstall. */
 export async function updateFolder(
-  folder: string, before: ClusterPlan, plan: ClusterPlan, writing: Writing,
+  folder: string,
+  before: ClusterPlan,
+  plan: ClusterPlan,
+  writing: Writing,
 ): Promise<readonly MachineAddress[]> {
   refuseLostEdits(folder, before, plan);
   const isCertified = ({ id, host }: MachineAddress): boolean =>
@@ -66,7 +67,9 @@ export async function updateFolder(
     ({ nodes } = await makeCertificates(plan.name, [...lacking, ...added], { ...writing, authority }));
   }
   const contentsOf = ({ id }: MachineAddress): string =>
-    INSTALLED_FILES.map((name) => join(folder, id, name)).map((file) => existsSync(file) && readFileSync(file, "utf8")).join();
+    INSTALLED_FILES.map((name) => join(folder, id, name))
+      .map((file) => existsSync(file) && readFileSync(file, "utf8"))
+      .join();
   return writingTo(folder, () => {
     const old = plan.machines.map(contentsOf);
     writeMachines(folder, before, plan, nodes, writing.program);
@@ -91,7 +94,11 @@ function filesBefore(before: ClusterPlan, { id }: MachineAddress): ReadonlyMap<s
 }
 
 function writeMachines(
-  folder: string, before: ClusterPlan, plan: ClusterPlan, nodes: Readonly<Record<string, Certificate>>, { isPacked, argv }: Program,
+  folder: string,
+  before: ClusterPlan,
+  plan: ClusterPlan,
+  nodes: Readonly<Record<string, Certificate>>,
+  { isPacked, argv }: Program,
 ): void {
   const shared = (name: string): string => readFileSync(join(folder, name), "utf8");
   for (const [id, { cert, key }] of Object.entries(nodes)) {

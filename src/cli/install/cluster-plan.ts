@@ -102,7 +102,10 @@ export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): Reado
   const url = plan.emailUrl === undefined ? "" : `PAWL_EMAIL_URL='${new URL(plan.emailUrl).href.replaceAll("'", "%27")}'\n`;
   const secrets = furtherSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);
   const environment = `# Settings that contain passwords. Only root can read this file.\n${url}${secrets.join("")}`;
-  return new Map([["pawl.toml", tomlOf(plan, machine)], ["environment", environment]]);
+  return new Map([
+    ["pawl.toml", tomlOf(plan, machine)],
+    ["environment", environment],
+  ]);
 }
 
 function furtherSettings(plan: ClusterPlan, own: PlannedMachine, areSecret: boolean): readonly (readonly [string, SettingValue])[] {

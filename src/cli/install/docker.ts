@@ -1,7 +1,6 @@
 // Owns: the Dockerfile of an image that holds the single executable and what it loads, and nothing else. docs/install/Dockerfile shows it.
 
-import { places } from "./service.ts";
-import type { Form } from "./service.ts";
+import { places, type Form } from "./service.ts";
 
 export function dockerForm(): Form {
   return {

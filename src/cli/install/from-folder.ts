@@ -9,20 +9,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
-import { apiUrlsOf, loadConfig, shellUserOf } from "../../config/config.ts";
-import type { Config } from "../../config/config.ts";
+import { apiUrlsOf, loadConfig, shellUserOf, type Config } from "../../config/config.ts";
 import { checkIdentity } from "../../config/identity.ts";
 import { checkCertificates, hangsOn } from "../../net/certificatecheck.ts";
-import { loadTls } from "../../net/certificates.ts";
-import type { TlsMaterial } from "../../net/certificates.ts";
+import { loadTls, type TlsMaterial } from "../../net/certificates.ts";
 import { INSTALLED_FILES, SERVERS_FILE } from "./cluster-plan.ts";
-import { places, variablesIn } from "./service.ts";
-import type { Form } from "./service.ts";
+import { places, variablesIn, type Form } from "./service.ts";
 import type { Machine } from "./machine.ts";
-import { managers } from "./service-managers.ts";
-import type { ManagerKind } from "./service-managers.ts";
-import { commandStep, formOf, programSteps, refuseWorker, userSteps } from "./plan.ts";
-import type { InstallStep } from "./plan.ts";
+import { managers, type ManagerKind } from "./service-managers.ts";
+import { commandStep, formOf, programSteps, refuseWorker, userSteps, type InstallStep } from "./plan.ts";
 
 /** A machine's folder, read and checked. */
 export type MachineFolder = {
@@ -67,7 +62,11 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   const tokenFile = join(path, "admin.token");
   const sources = { file: join(path, "pawl.toml"), flags: {}, env: variablesIn(readFileSync(join(path, "environment"), "utf8")) };
   const serversFile = join(path, SERVERS_FILE);
-  const servers = existsSync(serversFile) ? readFileSync(serversFile, "utf8").split("\n").filter((line) => URL.canParse(line)) : [];
+  const servers = existsSync(serversFile)
+    ? readFileSync(serversFile, "utf8")
+        .split("\n")
+        .filter((line) => URL.canParse(line))
+    : [];
   // The settings are checked as a node would, before there is a data directory or a user for jobs.
   const dataDir = mkdtempSync(join(tmpdir(), "pawl-install-"));
   try {
@@ -141,9 +140,8 @@ async function refuseStrangers({ path, config: { node, cluster }, tls }: Machine
     throw error instanceof PawlError ? new PawlError("conflict", `${error.message}. ${PURGE}`, { cause: error }) : error;
   }
   const trusted = machine.read(`${TLS}/ca.pem`);
-  const isStranger = trusted === undefined
-    ? isNew && machine.has(`${places.data}/identity.json`)
-    : !hangsOn(trusted, new X509Certificate(tls.cert));
+  const isStranger =
+    trusted === undefined ? isNew && machine.has(`${places.data}/identity.json`) : !hangsOn(trusted, new X509Certificate(tls.cert));
   if (isStranger) throw new PawlError("conflict", `this machine belongs to a different cluster than ${path}. ${PURGE}`);
 }
 

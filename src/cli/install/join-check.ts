@@ -4,8 +4,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { textOf } from "../../client/caller.ts";
 import type { Cluster } from "../../client/index.ts";
-import { TransportError, networkTransport } from "../../client/transport.ts";
-import type { Transport } from "../../client/transport.ts";
+import { TransportError, networkTransport, type Transport } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
 import type { Context } from "../context.ts";
@@ -17,7 +16,15 @@ export type Arrival = { readonly state: "up" | "waiting" | "stuck"; readonly mem
 type Known = { readonly node_id: string; readonly kind: string };
 
 export async function arrivalOf(folder: MachineFolder, { io, open }: Pick<Context, "io" | "open">): Promise<Arrival> {
-  const { config: { node, cluster: { members } }, server, tls: { ca }, token } = folder;
+  const {
+    config: {
+      node,
+      cluster: { members },
+    },
+    server,
+    tls: { ca },
+    token,
+  } = folder;
   const transport = networkTransport(ca);
   const client = open({ servers: [server], ca }, token);
   const urls = members.map(({ id, api }) => ({ id, url: id === node.id ? server : `https://${api}` }));
@@ -60,7 +67,13 @@ export function listedServers({ config: { node, cluster } }: MachineFolder): rea
 
 /** The URL of another member that has seen this node at work. Such a node must not vote again with an empty data directory. */
 export async function witnessOf(folder: MachineFolder): Promise<string | undefined> {
-  const { config: { node }, server, servers, tls: { ca }, token } = folder;
+  const {
+    config: { node },
+    server,
+    servers,
+    tls: { ca },
+    token,
+  } = folder;
   const transport = networkTransport(ca);
   const headers = { authorization: `Bearer ${token}` };
   const others = [...new Set([...listedServers(folder), ...servers])].filter((url) => url !== server);
@@ -77,7 +90,10 @@ async function readiness(transport: Transport, server: string): Promise<boolean 
 }
 
 async function answerOf(
-  transport: Transport, server: string, path: string, headers: Readonly<Record<string, string>>,
+  transport: Transport,
+  server: string,
+  path: string,
+  headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly status: number; readonly text: string } | undefined> {
   try {
     const response = await transport.send({ server, method: "GET", path, headers });

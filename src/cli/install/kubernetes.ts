@@ -1,7 +1,6 @@
 // Owns: three nodes on Kubernetes, in one file. docs/install/kubernetes.yaml shows it.
 
-import { places } from "./service.ts";
-import type { Form } from "./service.ts";
+import { places, type Form } from "./service.ts";
 
 const ids = ["pawl-0", "pawl-1", "pawl-2"];
 const members = ids.map((id) => `${id}=${id}.pawl:7600/${id}.pawl:7500`).join(",");
@@ -19,10 +18,14 @@ export function kubernetesForm(): Form {
   };
 }
 
-const certificates = ids.map((id) => `            - { key: ${id}.pem, path: ${id}/node.pem }
+const certificates = ids
+  .map(
+    (id) => `            - { key: ${id}.pem, path: ${id}/node.pem }
             - { key: ${id}-key.pem, path: ${id}/node-key.pem }
             - { key: ca.pem, path: ${id}/ca.pem }
-`).join("");
+`,
+  )
+  .join("");
 
 const manifest = `# A three-node Pawl cluster. First build an image (\`pawl install --for docker\`) and set its name below.
 # Then create the Secret with these commands. Keep certs/: you need its CA to sign future certificates.

@@ -4,8 +4,22 @@
 import { spawnSync } from "node:child_process";
 import { lookup } from "node:dns/promises";
 import {
-  chmodSync, closeSync, existsSync, fchmodSync, fchownSync, fsyncSync, lstatSync, mkdirSync, openSync, readFileSync, readdirSync,
-  realpathSync, renameSync, rmSync, statSync, writeFileSync,
+  chmodSync,
+  closeSync,
+  existsSync,
+  fchmodSync,
+  fchownSync,
+  fsyncSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
 } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
@@ -117,7 +131,12 @@ export class Machine {
   copyProgram(path: string): void {
     const source = this.program.argv[0] as string;
     const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
-    this.replace(path, attempt(source, "read", () => readFileSync(source)), 0o755, self);
+    this.replace(
+      path,
+      attempt(source, "read", () => readFileSync(source)),
+      0o755,
+      self,
+    );
   }
 
   /** Without loopback and link-local addresses. */

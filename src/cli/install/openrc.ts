@@ -1,7 +1,6 @@
 // Owns: the script by which OpenRC runs a node or a worker. docs/install/pawl.initd shows a node's.
 
-import { places } from "./service.ts";
-import type { Form, ServiceSetup } from "./service.ts";
+import { places, type Form, type ServiceSetup } from "./service.ts";
 
 export function openrcForm(program: ServiceSetup): Form {
   return {
@@ -51,10 +50,16 @@ const WORKER_START = `	export RUNTIME_DIRECTORY=${places.runtime}
 	chown -R "$command_user" /var/log/pawl`;
 
 function script(setup: ServiceSetup): string {
-  const { argv: [command, ...more], isPacked, jobsUser, worker } = setup;
-  const [role, writer, args, stopping] = worker === undefined
-    ? ["node", "pawl install", `start --config ${places.settings} --auth-admin-token-file ${places.token}`, "takes up to 30 s"]
-    : ["worker", "pawl worker install", `worker --token-file ${places.workerToken}`, "waits for --grace"];
+  const {
+    argv: [command, ...more],
+    isPacked,
+    jobsUser,
+    worker,
+  } = setup;
+  const [role, writer, args, stopping] =
+    worker === undefined
+      ? ["node", "pawl install", `start --config ${places.settings} --auth-admin-token-file ${places.token}`, "takes up to 30 s"]
+      : ["worker", "pawl worker install", `worker --token-file ${places.workerToken}`, "waits for --grace"];
   const first = more.map((word) => `${word} `).join("");
   return `#!/sbin/openrc-run
 # A Pawl ${role}, written by \`${writer}\`. Override these values in /etc/conf.d/pawl, which updates don't touch.

@@ -3,8 +3,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";
-import { places } from "./service.ts";
-import type { Form, ServiceSetup } from "./service.ts";
+import { places, type Form, type ServiceSetup } from "./service.ts";
 import { kubernetesForm } from "./kubernetes.ts";
 import type { Machine } from "./machine.ts";
 import type { ManagerKind } from "./service-managers.ts";
@@ -16,7 +15,10 @@ export type Kind = (typeof kinds)[number];
 
 export type InstallStep = { readonly what: string; run(): void };
 export type Plan = {
-  readonly form: Form; readonly steps: readonly InstallStep[]; readonly left: readonly string[]; readonly needsRoot: boolean;
+  readonly form: Form;
+  readonly steps: readonly InstallStep[];
+  readonly left: readonly string[];
+  readonly needsRoot: boolean;
 };
 
 const USUAL = places.program;

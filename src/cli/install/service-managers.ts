@@ -42,7 +42,11 @@ export const managers: Readonly<Record<ManagerKind, Manager>> = {
     restart: ["rc-service", "pawl", "restart"],
     stop: ["rc-service", "pawl", "stop"],
     // Adding first lets the removal succeed for a service that was never enabled.
-    disable: [["rc-service", "pawl", "stop"], ["rc-update", "add", "pawl", "default"], ["rc-update", "del", "pawl", "default"]],
+    disable: [
+      ["rc-service", "pawl", "stop"],
+      ["rc-update", "add", "pawl", "default"],
+      ["rc-update", "del", "pawl", "default"],
+    ],
     forget: [],
     log: ["tail", "-n", "20", "/var/log/pawl/pawl.log"],
   },

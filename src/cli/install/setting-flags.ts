@@ -2,18 +2,17 @@
 
 import { isAbsolute } from "node:path";
 import { PawlError } from "../../base/errors.ts";
-import { allKeys, keys } from "../../config/keys.ts";
-import type { KeySpec } from "../../config/keys.ts";
+import { allKeys, keys, type KeySpec } from "../../config/keys.ts";
 import { loginOf } from "../../config/login.ts";
 import { flagOf, shown } from "../../config/place.ts";
 import { settingOf } from "../../config/settings.ts";
 import { typedHidden } from "../auth/password-prompt.ts";
 import type { Io } from "../output.ts";
-import { machineNamed } from "./cluster-plan.ts";
-import type { ClusterPlan, SettingValue, PlannedSettings } from "./cluster-plan.ts";
+import { machineNamed, type ClusterPlan, type SettingValue, type PlannedSettings } from "./cluster-plan.ts";
 
 export type SettingFlags = { readonly set?: readonly string[]; readonly unset?: readonly string[]; readonly only?: string };
 
+// oxfmt-ignore
 /** The flags that set these instead. */
 const OWN_FLAGS: ReadonlyMap<KeySpec, string> = new Map([
   [keys.clusterName, "--name"], [keys.apiListen, "--api-port"], [keys.peerListen, "--peer-port"], [keys.join, "--add"],

@@ -1,7 +1,6 @@
 // Owns: the unit by which systemd runs a node or a worker. docs/install/pawl.service shows a node's.
 
-import { places } from "./service.ts";
-import type { Form, ServiceSetup, WorkerSetup } from "./service.ts";
+import { places, type Form, type ServiceSetup, type WorkerSetup } from "./service.ts";
 
 export function systemdForm(program: ServiceSetup): Form {
   return {

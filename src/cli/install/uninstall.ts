@@ -4,8 +4,7 @@ import { limits } from "../../limits.ts";
 import { places } from "./service.ts";
 import type { Machine } from "./machine.ts";
 import { managers } from "./service-managers.ts";
-import { commandStep, serviceOn } from "./plan.ts";
-import type { InstallStep } from "./plan.ts";
+import { commandStep, serviceOn, type InstallStep } from "./plan.ts";
 
 const OWN = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
 

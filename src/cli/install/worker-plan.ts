@@ -9,16 +9,12 @@ import { keys } from "../../config/keys.ts";
 import { pathFrom } from "../../config/paths.ts";
 import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
-import { usualSocket } from "../../workernode.ts";
-import type { WorkerOptions } from "../../workernode.ts";
+import { usualSocket, type WorkerOptions } from "../../workernode.ts";
 import { places } from "./service.ts";
-import { CERTIFICATE, accountSteps, executableSteps, fileSteps, hashOf, receiptOf, writeStep } from "./from-folder.ts";
-import type { WantedFile } from "./from-folder.ts";
+import { CERTIFICATE, accountSteps, executableSteps, fileSteps, hashOf, receiptOf, writeStep, type WantedFile } from "./from-folder.ts";
 import type { Machine } from "./machine.ts";
-import { managers } from "./service-managers.ts";
-import type { ManagerKind } from "./service-managers.ts";
-import { HIDDEN, commandStep, formOf, serviceOn } from "./plan.ts";
-import type { InstallStep } from "./plan.ts";
+import { managers, type ManagerKind } from "./service-managers.ts";
+import { HIDDEN, commandStep, formOf, serviceOn, type InstallStep } from "./plan.ts";
 
 export type ServiceWorker = WorkerOptions & { readonly name: string; readonly token: string };
 
@@ -57,7 +53,9 @@ export function planWorker(kind: ManagerKind, worker: ServiceWorker, machine: Ma
     all.filter(({ file, text }) => machine.read(file) !== text).map((each) => writeStep(machine, each));
   const left: string[] = [];
   const changes = [
-    ...executableSteps(machine, receipt, left), ...accountSteps(jobsUser, machine, "--shell-user"), ...written(wanted),
+    ...executableSteps(machine, receipt, left),
+    ...accountSteps(jobsUser, machine, "--shell-user"),
+    ...written(wanted),
     ...fileSteps(form, receipt, machine, left),
     ...written([{ file: places.workerReceipt, text: `${JSON.stringify({ [form.file]: hashOf(form.text) })}\n`, mode: 0o600 }]),
   ];
@@ -105,14 +103,24 @@ function optionsText(worker: ServiceWorker, socket: string | undefined, machine:
   const duration = (ms: number | undefined): string | undefined => (ms === undefined ? undefined : `${ms / 1_000}s`);
   const mounts = typeof container === "object" ? container.mounts : undefined;
   const own = {
-    NAME: worker.name, SLOTS: worker.slots, TAGS: worker.tags, CPU: worker.cpu, MEMORY: worker.memoryMb, NAMESPACES: worker.namespaces,
-    SHELL_USER: worker.shellUser, CONTAINER: socket && "true", CONTAINER_SOCKET: socket,
-    CONTAINER_MOUNTS: mounts?.map((path) => pathFrom(".", path)), HTTP_ALLOW_ADDRESSES: worker.httpAllowAddresses,
+    NAME: worker.name,
+    SLOTS: worker.slots,
+    TAGS: worker.tags,
+    CPU: worker.cpu,
+    MEMORY: worker.memoryMb,
+    NAMESPACES: worker.namespaces,
+    SHELL_USER: worker.shellUser,
+    CONTAINER: socket && "true",
+    CONTAINER_SOCKET: socket,
+    CONTAINER_MOUNTS: mounts?.map((path) => pathFrom(".", path)),
+    HTTP_ALLOW_ADDRESSES: worker.httpAllowAddresses,
     PLUGINS: plugins.map(({ type, module }) => `${type}=${lastingModule(module, machine)}`),
-    GRACE: duration(worker.graceMs), LOST_AFTER: duration(worker.lostAfterMs),
+    GRACE: duration(worker.graceMs),
+    LOST_AFTER: duration(worker.lostAfterMs),
   };
   const all = [
-    ["PAWL_SERVER", worker.servers], ["PAWL_CA_FILE", worker.ca && places.authority],
+    ["PAWL_SERVER", worker.servers],
+    ["PAWL_CA_FILE", worker.ca && places.authority],
     ...Object.entries(own).map(([name, value]) => [`PAWL_WORKER_${name}`, value] as const),
   ] as const;
   const lines = all.map(([name, value = ""]) => {

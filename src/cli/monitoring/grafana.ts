@@ -25,91 +25,135 @@ const of = (metric: string): string => `${metric}{job="$job"}`;
 const rate = (metric: string): string => `rate(${of(metric)}[${WINDOW}])`;
 const leaders = (metric: string, legend: string): Series => [fromLeader(of(metric)), legend];
 const p99ByNode = (buckets: string): Series => [percentile(0.99, of(buckets), WINDOW, "instance"), NODE];
-const zeroIsGood = (color: string): readonly Step[] => [[null, "green"], [1, color]];
+const zeroIsGood = (color: string): readonly Step[] => [
+  [null, "green"],
+  [1, color],
+];
 
 const rows: Readonly<Record<string, readonly Panel[]>> = {
   Health: [
     {
-      title: "Leader", description: "Jobs start only while the cluster has a leader.",
-      series: [[`max(${of("pawl_leader")}) or vector(0)`, "leader"]], colors: [[null, "red"], [1, "green"]], words: ["None", "Elected"],
+      title: "Leader",
+      description: "Jobs start only while the cluster has a leader.",
+      series: [[`max(${of("pawl_leader")}) or vector(0)`, "leader"]],
+      colors: [
+        [null, "red"],
+        [1, "green"],
+      ],
+      words: ["None", "Elected"],
     },
     {
-      title: "Members out of sync", description: "Members that the leader can't reach, or that are far behind.",
+      title: "Members out of sync",
+      description: "Members that the leader can't reach, or that are far behind.",
       series: [[`count(max by (member) (${of("pawl_member_up")})) - sum(max by (member) (${of("pawl_member_up")}))`, "members"]],
       colors: zeroIsGood("red"),
     },
     {
-      title: "Paused", description: "No job starts while the cluster is paused.",
-      series: [leaders("pawl_paused", "paused")], colors: zeroIsGood("orange"), words: ["No", "Yes"],
+      title: "Paused",
+      description: "No job starts while the cluster is paused.",
+      series: [leaders("pawl_paused", "paused")],
+      colors: zeroIsGood("orange"),
+      words: ["No", "Yes"],
     },
     {
-      title: "Dead letters", description: "Jobs whose last run failed. `pawl dead-letter ls` lists them.",
-      series: [leaders("pawl_dead_letters", "jobs")], colors: zeroIsGood("orange"),
+      title: "Dead letters",
+      description: "Jobs whose last run failed. `pawl dead-letter ls` lists them.",
+      series: [leaders("pawl_dead_letters", "jobs")],
+      colors: zeroIsGood("orange"),
     },
     {
-      title: "Undelivered alerts", description: "Pawl alerts that can't be delivered. `pawl alert ls` shows why.",
-      series: [leaders("pawl_alerts_failing", "alerts")], colors: zeroIsGood("red"),
+      title: "Undelivered alerts",
+      description: "Pawl alerts that can't be delivered. `pawl alert ls` shows why.",
+      series: [leaders("pawl_alerts_failing", "alerts")],
+      colors: zeroIsGood("red"),
     },
     {
-      title: "Certificates expire in", description: "The first certificate to expire, on any node.", unit: "s", noValue: "No TLS",
+      title: "Certificates expire in",
+      description: "The first certificate to expire, on any node.",
+      unit: "s",
+      noValue: "No TLS",
       series: [[`min(${of("pawl_certificate_expiry_seconds")})`, "left"]],
-      colors: [[null, "red"], [7 * 86_400, "orange"], [30 * 86_400, "green"]],
+      colors: [
+        [null, "red"],
+        [7 * 86_400, "orange"],
+        [30 * 86_400, "green"],
+      ],
     },
   ],
   Runs: [
     {
-      title: "Runs by outcome", description: "Finished runs per second. A failed run has used up its retries.", unit: "ops",
+      title: "Runs by outcome",
+      description: "Finished runs per second. A failed run has used up its retries.",
+      unit: "ops",
       series: [[acrossReplicas(rate("pawl_executions_total"), "status"), "{{status}}"]],
     },
     {
-      title: "Start delay", description: "From the scheduled time to the first attempt, for runs on members. Capped at 60 s.", unit: "s",
+      title: "Start delay",
+      description: "From the scheduled time to the first attempt, for runs on members. Capped at 60 s.",
+      unit: "s",
       series: [50, 95, 99].map((rank) => [percentile(rank / 100, of("pawl_start_lateness_seconds_bucket"), WINDOW), `p${rank}`]),
     },
     {
-      title: "Runs in progress", description: "Runs that haven't finished yet.",
+      title: "Runs in progress",
+      description: "Runs that haven't finished yet.",
       series: ["running", "queued", "retrying"].map((state) => leaders(`pawl_executions_${state}`, state)),
     },
     {
-      title: "Waiting, by reason", description: "Runs that are due, by what they wait for.",
+      title: "Waiting, by reason",
+      description: "Runs that are due, by what they wait for.",
       series: [[`max by (for) (${of("pawl_waiting")})`, "{{for}}"]],
     },
     {
-      title: "Waiting, by queue", description: "Runs that are due and haven't started.",
+      title: "Waiting, by queue",
+      description: "Runs that are due and haven't started.",
       series: [[`max by (queue) (${of("pawl_queue_waiting")})`, "{{queue}}"]],
     },
     {
-      title: "Starts by queue", description: "Runs started per second.", unit: "ops",
+      title: "Starts by queue",
+      description: "Runs started per second.",
+      unit: "ops",
       series: [[acrossReplicas(rate("pawl_queue_starts_total"), "queue"), "{{queue}}"]],
     },
   ],
   Cluster: [
     { title: "Jobs", description: "`pawl cluster status` shows the limit.", series: [leaders("pawl_jobs", "jobs")] },
     {
-      title: "Workers", description: "Workers that aren't members, by state.",
+      title: "Workers",
+      description: "Workers that aren't members, by state.",
       series: [[`max by (state) (${of("pawl_workers")})`, "{{state}}"]],
     },
     { title: "Leadership", description: "The leader is at 1. A gap is a node that is down.", series: [[of("pawl_leader"), NODE]] },
   ],
   Nodes: [
     {
-      title: "CPU", description: "100% is one core. Commands and containers aren't included.", unit: "percentunit",
+      title: "CPU",
+      description: "100% is one core. Commands and containers aren't included.",
+      unit: "percentunit",
       series: [[rate("pawl_process_cpu_seconds_total"), NODE]],
     },
     { title: "Memory", description: "Resident memory.", unit: "bytes", series: [[of("pawl_process_resident_memory_bytes"), NODE]] },
     {
-      title: "Event loop delay, p99", description: "Delay of the cluster thread. It rises when the node is short of CPU.", unit: "s",
+      title: "Event loop delay, p99",
+      description: "Delay of the cluster thread. It rises when the node is short of CPU.",
+      unit: "s",
       series: [p99ByNode("pawl_core_loop_delay_seconds_bucket")],
     },
     {
-      title: "Free disk space", description: "Below 256 MiB, a node refuses new jobs.", unit: "bytes",
+      title: "Free disk space",
+      description: "Below 256 MiB, a node refuses new jobs.",
+      unit: "bytes",
       series: [[of("pawl_disk_free_bytes"), NODE]],
     },
     {
-      title: "Data on disk", description: "Log, state, history and the output of runs.", unit: "bytes",
+      title: "Data on disk",
+      description: "Log, state, history and the output of runs.",
+      unit: "bytes",
       series: [[`sum by (instance) (${of("pawl_stored_bytes")}) + sum by (instance) (${of("pawl_output_bytes")})`, NODE]],
     },
     {
-      title: "Disk write time, p99", description: "Time until a log write is durable. Every run waits for one to start.", unit: "s",
+      title: "Disk write time, p99",
+      description: "Time until a log write is durable. Every run waits for one to start.",
+      unit: "s",
       series: [p99ByNode("pawl_log_write_seconds_bucket")],
     },
   ],
@@ -142,9 +186,14 @@ function panels(): object[] {
     const [w, h] = instant ? [4, 4] : [8, 8];
     for (const [at, panel] of own.entries()) {
       const gridPos = { x: (at * w) % GRID_WIDTH, y: y + h * Math.floor((at * w) / GRID_WIDTH), w, h };
-      const targets = panel.series.map(([expr, legendFormat], index) => (
-        { refId: String.fromCodePoint(65 + index), datasource, expr, legendFormat, instant, range: !instant }
-      ));
+      const targets = panel.series.map(([expr, legendFormat], index) => ({
+        refId: String.fromCodePoint(65 + index),
+        datasource,
+        expr,
+        legendFormat,
+        instant,
+        range: !instant,
+      }));
       all.push({ id: all.length + 1, title: panel.title, description: panel.description, gridPos, datasource, targets, ...looksOf(panel) });
     }
     y += h * Math.ceil((own.length * w) / GRID_WIDTH);
@@ -158,8 +207,17 @@ export function dashboardText(): string {
     { type: "query", name: "job", label: "Cluster", datasource, query: "label_values(pawl_leader, job)", refresh: 2, sort: 1 },
   ];
   const dashboard = {
-    uid: "pawl", title: "Pawl", tags: ["pawl"], description: "Health, runs and nodes of a Pawl cluster.", schemaVersion: 39,
-    editable: true, graphTooltip: 1, refresh: "30s", time: { from: "now-6h", to: "now" }, templating: { list: variables }, panels: panels(),
+    uid: "pawl",
+    title: "Pawl",
+    tags: ["pawl"],
+    description: "Health, runs and nodes of a Pawl cluster.",
+    schemaVersion: 39,
+    editable: true,
+    graphTooltip: 1,
+    refresh: "30s",
+    time: { from: "now-6h", to: "now" },
+    templating: { list: variables },
+    panels: panels(),
   };
   return `${JSON.stringify(dashboard, undefined, 2)}\n`;
 }

@@ -3,7 +3,10 @@
 import { stringify } from "yaml";
 
 export const prometheusFiles = {
-  config: "pawl-prometheus.yml", rules: "pawl-rules.yml", token: "pawl-metrics.token", ca: "pawl-ca.pem",
+  config: "pawl-prometheus.yml",
+  rules: "pawl-rules.yml",
+  token: "pawl-metrics.token",
+  ca: "pawl-ca.pem",
 } as const;
 
 export type ScrapedCluster = {

@@ -48,7 +48,12 @@ export function backfillerOf(client: Client, context: Context): Backfiller {
     let begun: Operation | undefined;
     try {
       begun = await begin(...given);
-      const { done, began_at: beganAt, reason, refusals: [refusal] } = await endOf(begun, client, io, () => undefined);
+      const {
+        done,
+        began_at: beganAt,
+        reason,
+        refusals: [refusal],
+      } = await endOf(begun, client, io, () => undefined);
       const error = reason ?? (refusal && refusalText(refusal));
       return { done, beganAt, ...(error !== undefined && { error }) };
     } catch (error) {

@@ -36,7 +36,7 @@ export function healthOf({ cluster, alerts, hasNoMajority, nowMs }: Observed): C
 /** When no status came back. An outage is critical; a mistake in the check itself says nothing about the cluster. */
 export function healthWithout(error: PawlError): ClusterHealth {
   const isOutage = error.code === "unavailable" || error.code === "no_quorum" || error.code === "timeout";
-  const problem = isOutage ? { class: "critical", code: "no_answer" } as const : { class: "unknown", code: "check_failed" } as const;
+  const problem = isOutage ? ({ class: "critical", code: "no_answer" } as const) : ({ class: "unknown", code: "check_failed" } as const);
   return { class: problem.class, problems: [{ ...problem, text: error.message }] };
 }
 

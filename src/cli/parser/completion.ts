@@ -19,7 +19,10 @@ export function nextWords(root: Command, typed: readonly string[]): Next {
   let command = root;
   let operands = 0;
   let asked: Option | undefined;
-  for (const word of withGroup(typed.slice(0, -1), root.commands.map((each) => each.name())).words) {
+  for (const word of withGroup(
+    typed.slice(0, -1),
+    root.commands.map((each) => each.name()),
+  ).words) {
     if (word === "--") return { words: [], kind: "file" };
     if (asked !== undefined) asked = undefined;
     else if (word.startsWith("-")) asked = valueOf(command, word);
@@ -30,8 +33,20 @@ export function nextWords(root: Command, typed: readonly string[]): Next {
     }
   }
   if (asked !== undefined) return ofValue(asked);
-  if (last.startsWith("-")) return { words: fitting(optionsOf(command).map(({ long }) => long ?? ""), last) };
-  const names = operands === 0 ? command.createHelp().visibleCommands(command).map((each) => each.name()) : [];
+  if (last.startsWith("-"))
+    return {
+      words: fitting(
+        optionsOf(command).map(({ long }) => long ?? ""),
+        last,
+      ),
+    };
+  const names =
+    operands === 0
+      ? command
+          .createHelp()
+          .visibleCommands(command)
+          .map((each) => each.name())
+      : [];
   const all = command.registeredArguments;
   const argument = all[operands] ?? all.find(({ variadic }) => variadic);
   const kind = argument?.name() === "job" ? "job" : argument?.name() === "file" ? "file" : undefined;

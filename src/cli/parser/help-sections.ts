@@ -23,13 +23,13 @@ export const commandSections: Readonly<Record<string, Sections>> = {
     "Access commands:": "login logout whoami password user access token namespace audit",
     "Backup commands:": "backup restore recover resync",
   },
-  "job": { "Common commands:": "add ls get logs history why trigger skip update pause resume rm import" },
+  job: { "Common commands:": "add ls get logs history why trigger skip update pause resume rm import" },
 };
 
 export const optionSections: Readonly<Record<string, Sections>> = {
   "job add": ofDefinition,
   "job update": ofDefinition,
-  "start": {
+  start: {
     "Common options:": "--config --node-id --check --data-dir --shell-enabled --worker-tags --join",
     "This node and its cluster:": "--node- --cluster- --peer-",
     "API and access:": "--api- --auth-",
@@ -47,7 +47,7 @@ Examples:
   pawl job ls                                  list jobs and their last results
   pawl job logs backup                         print the newest run's output
   crontab -l | pawl job import - --dry-run     preview your crontab as jobs`,
-  "start": `
+  start: `
 Examples:
   pawl start --config cluster.toml --node-id node-a --check
   pawl start --config cluster.toml --node-id node-a

@@ -1,9 +1,9 @@
 // Owns: the help of commands: all options that hold for one are in its own help, and `pawl help job ls` finds it however deep it is.
 
-import { Help, Option } from "commander";
-import type { Command, HelpConfiguration } from "commander";
+import { Help, Option, type Command, type HelpConfiguration } from "commander";
 import { commandSections, examples, optionSections } from "./help-sections.ts";
 
+// oxfmt-ignore
 /** Commands that ask no server, so that who it is does not matter to them. */
 const alone: ReadonlySet<string> = new Set([
   "dev", "start", "install", "schedule next", "cluster certs", "backup verify", "restore", "recover", "licenses", "completion", "help",
@@ -49,13 +49,16 @@ function withoutAlias(text: string): string {
 }
 
 function inSections<Item extends Command | Option>(
-  items: readonly Item[], sections: Readonly<Record<string, string>>, kind: "options" | "commands",
+  items: readonly Item[],
+  sections: Readonly<Record<string, string>>,
+  kind: "options" | "commands",
 ): Map<string, Item[]> {
   const left = new Set(items);
-  const take = (name: string): Item[] => [...left].filter((item) => {
-    const own = item instanceof Option ? (item.long ?? "") : item.name();
-    return (name.endsWith("-") ? own.startsWith(name) : own === name) && left.delete(item);
-  });
+  const take = (name: string): Item[] =>
+    [...left].filter((item) => {
+      const own = item instanceof Option ? (item.long ?? "") : item.name();
+      return (name.endsWith("-") ? own.startsWith(name) : own === name) && left.delete(item);
+    });
   const named = Object.entries(sections).map(([heading, names]) => [heading, names.split(" ").flatMap(take)] as const);
   const last = named.length > 0 ? `Other ${kind}:` : kind === "options" ? "Options:" : "Commands:";
   return new Map([...named, [last, [...left]]]);

@@ -135,7 +135,10 @@ function commandOf(root: Command, { words, listsByDefault }: TypedLine): { reado
 
 /** The command that the words after `pawl help` name. */
 export function commandAt(root: Command, names: Words): Command {
-  return withGroup(names, root.commands.map((each) => each.name())).words.reduce((command, name) => {
+  return withGroup(
+    names,
+    root.commands.map((each) => each.name()),
+  ).words.reduce((command, name) => {
     const found = subcommand(command, name);
     if (found === undefined) throw noSuchCommand(command, name);
     return found;
@@ -146,7 +149,10 @@ function noSuchCommand(group: Command, word: string): PawlError {
   const line = `pawl ${pathOf(group)}`.trim();
   const problem = `there is no \`${line} ${word}\``;
   refuseWithHint(problem, `${pathOf(group)} ${word}`.trim());
-  const known = group.createHelp().visibleCommands(group).map((each) => each.name());
+  const known = group
+    .createHelp()
+    .visibleCommands(group)
+    .map((each) => each.name());
   const near = nearest(word, known);
   if (near !== undefined) return new PawlError("invalid", `${problem}; did you mean \`${line} ${near}\`?`);
   return new PawlError("invalid", `${problem}${known.length === 0 ? "" : `; \`${line}\` has ${known.join(", ")}`}`);
@@ -202,7 +208,10 @@ function checkCommandOption(command: Command, flag: string, operands: Words, pre
 /** In a command that has --all, an option like --namespace selects jobs to change, so it must be spelled out. */
 function synonymOf(command: Command, flag: string): Option | undefined {
   if (optionOf(command, "--all") !== undefined) return undefined;
-  return options.get(flag)?.map((long) => optionOf(command, long)).find((found) => found !== undefined);
+  return options
+    .get(flag)
+    ?.map((long) => optionOf(command, long))
+    .find((found) => found !== undefined);
 }
 
 function formatOf(command: Command, flag: string, format: string): Words {

@@ -15,21 +15,21 @@ function byTyped(rows: Readonly<Record<string, string>>): Table<readonly string[
 
 /** Groups of commands. A name that ends in "s" lists its things if no verb follows. */
 export const nouns = byTyped({
-  "job": "job, jobs, cronjob, cronjobs, cj",
-  "execution": "execution, executions, runs",
+  job: "job, jobs, cronjob, cronjobs, cj",
+  execution: "execution, executions, runs",
   "dead-letter": "dead-letter, dead-letters, deadletter, deadletters, dlq",
-  "alert": "alert, alerts",
-  "schedule": "schedule",
-  "cluster": "cluster",
-  "node": "node, nodes, workers",
-  "queue": "queue, queues",
-  "operation": "operation, operations",
-  "namespace": "namespace, namespaces, ns",
-  "secret": "secret, secrets",
-  "calendar": "calendar, calendars",
-  "user": "user, users",
-  "token": "token, tokens",
-  "audit": "audit",
+  alert: "alert, alerts",
+  schedule: "schedule",
+  cluster: "cluster",
+  node: "node, nodes, workers",
+  queue: "queue, queues",
+  operation: "operation, operations",
+  namespace: "namespace, namespaces, ns",
+  secret: "secret, secrets",
+  calendar: "calendar, calendars",
+  user: "user, users",
+  token: "token, tokens",
+  audit: "audit",
 });
 
 /** Commands inside any group. The first meaning that the group has wins. */
@@ -67,7 +67,7 @@ export const phrases = byTyped({
   "job resume": "resume, unpause",
   "job import": "import",
   "job export": "export",
-  "apply": "job apply",
+  apply: "job apply",
   "execution ls": "run list, run ls",
   "execution get": "run view",
   "execution logs --follow": "run watch",
@@ -75,11 +75,11 @@ export const phrases = byTyped({
   "schedule next": "next",
   "node drain": "drain, cordon",
   "node resume": "uncordon",
-  "top": "stats",
-  "dashboard": "ui, browse",
-  "login": "auth login",
-  "logout": "auth logout",
-  "whoami": "auth status, auth whoami",
+  top: "stats",
+  dashboard: "ui, browse",
+  login: "auth login",
+  logout: "auth logout",
+  whoami: "auth status, auth whoami",
 });
 
 /** The first meaning that the command has wins. */

@@ -56,7 +56,7 @@ function fieldsIn(words: Words): Words {
 function withStars(words: Words): Words {
   const names = new Set(visibleFiles());
   const restored: string[] = [];
-  for (let at = 0; at < words.length; ) {
+  for (let at = 0; at < words.length;) {
     const listing = names.has(words[at] ?? "") ? new Set(words.slice(at, at + names.size)) : undefined;
     const isStar = listing?.size === names.size && [...listing].every((word) => names.has(word));
     restored.push(isStar ? "*" : (words[at] ?? ""));

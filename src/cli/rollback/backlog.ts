@@ -55,7 +55,10 @@ export async function jobsWhere(isWanted: (job: ListedJob) => boolean, { jobs }:
 
 export async function metOf({ job_id: id, depends_on: wanted = [] }: ListedJob, { jobs }: Client): Promise<string> {
   const { upstreams = [] } = wanted.length > 1 ? await jobs.get(id) : {};
-  return upstreams.filter(({ met }) => met).map(({ job_id: upstream }) => upstream).join(", ");
+  return upstreams
+    .filter(({ met }) => met)
+    .map(({ job_id: upstream }) => upstream)
+    .join(", ");
 }
 
 export async function waitingRuns({ executions }: Client): Promise<WaitingRun[]> {
@@ -87,6 +90,10 @@ export function readBacklog(file: string): Backlog {
 function isBacklog(value: unknown): value is Backlog {
   const hasTexts = (item: unknown, ...names: string[]): boolean => isRecord(item) && names.every((name) => typeof item[name] === "string");
   const isListOf = (list: unknown, ...names: string[]): boolean => Array.isArray(list) && list.every((item) => hasTexts(item, ...names));
-  return isRecord(value) && hasTexts(value, "cluster_id") && isListOf(value["jobs"], "job_id")
-    && isListOf(value["waiting"], "execution_id", "job_id", "scheduled_at");
+  return (
+    isRecord(value) &&
+    hasTexts(value, "cluster_id") &&
+    isListOf(value["jobs"], "job_id") &&
+    isListOf(value["waiting"], "execution_id", "job_id", "scheduled_at")
+  );
 }

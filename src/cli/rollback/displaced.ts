@@ -35,7 +35,10 @@ function hasRun({ status }: Execution): boolean {
 /** The regular runs that were waiting when the job first started after the restore, except those that wait for a retry. */
 function overdueIn(history: readonly Execution[]): Execution[] {
   const regular = history.filter(({ kind }) => kind === undefined);
-  const [firstStart] = regular.filter(hasRun).flatMap(({ start_time: start }) => start ?? []).sort();
+  const [firstStart] = regular
+    .filter(hasRun)
+    .flatMap(({ start_time: start }) => start ?? [])
+    .sort();
   return regular.filter((run) => {
     const { status, attempt, scheduled_at: at, start_time: start } = run;
     if (firstStart !== undefined && at > firstStart) return false;

@@ -4,8 +4,7 @@ import { atOnce } from "../../base/concurrency.ts";
 import type { ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isBackfillable, nextPoll } from "../operations/backfiller.ts";
-import { isActiveJob, isOneOff } from "./backlog.ts";
-import type { WaitingRun } from "./backlog.ts";
+import { isActiveJob, isOneOff, type WaitingRun } from "./backlog.ts";
 import type { RunPeriod } from "./displaced.ts";
 import type { ReportProblem, RunAdder, Takeover } from "./run-adder.ts";
 
@@ -28,7 +27,10 @@ export class GapFiller {
 
   /** Returns the jobs that it got to. A job's gap is known only once the job has got past the pause. */
   async fillAll(undone: ReadonlyMap<string, UndoneWork>): Promise<ListedJob[]> {
-    const { adder, takeover: { client, context } } = this;
+    const {
+      adder,
+      takeover: { client, context },
+    } = this;
     const isBehind = ({ next_run: next, copies }: ListedJob): boolean => next !== null && next <= adder.startedAt && copies === undefined;
     const filled: ListedJob[][] = [];
     let left = [...undone.keys()];
@@ -53,7 +55,10 @@ export class GapFiller {
     const isRepeatable = ({ kind }: WaitingRun): boolean =>
       kind !== "trigger" && (isOneOff(job) || (isBackfillable(job) && isActiveJob(job)));
     for (const run of runs) if (!isRepeatable(run)) this.lost(id, run.scheduled_at);
-    const times = runs.filter(isRepeatable).map(({ scheduled_at: at }) => at).sort();
+    const times = runs
+      .filter(isRepeatable)
+      .map(({ scheduled_at: at }) => at)
+      .sort();
     if (isOneOff(job)) return this.fillOneOff(job, from, times.length > 0);
     if (job.depends_on !== undefined && from !== null) this.lost(id, from);
     if (!isBackfillable(job)) return;

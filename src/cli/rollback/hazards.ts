@@ -1,8 +1,7 @@
 // Which jobs of a restored cluster would run wrongly once it resumes, judged against the backlog of the cluster that it replaces.
 
 import type { ListedJob } from "../../client/index.ts";
-import { isOneOff } from "./backlog.ts";
-import type { Backlog, SavedJob } from "./backlog.ts";
+import { isOneOff, type Backlog, type SavedJob } from "./backlog.ts";
 
 export type RestoredJob = ListedJob & { readonly met: string };
 export type RestoredState = {
@@ -22,15 +21,17 @@ export function hazardsOf(backlog: Backlog, { jobs, restoredAt, interrupted }: R
   const changed = (job: ListedJob): string | undefined => (isFromFile ? changeOf(job, saved.get(job.job_id)) : undefined);
   const isCutShort = (job: ListedJob): boolean => job.next_run !== null && (isPast(job) || changed(job) !== undefined);
   const unsure = new Set([...interrupted, ...jobs.filter(isCutShort).map(({ job_id: id }) => id)]);
-  return jobs.filter((job) => job.copy_of === undefined && !isPast(job)).flatMap((job): JobHazard[] => {
-    const before = saved.get(job.job_id);
-    const why = changed(job) ?? wrongTriggerOf(job, unsure);
-    if (why !== undefined) return [{ job_id: job.job_id, text: `paused, because ${why}`, mustPause: true }];
-    if (!isFromFile || (before?.met ?? "") === job.met) return [];
-    const [then, now] = [before?.met ?? "none", job.met || "none"];
-    const text = `its finished upstream jobs were ${then} at the pause, but are ${now} in the backup; check its next run`;
-    return [{ job_id: job.job_id, text, mustPause: false }];
-  });
+  return jobs
+    .filter((job) => job.copy_of === undefined && !isPast(job))
+    .flatMap((job): JobHazard[] => {
+      const before = saved.get(job.job_id);
+      const why = changed(job) ?? wrongTriggerOf(job, unsure);
+      if (why !== undefined) return [{ job_id: job.job_id, text: `paused, because ${why}`, mustPause: true }];
+      if (!isFromFile || (before?.met ?? "") === job.met) return [];
+      const [then, now] = [before?.met ?? "none", job.met || "none"];
+      const text = `its finished upstream jobs were ${then} at the pause, but are ${now} in the backup; check its next run`;
+      return [{ job_id: job.job_id, text, mustPause: false }];
+    });
 }
 
 function changeOf(job: ListedJob, before: SavedJob | undefined): string | undefined {

@@ -2,8 +2,7 @@
 
 import { hash } from "node:crypto";
 import type { Client } from "../../client/index.ts";
-import { backfillerOf, isAboutOneJob } from "../operations/backfiller.ts";
-import type { Backfiller, BackfillPeriod } from "../operations/backfiller.ts";
+import { backfillerOf, isAboutOneJob, type Backfiller, type BackfillPeriod } from "../operations/backfiller.ts";
 import type { Context } from "../context.ts";
 import { refusalText } from "../format/error-messages.ts";
 

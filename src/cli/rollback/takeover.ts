@@ -9,15 +9,11 @@ import { limits } from "../../limits.ts";
 import { isAboutOneJob } from "../operations/backfiller.ts";
 import type { Context } from "../context.ts";
 import { plain } from "../output.ts";
-import { isActiveJob, jobsWhere, metOf, waitingRuns } from "./backlog.ts";
-import type { Backlog, WaitingRun } from "./backlog.ts";
+import { isActiveJob, jobsWhere, metOf, waitingRuns, type Backlog, type WaitingRun } from "./backlog.ts";
 import { catchUp } from "./catch-up.ts";
-import { GapFiller } from "./gap-filler.ts";
-import type { UndoneWork } from "./gap-filler.ts";
-import { hazardsOf } from "./hazards.ts";
-import type { RestoredJob } from "./hazards.ts";
-import { RunAdder } from "./run-adder.ts";
-import type { ReportProblem } from "./run-adder.ts";
+import { GapFiller, type UndoneWork } from "./gap-filler.ts";
+import { hazardsOf, type RestoredJob } from "./hazards.ts";
+import { RunAdder, type ReportProblem } from "./run-adder.ts";
 
 export type TakeoverProblem = { readonly job_id: string; readonly text: string };
 export type TakeoverResult = {
@@ -27,8 +23,7 @@ export type TakeoverResult = {
   readonly problems: readonly TakeoverProblem[];
 };
 
-const ALREADY_RUNNING =
-  "note: if the cluster was restored without --paused, the backup's unfinished runs may have run again\n";
+const ALREADY_RUNNING = "note: if the cluster was restored without --paused, the backup's unfinished runs may have run again\n";
 
 export async function takeOver(backlog: Backlog, client: Client, context: Context): Promise<TakeoverResult> {
   const cluster = await client.cluster.status();

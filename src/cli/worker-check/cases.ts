@@ -1,7 +1,6 @@
 // The cases of `pawl worker check`, in the order in which its help lists them. A case throws what the worker did wrong.
 
-import { expect } from "./harness.ts";
-import type { Stage, WorkerUnderTest } from "./harness.ts";
+import { expect, type Stage, type WorkerUnderTest } from "./harness.ts";
 
 export type WorkerCase = (stage: Stage, worker: WorkerUnderTest) => Promise<void>;
 

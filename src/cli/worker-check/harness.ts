@@ -6,8 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, NewJob, TakeAnswer, TakeRequest } from "../../client/index.ts";
-import { openRelay } from "../../net/relay.ts";
-import type { Relay, RelayedAnswer, RelayedRequest } from "../../net/relay.ts";
+import { openRelay, type Relay, type RelayedAnswer, type RelayedRequest } from "../../net/relay.ts";
 import type { System } from "../../system.ts";
 import type { RunningDevNode } from "../dev/nodes.ts";
 
@@ -76,13 +75,18 @@ export class Stage {
   }
 
   startWorker(): WorkerUnderTest {
-    const { command: [program = "", ...args], env, workerToken } = this.setting;
+    const {
+      command: [program = "", ...args],
+      env,
+      workerToken,
+    } = this.setting;
     const inherited = Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("PAWL_")));
     const own = { PAWL_SERVER: this.relay?.url, PAWL_TOKEN: workerToken, PAWL_WORKER_NAME: this.name };
     // In a process group of its own, so that a signal also reaches what a wrapper script has started.
     const child = spawn(program, args, { env: { ...inherited, ...own }, stdio: ["ignore", "pipe", "pipe"], detached: true });
     const worker: WorkerUnderTest = {
-      ended: undefined, mayEnd: false,
+      ended: undefined,
+      mayEnd: false,
       kill: (signal) => {
         worker.mayEnd = true;
         if (child.pid !== undefined) signalGroup(child.pid, signal);
@@ -126,8 +130,13 @@ export class Stage {
     const { client, system } = this.setting;
     const jobId = `${this.name}.${suffix}`;
     await client.jobs.submit({
-      job_id: jobId, job_type: "check", schedule_time: new Date(system.wallMs()).toISOString(), placement: { tags: [this.name] },
-      keep_result: true, payload: { file: this.fileOf(jobId), value: jobId, sleep_ms: 0, ...payload }, ...fields,
+      job_id: jobId,
+      job_type: "check",
+      schedule_time: new Date(system.wallMs()).toISOString(),
+      placement: { tags: [this.name] },
+      keep_result: true,
+      payload: { file: this.fileOf(jobId), value: jobId, sleep_ms: 0, ...payload },
+      ...fields,
     });
     return jobId;
   }
@@ -139,7 +148,12 @@ export class Stage {
   /** The tokens that the worker has written down. */
   startsOf(jobId: string): string[] {
     const file = this.fileOf(jobId);
-    return existsSync(file) ? readFileSync(file, "utf8").split("\n").slice(0, -1).map((line) => line.trim()) : [];
+    return existsSync(file)
+      ? readFileSync(file, "utf8")
+          .split("\n")
+          .slice(0, -1)
+          .map((line) => line.trim())
+      : [];
   }
 
   started(jobId: string, count = 1): Promise<string> {

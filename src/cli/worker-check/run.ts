@@ -8,14 +8,16 @@ import { allReady, startNodes } from "../dev/nodes.ts";
 import { planDev } from "../dev/plan.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { onStopSignal } from "../daemon/stop-signals.ts";
-import { LAST_CASE, workerCases } from "./cases.ts";
-import type { WorkerCase } from "./cases.ts";
-import { Stage } from "./harness.ts";
-import type { CheckSetting } from "./harness.ts";
+import { LAST_CASE, workerCases, type WorkerCase } from "./cases.ts";
+import { Stage, type CheckSetting } from "./harness.ts";
 
 export type WorkerCheckOptions = { readonly only?: string; readonly skip?: string; readonly json?: boolean | undefined };
 type CaseVerdict = {
-  readonly case: string; readonly passed: boolean; readonly why?: string; readonly refusal?: string; readonly output?: string;
+  readonly case: string;
+  readonly passed: boolean;
+  readonly why?: string;
+  readonly refusal?: string;
+  readonly output?: string;
 };
 
 /** Leaves the usual ports to a `pawl dev`. */
@@ -53,7 +55,10 @@ function casesIn(list: string | undefined, flag: string): string[] | undefined {
 }
 
 async function withCluster(
-  command: readonly string[], { io: { env, system } }: Context, signal: AbortSignal, use: (setting: CheckSetting) => Promise<void>,
+  command: readonly string[],
+  { io: { env, system } }: Context,
+  signal: AbortSignal,
+  use: (setting: CheckSetting) => Promise<void>,
 ): Promise<void> {
   const plan = await planDev({ nodes: 3, port: ANY_PORT, shell: false });
   const nodes = startNodes(plan, env);
@@ -85,6 +90,10 @@ async function runCase(name: string, setting: CheckSetting): Promise<CaseVerdict
 
 function linesOf({ case: name, passed, why, refusal, output }: CaseVerdict): string[] {
   if (passed) return [`pass  ${name}`];
-  const printed = output?.trimEnd().split("\n").map((line) => `      | ${line}`) ?? [];
+  const printed =
+    output
+      ?.trimEnd()
+      .split("\n")
+      .map((line) => `      | ${line}`) ?? [];
   return [`FAIL  ${name}: ${why}`, ...(refusal === undefined ? [] : [`      last refused call: ${refusal}`]), ...printed];
 }

@@ -53,7 +53,11 @@ export class Attempts {
   }
 
   private attemptsIn(events: readonly StoredEvent[]): AttemptView[] {
-    const { nodes, shard, events: { attemptErrors } } = this.state;
+    const {
+      nodes,
+      shard,
+      events: { attemptErrors },
+    } = this.state;
     const attempts: AttemptView[] = [];
     for (const { type, atMs, attempt, token, node } of events) {
       const last = attempts.at(-1);

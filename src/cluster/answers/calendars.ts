@@ -16,7 +16,10 @@ export function calendarsOf(state: State, name: string | undefined): Answered {
   const shown = (calendar: CalendarRow): Answered[number] => {
     const jobs = stopped.get(calendar.name) ?? [];
     return {
-      ...calendar, days: calendar.dates.length, isRefreshing: calendars.refreshes.has(calendar.name), stoppedCount: jobs.length,
+      ...calendar,
+      days: calendar.dates.length,
+      isRefreshing: calendars.refreshes.has(calendar.name),
+      stoppedCount: jobs.length,
       stopped: jobs.slice(0, limits.stoppedJobsShown).map((job) => ({ jobId: definitionOf(state, job).jobId })),
     };
   };

@@ -13,8 +13,7 @@ import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { DueTimesAsked, DueTimesView } from "../../jobs/manyjobs.ts";
 import { limits } from "../../limits.ts";
 import { withDays } from "../../planner/calendars.ts";
-import { scheduleOfJob } from "../../schedule/schedule.ts";
-import type { DueTimes } from "../../schedule/schedule.ts";
+import { scheduleOfJob, type DueTimes } from "../../schedule/schedule.ts";
 import type { Slices } from "./slices.ts";
 import type { HistoryReader } from "./stores.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
@@ -26,7 +25,10 @@ const SKIPPED = endings.indexOf("skipped");
 const PER_STEP = 64;
 
 export async function dueTimes(
-  state: State, history: Pick<HistoryReader, "record">, slices: Slices, { jobId, fromMs, toMs: asked, isAll }: DueTimesAsked,
+  state: State,
+  history: Pick<HistoryReader, "record">,
+  slices: Slices,
+  { jobId, fromMs, toMs: asked, isAll }: DueTimesAsked,
 ): Promise<DueTimesView | undefined> {
   const job = findJob(state, jobId);
   if (job === 0) return undefined;
@@ -49,7 +51,11 @@ export async function dueTimes(
 }
 
 async function whatRan(
-  state: State, history: Pick<HistoryReader, "record">, slices: Slices, job: number, fromMs: number,
+  state: State,
+  history: Pick<HistoryReader, "record">,
+  slices: Slices,
+  job: number,
+  fromMs: number,
 ): Promise<Set<number>> {
   const keptFromMs = state.historyFromDay * DAY_MS;
   if (fromMs < keptFromMs) {
@@ -77,7 +83,11 @@ async function whatRan(
 
 /** The oldest ones, and how many there are, as far as they are counted. */
 async function missing(
-  schedule: DueTimes, slices: Slices, fromMs: number, toMs: number, ran: ReadonlySet<number>,
+  schedule: DueTimes,
+  slices: Slices,
+  fromMs: number,
+  toMs: number,
+  ran: ReadonlySet<number>,
 ): Promise<Pick<DueTimesView, "times" | "count" | "isMore">> {
   const times: number[] = [];
   let count = 0;

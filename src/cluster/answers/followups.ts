@@ -17,8 +17,7 @@ import { findEnded } from "../../jobs/tables/endedrows.ts";
 import type { AlertView, DeadLetterQuery, DeadLetterView, FailureView, Page } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { Rested } from "./cachedquery.ts";
-import type { TimedValue } from "./cachedquery.ts";
+import { Rested, type TimedValue } from "./cachedquery.ts";
 import type { Read, Slices } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 
@@ -53,7 +52,7 @@ export class FollowUps {
     const counts = new Map<string, number>();
     const read = this.slices.begin();
     const count = ({ namespace }: DeadLetterView): boolean => counts.set(namespace, (counts.get(namespace) ?? 0) + 1).size > 0;
-    for (let after: string | undefined = ""; after !== undefined; ) after = await this.each(read, {}, after, count);
+    for (let after: string | undefined = ""; after !== undefined;) after = await this.each(read, {}, after, count);
     return { value: counts, spentMs: limits.readSpendMs - read.leftMs };
   }
 
@@ -77,13 +76,16 @@ export class FollowUps {
       if (group.jobs.length < limits.dependantsNamedMax) group.jobs.push(jobId);
       return true;
     };
-    for (let after: string | undefined = ""; after !== undefined; ) after = await this.each(read, filter, after, count);
+    for (let after: string | undefined = ""; after !== undefined;) after = await this.each(read, filter, after, count);
     return [...groups.values()].sort((a, b) => b.count - a.count).slice(0, limits.errorGroupsMax);
   }
 
   /** Calls `take` for those that fit behind an id, until it returns false. Returns where to go on; undefined at the end. */
   private async each(
-    read: Read, filter: SeenFilter, after: string, take: (letter: DeadLetterView) => boolean,
+    read: Read,
+    filter: SeenFilter,
+    after: string,
+    take: (letter: DeadLetterView) => boolean,
   ): Promise<string | undefined> {
     const { prefix = "" } = filter;
     const from = after >= prefix ? { gt: PREFIX + after } : { gte: PREFIX + prefix };

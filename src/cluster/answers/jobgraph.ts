@@ -4,8 +4,7 @@
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
-import { countingEnds } from "../../definition/spec.ts";
-import type { CountingEnd } from "../../definition/spec.ts";
+import { countingEnds, type CountingEnd } from "../../definition/spec.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";

@@ -4,8 +4,7 @@
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import { specFrom } from "../../definition/stored.ts";
-import { everything } from "../../jobs/access.ts";
-import type { Rights } from "../../jobs/access.ts";
+import { everything, type Rights } from "../../jobs/access.ts";
 import { standingOf } from "../../jobs/apply/applymanaged.ts";
 import { EVERYWHERE } from "../../jobs/managed.ts";
 import type { ClassRoom, ItemKind, ItemLook, ItemStanding, ManagedAnswer, ManagedQuestion } from "../../jobs/managed.ts";
@@ -54,8 +53,10 @@ export async function managedAnswer(state: State, cold: ColdPages, read: Read, q
 
 function roomFor({ jobs, jobsMax, everyNode, alerts, links, groups, nodes }: State, classes: readonly ClassSpec[]): ManagedAnswer {
   const cluster = {
-    jobs: jobsMax - jobs.pool.count, everyNodeJobs: limits.everyNodeJobsMax - everyNode.parents.size,
-    alerts: limits.alertsMax - alerts.rows.size, dependencies: limits.dependenciesMax - links.count,
+    jobs: jobsMax - jobs.pool.count,
+    everyNodeJobs: limits.everyNodeJobsMax - everyNode.parents.size,
+    alerts: limits.alertsMax - alerts.rows.size,
+    dependencies: limits.dependenciesMax - links.count,
   };
   const spaces = new Map(groups.spacesInUse().map((space) => [space.name, space]));
   const ofClass = (spec: ClassSpec): ClassRoom => {
@@ -84,7 +85,10 @@ function withArrangements(state: State, jobId: string, standing: ItemStanding): 
 }
 
 async function looksOf(
-  state: State, read: Read, { set, items }: Extract<Asked, { kind: "managed_items" }>, rights: Rights,
+  state: State,
+  read: Read,
+  { set, items }: Extract<Asked, { kind: "managed_items" }>,
+  rights: Rights,
 ): Promise<ItemLook[]> {
   const looks: ItemLook[] = [];
   const seesAll = rights.may("jobs:payload", EVERYWHERE) && rights.may("jobs:read", EVERYWHERE);

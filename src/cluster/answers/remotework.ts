@@ -5,14 +5,10 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
-import { sendable } from "../port.ts";
-import type { CoreToFace, FaceToCore, LogPart } from "../port.ts";
+import { sendable, type CoreToFace, type FaceToCore, type LogPart } from "../port.ts";
 import type { PeerTransport } from "../transport.ts";
 
-type Io = {
-  readonly post: (message: CoreToFace) => void;
-  readonly send: (to: string, message: readonly unknown[]) => boolean;
-};
+type Io = { readonly post: (message: CoreToFace) => void; readonly send: (to: string, message: readonly unknown[]) => boolean };
 
 type Question = Extract<FaceToCore, { kind: "logs" }>;
 
@@ -88,7 +84,8 @@ const BEAT = "beat";
 
 /** Returns what the face is told. */
 export function passBeat(
-  { id, node, executionId, token }: Extract<FaceToCore, { kind: "beat" }>, send: (to: string, message: readonly unknown[]) => boolean,
+  { id, node, executionId, token }: Extract<FaceToCore, { kind: "beat" }>,
+  send: (to: string, message: readonly unknown[]) => boolean,
 ): CoreToFace {
   if (send(node, [BEAT, executionId, token])) return { kind: "cluster_changed", id };
   const text = `the execution is running on ${node}, which this node can't reach; try another node`;
@@ -104,7 +101,8 @@ type Known = {
 
 /** How passBeat() reaches a node. Only its own member knows what runs on an attached worker, so all members are told. */
 export function reaching(
-  { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void }, replica: Known | undefined,
+  { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void },
+  replica: Known | undefined,
 ): (to: string, message: readonly unknown[]) => boolean {
   return (to, message) => {
     if (replica?.state.nodes.find(to)?.worker === undefined) return transport.send(to, "control", message);

@@ -2,8 +2,7 @@
 
 import { eventCode } from "../../jobs/tables/eventlog.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";
-import { lane } from "../../jobs/state.ts";
-import type { State } from "../../jobs/state.ts";
+import { lane, type State } from "../../jobs/state.ts";
 import type { FiguresView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Assembled } from "../assemble.ts";

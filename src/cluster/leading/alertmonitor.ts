@@ -6,8 +6,7 @@
 
 import { formatInstant } from "../../base/time.ts";
 import type { Command } from "../../jobs/command.ts";
-import { settingNames } from "../../jobs/tables/settings.ts";
-import type { Trouble } from "../../jobs/tables/settings.ts";
+import { settingNames, type Trouble } from "../../jobs/tables/settings.ts";
 import { limits } from "../../limits.ts";
 import { overdueNotices } from "../../planner/overdue.ts";
 import type { System } from "../../system.ts";
@@ -27,7 +26,9 @@ export class Lookout {
   private look: Generator<Command | undefined, void> | undefined;
 
   constructor(
-    parts: HousekeepingParts, clock: Pick<TrustedClock, "read" | "skewMs">, system: Pick<System, "monotonicMs">,
+    parts: HousekeepingParts,
+    clock: Pick<TrustedClock, "read" | "skewMs">,
+    system: Pick<System, "monotonicMs">,
     propose: (command: Command) => void,
   ) {
     this.parts = parts;

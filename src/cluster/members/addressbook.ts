@@ -5,13 +5,10 @@
 // (W2) Of itself a node knows it from the others: one of them reached it where its settings list it. One that is alone asks nobody.
 // (W3) So it is with its own removal: others may turn to the membership without it before the log brings it here, and then it never does.
 
-import { formatAddress, isSameAddress } from "../../base/address.ts";
-import type { Address } from "../../base/address.ts";
-import { readAddress } from "../../net/address.ts";
-import type { PeerAddress } from "../../net/address.ts";
+import { formatAddress, isSameAddress, type Address } from "../../base/address.ts";
+import { readAddress, type PeerAddress } from "../../net/address.ts";
 import type { LinkIdentity } from "../../net/identity.ts";
-import { decodePlace } from "./members.ts";
-import type { Reached } from "./members.ts";
+import { decodePlace, type Reached } from "./members.ts";
 
 /** This node by its own settings. */
 export type Self = { readonly id: string; readonly peer: string; readonly api: string };

@@ -22,11 +22,7 @@ const OFFER = "key+";
 const KEPT = "key=";
 
 /** The keys of this node on its disk, the newest first. */
-export type KeyFile = {
-  read(): readonly string[];
-  write(keys: readonly string[]): void;
-  draw(): string;
-};
+export type KeyFile = { read(): readonly string[]; write(keys: readonly string[]): void; draw(): string };
 
 /** A replica. */
 type Keeper = {
@@ -148,7 +144,9 @@ export class ClusterKey {
 
   private giveUp(keeper: Keeper, done: Done): void {
     const { by, isOrdered = true } = this.offered ?? {};
-    const missing = this.others(keeper).filter((id) => by?.has(id) !== true).join(", ");
+    const missing = this.others(keeper)
+      .filter((id) => by?.has(id) !== true)
+      .join(", ");
     if (isOrdered) return done(new PawlError("timeout", "timed out; the key may or may not have been replaced", { outcome: "unknown" }));
     this.offered = undefined;
     done(new PawlError("unavailable", `the key is unchanged: every member must receive the new one first, and ${missing} did not answer`));

@@ -1,8 +1,7 @@
 // Owns: what the face knows of the state without asking, as soon as an entry changes it: users, tokens and logins, since it lets callers
 // in, and which types of jobs anybody has offered to run, since jobs of these are taken.
 
-import { epochOf } from "../../jobs/loginstate.ts";
-import type { LoginState } from "../../jobs/loginstate.ts";
+import { epochOf, type LoginState } from "../../jobs/loginstate.ts";
 import type { State } from "../../jobs/state.ts";
 import { knownTypes, settingNames } from "../../jobs/tables/settings.ts";
 import type { CoreToFace } from "../port.ts";

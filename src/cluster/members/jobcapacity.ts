@@ -31,7 +31,11 @@ export function growthRefusal(parts: RoomParts, jobs: number): PawlError | undef
   if (jobs <= parts.state.jobsMax) return undefined;
   const { voters, learners } = parts.raft.membership().membership;
   const lacking = [...new Set([...voters.flat(), ...learners])].sort().filter((id) => (roomOf(parts, id) ?? 0) < jobs);
-  if (lacking.length > 0) return lackOfRoom(lacking.map((id) => lackOf(parts, id)), jobs);
+  if (lacking.length > 0)
+    return lackOfRoom(
+      lacking.map((id) => lackOf(parts, id)),
+      jobs,
+    );
   if (parts.state.version >= GROW_VERSION) return undefined;
   return new PawlError("upgrade_pending", "the cluster is still finishing its upgrade; try again in a few seconds");
 }

@@ -5,20 +5,16 @@
 // (P2) A lost step costs nothing: the row says where to go on.
 // - Each job is judged by the present rights of who began it: what he may not see is passed over, what he may not change is refused.
 
-import type { Rights } from "../../jobs/access.ts";
-import { everything } from "../../jobs/access.ts";
+import { everything, type Rights } from "../../jobs/access.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { backfilling } from "../../jobs/apply/applyoperations.ts";
 import type { Command } from "../../jobs/command.ts";
-import { decodeDefinition, specOf } from "../../jobs/definition.ts";
-import type { Definition } from "../../jobs/definition.ts";
+import { decodeDefinition, specOf, type Definition } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
-import { encodeLetters, RunWriter } from "../../jobs/operationitems.ts";
-import type { Letter } from "../../jobs/operationitems.ts";
+import { encodeLetters, RunWriter, type Letter } from "../../jobs/operationitems.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
-import type { DeadLetterRow } from "../../jobs/tables/deadletters.ts";
+import { decodeDeadLetter, type DeadLetterRow } from "../../jobs/tables/deadletters.ts";
 import { definitionOf, DefinitionWalk } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
@@ -52,8 +48,12 @@ type Gathered = {
 type Judge = { readonly rights: Rights; readonly since: number };
 
 const perStep: Readonly<Record<OperationFields["action"], number>> = {
-  pause: limits.pausedPerStepMax, resume: limits.resumedPerStepMax, cancel: limits.cancelledPerStepMax,
-  trigger: limits.triggeredPerStepMax, redrive: limits.cancelledPerStepMax, backfill: limits.triggeredPerStepMax,
+  pause: limits.pausedPerStepMax,
+  resume: limits.resumedPerStepMax,
+  cancel: limits.cancelledPerStepMax,
+  trigger: limits.triggeredPerStepMax,
+  redrive: limits.cancelledPerStepMax,
+  backfill: limits.triggeredPerStepMax,
 };
 /** Rows of the table after which the clock is read again, however few of them matched. */
 const CHECK_EVERY = 64;
@@ -80,7 +80,9 @@ export class OperationRunner {
 
   constructor(
     { state, cold }: { readonly state: State; readonly cold: ColdPages },
-    book: ScheduleBook, system: Pick<System, "monotonicMs">, failed: (error: unknown) => void,
+    book: ScheduleBook,
+    system: Pick<System, "monotonicMs">,
+    failed: (error: unknown) => void,
   ) {
     this.state = state;
     this.cold = cold;
@@ -228,9 +230,7 @@ export class OperationRunner {
   }
 
   /** Returns whether the end was reached. */
-  private gather(
-    gathered: Gathered, operation: OperationRow, rights: Rights, most: number, untilMs: number, clockMs: number,
-  ): boolean {
+  private gather(gathered: Gathered, operation: OperationRow, rights: Rights, most: number, untilMs: number, clockMs: number): boolean {
     const { state } = this;
     const { runs, jobs } = gathered;
     const finder = new Finder(state, operation, rights);
@@ -238,7 +238,7 @@ export class OperationRunner {
     const search = new TableSearch(state, finder.filter, gathered.next);
     const resumed = new ResumedDue(state, clockMs);
     let isOver = false;
-    for (let checkAt = gathered.next + CHECK_EVERY; !isOver && runs.count < most && runs.bytes < limits.stepMaxBytes; ) {
+    for (let checkAt = gathered.next + CHECK_EVERY; !isOver && runs.count < most && runs.bytes < limits.stepMaxBytes;) {
       const job = search.step();
       isOver = search.isOver || job >= operation.end;
       if (job !== 0 && job < operation.end && finder.fits(job)) {
@@ -284,9 +284,7 @@ export class OperationRunner {
     );
   }
 
-  private letterLot(
-    operation: OperationRow, judge: Judge, rows: readonly (readonly [string, Uint8Array])[], isLast: boolean,
-  ): Lot {
+  private letterLot(operation: OperationRow, judge: Judge, rows: readonly (readonly [string, Uint8Array])[], isLast: boolean): Lot {
     const { number, at } = operation;
     const finder = new Finder(this.state, operation, judge.rights);
     const letters: Letter[] = [];
@@ -328,9 +326,17 @@ class Finder {
     this.walk = new DefinitionWalk(state);
     this.moreLabels = moreLabels;
     this.filter = {
-      status: status as JobFilter["status"], queue, jobType, prefix, label, namespaces: wanted,
+      status: status as JobFilter["status"],
+      queue,
+      jobType,
+      prefix,
+      label,
+      namespaces: wanted,
       ...searchBy(search, rights, operation.byWords),
-      lastStatus: lastStatus as JobFilter["lastStatus"], owner, startFromMs: due?.fromMs, startToMs: due?.toMs,
+      lastStatus: lastStatus as JobFilter["lastStatus"],
+      owner,
+      startFromMs: due?.fromMs,
+      startToMs: due?.toMs,
     };
   }
 

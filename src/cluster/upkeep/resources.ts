@@ -10,10 +10,7 @@ import type { System } from "../../system.ts";
 import type { CoreOptions } from "../port.ts";
 
 /** A replica. */
-type Teller = {
-  readonly state: State;
-  submit(change: Change, key: KeyUse | undefined, bytes: number, answer: () => void): void;
-};
+type Teller = { readonly state: State; submit(change: Change, key: KeyUse | undefined, bytes: number, answer: () => void): void };
 
 /** `teller`: undefined while a snapshot is taken up. */
 export function keepOffer(system: System, { node, incarnation, offer }: CoreOptions, teller: () => Teller | "ended" | undefined): void {

@@ -1,7 +1,6 @@
 // Owns: what somebody may do: judged before a click as the nodes judge it after one (jobs/access.ts), and in plain words. Pure.
 
-import { Rights, grantIn, permissions } from "../../jobs/access.ts";
-import type { Permission } from "../../jobs/access.ts";
+import { Rights, grantIn, permissions, type Permission } from "../../jobs/access.ts";
 
 export type { Permission };
 /** In which namespaces something is: EVERY where it concerns all of them, undefined where that is not known. */

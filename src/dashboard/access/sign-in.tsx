@@ -4,8 +4,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { textOf } from "../app/api.ts";
 import { companyUrl, goToProvider, hasUnsavedInput } from "./oidc.ts";
-import { invitation, me, refusal, signIn } from "../app/session.ts";
-import type { Proof } from "../app/session.ts";
+import { invitation, me, refusal, signIn, type Proof } from "../app/session.ts";
 import { keep, kept } from "../app/preferences.ts";
 
 type Way = "token" | "password" | "code";
@@ -115,9 +114,7 @@ function aboutWay(way: Way, again: boolean): string {
   if (invitation.value !== undefined) return "Your link is valid. From now on, log in with your name and this password.";
   if (again) return "This page won't update until you log in again.";
   if (way === "token") return "With the cluster's admin token. You only need to enter it once in this browser.";
-  return way === "password"
-    ? "With your name and password."
-    : "With the one-time code you were given. You'll also choose a password.";
+  return way === "password" ? "With your name and password." : "With the one-time code you were given. You'll also choose a password.";
 }
 
 const help = {

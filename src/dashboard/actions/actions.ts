@@ -2,13 +2,10 @@
 // (D2) What can't be undone asks for a name first, what needs words asks for them; all else is done at once.
 
 import { change } from "../app/api.ts";
-import { redriveMany, toPutAside, toRedrive } from "../runs/dead-letters.ts";
-import type { Seen } from "../runs/dead-letters.ts";
+import { redriveMany, toPutAside, toRedrive, type Seen } from "../runs/dead-letters.ts";
 import { tookMs } from "../jobs/last-run.ts";
-import { managedText } from "../jobs/drift-notice.ts";
-import type { OfManaged } from "../jobs/drift-notice.ts";
-import { queueChange, queueOptions, settingsOf } from "../cluster/queues.ts";
-import type { Typed } from "../cluster/queues.ts";
+import { managedText, type OfManaged } from "../jobs/drift-notice.ts";
+import { queueChange, queueOptions, settingsOf, type Typed } from "../cluster/queues.ts";
 import type { Permission } from "../access/permissions.ts";
 import { to } from "../app/router.ts";
 import type { Execution, ListedJob, Queue } from "../app/types.ts";
@@ -333,13 +330,7 @@ export function letterActions(seen: Seen): { readonly redrive: Action; readonly 
       label: "Set aside",
       permission: "jobs:trigger",
       asks: [
-        {
-          name: "reason",
-          label: "Reason",
-          hint: "the supplier sent the prices again",
-          note: "Shown on the failed run",
-          isNeeded: true,
-        },
+        { name: "reason", label: "Reason", hint: "the supplier sent the prices again", note: "Shown on the failed run", isNeeded: true },
       ],
       about: "This marks the failure as handled. The job keeps running on its schedule.",
       command: (id, typed) => ["pawl", "dead-letter", "aside", id, "--reason", typed?.["reason"]?.trim() || "..."],
@@ -362,10 +353,7 @@ export const alertActions = {
     command: (id) => ["pawl", "alert", "test", id],
     call: async (id) => {
       const { execution_id: started } = await change<{ execution_id: string }>(`Testing ${id}`, "POST", `${alert(id)}/test`);
-      return {
-        text: `${id} is sending a test message.`,
-        link: { text: "Did it arrive?", address: to(["executions", started]) },
-      };
+      return { text: `${id} is sending a test message.`, link: { text: "Did it arrive?", address: to(["executions", started]) } };
     },
   },
   mute: {

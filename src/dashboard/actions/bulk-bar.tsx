@@ -1,18 +1,14 @@
 // Owns: the bar below a list of jobs that says how many are selected, and what can be done with them: one by one where they were picked, as
 // one operation of the cluster where all are meant that match.
 
-import { useState } from "preact/hooks";
-import type { Dispatch, StateUpdater } from "preact/hooks";
-import { jobActions } from "./actions.ts";
-import type { Action } from "./actions.ts";
+import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
+import { jobActions, type Action } from "./actions.ts";
 import { notice, obstacle } from "./run-action.ts";
 import { managedAmong } from "../jobs/badges.ts";
-import { manyCommand, selectionOf } from "./bulk-operations.ts";
-import type { Filters, ManyAction, Selection } from "./bulk-operations.ts";
+import { manyCommand, selectionOf, type Filters, type ManyAction, type Selection } from "./bulk-operations.ts";
 import type { ListedJob } from "../app/types.ts";
 import { Act } from "./buttons.tsx";
-import { Many } from "./bulk-dialog.tsx";
-import type { ManyProps } from "./bulk-dialog.tsx";
+import { Many, type ManyProps } from "./bulk-dialog.tsx";
 
 const bulk: readonly (readonly [ManyAction, Action])[] = [
   ["resume", jobActions.resume],

@@ -1,10 +1,8 @@
 // Owns: how actions look: buttons, the question before what can't be undone, what was done, and the same as commands.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { commandText } from "./actions.ts";
-import type { Action, OnlyOnce } from "./actions.ts";
-import { notice, obstacle, progress, question, run, start } from "./run-action.ts";
-import type { Question } from "./run-action.ts";
+import { commandText, type Action, type OnlyOnce } from "./actions.ts";
+import { notice, obstacle, progress, question, run, start, type Question } from "./run-action.ts";
 import { needsTyping } from "./confirmation-level.ts";
 import type { Spaces } from "../access/permissions.ts";
 import { count } from "../format/humanize.ts";

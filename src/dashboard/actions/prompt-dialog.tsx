@@ -2,8 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { commandText } from "./actions.ts";
-import { question, submit } from "./run-action.ts";
-import type { Question } from "./run-action.ts";
+import { question, submit, type Question } from "./run-action.ts";
 import type { Typed } from "../cluster/queues.ts";
 import { count } from "../format/humanize.ts";
 import { Text } from "../editor/text-field.tsx";

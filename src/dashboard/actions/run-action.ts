@@ -5,8 +5,7 @@ import type { Action, Done } from "./actions.ts";
 import { textOf } from "../app/api.ts";
 import { lostSinceMs, standing } from "../app/live-stats.ts";
 import type { Typed } from "../cluster/queues.ts";
-import { EVERY, lacking } from "../access/permissions.ts";
-import type { Spaces } from "../access/permissions.ts";
+import { EVERY, lacking, type Spaces } from "../access/permissions.ts";
 import { rights } from "../app/session.ts";
 import { count } from "../format/humanize.ts";
 

@@ -1,7 +1,6 @@
 // The actions for one run that differs: running a job with other inputs, skipping a run, and undoing that.
 
-import { startedRun } from "./actions.ts";
-import type { Action } from "./actions.ts";
+import { startedRun, type Action } from "./actions.ts";
 import { change } from "../app/api.ts";
 import type { Typed } from "../cluster/queues.ts";
 import type { Job } from "../app/types.ts";
@@ -88,6 +87,9 @@ export function inputLines(inputs: Job["inputs"] = {}): readonly string[] {
 
 /** The same read back; undefined while a line is no input. */
 export function inputsOf(text: string): Readonly<Record<string, string>> | undefined {
-  const found = text.split("\n").filter((line) => line.trim() !== "").map((line) => /^\s*([A-Za-z]\w*)\s*(?:=(.*))?$/.exec(line));
+  const found = text
+    .split("\n")
+    .filter((line) => line.trim() !== "")
+    .map((line) => /^\s*([A-Za-z]\w*)\s*(?:=(.*))?$/.exec(line));
   return found.includes(null) ? undefined : Object.fromEntries(found.map((pair) => [pair?.[1], pair?.[2] ?? ""]));
 }

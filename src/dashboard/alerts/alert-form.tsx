@@ -2,12 +2,10 @@
 
 import { useState } from "preact/hooks";
 import { alertWarnings } from "../../client/alert-channels.ts";
-import { kinds } from "./channels.ts";
-import type { AlertKind } from "./channels.ts";
+import { kinds, type AlertKind } from "./channels.ts";
 import { change, textOf } from "../app/api.ts";
 import { notice, obstacle } from "../actions/run-action.ts";
-import { EVENTS, FIRST, alertCommand, definitionOf, nameFor } from "./describe.ts";
-import type { NewAlert as Typed } from "./describe.ts";
+import { EVENTS, FIRST, alertCommand, definitionOf, nameFor, type NewAlert as Typed } from "./describe.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { ErrorText, Section } from "../ui/page-layout.tsx";
@@ -95,8 +93,7 @@ function Events({ on, put }: { readonly on: Typed["on"]; readonly put: (changes:
       <legend>When a job</legend>
       {Object.entries(EVENTS).map(([event, words]) => (
         <label key={event}>
-          <input type="checkbox" checked={on.includes(event)} onChange={() => flip(event)} />{" "}
-          {event === "cluster" ? `or ${words}` : words}
+          <input type="checkbox" checked={on.includes(event)} onChange={() => flip(event)} /> {event === "cluster" ? `or ${words}` : words}
         </label>
       ))}
     </fieldset>

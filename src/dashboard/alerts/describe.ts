@@ -1,8 +1,7 @@
 // Owns: alerts in words: whom each tells, of what, and how it is doing; and the definition and the command that make a new one. Pure.
 
 import { alertForms } from "../../client/alert-channels.ts";
-import { kinds } from "./channels.ts";
-import type { AlertKind } from "./channels.ts";
+import { kinds, type AlertKind } from "./channels.ts";
 import { isObject, isoOf, lineOf, textIn } from "../editor/draft.ts";
 import type { Alert } from "../app/types.ts";
 import { isoWords, typeable } from "../format/humanize.ts";

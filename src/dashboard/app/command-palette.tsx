@@ -5,8 +5,7 @@ import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { textOf } from "./api.ts";
 import { SEARCH_MAX_CHARS, TYPING_MS } from "../jobs/search.ts";
-import { lookUp, matching, nodesAndQueues } from "./palette-search.ts";
-import type { Destination, Hit } from "./palette-search.ts";
+import { lookUp, matching, nodesAndQueues, type Destination, type Hit } from "./palette-search.ts";
 import { returns } from "./live-stats.ts";
 import { go, to } from "./router.ts";
 import { count } from "../format/humanize.ts";
@@ -77,7 +76,10 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   const [isEntered, enter] = useState(false);
   const results = useResults(typed.trim(), pages);
   const { hits, isStale, isDone } = results;
-  const at = Math.max(0, hits.findIndex(({ address }) => address === chosen));
+  const at = Math.max(
+    0,
+    hits.findIndex(({ address }) => address === chosen),
+  );
   const hit = hits[at];
   const open = ({ address }: Hit): void => {
     close();
@@ -109,10 +111,21 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
     <dialog ref={dialog} class="palette" aria-label="Find" onClose={close} onClick={({ target }) => target === dialog.current && close()}>
       <div class="query">
         <input
-          type="text" role="combobox" aria-label="Find a job, run, node, queue or page" placeholder="Find a job, run, node, queue or page"
-          aria-autocomplete="list" aria-controls="hits" aria-expanded={hit !== undefined} aria-activedescendant={hit && `hit-${at}`}
-          autocomplete="off" autocapitalize="off" spellcheck={false} enterkeyhint="go" maxLength={SEARCH_MAX_CHARS}
-          onInput={(event) => onInput(event.currentTarget.value)} onKeyDown={onKeyDown}
+          type="text"
+          role="combobox"
+          aria-label="Find a job, run, node, queue or page"
+          placeholder="Find a job, run, node, queue or page"
+          aria-autocomplete="list"
+          aria-controls="hits"
+          aria-expanded={hit !== undefined}
+          aria-activedescendant={hit && `hit-${at}`}
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          enterkeyhint="go"
+          maxLength={SEARCH_MAX_CHARS}
+          onInput={(event) => onInput(event.currentTarget.value)}
+          onKeyDown={onKeyDown}
         />
       </div>
       <ul id="hits" role="listbox" aria-label="Results" tabIndex={-1} hidden={hit === undefined}>

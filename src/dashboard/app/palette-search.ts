@@ -1,13 +1,10 @@
 // Finds what the palette offers for a text: jobs by the node's search, a run by its id, nodes, queues and pages.
 // Later results are only appended, so that nothing moves under a finger.
 
-import { actionsOf, cancelRun, nodeActions, queueActions, settingQueue } from "../actions/actions.ts";
-import type { Action } from "../actions/actions.ts";
+import { actionsOf, cancelRun, nodeActions, queueActions, settingQueue, type Action } from "../actions/actions.ts";
 import { ask, Problem } from "./api.ts";
-import { walk } from "../jobs/search.ts";
-import type { Found } from "../jobs/search.ts";
-import { isOpen, lastRun } from "../jobs/last-run.ts";
-import type { LastRun } from "../jobs/last-run.ts";
+import { walk, type Found } from "../jobs/search.ts";
+import { isOpen, lastRun, type LastRun } from "../jobs/last-run.ts";
 import { nowMs } from "./live-stats.ts";
 import { runWith, skipRun } from "../actions/trigger-skip.ts";
 import { to } from "./router.ts";
@@ -104,7 +101,10 @@ export async function lookUp({ text, others, signal, tell }: Lookup): Promise<vo
   let hits = [...first, ...ranked(matching(named, text), text).slice(0, OTHERS_MAX)];
   if (hits.length > 0) tell(hits, false);
   const add = ({ jobs }: Found): void => {
-    const fresh = jobs.slice(0, JOBS_MAX).map(jobHit).filter(({ address }) => !hits.some((hit) => hit.address === address));
+    const fresh = jobs
+      .slice(0, JOBS_MAX)
+      .map(jobHit)
+      .filter(({ address }) => !hits.some((hit) => hit.address === address));
     hits = [...hits, ...ranked(fresh, text)];
     tell(hits, false);
   };

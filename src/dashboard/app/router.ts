@@ -1,8 +1,7 @@
 // Owns: the address as state: any view can be sent to somebody else, and back goes back.
 
 import { signal } from "@preact/signals";
-import { placeOf, to } from "./url.ts";
-import type { Place, Query } from "./url.ts";
+import { placeOf, to, type Place, type Query } from "./url.ts";
 import { confirmLeaving, watchDrafts } from "./unsaved-changes.ts";
 
 export { to };

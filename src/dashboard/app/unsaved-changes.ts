@@ -1,8 +1,7 @@
 // Asks before unsaved input is lost. A form, or a field in one, declares such input with the attribute `data-draft`.
 // A form that was submitted and shows no error has nothing to lose until you type in it again.
 
-import { h, render } from "preact";
-import type { ComponentChildren } from "preact";
+import { h, render, type ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 
 const submitted = new WeakSet<Element>();

@@ -2,8 +2,7 @@
 // there stays until there is something newer, also when an answer fails; what was missed is asked for as soon as the node is heard again.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { ask, isSilence, sharing, textOf } from "./api.ts";
-import type { Answer } from "./api.ts";
+import { ask, isSilence, sharing, textOf, type Answer } from "./api.ts";
 import { returns } from "./live-stats.ts";
 
 export type Asked<T> = {

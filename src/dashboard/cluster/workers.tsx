@@ -17,7 +17,19 @@ import { Slots } from "./slots.tsx";
 const idOf = ({ node_id: id }: WorkerNode): string => id;
 
 export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[]; readonly again: () => void }) {
-  const { rows = [], fresh, gone, show } = useHeld(byName(nodes.filter(({ kind }) => kind === "worker"), idOf), "", idOf);
+  const {
+    rows = [],
+    fresh,
+    gone,
+    show,
+  } = useHeld(
+    byName(
+      nodes.filter(({ kind }) => kind === "worker"),
+      idOf,
+    ),
+    "",
+    idOf,
+  );
   return (
     <Section title="Workers" note="They run jobs and store no data">
       <Fresh fresh={fresh} gone={gone.size} show={show} />

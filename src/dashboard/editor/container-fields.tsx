@@ -1,10 +1,8 @@
 // Owns: the fields of a container job in the form of a definition. What it mounts is told in the JSON below them.
 
-import { isObject, textIn, variablesIn, variablesOf, withField, withNeed, wordsIn, wordsOf } from "./draft.ts";
-import type { Fields } from "./draft.ts";
+import { isObject, textIn, variablesIn, variablesOf, withField, withNeed, wordsIn, wordsOf, type Fields } from "./draft.ts";
 import { typeable } from "../format/humanize.ts";
-import { Numeral, Text, useTyped } from "./text-field.tsx";
-import type { Change } from "./text-field.tsx";
+import { Numeral, Text, useTyped, type Change } from "./text-field.tsx";
 import { Lines } from "./multiline-field.tsx";
 
 type ContainerProps = { readonly fields: Fields; readonly change: Change };
@@ -18,7 +16,10 @@ export function Container({ fields, change }: ContainerProps) {
   const need = (name: string): unknown => (isObject(fields["resources"]) ? fields["resources"][name] : undefined) ?? payload[name];
   const variables = variablesIn(payload);
   const entrypoint = Array.isArray(payload["entrypoint"]) ? payload["entrypoint"].map(String) : [];
-  const putWords = (name: string) => (words: readonly string[]): void => put(name, words.length === 0 ? undefined : words);
+  const putWords =
+    (name: string) =>
+    (words: readonly string[]): void =>
+      put(name, words.length === 0 ? undefined : words);
   return (
     <>
       <Text

@@ -4,8 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { ask } from "../app/api.ts";
 import { to } from "../app/router.ts";
 import type { Job, ListedJob } from "../app/types.ts";
-import type { Change } from "./text-field.tsx";
-import { Text } from "./text-field.tsx";
+import { Text, type Change } from "./text-field.tsx";
 
 export type Upstreams = NonNullable<Job["depends_on"]>;
 type On = NonNullable<Upstreams[number]["on"]>;

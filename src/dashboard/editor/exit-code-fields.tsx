@@ -1,13 +1,11 @@
 // A job's exit codes or statuses in the form, and in its definition together with how long its output is kept.
 
 import { codeFields } from "../../definition/codes.ts";
-import { textIn } from "./draft.ts";
-import type { Fields } from "./draft.ts";
+import { textIn, type Fields } from "./draft.ts";
 import type { Job } from "../app/types.ts";
 import { isoWords } from "../format/humanize.ts";
 import type { FactRow } from "../ui/description-list.tsx";
-import { Text } from "./text-field.tsx";
-import type { Change } from "./text-field.tsx";
+import { Text, type Change } from "./text-field.tsx";
 
 const labels = { exit_codes: "Exit codes", status_codes: "HTTP statuses" } as const;
 

@@ -8,7 +8,9 @@ export type FieldLabels = ReadonlyMap<string, string>;
 
 /** Names under which the form shows the same value. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
-  "resources.cpu": "payload.cpu", "resources.memory_mb": "payload.memory_mb", "retry.max_delay": "retry.initial_delay",
+  "resources.cpu": "payload.cpu",
+  "resources.memory_mb": "payload.memory_mb",
+  "retry.max_delay": "retry.initial_delay",
 };
 
 /** The field itself, else one that contains it, else the schedule's first field. */
@@ -20,7 +22,8 @@ function shownAs(field: string, labels: FieldLabels): string | undefined {
 
 /** `placed` has a text for each field that is on the screen; `others` are the refusals that have no field there. */
 export function placeRefusals(
-  refusals: readonly FieldRefusal[], labels: FieldLabels,
+  refusals: readonly FieldRefusal[],
+  labels: FieldLabels,
 ): { readonly placed: ReadonlyMap<string, string>; readonly others: readonly string[] } {
   const placed = new Map<string, string>();
   const others: string[] = [];

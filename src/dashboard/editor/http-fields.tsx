@@ -1,11 +1,9 @@
 // The fields of an http job in the form: URL, method, headers and body.
 
 import type { ComponentChildren } from "preact";
-import { headersIn, headersOf, isObject, methodOf, textIn, withField } from "./draft.ts";
-import type { Fields } from "./draft.ts";
+import { headersIn, headersOf, isObject, methodOf, textIn, withField, type Fields } from "./draft.ts";
 import { Choice } from "./policy-fields.tsx";
-import { Area, Text } from "./text-field.tsx";
-import type { Change } from "./text-field.tsx";
+import { Area, Text, type Change } from "./text-field.tsx";
 import { Lines } from "./multiline-field.tsx";
 
 const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
@@ -15,7 +13,10 @@ export function Request({ fields, change }: { readonly fields: Fields; readonly 
   const method = methodOf(fields);
   const stored = payload["body"] ?? "";
   const body = typeof stored === "string" ? stored : JSON.stringify(stored, null, 2);
-  const put = (name: string) => (text: string): void => change({ payload: withField(payload, name, text) });
+  const put =
+    (name: string) =>
+    (text: string): void =>
+      change({ payload: withField(payload, name, text) });
   // Without a method of its own, the job would turn from POST to GET when its body is emptied.
   const putBody = (text: string): void => change({ payload: withField({ method, ...payload }, "body", text) });
   const putHeaders = (headers: Fields): void => {

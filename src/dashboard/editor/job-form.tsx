@@ -2,8 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
-import { isJobId, isObject, lineOf, textIn, wordsOf } from "./draft.ts";
-import type { Fields } from "./draft.ts";
+import { isJobId, isObject, lineOf, textIn, wordsOf, type Fields } from "./draft.ts";
 import { place } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import { localZone } from "../app/preferences.ts";
@@ -12,15 +11,13 @@ import { typeable } from "../format/humanize.ts";
 import { Care, Choice, Sharing } from "./policy-fields.tsx";
 import { misfitsOf } from "./exit-code-fields.tsx";
 import { Container } from "./container-fields.tsx";
-import { Area, Instant, Text, forgetRefusals } from "./text-field.tsx";
-import type { Change } from "./text-field.tsx";
+import { Area, Instant, Text, forgetRefusals, type Change } from "./text-field.tsx";
 import { ErrorText, Section } from "../ui/page-layout.tsx";
 import { Lines } from "./multiline-field.tsx";
 import { NextTimes } from "./schedule-preview.tsx";
 import { Request } from "./http-fields.tsx";
 import { Times } from "./schedule-fields.tsx";
-import { After, RunsAfter } from "./dependency-field.tsx";
-import type { Upstreams } from "./dependency-field.tsx";
+import { After, RunsAfter, type Upstreams } from "./dependency-field.tsx";
 import { InputsField } from "../jobs/upcoming-runs.tsx";
 
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };

@@ -1,22 +1,15 @@
 // Owns: the fields of a definition that say what becomes of a run that fails, takes long or is due while another one runs, and labels.
 
 import { useState } from "preact/hooks";
-import { isObject, isoOf, labelsIn, labelsOf, textIn } from "./draft.ts";
-import type { Fields } from "./draft.ts";
+import { isObject, isoOf, labelsIn, labelsOf, textIn, type Fields } from "./draft.ts";
 import { isoWords } from "../format/humanize.ts";
 import { Codes } from "./exit-code-fields.tsx";
-import { Field, Numeral, Text, useTyped } from "./text-field.tsx";
-import type { Change } from "./text-field.tsx";
+import { Field, Numeral, Text, useTyped, type Change } from "./text-field.tsx";
 import { Section } from "../ui/page-layout.tsx";
 
 type CareProps = { readonly fields: Fields; readonly change: Change };
 
-const OVERLAPS = {
-  skip: "skip the new run",
-  queue: "queue the new run",
-  cancel_running: "cancel the previous run",
-  allow: "run both",
-};
+const OVERLAPS = { skip: "skip the new run", queue: "queue the new run", cancel_running: "cancel the previous run", allow: "run both" };
 
 export function Care({ fields, change }: CareProps) {
   const retry = isObject(fields["retry"]) ? fields["retry"] : {};
@@ -132,7 +125,10 @@ function Tags({ fields, change }: CareProps) {
   const [text, type] = useState(tags);
   const put = (typed: string): void => {
     type(typed);
-    const words = typed.split(",").map((word) => word.trim()).filter((word) => word !== "");
+    const words = typed
+      .split(",")
+      .map((word) => word.trim())
+      .filter((word) => word !== "");
     const isNone = words.length === 0 && placement["mode"] === undefined;
     change({ placement: isNone ? undefined : { ...placement, tags: words } });
   };

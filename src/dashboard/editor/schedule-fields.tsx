@@ -6,8 +6,7 @@ import { isoOf, isZone } from "./draft.ts";
 import type { Job, ListedCalendar } from "../app/types.ts";
 import { isoWords } from "../format/humanize.ts";
 import { Choice, Span } from "./policy-fields.tsx";
-import { Instant, Numeral, Text, useTyped } from "./text-field.tsx";
-import type { Change } from "./text-field.tsx";
+import { Instant, Numeral, Text, useTyped, type Change } from "./text-field.tsx";
 import { CountedFrom } from "../jobs/upcoming-runs.tsx";
 
 type Schedule = NonNullable<Job["schedule"]>;

@@ -6,8 +6,7 @@ import { useEffect, useId, useState } from "preact/hooks";
 import { Problem, textOf } from "../app/api.ts";
 import type { Fields } from "./draft.ts";
 import { instantIn, offsetMinutes } from "../format/timestamps.ts";
-import { placeRefusals } from "./field-errors.ts";
-import type { FieldRefusal } from "./field-errors.ts";
+import { placeRefusals, type FieldRefusal } from "./field-errors.ts";
 import { zoneName } from "../app/preferences.ts";
 
 /** Puts what was changed into the definition; undefined takes a field out. */

@@ -2,8 +2,7 @@
 // - However many jobs there are, no more boxes are drawn than a person can follow: of those that hang together in the same way the first
 //   stands for all, and so does one for all that are too far away.
 
-import { neighbours, sidesFrom } from "./ranks.ts";
-import type { Side } from "./ranks.ts";
+import { neighbours, sidesFrom, type Side } from "./ranks.ts";
 import type { Graph } from "../app/types.ts";
 
 /** Several jobs in one box: the first gives its name. `isFar`: it stands for all that are farther away. */

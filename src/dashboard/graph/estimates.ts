@@ -4,8 +4,7 @@
 import { isBad, isOpen, tookMs } from "../jobs/last-run.ts";
 import { sidesFrom } from "./ranks.ts";
 import type { Graph, ListedJob } from "../app/types.ts";
-import { usualOf } from "../runs/usual-duration.ts";
-import type { Usual } from "../runs/usual-duration.ts";
+import { usualOf, type Usual } from "../runs/usual-duration.ts";
 
 export type ChainJob = Pick<ListedJob, "status" | "next_run" | "start_time" | "end_time" | "recent" | "waiting_for">;
 /** `ms`: of the run that is going on, or else of the last one that ran. */

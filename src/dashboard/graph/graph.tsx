@@ -1,12 +1,9 @@
 // Owns: the jobs before and after one, as a picture to follow and as a list that has them all.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { chainWords, standings, together } from "./job-states.ts";
-import type { Standing } from "./job-states.ts";
-import { estimateOf, isInStep, jobTime, slowestOf } from "./estimates.ts";
-import type { Estimate, JobTime } from "./estimates.ts";
-import { BOX_HIGH, pictureOf } from "./layout.ts";
-import type { Box, Picture } from "./layout.ts";
+import { chainWords, standings, together, type Standing } from "./job-states.ts";
+import { estimateOf, isInStep, jobTime, slowestOf, type Estimate, type JobTime } from "./estimates.ts";
+import { BOX_HIGH, pictureOf, type Box, type Picture } from "./layout.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { sidesFrom } from "./ranks.ts";
 import { to } from "../app/router.ts";
@@ -38,7 +35,10 @@ export function Chain({ graph, id }: GraphProps) {
   // States come and go without moving anything.
   const shape = `${graph.nodes.map(({ job_id: each }) => each).join()} ${graph.edges.map(({ from, to: end }) => `${from}>${end}`).join()}`;
   const picture = useMemo(() => (wide === 0 ? undefined : pictureOf(graph, id, wide)), [shape, id, wide]);
-  const jobs = useTimedJobs(graph.nodes.map(({ job_id: each }) => each), TIMES_EVERY_MS);
+  const jobs = useTimedJobs(
+    graph.nodes.map(({ job_id: each }) => each),
+    TIMES_EVERY_MS,
+  );
   const timed = [...standings(graph)].map(([each, own]) => [each, { ...own, time: jobTime(each, jobs.get(each), nowMs.value) }] as const);
   const of: Of = new Map(timed);
   const slowest = slowestOf(timed.flatMap(([, { time }]) => time ?? []));
@@ -143,7 +143,12 @@ function Took({ time }: { readonly time: JobTime | undefined }) {
   const { id, ms, usual } = time;
   const title = usual && `${id} usually takes ${duration(usual.ms)}`;
   const isSlower = isSlow(ms, usual);
-  return <span class={isSlower ? "warned" : "soft"} title={title}>{isSlower ? "slow, " : ""}{duration(ms)}</span>;
+  return (
+    <span class={isSlower ? "warned" : "soft"} title={title}>
+      {isSlower ? "slow, " : ""}
+      {duration(ms)}
+    </span>
+  );
 }
 
 const HANGS: Readonly<Record<string, string>> = { success: "succeeds", failure: "fails", completion: "ends" };

@@ -1,10 +1,8 @@
 // Owns: the picture of jobs that run after each other: where their boxes and lines are. Pure.
 // - Where a job stands depends on its neighbours, and on who had failed when the picture was made: later states move nothing.
 
-import { boxesIn } from "./collapse.ts";
-import type { Folded, Room } from "./collapse.ts";
-import { inOrder, linesIn } from "./crossings.ts";
-import type { GraphSlot, Line } from "./crossings.ts";
+import { boxesIn, type Folded, type Room } from "./collapse.ts";
+import { inOrder, linesIn, type GraphSlot, type Line } from "./crossings.ts";
 import { rankAll } from "./ranks.ts";
 import type { Graph } from "../app/types.ts";
 

@@ -2,16 +2,14 @@
 
 import type { ComponentChildren } from "preact";
 import { allFields, leavesOf } from "../../definition/table.ts";
-import { isObject, lineOf, methodOf, textIn } from "../editor/draft.ts";
-import type { Fields } from "../editor/draft.ts";
+import { isObject, lineOf, methodOf, textIn, type Fields } from "../editor/draft.ts";
 import { limitWords } from "../cluster/queues.ts";
 import { to } from "../app/router.ts";
 import type { Job as Definition } from "../app/types.ts";
 import { count, cronWords, isoMs, isoWords, scheduleWords, typeable } from "../format/humanize.ts";
 import { Copy } from "../ui/copy-command.tsx";
 import { endRows } from "../editor/exit-code-fields.tsx";
-import { FactList } from "../ui/description-list.tsx";
-import type { FactRow } from "../ui/description-list.tsx";
+import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { eventWords, matchWords } from "../alerts/describe.ts";
 import { After } from "../editor/dependency-field.tsx";

@@ -1,8 +1,7 @@
 // The fields that differ between two definitions of a job, each with its old and new value.
 
 import type { ComponentChildren } from "preact";
-import { fieldWords } from "./timeline-entries.ts";
-import type { Differences } from "./timeline-entries.ts";
+import { fieldWords, type Differences } from "./timeline-entries.ts";
 
 function Value({ of }: { readonly of: unknown }): ComponentChildren {
   if (of === undefined || of === "") return <span class="soft">nothing</span>;
@@ -15,7 +14,13 @@ export function Changes({ changes, more }: Differences): ComponentChildren {
     <ul class="changes">
       {changes.map(({ field, from, to, hidden }) => (
         <li key={field}>
-          {hidden === true ? "the payload, which you can't view" : <>{fieldWords(field)} <Value of={from} /> to <Value of={to} /></>}
+          {hidden === true ? (
+            "the payload, which you can't view"
+          ) : (
+            <>
+              {fieldWords(field)} <Value of={from} /> to <Value of={to} />
+            </>
+          )}
         </li>
       ))}
       {more === undefined ? null : <li class="soft">and {more} more</li>}

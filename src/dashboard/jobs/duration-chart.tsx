@@ -4,12 +4,10 @@ import { useAnswer } from "../app/use-query.ts";
 import { isBad } from "./last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
-import { runSteps, scaleOf, spanFor, usual } from "../ui/time-scale.ts";
-import type { SpanName } from "../ui/time-scale.ts";
+import { runSteps, scaleOf, spanFor, usual, type SpanName } from "../ui/time-scale.ts";
 import type { Execution, Occurrences } from "../app/types.ts";
 import { count, duration, whyOf } from "../format/humanize.ts";
-import { Bars, Names, Plane, spanName } from "../ui/time-axis.tsx";
-import type { Said } from "../ui/time-axis.tsx";
+import { Bars, Names, Plane, spanName, type Said } from "../ui/time-axis.tsx";
 
 const SPANS: readonly SpanName[] = ["1h", "24h", "7d", "6w"];
 const RUNS = 500;
@@ -64,10 +62,7 @@ function Ribbon({ path, fitting }: { readonly path: string; readonly fitting: Sp
   return (
     <Plane label="Past and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
       <Bars steps={runSteps(scale, runs, coming, nowMs.value)} scale={scale} told={told} />
-      <Names
-        scale={scale}
-        said={saidOf(bad)}
-      />
+      <Names scale={scale} said={saidOf(bad)} />
     </Plane>
   );
 }

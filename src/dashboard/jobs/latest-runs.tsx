@@ -4,8 +4,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { cancelRun } from "../actions/actions.ts";
-import { useAnswer } from "../app/use-query.ts";
-import type { Asked } from "../app/use-query.ts";
+import { useAnswer, type Asked } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
 import { useHeld } from "../app/stable-list.ts";
 import { isBad, isOpen, tookMs } from "./last-run.ts";
@@ -48,7 +47,11 @@ type Pinned = { readonly id: string | undefined; readonly isOwn?: boolean };
 export function LatestRuns({ job, history, again }: LatestProps): ComponentChildren {
   const { body: runs } = history;
   const id = job.job_id;
-  const held = useHeld(useMemo(() => latestFirst(runs), [runs]), id, runId);
+  const held = useHeld(
+    useMemo(() => latestFirst(runs), [runs]),
+    id,
+    runId,
+  );
   const times = useTimesOf(id);
   const [pinned, pin] = useState<Pinned>();
   const [isWhole, showAll] = useState(false);
@@ -83,7 +86,14 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
         </p>
       ) : null}
       {pinned.id && <Shown key={pinned.id} id={pinned.id} isOwn={pinned.isOwn === true} job={job} times={times} again={again} />}
-      <Section title="Runs" more={<a class="soft" href={to(["executions"], { job: id })}>All</a>}>
+      <Section
+        title="Runs"
+        more={
+          <a class="soft" href={to(["executions"], { job: id })}>
+            All
+          </a>
+        }
+      >
         {rows.length === 0 ? (
           <Empty>This job hasn't run yet.</Empty>
         ) : (

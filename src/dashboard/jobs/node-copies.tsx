@@ -24,7 +24,10 @@ const looks: Readonly<Record<string, { readonly state: string; readonly word: st
 };
 
 export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }): ComponentChildren {
-  const jobs = useTimedJobs(nodes.flatMap(({ job_id: id, status }) => (status === "no_copy" ? [] : id)), EVERY_MS);
+  const jobs = useTimedJobs(
+    nodes.flatMap(({ job_id: id, status }) => (status === "no_copy" ? [] : id)),
+    EVERY_MS,
+  );
   return (
     <div>
       <Section title="On each node">
@@ -51,7 +54,13 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
                   <td class="fit">
                     <a href={to(["nodes", node])}>{node}</a>
                   </td>
-                  <td class="name">{status === "no_copy" ? null : <a class="job" href={to(["jobs", id])} title={id}>{id}</a>}</td>
+                  <td class="name">
+                    {status === "no_copy" ? null : (
+                      <a class="job" href={to(["jobs", id])} title={id}>
+                        {id}
+                      </a>
+                    )}
+                  </td>
                   <RunCells job={jobs.get(id)} why={reason ?? warning} />
                 </tr>
               ))}
@@ -69,7 +78,11 @@ function RunCells({ job, why }: { readonly job: ListedJob | undefined; readonly 
   return (
     <>
       <td class="fit">
-        {job?.start_time && <a href={to(["executions", job.execution_id ?? ""])}><Time at={job.start_time} seconds /></a>}
+        {job?.start_time && (
+          <a href={to(["executions", job.execution_id ?? ""])}>
+            <Time at={job.start_time} seconds />
+          </a>
+        )}
       </td>
       <td class="fit num when">{ms === undefined ? "" : duration(ms)}</td>
       <td class="cut soft" title={text ?? ""}>

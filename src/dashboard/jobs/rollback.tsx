@@ -5,8 +5,7 @@ import { useState } from "preact/hooks";
 import { change, Problem, textOf } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
-import { managedText } from "./drift-notice.ts";
-import type { OfManaged } from "./drift-notice.ts";
+import { managedText, type OfManaged } from "./drift-notice.ts";
 import type { Differences } from "./timeline-entries.ts";
 import type { Job } from "../app/types.ts";
 import { typeable } from "../format/humanize.ts";
@@ -30,7 +29,11 @@ export function Compare({ job, numbers }: { readonly job: Job; readonly numbers:
           <label key={label}>
             {label} revision{" "}
             <select value={value} onChange={(event) => pick({ ...picked, [label]: Number(event.currentTarget.value) })}>
-              {numbers.map((number) => <option key={number} value={number}>{number}</option>)}
+              {numbers.map((number) => (
+                <option key={number} value={number}>
+                  {number}
+                </option>
+              ))}
             </select>
           </label>
         ))}

@@ -4,8 +4,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { ask, isSilence, sharing, textOf } from "../app/api.ts";
 import { returns } from "../app/live-stats.ts";
-import { namedFilters } from "../actions/bulk-operations.ts";
-import type { Filters } from "../actions/bulk-operations.ts";
+import { namedFilters, type Filters } from "../actions/bulk-operations.ts";
 import type { Job, ListedJob } from "../app/types.ts";
 
 export type Found = { readonly jobs: readonly ListedJob[]; readonly next: string | undefined };

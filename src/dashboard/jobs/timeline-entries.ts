@@ -14,8 +14,12 @@ export type RunRow = { readonly newest: Execution; count: number };
 export type StoryLine = { readonly revision: Revision } | RunRow;
 
 const FIELDS: Readonly<Record<string, string>> = {
-  "payload.url": "URL", "payload.argv": "command", "schedule.every": "interval", "schedule.timezone": "time zone",
-  "schedule_time": "time", "job_type": "type",
+  "payload.url": "URL",
+  "payload.argv": "command",
+  "schedule.every": "interval",
+  "schedule.timezone": "time zone",
+  schedule_time: "time",
+  job_type: "type",
 };
 /** These can't make a run fail. */
 const HARMLESS = /^(?:description|owner|labels)(?:\.|$)/;

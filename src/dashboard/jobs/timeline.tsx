@@ -4,8 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { actionsOf } from "../actions/actions.ts";
 import { ask } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
-import type { Asked } from "../app/use-query.ts";
+import { useAnswer, type Asked } from "../app/use-query.ts";
 import { notice, obstacle } from "../actions/run-action.ts";
 import { to } from "../app/router.ts";
 import { authorWords, decisive, fieldsWords, runTime, storyLines, suspects } from "./timeline-entries.ts";
@@ -84,7 +83,10 @@ export function Story({ job, runs = [], again }: StoryProps & { readonly again: 
   // Revisions since the last change of a field are what the job is now.
   const changedIn = revisions.find(({ changes }) => changes.length > 0)?.revision ?? 0;
   const button = ({ revision, action, truncated }: Revision): ComponentChildren =>
-    canChange && revision !== null && revision < changedIn && (truncated === true || !/^(?:paused|resumed)$/.test(action)) && (
+    canChange &&
+    revision !== null &&
+    revision < changedIn &&
+    (truncated === true || !/^(?:paused|resumed)$/.test(action)) && (
       <button
         type="button"
         class="small"
@@ -104,13 +106,18 @@ export function Story({ job, runs = [], again }: StoryProps & { readonly again: 
       <Waiting asked={asked} what="Revisions" />
       <ol class="story">
         {(asked.body === undefined ? [] : shown).map((line) =>
-          "newest" in line
-            ? <RunLine key={line.newest.execution_id ?? runTime(line)} row={line} />
-            : <ChangeLine key={`${line.revision.revision} ${line.revision.at}`} of={line.revision} button={button(line.revision)} />)}
+          "newest" in line ? (
+            <RunLine key={line.newest.execution_id ?? runTime(line)} row={line} />
+          ) : (
+            <ChangeLine key={`${line.revision.revision} ${line.revision.at}`} of={line.revision} button={button(line.revision)} />
+          ),
+        )}
       </ol>
       {shown.length === lines.length ? null : (
         <p class="more">
-          <button type="button" onClick={() => showAll(true)}>Show {lines.length - shown.length} earlier</button>
+          <button type="button" onClick={() => showAll(true)}>
+            Show {lines.length - shown.length} earlier
+          </button>
         </p>
       )}
       {numbers.length > 1 ? <Compare job={job} numbers={numbers} /> : null}
@@ -123,7 +130,9 @@ function RunLine({ row }: { readonly row: RunRow }): ComponentChildren {
   const { status, execution_id: id, job_id: job } = row.newest;
   return (
     <li>
-      <span class="soft"><Time at={runTime(row)} /></span>
+      <span class="soft">
+        <Time at={runTime(row)} />
+      </span>
       <div>
         <a class="bare" href={row.count === 1 && id !== null ? to(["executions", id]) : to(["executions"], { job, status })}>
           <State state={status} word={`${count(row.count, "run")} ${status}`} />
@@ -138,10 +147,17 @@ function ChangeLine({ of, button }: { readonly of: Revision; readonly button: Co
   const isByMany = revision === null && action !== "deleted";
   return (
     <li class="change">
-      <span class="soft"><Time at={at} none="earlier" /></span>
+      <span class="soft">
+        <Time at={at} none="earlier" />
+      </span>
       <div>
         <b>{authorWords(of)}</b> {action} it{isByMany ? " in a bulk operation" : ""}{" "}
-        {revision === null ? null : <span class="soft">· revision {revision}{sameAs === undefined ? "" : `, same as ${sameAs}`}</span>}
+        {revision === null ? null : (
+          <span class="soft">
+            · revision {revision}
+            {sameAs === undefined ? "" : `, same as ${sameAs}`}
+          </span>
+        )}
         {truncated === true ? <p class="soft">Earlier revisions aren't kept.</p> : <Changes {...of} />}
       </div>
       {button}

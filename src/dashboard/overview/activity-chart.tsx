@@ -5,13 +5,11 @@ import { ask } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { go, to } from "../app/router.ts";
-import { scaleOf, stepsOf, usual } from "../ui/time-scale.ts";
-import type { Scale, SpanName, Step } from "../ui/time-scale.ts";
+import { scaleOf, stepsOf, usual, type Scale, type SpanName, type Step } from "../ui/time-scale.ts";
 import type { Activity, Execution, Forecast } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
 import { barAddress, barsOf, openBarMs } from "./bar-details.tsx";
-import { Bars, Names, Plane, percent, placeOn, spanName } from "../ui/time-axis.tsx";
-import type { Said } from "../ui/time-axis.tsx";
+import { Bars, Names, Plane, percent, placeOn, spanName, type Said } from "../ui/time-axis.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 const SPANS: readonly SpanName[] = ["1h", "8h", "24h", "7d"];

@@ -59,8 +59,14 @@ export function Behind({ scale, steps }: { readonly scale: Scale; readonly steps
   const link = (words: string, atMs: number | undefined) => (atMs === undefined ? null : <a href={barAddress(atMs)}>{words}</a>);
   const more = (
     <p class="span">
-      {link("Earlier", bars.findLast((atMs) => atMs < fromMs))}
-      {link("Later", bars.find((atMs) => atMs > fromMs))}
+      {link(
+        "Earlier",
+        bars.findLast((atMs) => atMs < fromMs),
+      )}
+      {link(
+        "Later",
+        bars.find((atMs) => atMs > fromMs),
+      )}
       <a href={barAddress()}>Close</a>
     </p>
   );

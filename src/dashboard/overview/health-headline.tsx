@@ -46,7 +46,13 @@ export function verdict(now: Live, failing: readonly ListedJob[] | undefined, ne
     const text = others <= 0 ? "" : `The other ${count(others, "runs", "run")}${pace}.`;
     return said(alarm(needs, `${count(needy, "job needs", "jobs need")} you`), rest(text));
   }
-  if (jobs === 0) return said("Nothing is scheduled yet", [<a key="new" href={to(["new"])}>Create your first job</a>, "."]);
+  if (jobs === 0)
+    return said("Nothing is scheduled yet", [
+      <a key="new" href={to(["new"])}>
+        Create your first job
+      </a>,
+      ".",
+    ]);
   const absent = `${count(away, "member is", "members are")} down`;
   if (away > 0) return said(alarm(to(["cluster"]), absent), rest(`The others are running the jobs${pace}.`));
   if (now.paused) return said("The cluster is paused", "Runs wait until somebody resumes it.");
@@ -59,7 +65,9 @@ export function NoNode({ found }: { readonly found: Live["no_node"] }) {
   const more = found.count - found.jobs.length;
   return (
     <div class="why">
-      <b>{count(found.count, "job is", "jobs are")} due, but no node can run {found.count === 1 ? "it" : "them"}.</b>
+      <b>
+        {count(found.count, "job is", "jobs are")} due, but no node can run {found.count === 1 ? "it" : "them"}.
+      </b>
       <ul>
         {found.jobs.map((job) => (
           <li key={job.job_id}>

@@ -8,7 +8,13 @@ import { Command } from "../ui/copy-command.tsx";
 import { Section } from "../ui/page-layout.tsx";
 
 const WEEKDAYS: Readonly<Record<string, string>> = {
-  MON: "Mondays", TUE: "Tuesdays", WED: "Wednesdays", THU: "Thursdays", FRI: "Fridays", SAT: "Saturdays", SUN: "Sundays",
+  MON: "Mondays",
+  TUE: "Tuesdays",
+  WED: "Wednesdays",
+  THU: "Thursdays",
+  FRI: "Fridays",
+  SAT: "Saturdays",
+  SUN: "Sundays",
 };
 const SHOWN = 4;
 

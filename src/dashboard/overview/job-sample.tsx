@@ -27,7 +27,10 @@ export function Among({ jobs, of, noun = "start" }: AmongProps) {
             {id}
           </a>
           {followers === undefined ? null : (
-            <span class="soft"> (+{followers.toLocaleString("en")} after {together === 1 ? "it" : "that schedule"})</span>
+            <span class="soft">
+              {" "}
+              (+{followers.toLocaleString("en")} after {together === 1 ? "it" : "that schedule"})
+            </span>
           )}
         </span>
       ))}

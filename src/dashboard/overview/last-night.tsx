@@ -5,8 +5,7 @@ import { sharing, textOf } from "../app/api.ts";
 import { iso, runsAround } from "../runs/finished-runs.ts";
 import { needing, pagesOf } from "./failing-jobs.ts";
 import { live, nowMs, returns } from "../app/live-stats.ts";
-import { hasRecovered, jobsWords, nightAt, nightWords, recoveredWords, tallyOf } from "./night-totals.ts";
-import type { NightHours, NightTally } from "./night-totals.ts";
+import { hasRecovered, jobsWords, nightAt, nightWords, recoveredWords, tallyOf, type NightHours, type NightTally } from "./night-totals.ts";
 import { to } from "../app/router.ts";
 import { zone } from "../app/preferences.ts";
 

@@ -130,8 +130,8 @@ function headline({ members, leader_id: leader }: Members) {
       <>
         No majority.{" "}
         <span>
-          {healthy} of {count(voters.length, "voter")} {healthy === 1 ? "is" : "are"} reachable. Nothing can start or change until
-          more are back.
+          {healthy} of {count(voters.length, "voter")} {healthy === 1 ? "is" : "are"} reachable. Nothing can start or change until more are
+          back.
         </span>
       </>
     );

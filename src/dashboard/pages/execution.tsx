@@ -10,8 +10,7 @@ import { nowMs } from "../app/live-stats.ts";
 import { Act, Commands } from "../actions/buttons.tsx";
 import { Attempts } from "../runs/attempts.tsx";
 import { Followed, decisions } from "../runs/related-runs.tsx";
-import { FactList } from "../ui/description-list.tsx";
-import type { FactRow } from "../ui/description-list.tsx";
+import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Head, Section, Waiting } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { Outputs } from "../runs/output.tsx";
@@ -153,7 +152,11 @@ function took(run: Run): ComponentChildren {
   const isDue = end === null && !isForPast(run);
   if (ms === undefined) return isDue ? <span>, due {duration(Math.max(0, nowMs.value - Date.parse(run.scheduled_at)))} ago.</span> : ".";
   const text = `${duration(ms)}${end === null ? " so far" : ""}${attempt > 1 ? `, on attempt ${attempt}` : ""}`;
-  return <span>{status === "unknown" ? ". It was lost after" : end === null ? " for" : " after"} {text}.</span>;
+  return (
+    <span>
+      {status === "unknown" ? ". It was lost after" : end === null ? " for" : " after"} {text}.
+    </span>
+  );
 }
 
 function Why({ run }: { readonly run: Run }) {

@@ -45,7 +45,11 @@ export function Executions() {
   const openedMs = useMemo(() => Date.now(), [query.get("due")]);
   const path = `/executions?${search(query, openedMs).toString()}`;
   const asked = useAnswer<Execution[]>(path);
-  const held = useHeld(useMemo(() => latestFirst(asked.body), [asked.body]), path, runId);
+  const held = useHeld(
+    useMemo(() => latestFirst(asked.body), [asked.body]),
+    path,
+    runId,
+  );
   const { rows } = held;
   const long = rows?.filter((run) => (tookMs(run, nowMs.value) ?? 0) > SLOWER_BY_MS) ?? [];
   const jobs = useTimedJobs([...new Set(long.map(({ job_id: id }) => id))].sort());
@@ -97,8 +101,7 @@ function headline(rows: readonly Execution[], isMore: boolean, status: string, j
   const bad = rows.filter((run) => run.status === "failed" || run.status === "unknown").length;
   const going = rows.filter((run) => run.status === "running").length;
   const notes = [going === 0 ? "" : `${going} running`, bad === 0 ? "" : `${bad} went wrong`].filter((note) => note !== "").join(", ");
-  if (status !== "")
-    return `${isMore ? "More than " : ""}${count(rows.length, `${status} run`)}${of}.`;
+  if (status !== "") return `${isMore ? "More than " : ""}${count(rows.length, `${status} run`)}${of}.`;
   return (
     <>
       {isMore ? `The latest ${rows.length} runs` : count(rows.length, "run")}

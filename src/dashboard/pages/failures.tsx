@@ -1,13 +1,11 @@
 // Owns: the failures that wait for somebody's decision: grouped by error, then the jobs of an error, each with what is needed to decide.
 
 import { Fragment } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import type { Dispatch, StateUpdater } from "preact/hooks";
+import { useEffect, useState, type Dispatch, type StateUpdater } from "preact/hooks";
 import { letterActions } from "../actions/actions.ts";
 import { textOf } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
-import { letterQuery, lettersLike, sumOf } from "../runs/dead-letters.ts";
-import type { LetterFilters, Seen } from "../runs/dead-letters.ts";
+import { letterQuery, lettersLike, sumOf, type LetterFilters, type Seen } from "../runs/dead-letters.ts";
 import { notice } from "../actions/run-action.ts";
 import { useHeld, useOwnChange } from "../app/stable-list.ts";
 import { Act } from "../actions/buttons.tsx";
@@ -65,8 +63,8 @@ export function Failures() {
       )}
       {asked.next === undefined ? null : (
         <p class="more soft">
-          Showing the first {PAGE}{all === undefined ? "" : ` of ${all.toLocaleString("en")}`} by name. Filter by error, or select a job
-          and then all that match.
+          Showing the first {PAGE}
+          {all === undefined ? "" : ` of ${all.toLocaleString("en")}`} by name. Filter by error, or select a job and then all that match.
         </p>
       )}
       {picked.size === 0 ? null : <Bulk picked={picked} all={all ?? 0} filters={filters} pick={pick} again={allAgain} />}
@@ -130,8 +128,7 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
   if (isFiltered) return null;
   return (
     <Empty>
-      A job appears here when its latest run fails with no retries left. It stays until it succeeds, or you run it again or
-      set it aside.{" "}
+      A job appears here when its latest run fails with no retries left. It stays until it succeeds, or you run it again or set it aside.{" "}
       <a href={to(["alerts"])}>Get notified of failures</a>
     </Empty>
   );

@@ -73,10 +73,7 @@ function Lengths({ hours, queue }: { readonly hours: number; readonly queue: str
       {names.length < 2 && queue === "" ? null : (
         <label class="ask">
           Queue{" "}
-          <select
-            value={queue}
-            onChange={(event) => go(to(["forecast"], { hours: String(hours), ...ofQueue(event.currentTarget.value) }))}
-          >
+          <select value={queue} onChange={(event) => go(to(["forecast"], { hours: String(hours), ...ofQueue(event.currentTarget.value) }))}>
             <option value="">all</option>
             {names.map((name) => (
               <option key={name}>{name}</option>

@@ -86,7 +86,12 @@ export function Mail() {
               ["From", mail.from],
               ["To", mail.to.join(", ")],
               ["Received", <Time key="at" at={mail.received_at} seconds />],
-              ["Sent by", <a key="run" href={to(["executions", mail.execution_id])}>{mail.job_id}</a>],
+              [
+                "Sent by",
+                <a key="run" href={to(["executions", mail.execution_id])}>
+                  {mail.job_id}
+                </a>,
+              ],
             ]}
           />
           <pre>{mail.text}</pre>

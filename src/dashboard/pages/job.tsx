@@ -171,9 +171,16 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
     job.status === "paused"
       ? "It is paused until you resume it."
       : next === undefined
-        ? job.schedule?.at_boot ? "It runs at the next boot." : lastWords(job)
+        ? job.schedule?.at_boot
+          ? "It runs at the next boot."
+          : lastWords(job)
         : `It runs ${newest === undefined && job.running === 0 ? "" : "again "}${next}.`;
-  if (job.copies !== undefined) return <>{job.job_id}: {job.copies.text.replace(/^\d+ of \d+/, "$& completed")}. <span>{after}</span></>;
+  if (job.copies !== undefined)
+    return (
+      <>
+        {job.job_id}: {job.copies.text.replace(/^\d+ of \d+/, "$& completed")}. <span>{after}</span>
+      </>
+    );
   if (going)
     return (
       <>

@@ -1,7 +1,6 @@
 // Owns: the list of jobs: filters that live in the address, a search, a selection and what can be done with it.
 
-import { Fragment } from "preact";
-import type { ComponentChildren } from "preact";
+import { Fragment, type ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useAnswer } from "../app/use-query.ts";
 import { SEARCH_MAX_CHARS, useJobs } from "../jobs/search.ts";
@@ -9,11 +8,9 @@ import { useHeld } from "../app/stable-list.ts";
 import { isHeldUp, lastRun, tookMs } from "../jobs/last-run.ts";
 import { live, nowMs } from "../app/live-stats.ts";
 import { marksOf } from "../jobs/badges.ts";
-import { columnOf, directionOf, ordered } from "../jobs/sort.ts";
-import type { Column } from "../jobs/sort.ts";
+import { columnOf, directionOf, ordered, type Column } from "../jobs/sort.ts";
 import type { Filters } from "../actions/bulk-operations.ts";
-import { Bulk } from "../actions/bulk-bar.tsx";
-import type { Picking } from "../actions/bulk-bar.tsx";
+import { Bulk, type Picking } from "../actions/bulk-bar.tsx";
 import { Filter } from "../ui/filter.tsx";
 import { Empty, Head } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
@@ -123,8 +120,7 @@ function More({ shown, isLooking, more }: { readonly shown: number; readonly isL
 function headline(jobs: readonly ListedJob[], isMore: boolean, filters: Filters): ComponentChildren {
   const all = live.value?.jobs;
   const isFiltered = Object.values(filters).some((value) => value !== "");
-  const total =
-    !isFiltered && all !== undefined && isMore ? count(all, "job") : `${isMore ? "At least " : ""}${count(jobs.length, "job")}`;
+  const total = !isFiltered && all !== undefined && isMore ? count(all, "job") : `${isMore ? "At least " : ""}${count(jobs.length, "job")}`;
   const states = jobs.map((job) => lastRun(job).state);
   const notes = NOTES.map((note) => ({ ...note, n: states.filter((state) => state === note.state).length })).filter(({ n }) => n > 0);
   const query = Object.fromEntries(place.value.query);
@@ -341,7 +337,9 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
         {told}
         {job.end_time === null ? null : <LastLine id={job.execution_id} error={told === error ? error : undefined} />}
       </td>
-      <td class="fit cron" title={scheduleWords(job)}>{scheduleWords(job)}</td>
+      <td class="fit cron" title={scheduleWords(job)}>
+        {scheduleWords(job)}
+      </td>
       <td class="fit strips">{recent.length === 0 ? null : <Strip runs={recent} />}</td>
       <td class="fit when">
         <Time at={start} />

@@ -6,8 +6,7 @@ import { nodeActions } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { useHeld } from "../app/stable-list.ts";
 import { Act, Commands } from "../actions/buttons.tsx";
-import { FactList } from "../ui/description-list.tsx";
-import type { FactRow } from "../ui/description-list.tsx";
+import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
 import { Halted } from "../cluster/pause-banner.tsx";
 import { NodeState } from "../cluster/node-status.tsx";
@@ -73,7 +72,11 @@ function standing({ state, draining }: WorkerNode): ComponentChildren {
 
 function Now({ id, running }: { readonly id: string; readonly running: number }) {
   const asked = useAnswer<Execution[]>(`/executions?${new URLSearchParams({ node_id: id, limit: String(MOST) }).toString()}`, EVERY_MS);
-  const held = useHeld(useMemo(() => latestFirst(asked.body), [asked.body]), id, runId);
+  const held = useHeld(
+    useMemo(() => latestFirst(asked.body), [asked.body]),
+    id,
+    runId,
+  );
   const shown = held.rows?.length ?? 0;
   return (
     <Section title={running === 0 ? "Runs on this node" : `${count(running, "run")} on this node`}>

@@ -3,7 +3,16 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { jobActions, letterActions } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";
-import { JOBS_MAX, byTrouble, findFailing, findUndecided, needing, troubleOf, troubleSince, whatHappened } from "../overview/failing-jobs.ts";
+import {
+  JOBS_MAX,
+  byTrouble,
+  findFailing,
+  findUndecided,
+  needing,
+  troubleOf,
+  troubleSince,
+  whatHappened,
+} from "../overview/failing-jobs.ts";
 import { useSameRows, useStill } from "../app/stable-list.ts";
 import { lastRun } from "../jobs/last-run.ts";
 import type { FailingJob } from "../overview/failing-jobs.ts";
@@ -329,7 +338,10 @@ const PEAKS = 3;
 /** The next minutes in which something is due, and the busiest ones of the time that is shown. */
 function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
   const minuteMs = Math.floor(nowMs.value / 60_000) * 60_000;
-  const steps = notable((forecast?.steps ?? []).filter(({ at }) => Date.parse(at) > nowMs.value), forecast);
+  const steps = notable(
+    (forecast?.steps ?? []).filter(({ at }) => Date.parse(at) > nowMs.value),
+    forecast,
+  );
   const untilMs = Date.parse(steps[SOON - 1]?.at ?? steps.at(-1)?.at ?? new Date(minuteMs).toISOString()) + 60_000;
   // A minute has its jobs told when it is among the busiest of what was asked for.
   const soon = useAnswer<Forecast>(steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`, 0, true);

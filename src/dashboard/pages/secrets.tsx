@@ -5,8 +5,7 @@ import { secretActions, secretIn } from "../access/actions.ts";
 import { secretName } from "../access/grants.ts";
 import { change } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
-import { obstacle } from "../actions/run-action.ts";
-import type { Notice } from "../actions/run-action.ts";
+import { obstacle, type Notice } from "../actions/run-action.ts";
 import { Act } from "../actions/buttons.tsx";
 import { Columns } from "../ui/table-header.tsx";
 import { Command } from "../ui/copy-command.tsx";
@@ -78,7 +77,10 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
     <section>
       <table class="stack secrets">
         <Columns
-          ascending="Namespace" names={["State", "Secret", "Namespace", "Updated", "By", "Revision"]} numbers={["Revision"]} hasActions
+          ascending="Namespace"
+          names={["State", "Secret", "Namespace", "Updated", "By", "Revision"]}
+          numbers={["Revision"]}
+          hasActions
         />
         <tbody>
           {secrets.map((secret) => {
@@ -134,13 +136,7 @@ function AddSecret({ after }: { readonly after: () => void }) {
     <Making title="Set a secret" id="add" label="Save secret" add={add} after={after} why={why} command={command}>
       <Text label="Name" hint="stripe" value={typed.name} set={(text) => put({ name: text })} />
       <Text label="Namespace" hint={DEFAULT} value={typed.namespace} set={(text) => put({ namespace: text })} />
-      <Text
-        label="Value"
-        note="It can't be viewed after you save it"
-        value={typed.value}
-        set={(text) => put({ value: text })}
-        isHidden
-      />
+      <Text label="Value" note="It can't be viewed after you save it" value={typed.value} set={(text) => put({ value: text })} isHidden />
     </Making>
   );
 }

@@ -1,25 +1,38 @@
 // Owns: the settings: how do I see it? Zone, theme, keys, and the session.
 
 import { signal } from "@preact/signals";
-import { FactList } from "../ui/description-list.tsx";
-import type { FactRow } from "../ui/description-list.tsx";
+import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Head, Section } from "../ui/page-layout.tsx";
 import { Holidays } from "../overview/holidays.tsx";
 import { KeyList } from "../app/shortcut-list.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { NewPassword } from "../access/password-form.tsx";
 import { me, signOut } from "../app/session.ts";
-import { localZone, theme, zoneChoice } from "../app/preferences.ts";
-import type { Theme, ZoneChoice } from "../app/preferences.ts";
+import { localZone, theme, zoneChoice, type Theme, type ZoneChoice } from "../app/preferences.ts";
 
 export function Settings() {
   const session = me.value;
   const connection: readonly FactRow[] = [
     ["Logged in as", session?.name],
     ["Until", <Time at={session?.expires_at} none="the token is changed" />],
-    ["Cluster", <>{session?.cluster.name} <span class="soft">{session?.cluster.id}</span></>],
-    ["Node", <>{session?.node_id}, Pawl {session?.version}</>],
-    ["API", <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">OpenAPI description</a>],
+    [
+      "Cluster",
+      <>
+        {session?.cluster.name} <span class="soft">{session?.cluster.id}</span>
+      </>,
+    ],
+    [
+      "Node",
+      <>
+        {session?.node_id}, Pawl {session?.version}
+      </>,
+    ],
+    [
+      "API",
+      <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">
+        OpenAPI description
+      </a>,
+    ],
   ];
   return (
     <>

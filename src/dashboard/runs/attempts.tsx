@@ -23,7 +23,9 @@ export function Attempts({ run }: { readonly run: Execution }) {
       <thead>
         <tr>
           <th>State</th>
-          <th class="num" aria-sort="ascending">Attempt</th>
+          <th class="num" aria-sort="ascending">
+            Attempt
+          </th>
           <th class="at">Started</th>
           <th>Timeline</th>
           <th>Took</th>

@@ -9,8 +9,7 @@ import type { DeadLetter, Execution, Graph, Job } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { Among } from "../overview/job-sample.tsx";
 import { Attempts } from "./attempts.tsx";
-import { FactList } from "../ui/description-list.tsx";
-import type { FactRow } from "../ui/description-list.tsx";
+import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { LastLine } from "./last-line.tsx";
 import { LinkToRun, Outputs } from "./output.tsx";
 import { Time } from "../ui/timestamp.tsx";
@@ -44,8 +43,8 @@ export function Letter({ letter }: { readonly letter: DeadLetter }) {
         </p>
         {letter.status === "unknown" ? (
           <p>
-            <b>Check whether the work was done.</b> The node was lost during this run. If the work wasn't done, run it again. If it was,
-            set it aside.
+            <b>Check whether the work was done.</b> The node was lost during this run. If the work wasn't done, run it again. If it was, set
+            it aside.
           </p>
         ) : null}
         {ended === undefined ? (

@@ -13,7 +13,10 @@ const UNPRINTABLE = /\p{Cc}\[[\d;?]*[A-Za-z]|[\p{Cc}\p{Bidi_Control}]/gu;
 export function lastLineOf(pieces: readonly OutputPiece[], attempt = Math.max(...pieces.map((piece) => piece.attempt))): string {
   const [error, other] = ["stderr", "stdout"].map((stream) => {
     const text = pieces.flatMap((piece) => (piece.attempt === attempt && piece.stream === stream ? piece.text : [])).join("");
-    return text.split(/[\r\n]/).map(printable).findLast((line) => line !== "");
+    return text
+      .split(/[\r\n]/)
+      .map(printable)
+      .findLast((line) => line !== "");
   });
   const line = error ?? other ?? "";
   return line.length > LINE_MAX_CHARS ? `${line.slice(0, LINE_MAX_CHARS)}…` : line;

@@ -30,7 +30,10 @@ function Example({ id, isAlone }: { readonly id: string; readonly isAlone: boole
 }
 
 export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
-  const withLines = errors.map(({ error }) => error).filter(wantsLine).slice(0, GROUPS_MAX);
+  const withLines = errors
+    .map(({ error }) => error)
+    .filter(wantsLine)
+    .slice(0, GROUPS_MAX);
   return (
     <table class="stack errors">
       <Columns descending="Jobs" names={["Jobs", "Error", "Latest", "Including"]} numbers={["Jobs"]} />

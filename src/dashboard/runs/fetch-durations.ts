@@ -3,8 +3,7 @@
 import { useAnswer } from "../app/use-query.ts";
 import { tookMs } from "../jobs/last-run.ts";
 import type { Execution, ListedJob } from "../app/types.ts";
-import { USUAL_RUNS } from "./usual-duration.ts";
-import type { TimedRun } from "./usual-duration.ts";
+import { USUAL_RUNS, type TimedRun } from "./usual-duration.ts";
 
 const EVERY_MS = 30_000;
 /** Even the longest ids fit into one address. */

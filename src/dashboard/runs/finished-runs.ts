@@ -2,8 +2,7 @@
 // search starts at the end of the stretch and stops at the first run that ended before it.
 
 import { ask, sharing } from "../app/api.ts";
-import { endedMs } from "../overview/night-totals.ts";
-import type { NightHours } from "../overview/night-totals.ts";
+import { endedMs, type NightHours } from "../overview/night-totals.ts";
 import type { Execution } from "../app/types.ts";
 
 /** A run that was due longer before the stretch is left out. */

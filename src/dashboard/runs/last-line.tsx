@@ -4,8 +4,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Problem, ask } from "../app/api.ts";
-import { lastLineOf } from "./describe.ts";
-import type { OutputPiece } from "./describe.ts";
+import { lastLineOf, type OutputPiece } from "./describe.ts";
 import { me, rights } from "../app/session.ts";
 
 const KEPT_MAX = 200;

@@ -4,8 +4,7 @@ import type { ComponentChildren } from "preact";
 import { tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import type { Execution } from "../app/types.ts";
-import { isSlow, usualOf } from "./usual-duration.ts";
-import type { TimedRun } from "./usual-duration.ts";
+import { isSlow, usualOf, type TimedRun } from "./usual-duration.ts";
 import { duration } from "../format/humanize.ts";
 import { State } from "../ui/status-badge.tsx";
 

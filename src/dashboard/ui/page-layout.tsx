@@ -31,12 +31,7 @@ export function Section({
   more,
   children,
   id,
-}: Children & {
-  readonly title: string;
-  readonly note?: ComponentChildren;
-  readonly more?: ComponentChildren;
-  readonly id?: string;
-}) {
+}: Children & { readonly title: string; readonly note?: ComponentChildren; readonly more?: ComponentChildren; readonly id?: string }) {
   return (
     <section id={id}>
       <header>

@@ -7,8 +7,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { clock, date, offsetMinutes } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { place, to } from "../app/router.ts";
-import { spans, ticksOf, inLines } from "./time-scale.ts";
-import type { Scale, SpanName, Step } from "./time-scale.ts";
+import { spans, ticksOf, inLines, type Scale, type SpanName, type Step } from "./time-scale.ts";
 import { zone } from "../app/preferences.ts";
 
 const WIDE = 1000;
@@ -139,9 +138,7 @@ export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
         const below = Math.max(6, Math.min(16, 6 + bad + odd));
         return (
           <g key={i}>
-            {coming === 0 ? null : (
-              <rect class="next" x={x} width={width} y={LINE - height(up + coming)} height={height(up + coming)} />
-            )}
+            {coming === 0 ? null : <rect class="next" x={x} width={width} y={LINE - height(up + coming)} height={height(up + coming)} />}
             {up === 0 ? null : <rect class="past" x={x} width={width} y={LINE - height(up)} height={height(up)} />}
             {bad === 0 ? null : <rect class="bad" x={x} width={width} y={LINE + 12} height={below} />}
             {odd === 0 ? null : (

@@ -2,8 +2,7 @@
 // because of apply alone; the planner only saves the log proposals that would have no effect.
 // - Nothing here is true of a state of the first version but slots, tags and the old overlap: there are no settings and no such classes.
 
-import type { ClassSpec } from "../../definition/spec.ts";
-import { ownMax } from "../../definition/spec.ts";
+import { ownMax, type ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "../tables/classes.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";
@@ -86,7 +85,8 @@ export function takes({ offer, worker, rules }: Pick<NodeRow, "offer" | "worker"
   const types = offer?.types ?? (rules.tellTypes ? usualTypes : undefined);
   if (types !== undefined && !types.includes(jobType)) return false;
   if (worker === undefined || worker.offer.namespaces.length === 0) return true;
-  return namespace === undefined ? worker.takesUnnamed && worker.offer.namespaces.includes("default")
+  return namespace === undefined
+    ? worker.takesUnnamed && worker.offer.namespaces.includes("default")
     : worker.offer.namespaces.includes(namespace);
 }
 

@@ -1,8 +1,7 @@
 // The due time of a job whose interval counts from the end of a run (H27). It has none while any of its executions is live, and gets
 // one in the entry that ends the last of them, or that records a due time as missed, skipped or unknown.
 
-import { afterEndOf, dueAfterEnd } from "../../definition/afterend.ts";
-import type { AfterEndRule } from "../../definition/afterend.ts";
+import { afterEndOf, dueAfterEnd, type AfterEndRule } from "../../definition/afterend.ts";
 import type { State } from "../state.ts";
 import { isUsedUp } from "../tables/runcounts.ts";
 

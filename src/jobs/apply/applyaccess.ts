@@ -8,8 +8,7 @@ import { ByteReader, utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { takeActor, takeKey } from "../command.ts";
 import { groupGrantsIn } from "../companygroups.ts";
-import { refused, stale } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { seenKey } from "../tables/keys.ts";
@@ -18,7 +17,10 @@ import type { PrincipalFields } from "../tables/principals.ts";
 
 /** `apply`: the command inside, by its kind. */
 export function applyAs(
-  state: State, index: number, body: ByteReader, apply: (kind: number, body: ByteReader, length: number) => Reply | undefined,
+  state: State,
+  index: number,
+  body: ByteReader,
+  apply: (kind: number, body: ByteReader, length: number) => Reply | undefined,
 ): Reply | undefined {
   const { actor, event } = takeActor(body);
   const kind = body.u8();

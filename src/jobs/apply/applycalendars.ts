@@ -4,11 +4,9 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { takeRef } from "../command.ts";
-import { splitText } from "../../definition/stored.ts";
-import type { SharedSchedule } from "../../definition/stored.ts";
+import { splitText, type SharedSchedule } from "../../definition/stored.ts";
 import { calendarIn, isStopped } from "../refresh.ts";
-import { refused, refusedField } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, refusedField, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import type { CalendarFields } from "../tables/calendars.ts";
 import { isUsedUp } from "../tables/runcounts.ts";

@@ -3,8 +3,7 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import type { JobRef } from "../command.ts";
-import { lacksCopy, NODE_GONE, selects, statusIfDropped } from "../everynode.ts";
-import type { CopiesOrder, MissedRuns } from "../everynode.ts";
+import { lacksCopy, NODE_GONE, selects, statusIfDropped, type CopiesOrder, type MissedRuns } from "../everynode.ts";
 import type { State } from "../state.ts";
 import type { NodeOffer, NodeRow } from "../tables/nodes.ts";
 import { isUsedUp } from "../tables/runcounts.ts";

@@ -3,16 +3,13 @@
 // - What was decided is no dead letter any more: of two who decide at the same time the second one is refused.
 
 import type { ByteReader } from "../../base/bytes.ts";
-import { decodeAbout, encodeAbout } from "../about.ts";
-import type { About } from "../about.ts";
+import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { takeRef } from "../command.ts";
-import { refused, stale } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, stale, type Reply } from "../reply.ts";
 import { noEnd } from "../spans.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
-import type { DeadLetterRow } from "../tables/deadletters.ts";
+import { dropDeadLetter, findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { findJob } from "./applychanges.ts";
@@ -23,8 +20,7 @@ import { takeNow, wasPutBack } from "./messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import { decodeDefinition, specOf } from "../definition.ts";
-import type { Ended } from "../definition.ts";
+import { decodeDefinition, specOf, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 
 /** The dead letter that somebody decides about, or why there is none. */

@@ -1,14 +1,12 @@
 // Applies the commands for one run that differs: a trigger with inputs, and a skip or its undoing.
 
 import type { ByteReader } from "../../base/bytes.ts";
-import { inputsOfRun } from "../../definition/inputs.ts";
-import type { InputValues } from "../../definition/inputs.ts";
+import { inputsOfRun, type InputValues } from "../../definition/inputs.ts";
 import { limits } from "../../limits.ts";
 import { takeRef } from "../command.ts";
 import { specOf } from "../definition.ts";
 import type { SkipOrder } from "../onerun.ts";
-import { refused, refusedField } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, refusedField, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { isAhead } from "../tables/skips.ts";

@@ -14,10 +14,8 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { BackfillOf, OperationFields, OperationRow, RefusedChange } from "../tables/operations.ts";
 import type { JobRef } from "../command.ts";
-import { lettersIn, runsIn } from "../operationitems.ts";
-import type { JobRun } from "../operationitems.ts";
-import { refused, stale } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { lettersIn, runsIn, type JobRun } from "../operationitems.ts";
+import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { cancel, current, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
 import { redrive } from "./applyfailures.ts";
@@ -135,7 +133,10 @@ class Step {
   }
 
   private countRun({ first, count }: JobRun): void {
-    const { state, operation: { action } } = this;
+    const {
+      state,
+      operation: { action },
+    } = this;
     if (state.everyNode.isEmpty) return void (this.done += count);
     for (let job = first; job < first + count; job++) {
       const refusal = copyRefusal(state, job, action);
@@ -162,7 +163,11 @@ class Step {
 
   /** Undefined when it is done, which needs no words for each of millions. */
   private changeJob(ref: JobRef, dueMs: number): Reply | undefined {
-    const { state, operation: { action, running, dependants }, index } = this;
+    const {
+      state,
+      operation: { action, running, dependants },
+      index,
+    } = this;
     if (action === "trigger") return trigger(state, { ...ref }, index);
     if (action === "cancel") {
       const bits = (running === "cancel" ? 1 : 0) | (dependants === "cancel" ? 2 : 0);

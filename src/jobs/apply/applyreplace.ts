@@ -4,11 +4,9 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { untimedIn } from "../../definition/stored.ts";
 import { takeRef } from "../command.ts";
-import { stale } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { withValueOn } from "../tables/everynode.ts";
-import type { CopyRow } from "../tables/everynode.ts";
+import { withValueOn, type CopyRow } from "../tables/everynode.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { carryRuns, runCountOf } from "../tables/runcounts.ts";
 import { addJob, additionProblem, cancel, cancelEnded, current, definitionIn, findJob, hasDependants } from "./applychanges.ts";
@@ -31,10 +29,16 @@ export function applyReplace(state: State, body: ByteReader, index: number): Rep
   const counts = countsByNode(state, old);
   if (old === 0) cancelEnded(state, jobId, index);
   else cancel(state, ref, 0, jobId, index);
-  addJob(state, added, index, (job) => {
-    if (untimedIn(added.fields.scheduleText) === undefined) state.skips.set(job, skips);
-    carryRuns(state, job, runCount);
-  }, counts);
+  addJob(
+    state,
+    added,
+    index,
+    (job) => {
+      if (untimedIn(added.fields.scheduleText) === undefined) state.skips.set(job, skips);
+      carryRuns(state, job, runCount);
+    },
+    counts,
+  );
   const job = findJob(state, jobId);
   const alert = state.alerts.rows.get(job);
   if (alert !== undefined && mutedUntilMs !== undefined) state.alerts.set(job, { ...alert, mutedUntilMs });

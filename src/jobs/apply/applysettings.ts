@@ -3,8 +3,7 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { checkRoom } from "../capacity.ts";
-import { refused } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { NodeOffer } from "../tables/nodes.ts";
 import { knownTypes, settingNames } from "../tables/settings.ts";
 import type { State } from "../state.ts";

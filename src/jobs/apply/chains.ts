@@ -1,10 +1,8 @@
 // Owns: which job a chain begins with, and which of its runs a run in the chain is for (spans.ts). From state version 3 on.
 // A run that no other job caused is for itself, and stores nothing. Any other has its span in its `about` row.
 
-import { decodeAbout, encodeAbout } from "../about.ts";
-import type { About } from "../about.ts";
-import { unnumbered } from "../spans.ts";
-import type { DueSpan } from "../spans.ts";
+import { decodeAbout, encodeAbout, type About } from "../about.ts";
+import { unnumbered, type DueSpan } from "../spans.ts";
 import { countingEnds } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -19,7 +17,7 @@ export function chainOf(state: State, job: number): Chain | undefined {
   if (follower === undefined || follower.chain !== undefined || state.version < 3) return follower?.chain;
   const lacksChain = (each: number): boolean => links.followerOf(each) !== undefined && links.followerOf(each)?.chain === undefined;
   // Chains can be deeper than the stack.
-  for (const path = [job]; path.length > 0; ) {
+  for (const path = [job]; path.length > 0;) {
     const each = path.at(-1) as number;
     const before = links.edgesOf(each).find(({ upstream }) => lacksChain(upstream));
     if (before === undefined) links.setChain(path.pop() as number, newChain(state, links.edgesOf(each)));

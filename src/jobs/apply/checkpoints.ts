@@ -3,11 +3,9 @@
 // - It lives as long as its execution, through all attempts. A redrive is another execution, and begins without.
 // - A save whose outcome was unknown may arrive after later ones, and then changes nothing.
 
-import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
-import type { ByteReader } from "../../base/bytes.ts";
+import { utf8Bytes, utf8Text, type ByteReader } from "../../base/bytes.ts";
 import type { Checkpoint } from "../about.ts";
-import { refused } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 

@@ -2,11 +2,9 @@
 // belong to rows, and the rows that run it change. All of this applies from state version 4 on.
 
 import { copyId } from "../../definition/copies.ts";
-import type { ClassSpec } from "../../definition/spec.ts";
-import { ownMax } from "../../definition/spec.ts";
+import { ownMax, type ClassSpec } from "../../definition/spec.ts";
 import { firstCopyProblem, runsOnEveryNode } from "../everynode.ts";
-import { refused } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";

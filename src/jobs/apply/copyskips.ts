@@ -6,8 +6,7 @@ import { specOf } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { isAhead, NEXT_RUN } from "../tables/skips.ts";
-import type { SkipRow } from "../tables/skips.ts";
+import { isAhead, NEXT_RUN, type SkipRow } from "../tables/skips.ts";
 
 /** How the times of a parent relate to those of its copies. */
 export class CopyTimes {
@@ -57,7 +56,10 @@ export function inheritSkips(state: State, parent: number, copy: number): void {
   if (!skips.has(parent)) return;
   const times = new CopyTimes(state, parent);
   const timed = skips.of(parent).filter(({ atMs }) => atMs !== NEXT_RUN);
-  skips.set(copy, timed.map((skip) => ({ ...skip, atMs: times.on(copy, skip.atMs) })));
+  skips.set(
+    copy,
+    timed.map((skip) => ({ ...skip, atMs: times.on(copy, skip.atMs) })),
+  );
 }
 
 /** The skips that can still take effect: for a parent, on any node. */
@@ -71,8 +73,16 @@ export function copiesWithOwnSkips(state: State, parent: number): number[] {
   if (!state.everyNode.isParent(parent)) return [];
   const times = new CopyTimes(state, parent);
   return state.everyNode.copiesOf(parent).filter((copy) => {
-    const inherited = state.skips.of(parent).map(({ atMs }) => times.on(copy, atMs)).filter((atMs) => isAhead(atMs, state.clockMs));
-    return inherited.join() !== skipsAhead(state, copy).map(({ atMs }) => atMs).join();
+    const inherited = state.skips
+      .of(parent)
+      .map(({ atMs }) => times.on(copy, atMs))
+      .filter((atMs) => isAhead(atMs, state.clockMs));
+    return (
+      inherited.join() !==
+      skipsAhead(state, copy)
+        .map(({ atMs }) => atMs)
+        .join()
+    );
   });
 }
 

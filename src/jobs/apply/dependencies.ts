@@ -12,16 +12,13 @@
 // (F2) One that has run for the last time, and does not count, is waited for as long as it may be redriven. Then nobody waits any more.
 
 import { limits } from "../../limits.ts";
-import { KEPT } from "../about.ts";
-import type { EndRef } from "../about.ts";
+import { KEPT, type EndRef } from "../about.ts";
 import { endings } from "../history.ts";
 import { isStopped } from "../refresh.ts";
-import { merged, unnumbered, withEnd } from "../spans.ts";
-import type { DueSpan, End } from "../spans.ts";
+import { merged, unnumbered, withEnd, type DueSpan, type End } from "../spans.ts";
 import type { State } from "../state.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
-import { noEnds } from "../tables/linkrows.ts";
-import type { Edge } from "../tables/linkrows.ts";
+import { noEnds, type Edge } from "../tables/linkrows.ts";
 import { isJoin, isReady } from "../tables/links.ts";
 import { setAnew } from "../unsure.ts";
 import { chainOf, spanOf } from "./chains.ts";

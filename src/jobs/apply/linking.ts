@@ -2,21 +2,16 @@
 // job had been there: who is quicker makes no difference.
 // - Only jobs that are there can be named, and nobody comes to run after others later: so there are no circles.
 
-import { KEPT } from "../about.ts";
-import type { EndRef } from "../about.ts";
-import { lastEndingOf } from "../definition.ts";
-import type { Ended } from "../definition.ts";
+import { KEPT, type EndRef } from "../about.ts";
+import { lastEndingOf, type Ended } from "../definition.ts";
 import { endings } from "../history.ts";
-import { refused, refusedField } from "../reply.ts";
-import type { Reply } from "../reply.ts";
-import { countingEnds } from "../../definition/spec.ts";
-import type { AfterSpec, AlertSpec, UpstreamSpec } from "../../definition/spec.ts";
+import { refused, refusedField, type Reply } from "../reply.ts";
+import { countingEnds, type AfterSpec, type AlertSpec, type UpstreamSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { noEnds } from "../tables/linkrows.ts";
-import type { Edge } from "../tables/linkrows.ts";
+import { noEnds, type Edge } from "../tables/linkrows.ts";
 import { limits } from "../../limits.ts";
 import { newChain } from "./chains.ts";
 import { closeIfOver } from "./executions.ts";
@@ -32,7 +27,11 @@ const nobody: Ahead = { edges: 0, followers: new Map() };
 
 /** Why a new job cannot be tied to what it names. */
 export function tieProblem(
-  state: State, jobId: string, when: AfterSpec | AlertSpec | undefined, find: Find, ahead = nobody,
+  state: State,
+  jobId: string,
+  when: AfterSpec | AlertSpec | undefined,
+  find: Find,
+  ahead = nobody,
 ): Reply | undefined {
   if (when === undefined) return undefined;
   if (when.kind === "alert") {

@@ -4,8 +4,7 @@
 
 import { utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import { countOf } from "../about.ts";
-import type { News } from "../about.ts";
+import { countOf, type News } from "../about.ts";
 import { endings } from "../history.ts";
 import { messageOf } from "../alertretry.ts";
 import type { State } from "../state.ts";

@@ -2,8 +2,7 @@
 // If the parent is selected too, the leader names only the parent, which passes the change on. Otherwise it names the copy.
 
 import { splitCopyId } from "../../definition/copies.ts";
-import { refused } from "../reply.ts";
-import type { Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";

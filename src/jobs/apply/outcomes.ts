@@ -6,8 +6,7 @@
 
 import { executionId } from "../../base/token.ts";
 import { decodeAbout } from "../about.ts";
-import type { Definition } from "../definition.ts";
-import { specOf } from "../definition.ts";
+import { specOf, type Definition } from "../definition.ts";
 import { endings } from "../history.ts";
 import type { AlertEvent } from "../../definition/spec.ts";
 import type { State } from "../state.ts";

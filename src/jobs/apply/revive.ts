@@ -6,8 +6,7 @@
 import { hashText } from "../../base/checksum.ts";
 import { assert } from "../../base/errors.ts";
 import { classText } from "../../definition/stored.ts";
-import { decodeDefinition, lastEndingOf, specOf } from "../definition.ts";
-import type { Ended } from "../definition.ts";
+import { decodeDefinition, lastEndingOf, specOf, type Ended } from "../definition.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";

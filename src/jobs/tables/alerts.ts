@@ -5,12 +5,10 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import { countOf } from "../about.ts";
-import type { News, StoredNewsEvent, Undelivered } from "../about.ts";
+import { countOf, type News, type StoredNewsEvent, type Undelivered } from "../about.ts";
 import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../../definition/spec.ts";
 import { merged, withEvent } from "./alertevents.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 import { splitCopyId } from "../../definition/copies.ts";
 
 export type AlertRow = {

@@ -4,15 +4,12 @@
 //      is over. So who changes a million jobs writes no million rows.
 // - The oldest records go when there are too many, book by book: work cannot push out access.
 
-import { utf8Bytes } from "../../base/bytes.ts";
-import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
+import { utf8Bytes, type ByteReader, type ByteWriter } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
-import { books } from "../auditrecord.ts";
-import type { AuditEvent, Book, StoredAuditRecord } from "../auditrecord.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
+import { books, type AuditEvent, type Book, type StoredAuditRecord } from "../auditrecord.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 
 type Chain = { number: number; hash: string };
 type Sum = { seen: number; first: AuditEvent | undefined; more: number; last: string };

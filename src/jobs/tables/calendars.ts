@@ -7,8 +7,7 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 
 /** `date` like 2026-12-25. */
 export type CalendarDate = { readonly date: string; readonly name?: string | undefined };

@@ -3,8 +3,7 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import { coldKeys } from "./cold.ts";
-import type { ColdRows } from "./cold.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 
 export type ParentRow = {
   /** Its schedule as JSON, to notice when that changes. */

@@ -4,8 +4,7 @@
 
 import { limits } from "../../limits.ts";
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 
 /** `until`: the newest record of the history when it lost its number. */
 type Former = { readonly number: number; readonly until: number; readonly id: string };

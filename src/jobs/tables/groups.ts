@@ -3,8 +3,7 @@
 // (G1) All of it is derived from the rows and from the settings (settings.ts), but for when a queue with a rate may start its next one.
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
-import { DEFAULT_QUEUE } from "../../definition/spec.ts";
-import type { ClassSpec } from "../../definition/spec.ts";
+import { DEFAULT_QUEUE, type ClassSpec } from "../../definition/spec.ts";
 
 /** More types of events than there are (eventlog.ts). */
 const EVENT_TYPES_MAX = 32;

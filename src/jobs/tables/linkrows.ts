@@ -1,8 +1,7 @@
 // Owns: the rows of links.ts and their stored forms. A row without run numbers keeps the form of state version 2.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
-import { unnumbered } from "../spans.ts";
-import type { DueSpan, End } from "../spans.ts";
+import { unnumbered, type DueSpan, type End } from "../spans.ts";
 
 /** One job that another one runs after. */
 export type Edge = {

@@ -6,10 +6,8 @@
 //   changes.
 
 import { BugError } from "../../base/errors.ts";
-import { commonSpan, endFor, merged, noEnd } from "../spans.ts";
-import type { DueSpan, End } from "../spans.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
+import { commonSpan, endFor, merged, noEnd, type DueSpan, type End } from "../spans.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 import { decodeFollower, decodeTelling, encodeFollower, encodeTelling, noEnds } from "./linkrows.ts";
 import type { Chain, Edge, FollowerRow, Telling } from "./linkrows.ts";
 import { SortedNumbers } from "./sortednumbers.ts";
@@ -209,7 +207,10 @@ export function isReady(follower: FollowerRow): boolean {
 
 function readySpan({ edges, chain }: FollowerRow): DueSpan | undefined {
   const done = chain?.done ?? 0;
-  return commonSpan(edges.map(({ ends }) => ends), done === 0 ? 0 : done + 1);
+  return commonSpan(
+    edges.map(({ ends }) => ends),
+    done === 0 ? 0 : done + 1,
+  );
 }
 
 /** Returns the span with what was skipped before it. */

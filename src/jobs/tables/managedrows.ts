@@ -5,8 +5,7 @@
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
 import { specFrom } from "../../definition/stored.ts";
-import { decodeDefinition } from "../definition.ts";
-import type { Ended } from "../definition.ts";
+import { decodeDefinition, type Ended } from "../definition.ts";
 import type { ItemRow, JobMark, ManagedItem, SetRow } from "../managed.ts";
 import type { State } from "../state.ts";
 import { jobFlags } from "./jobtable.ts";
@@ -81,7 +80,11 @@ export function managerOf(state: State, jobId: string, uid: number): string | un
 /** Deleting a one-shot after its time has come is tidying up: it must not make the job run again. */
 export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJson: Uint8Array): boolean {
   if (status !== "cancelled") return true;
-  const { schedule, class: { everyNode }, paused } = specFrom(specJson);
+  const {
+    schedule,
+    class: { everyNode },
+    paused,
+  } = specFrom(specJson);
   if (schedule.kind !== "at") return false;
   // A job that runs on every node is never due itself.
   return everyNode === true ? !paused && schedule.atMs <= endedAtMs : lastScheduledAtMs !== 0;

@@ -6,8 +6,7 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 
 export const bulkActions = ["pause", "resume", "cancel", "trigger", "redrive"] as const;
 export type OperationAction = (typeof bulkActions)[number];

@@ -5,8 +5,7 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { Rights } from "../access.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 
 export type Principal = {
   readonly number: number;

@@ -4,10 +4,8 @@
 //      started is beside the schedule.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
-import type { ColdRows } from "./cold.ts";
-import { coldKeys } from "./cold.ts";
-import { jobFlags } from "./jobtable.ts";
-import type { JobTable } from "./jobtable.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
+import { jobFlags, type JobTable } from "./jobtable.ts";
 
 type Rows = { readonly jobs: JobTable; readonly cold: ColdRows };
 export type RunCount = { readonly made: number; readonly most: number };

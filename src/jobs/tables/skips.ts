@@ -2,8 +2,7 @@
 // A skip belongs to an instant. If the job isn't due then any more, it has no effect, and goes once a later due time has its record.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
-import { coldKeys } from "./cold.ts";
-import type { ColdRows } from "./cold.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
 
 /** In place of an instant: the job's next due time, wherever that moves. For intervals that count from the end. */
 export const NEXT_RUN = 0;
@@ -50,7 +49,10 @@ export class Skips {
   /** The job's due times up to `lastMs` have their records. */
   pass(job: number, lastMs: number): void {
     if (!this.has(job) || (this.of(job)[0] as SkipRow).atMs > lastMs) return;
-    this.set(job, this.of(job).filter(({ atMs }) => atMs > lastMs));
+    this.set(
+      job,
+      this.of(job).filter(({ atMs }) => atMs > lastMs),
+    );
   }
 
   drop(job: number): void {

@@ -3,12 +3,9 @@
 
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
-import { decodeAbout, KEPT } from "../about.ts";
-import type { About, UpstreamRun } from "../about.ts";
-import type { Definition } from "../definition.ts";
-import { specOf } from "../definition.ts";
-import { endings } from "../history.ts";
-import type { HistoryRow } from "../history.ts";
+import { decodeAbout, KEPT, type About, type UpstreamRun } from "../about.ts";
+import { specOf, type Definition } from "../definition.ts";
+import { endings, type HistoryRow } from "../history.ts";
 import type { UpstreamSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -92,7 +89,11 @@ function upstreamRuns(state: State, definition: Definition, after: NonNullable<A
 
 /** The execution with what is known of it besides. `definition`: of its job, when there is one. */
 export function withAbout(
-  state: State, execution: ExecutionView, sequence: number, definition: Definition | undefined, recordOf: RecordOf,
+  state: State,
+  execution: ExecutionView,
+  sequence: number,
+  definition: Definition | undefined,
+  recordOf: RecordOf,
 ): ExecutionView {
   const about = aboutOf(state, sequence);
   const checkpoint = checkpointOf(state, state.live.find(sequence));

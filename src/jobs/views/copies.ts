@@ -5,8 +5,7 @@ import { limits } from "../../limits.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { decodeDefinition, lastEndingOf } from "../definition.ts";
 import { copyProblem, lacksCopy } from "../everynode.ts";
-import { endings } from "../history.ts";
-import type { HistoryRow } from "../history.ts";
+import { endings, type HistoryRow } from "../history.ts";
 import type { State } from "../state.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -14,9 +13,9 @@ import type { NodeRow } from "../tables/nodes.ts";
 import type { Blocker, JobView } from "../views.ts";
 import { isWarned } from "../warnings.ts";
 import type { CopyView } from "./copyviews.ts";
-import { copyStatuses } from "./statuses.ts";
-import type { CopyStatus } from "./statuses.ts";
+import { copyStatuses, type CopyStatus } from "./statuses.ts";
 
+// oxfmt-ignore
 /** What is said of one node, and of several. */
 const phrases: Readonly<Record<Exclude<CopyStatus, "completed">, readonly [string, string?]>> = {
   failed: ["failed"], unknown: ["has an unknown outcome", "have an unknown outcome"], missed: ["missed its run", "missed their runs"],
@@ -50,7 +49,8 @@ export function withCopies(state: State, job: number, view: JobView, history?: R
   const lastMs = Math.max(0, ...live.map((copy) => jobs.lastAtMs[copy] as number));
   const hasBegun = lastMs !== 0 || state.everyNode.parents.get(job)?.ended.length !== 0;
   return {
-    ...view, copies,
+    ...view,
+    copies,
     status: view.spec.schedule.kind === "at" && view.status === "scheduled" && hasBegun ? "running" : view.status,
     nextDueAtMs: dueTimes.length === 0 ? undefined : Math.min(...(ahead.length > 0 ? ahead : dueTimes)),
     lastScheduledAtMs: lastMs === 0 ? view.lastScheduledAtMs : lastMs,
@@ -131,10 +131,14 @@ export function parentBlockers({ spec, copies }: JobView, others: readonly Block
   const blockers = others.filter(({ kind }) => kind !== "placement");
   const { nodes = [] } = copies ?? {};
   if (!nodes.every(({ status }) => status === "no_copy")) return blockers;
-  const { jobType, placement: { tags } } = spec.class;
-  const nobody = tags.length === 0
-    ? `no member runs ${jobType} jobs, and workers count only if a tag names them`
-    : `no node that runs ${jobType} jobs matches the ${tags.length === 1 ? "tag" : "tags"} ${tags.join(", ")}`;
+  const {
+    jobType,
+    placement: { tags },
+  } = spec.class;
+  const nobody =
+    tags.length === 0
+      ? `no member runs ${jobType} jobs, and workers count only if a tag names them`
+      : `no node that runs ${jobType} jobs matches the ${tags.length === 1 ? "tag" : "tags"} ${tags.join(", ")}`;
   const text = nodes[0] === undefined ? nobody : `there is no room for its copies: ${nodes[0].reason}`;
   return [...blockers, { kind: "placement", text }];
 }

@@ -1,8 +1,7 @@
 // Owns: whether an alert's messages get through: what is stuck and why, and whether one was late.
 
 import { limits } from "../../limits.ts";
-import { countOf } from "../about.ts";
-import type { News } from "../about.ts";
+import { countOf, type News } from "../about.ts";
 import { lastErrorOf } from "../apply/messages.ts";
 import type { AlertView } from "../followups.ts";
 import { messageOf } from "../alertretry.ts";

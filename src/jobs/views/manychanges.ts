@@ -2,12 +2,10 @@
 // W4): it is worked out from what they remember of themselves, for as long as that is kept (tables/operations.ts, O2).
 // (M1) Which jobs were selected is judged by what they are today. An operation is left out where that may have been otherwise.
 
-import { everything } from "../access.ts";
-import type { Rights } from "../access.ts";
+import { everything, type Rights } from "../access.ts";
 import type { Turn } from "../past.ts";
-import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
-import { DEFAULT_QUEUE } from "../../definition/spec.ts";
+import { DEFAULT_QUEUE, type JobSpec } from "../../definition/spec.ts";
 import type { OperationRow } from "../tables/operations.ts";
 import { matchesSearch, searchBy } from "./searchtext.ts";
 

@@ -50,7 +50,17 @@ export function listedNodes({ nodes, elapsedMs, clockMs }: Known, wallMs: number
 export function nodeView(row: NodeRow): NodeView {
   const { id, session, slots, running, tags, halt, offer, worker, cpuMilli, memoryMib } = row;
   return {
-    nodeId: id, kind: worker === undefined ? "member" : "worker", state: nodeState(row), session, slots, running, tags,
-    types: offer?.types, version: worker?.offer.version, halt, offer, reserved: { cpuMilli, memoryMib },
+    nodeId: id,
+    kind: worker === undefined ? "member" : "worker",
+    state: nodeState(row),
+    session,
+    slots,
+    running,
+    tags,
+    types: offer?.types,
+    version: worker?.offer.version,
+    halt,
+    offer,
+    reserved: { cpuMilli, memoryMib },
   };
 }

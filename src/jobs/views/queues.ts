@@ -8,7 +8,9 @@ import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../v
 
 /** `waits`: undefined when nobody knows them. `seen`: the queues that are told, and how many run in each; all of them without it. */
 export function queuesIn(
-  state: Pick<State, "groups">, waits: Waits | undefined, query: Extract<Query, { kind: "queues" }>,
+  state: Pick<State, "groups">,
+  waits: Waits | undefined,
+  query: Extract<Query, { kind: "queues" }>,
   seen?: ReadonlyMap<string, number>,
 ): Page<QueueView> {
   const { name, limit, cursor = "" } = query;

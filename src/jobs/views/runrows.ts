@@ -2,8 +2,7 @@
 // longer on their way from the core to the face than all the rest of the page.
 
 import { executionId } from "../../base/token.ts";
-import { endings } from "../history.ts";
-import type { HistoryRow } from "../history.ts";
+import { endings, type HistoryRow } from "../history.ts";
 import { liveStateNames } from "../tables/livetable.ts";
 import type { ExecutionViewStatus, RecentRun, RunRows } from "../views.ts";
 import { isWarned } from "../warnings.ts";

@@ -87,7 +87,9 @@ function payloadText(payload: unknown): string {
 
 /** The part of a filter that searches on behalf of a caller. Without rights, the caller is unknown and sees no payload. */
 export function searchBy(
-  search: string | undefined, rights: Rights | undefined, byWords = false,
+  search: string | undefined,
+  rights: Rights | undefined,
+  byWords = false,
 ): Pick<JobFilter, "search" | "byWords" | "payloadsIn"> {
   if (search === undefined) return {};
   const spaces = rights === undefined ? [] : rights.where("jobs:payload");

@@ -3,11 +3,9 @@
 // - Nothing is said of what is about to start.
 
 import { formatInstant } from "../../base/time.ts";
-import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, takes } from "../apply/admission.ts";
-import type { Obstacle } from "../apply/admission.ts";
+import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, takes, type Obstacle } from "../apply/admission.ts";
 import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
-import { ownMax } from "../../definition/spec.ts";
-import type { ClassSpec, PlacementSpec, ResourcesSpec } from "../../definition/spec.ts";
+import { ownMax, type ClassSpec, type PlacementSpec, type ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { isSuspect } from "../suspects.ts";
 import type { ShardClass } from "../tables/classes.ts";
@@ -22,7 +20,12 @@ import { waitsForUpstream } from "./upstreams.ts";
 const NODES_NAMED = 3;
 
 export const obstacleReason: Readonly<Record<Obstacle, WaitReason>> = {
-  job: "self", key: "key", queue: "queue", rate: "rate", queue_paused: "paused", cluster_paused: "paused",
+  job: "self",
+  key: "key",
+  queue: "queue",
+  rate: "rate",
+  queue_paused: "paused",
+  cluster_paused: "paused",
 };
 
 /** Of a job: why its due time, which has come, is no execution yet; else what its newest execution waits for. */

@@ -5,8 +5,32 @@ import { nearest } from "../../base/didyoumean.ts";
 import { WEEKDAYS } from "../expression.ts";
 import { zoneNamed } from "../zone.ts";
 import {
-  DATE, dayStartMs, DURATION, durationMs, END, INTERVAL, itemsOf, listOf, MONTH, MONTH_NAMES, NTH, NTH_NAMES, NUMBER, numberIn, numbersIn,
-  OF_MONTH, ORDINAL, rangesOf, scales, secondOfDay, secondsOfDay, TIME, TO, UNIT_MS, unreadable, WEEKDAY,
+  DATE,
+  dayStartMs,
+  DURATION,
+  durationMs,
+  END,
+  INTERVAL,
+  itemsOf,
+  listOf,
+  MONTH,
+  MONTH_NAMES,
+  NTH,
+  NTH_NAMES,
+  NUMBER,
+  numberIn,
+  numbersIn,
+  OF_MONTH,
+  ORDINAL,
+  rangesOf,
+  scales,
+  secondOfDay,
+  secondsOfDay,
+  TIME,
+  TO,
+  UNIT_MS,
+  unreadable,
+  WEEKDAY,
 } from "./vocabulary.ts";
 
 /** A local date and time, as if its zone were UTC. */
@@ -121,9 +145,12 @@ function checkRange(word: string | undefined, list: string): void {
 const bounds: readonly Clause[] = [
   [`counted from ${MOMENT}`, (...parts) => ({ anchor: moment(...parts) })],
   [`beginning (?:with |on )?${MOMENT}`, (...parts) => ({ firstDay: moment(...parts) })],
-  [`(?:from|starting(?: on| from)?) ${MOMENT}( on$)?`, (weekday, date, time, zone, on) => {
-    return { start: { ...moment(weekday, date, time, zone), isOnlyBound: on !== undefined } };
-  }],
+  [
+    `(?:from|starting(?: on| from)?) ${MOMENT}( on$)?`,
+    (weekday, date, time, zone, on) => {
+      return { start: { ...moment(weekday, date, time, zone), isOnlyBound: on !== undefined } };
+    },
+  ],
   [`(?:until|ending(?: on)?) ${MOMENT}`, (...parts) => ({ end: moment(...parts) })],
   [`always the same time later, (${DURATION}) at most`, (most) => ({ jitterMs: durationMs(most) })],
   // Anything else after it may make it a rate: "3 times daily".
@@ -140,16 +167,22 @@ const oneOff: readonly Clause[] = [
   [`in (${DURATION})`, (delay) => ({ delayMs: durationMs(delay) })],
   ["now", () => ({ delayMs: 0 })],
   ["(today|tomorrow)", (day) => ({ day: day.toLowerCase() as "today" })],
-  [`(?:on |at )?(?:(${WEEKDAY}) )?(${DATE})(?:T(${TIME}))?`, (weekday, date, time) => {
-    return { day: dayStartMs(date, weekday), ...(time !== undefined && { timeTexts: [time] }) };
-  }],
+  [
+    `(?:on |at )?(?:(${WEEKDAY}) )?(${DATE})(?:T(${TIME}))?`,
+    (weekday, date, time) => {
+      return { day: dayStartMs(date, weekday), ...(time !== undefined && { timeTexts: [time] }) };
+    },
+  ],
 ];
 
 const days: readonly Clause[] = [
   [`(?:(?:every|each) |${ON})${NTH_WEEKDAYS}`, nthWeekdays],
-  [`every (${ORDINAL}) day of the month from the (${ORDINAL})`, (step, first) => {
-    return { dates: stepsOf(numberIn(first, scales.date), parseInt(step), 31).map(String), repeats: true };
-  }],
+  [
+    `every (${ORDINAL}) day of the month from the (${ORDINAL})`,
+    (step, first) => {
+      return { dates: stepsOf(numberIn(first, scales.date), parseInt(step), 31).map(String), repeats: true };
+    },
+  ],
   [`${ON}weekday nearest to the ${FROM_END}${OF_MONTH}`, (before) => ({ dates: [`${fromEnd(before)}W`], repeats: true })],
   [`${ON}weekday nearest to the (${ORDINAL})`, (date) => ({ dates: [`${numberIn(date, scales.date)}W`], repeats: true })],
   [`(?:every |${ON})last weekday${OF_MONTH}`, () => ({ dates: ["LW"], repeats: true })],
@@ -159,21 +192,30 @@ const days: readonly Clause[] = [
   [`${ON}day (${NUMBER})${OF_MONTH}`, (date) => ({ dates: [String(numberIn(date, scales.date))], repeats: true })],
   [`${ON}(${ORDINAL}|${NUMBER}) (?:of )?(${MONTH})`, dayOfYear],
   [`${ON}(${MONTH}) (${ORDINAL}|${NUMBER})`, (month, date) => dayOfYear(date, month)],
-  [`${ON}(${rangesOf(`${ORDINAL}(?! day before)`)})((?: day)?${OF_MONTH})?`, (list, monthly) => {
-    return { dates: numbersIn(list, scales.date).map(String), ...(monthly !== undefined && { repeats: true }) };
-  }],
+  [
+    `${ON}(${rangesOf(`${ORDINAL}(?! day before)`)})((?: day)?${OF_MONTH})?`,
+    (list, monthly) => {
+      return { dates: numbersIn(list, scales.date).map(String), ...(monthly !== undefined && { repeats: true }) };
+    },
+  ],
   ["if that is(?: a)?", () => ({ join: "both" })],
   [`and(?= every (?:${WEEKDAY}|${listOf(NTH)} ${WEEKDAY}))`, () => ({ join: "either" })],
   ["(?:(?:every|each) weekday|(?:on )?weekdays)", () => ({ weekdays: ["1", "2", "3", "4", "5"], repeats: true })],
   ["(?:(?:every|each) weekend|(?:on |at )?weekends)", () => ({ weekdays: ["6", "0"], repeats: true })],
-  [`(on |from )?(every |each )?(${rangesOf(WEEKDAY)})`, (word, every, list = "") => {
-    checkRange(word, list);
-    return namedWeekdays(every, list);
-  }],
-  [`(in|from) (${rangesOf(MONTH)})`, (word, list = "") => {
-    checkRange(word, list);
-    return { months: numbersIn(list, scales.month) };
-  }],
+  [
+    `(on |from )?(every |each )?(${rangesOf(WEEKDAY)})`,
+    (word, every, list = "") => {
+      checkRange(word, list);
+      return namedWeekdays(every, list);
+    },
+  ],
+  [
+    `(in|from) (${rangesOf(MONTH)})`,
+    (word, list = "") => {
+      checkRange(word, list);
+      return { months: numbersIn(list, scales.month) };
+    },
+  ],
   ["(?:(?:every|each) night|nightly)", () => ({ period: "day", isNight: true })],
   [`(${Object.keys(PERIODS).join("|")})`, (word) => ({ period: PERIODS[word.toLowerCase() as "daily"] })],
   ["(?:every|each) (month|year)", (unit) => ({ period: unit.toLowerCase() as "month" })],
@@ -186,17 +228,26 @@ const times: readonly Clause[] = [
   ["every other (day|week)", (unit) => ({ everyMs: 2 * durationMs(unit), repeats: true })],
   // "Every second Monday" is no interval of a second.
   [`(?:every|each) (?!second (?:${WEEKDAY}|day|week|month)${END}(?!s))(${INTERVAL})`, (interval) => ({ everyMs: durationMs(interval) })],
-  [`of every (?:(${ORDINAL}) )?(minute|hour)`, (step = "1", unit = "") => {
-    return units(unit, ({ highest }) => stepsOf(0, parseInt(step), highest));
-  }],
+  [
+    `of every (?:(${ORDINAL}) )?(minute|hour)`,
+    (step = "1", unit = "") => {
+      return units(unit, ({ highest }) => stepsOf(0, parseInt(step), highest));
+    },
+  ],
   [`(?:at|of) (second|minute|hour)s? (${rangesOf(NUMBER)})`, (unit, list) => units(unit, (scale) => numbersIn(list, scale))],
-  [`at (?:(${NUMBER})(?: minutes)? past(?: the hour)?|:(\\d\\d))`, (past, colon) => {
-    return { minutes: [numberIn(past ?? colon, scales.minute)] };
-  }],
+  [
+    `at (?:(${NUMBER})(?: minutes)? past(?: the hour)?|:(\\d\\d))`,
+    (past, colon) => {
+      return { minutes: [numberIn(past ?? colon, scales.minute)] };
+    },
+  ],
   ["on the hour", () => ({ minutes: [0] })],
-  [`(?:from (${TIME})${TO}|between (${TIME}) and )(${TIME})`, (from, between, to) => {
-    return { windowTexts: [from ?? between, to] };
-  }],
+  [
+    `(?:from (${TIME})${TO}|between (${TIME}) and )(${TIME})`,
+    (from, between, to) => {
+      return { windowTexts: [from ?? between, to] };
+    },
+  ],
   [`at (${listOf(TIME)})`, (list) => ({ timeTexts: itemsOf(list) })],
   [`(?=\\d+(?::| ?[ap])|[a-z])(${listOf(TIME)})`, (list) => ({ timeTexts: itemsOf(list) })],
 ];
@@ -215,7 +266,7 @@ const REPEATED: ReadonlySet<string> = new Set(["repeats", "join"]);
 export function statedIn(text: string): Stated {
   const stated: Record<string, unknown> = {};
   let lastAdded: string | undefined;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const { length, read } = clauseAt(text, at);
     const before = text.slice(0, at).trimEnd();
     for (const [name, value] of Object.entries(read)) {
@@ -248,7 +299,11 @@ export function statedIn(text: string): Stated {
 /** Without "and", a clause can narrow the one before it instead of adding to it: "weekdays Mon-Thu". */
 function mayNarrow(name: string, earlier: unknown, later: unknown): boolean {
   if (name === "dates" || name === "daysOfYear") return name === "dates";
-  const [old = [], added = []] = [earlier, later].map((items) => String(items).split(",").map((item) => parseInt(item)));
+  const [old = [], added = []] = [earlier, later].map((items) =>
+    String(items)
+      .split(",")
+      .map((item) => parseInt(item)),
+  );
   return String(earlier) !== String(later) && added.some((item) => old.includes(item));
 }
 
@@ -285,8 +340,7 @@ function clauseAt(text: string, at: number): { readonly length: number; readonly
   const filler = /^(?:[ ,]+|and )/i.exec(rest)?.[0];
   if (filler !== undefined) return { length: filler.length, read: {} };
   // People who write EST mostly mean New York, which has DST. Some zones are named like everyday words.
-  const isNoZone = /\b(?:est|mst|hst)\b|^(?:wake|midway|center)$/i.test(rest) || HOLIDAYS.test(rest)
-    || /\band $/i.test(text.slice(0, at));
+  const isNoZone = /\b(?:est|mst|hst)\b|^(?:wake|midway|center)$/i.test(rest) || HOLIDAYS.test(rest) || /\band $/i.test(text.slice(0, at));
   const zone = isNoZone ? undefined : zoneNamed(rest.replace(/^in /i, "").replace(/ time$/i, ""));
   if (zone !== undefined) return { length: rest.length, read: { zone } };
   throw unreadable(whatIsWrong(rest));
@@ -295,7 +349,11 @@ function clauseAt(text: string, at: number): { readonly length: number; readonly
 const EXAMPLES = 'Try something like "weekdays at 9:30", "every 15 minutes" or "in 2 hours"';
 const LEADING = new Set("every each on the at in of from between until to and starting beginning ending".split(" "));
 const KNOWN = [
-  ...LEADING, ...WEEKDAYS, ...MONTH_NAMES, ...NTH_NAMES, ...Object.keys(PERIODS),
+  ...LEADING,
+  ...WEEKDAYS,
+  ...MONTH_NAMES,
+  ...NTH_NAMES,
+  ...Object.keys(PERIODS),
   ..."weekdays weekends hourly today tomorrow noon midnight night seconds minutes hours days weeks month year last other".split(" "),
 ];
 const UNCLEAR: readonly (readonly [RegExp, string])[] = [

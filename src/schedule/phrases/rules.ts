@@ -32,7 +32,11 @@ function byMonth({ daysOfYear, ...stated }: Stated): Stated[] {
   if (stated.months !== undefined || (months.length > 1 && stated.dates !== undefined)) {
     throw unreadable('it\'s unclear which dates belong to which months. Give each its month, like "1 March and 15 September"');
   }
-  const datesIn = (month: number): string[] => daysOfYear.filter(([, own]) => own === month).map(([date]) => String(date)).sort();
+  const datesIn = (month: number): string[] =>
+    daysOfYear
+      .filter(([, own]) => own === month)
+      .map(([date]) => String(date))
+      .sort();
   const groups = Map.groupBy(months, (month) => datesIn(month).join());
   return [...groups].map(([dates, own]) => ({ ...stated, months: own, dates: [...(stated.dates ?? []), ...dates.split(",")] }));
 }
@@ -76,7 +80,7 @@ function rulesOfDays(stated: Stated, zone: string | undefined, start: StatedMome
   if (isDays && period !== undefined && !{ day: true, week: weekdays, month: dates, year: months }[period]) {
     throw unreadable("it names two different periods. Leave one out");
   }
-  const named = isDays ? { ...stated, everyMs: undefined, period: everyMs === DAY_MS ? "day" : "week" } as const : stated;
+  const named = isDays ? ({ ...stated, everyMs: undefined, period: everyMs === DAY_MS ? "day" : "week" } as const) : stated;
   const days = dayFields(named);
   return timeFields(named).map((time) => ({ cron: `${time} ${days}`, ...(zone !== undefined && { timezone: zone }) }));
 }
@@ -85,7 +89,11 @@ type Clauses = Omit<Stated, "everyMs"> & { readonly everyMs?: number | undefined
 
 /** Whether one cron expression has this interval. */
 function fitsTheClock(everyMs: number): boolean {
-  return [[1000, MINUTE_MS], [MINUTE_MS, 60 * MINUTE_MS], [60 * MINUTE_MS, DAY_MS]].some(([unitMs = 1, wholeMs = 1]) => {
+  return [
+    [1000, MINUTE_MS],
+    [MINUTE_MS, 60 * MINUTE_MS],
+    [60 * MINUTE_MS, DAY_MS],
+  ].some(([unitMs = 1, wholeMs = 1]) => {
     return everyMs % unitMs === 0 && wholeMs % everyMs === 0;
   });
 }
@@ -148,7 +156,11 @@ function timeFields(stated: Clauses): string[] {
   }
   const minutesBySeconds = new Map<string, number[]>();
   for (const minute of new Set(times.map((time) => Math.floor(time / 60)))) {
-    const second = fieldOf(times.filter((time) => Math.floor(time / 60) === minute).map((time) => time % 60), 0, 59);
+    const second = fieldOf(
+      times.filter((time) => Math.floor(time / 60) === minute).map((time) => time % 60),
+      0,
+      59,
+    );
     minutesBySeconds.set(second, [...(minutesBySeconds.get(second) ?? []), minute]);
   }
   return bounded([...minutesBySeconds].flatMap(([second, ofDay]) => fieldsOf(second, ofDay, false)));
@@ -181,7 +193,10 @@ function minutesOfDay({ everyMs = MINUTE_MS, window, minutes, hours, dates, week
     return minutes.includes(minute % 60) && (step === 1 || (Math.floor(minute / 60) - Math.floor(from / 60)) % (step / 60) === 0);
   };
   const all = Array.from({ length: ((to - from + DAY_MINUTES) % DAY_MINUTES) + 1 }, (_, at) => from + at);
-  return all.filter(isStep).map((minute) => minute % DAY_MINUTES).filter((minute) => hours?.includes(Math.floor(minute / 60)) ?? true);
+  return all
+    .filter(isStep)
+    .map((minute) => minute % DAY_MINUTES)
+    .filter((minute) => hours?.includes(Math.floor(minute / 60)) ?? true);
 }
 
 function unevenInterval(): Error {

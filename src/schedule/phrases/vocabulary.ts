@@ -82,7 +82,10 @@ export function secondOfDay(text: string): number {
   const word = text.toLowerCase();
   if (word === "midnight") return 0;
   if (word === "noon" || word === "midday") return 12 * 3600;
-  const [hour = 0, minute = 0, second = 0] = word.replace(/[ap].*/, "").split(/[:.]/).map((part) => parseInt(part));
+  const [hour = 0, minute = 0, second = 0] = word
+    .replace(/[ap].*/, "")
+    .split(/[:.]/)
+    .map((part) => parseInt(part));
   const half = /[ap]/.exec(word)?.[0];
   if (/^(?:[1-9]|1[0-2])$/.test(word)) {
     throw unreadable(`${JSON.stringify(text)} could be morning or evening: write ${hour}am, ${hour}pm or ${hour}:00 (24-hour clock)`);
@@ -118,7 +121,10 @@ export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight
     const next = seconds[texts.findIndex((other, place) => place > at && hasHalf(other))];
     if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S <= next % NOON_S) throw inDoubt(text);
     const before = texts[at - 1];
-    const last = before !== undefined && (hasHalf(before) || (isRange && (isLoose(before) || before.startsWith("0")))) ? (seconds[at - 1] as number) : 0;
+    const last =
+      before !== undefined && (hasHalf(before) || (isRange && (isLoose(before) || before.startsWith("0"))))
+        ? (seconds[at - 1] as number)
+        : 0;
     // After "10pm", "2:00" is the next morning. After "9am" or "6pm", an earlier time may lack its pm.
     if (own < last && own + NOON_S > last && !(isNight && isRange)) throw inDoubt(text);
     return own;
@@ -142,7 +148,10 @@ export function capitalized(word: string): string {
 export function durationMs(text: string): number {
   const short = /\d+M(?![a-zA-Z])/.exec(text)?.[0];
   if (short !== undefined) throw unreadable(`"${short}" could be minutes or months: write "minutes", or name the months`);
-  const amounts = text.toLowerCase().replaceAll(" and ", " ").matchAll(/(?:([\d.]+) ?|(half an|[a-z]+) )?([smhdw])[a-z]*/g);
+  const amounts = text
+    .toLowerCase()
+    .replaceAll(" and ", " ")
+    .matchAll(/(?:([\d.]+) ?|(half an|[a-z]+) )?([smhdw])[a-z]*/g);
   const seen = new Set<string>();
   let totalMs = 0;
   for (const [, digits, word = "a", unit = "s"] of amounts) {

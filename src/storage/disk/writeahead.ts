@@ -101,7 +101,7 @@ function paddingAt(offset: number): number {
 
 function endOfBatch(offset: number, bytes: number): number {
   let end = offset;
-  for (let left = bytes; left > 0; ) {
+  for (let left = bytes; left > 0;) {
     end += paddingAt(end);
     const part = Math.min(left, BLOCK_BYTES - (end % BLOCK_BYTES) - FRAGMENT_HEAD_BYTES);
     end += FRAGMENT_HEAD_BYTES + part;

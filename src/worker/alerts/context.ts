@@ -39,9 +39,11 @@ export function isOfRun({ event }: StoredNewsEvent): boolean {
 
 /** The runs that get details: the first one of each job, for the first few jobs. Failures go before warnings. */
 export function detailedEvents({ events }: News): readonly FailedEvent[] {
-  const failed = events.filter((each): each is FailedEvent => {
-    return isOfRun(each) && each.jobId !== undefined && each.executionId !== undefined;
-  }).sort((a, b) => Number(a.event === "warned") - Number(b.event === "warned"));
+  const failed = events
+    .filter((each): each is FailedEvent => {
+      return isOfRun(each) && each.jobId !== undefined && each.executionId !== undefined;
+    })
+    .sort((a, b) => Number(a.event === "warned") - Number(b.event === "warned"));
   return failed.filter(({ jobId }, at) => failed.findIndex((each) => each.jobId === jobId) === at).slice(0, limits.alertRunsMax);
 }
 

@@ -3,8 +3,7 @@
 
 import { limits } from "../../limits.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";
-import { isOfRun } from "./context.ts";
-import type { Briefing, FailedRun } from "./context.ts";
+import { isOfRun, type Briefing, type FailedRun } from "./context.ts";
 import { counted, cutTo, lineOf, linkTo, logsCommand, notesOf } from "./message.ts";
 
 /** How a destination takes text. */
@@ -42,7 +41,9 @@ const GAP = "\n\n";
 
 export function detailedText(briefing: Briefing, style: TextStyle = plainStyle): string {
   const { events, more } = briefing;
-  const notes = notesOf(briefing).map((note) => cutTo(style.escape(note), limits.alertNoteMaxChars)).join("\n");
+  const notes = notesOf(briefing)
+    .map((note) => cutTo(style.escape(note), limits.alertNoteMaxChars))
+    .join("\n");
   let roomChars = style.maxChars - notes.length - COUNT_CHARS;
   const blocks = blocksOf(briefing, style, roomChars);
   for (const block of blocks.values()) roomChars -= block.length + 2 * GAP.length;
@@ -64,10 +65,12 @@ function blocksOf(briefing: Briefing, style: TextStyle, roomChars: number): Read
   const { events, runs = [] } = briefing;
   const shown = runs.slice(0, Math.floor(style.maxChars / RUN_MIN_CHARS));
   const maxChars = Math.floor((roomChars * (events.length > shown.length ? 1 - OTHERS_SHARE : 1)) / shown.length) - 2 * GAP.length;
-  return new Map(shown.flatMap((run) => {
-    const event = events.find((each) => isOfRun(each) && each.executionId === run.executionId);
-    return event === undefined ? [] : [[event, blockOf(event, run, briefing, style, maxChars)] as const];
-  }));
+  return new Map(
+    shown.flatMap((run) => {
+      const event = events.find((each) => isOfRun(each) && each.executionId === run.executionId);
+      return event === undefined ? [] : [[event, blockOf(event, run, briefing, style, maxChars)] as const];
+    }),
+  );
 }
 
 function blockOf(event: StoredNewsEvent, run: FailedRun, briefing: Briefing, style: TextStyle, maxChars: number): string {
@@ -107,8 +110,16 @@ function formatIn(timeZone: string): Intl.DateTimeFormat | undefined {
   if (last?.timeZone === timeZone) return last.format;
   try {
     const format = new Intl.DateTimeFormat("en-GB", {
-      timeZone, timeZoneName: "short", weekday: "short", day: "numeric", month: "short", year: "numeric",
-      hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23",
+      timeZone,
+      timeZoneName: "short",
+      weekday: "short",
+      day: "numeric",
+      month: "short",
+      year: "numeric",
+      hour: "2-digit",
+      minute: "2-digit",
+      second: "2-digit",
+      hourCycle: "h23",
     });
     last = { timeZone, format };
     return format;

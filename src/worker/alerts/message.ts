@@ -7,8 +7,7 @@ import { formatInstant } from "../../base/time.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
 import { unlistedCount } from "../../jobs/tables/alertevents.ts";
 import { limits } from "../../limits.ts";
-import { isOfRun } from "./context.ts";
-import type { Briefing } from "./context.ts";
+import { isOfRun, type Briefing } from "./context.ts";
 
 /** Whether there is something to do about it. */
 export function severityOf(news: News): "error" | "warning" | "info" {
@@ -100,7 +99,11 @@ const UNKNOWN_BECAUSE: ReadonlyMap<string, string> = new Map([
 ]);
 
 const VERBS = {
-  failed: "failed", recovered: "recovered", missed: "missed a run", overdue: "is overdue", cluster: "",
+  failed: "failed",
+  recovered: "recovered",
+  missed: "missed a run",
+  overdue: "is overdue",
+  cluster: "",
   warned: "completed with a warning",
 } as const;
 
@@ -116,7 +119,11 @@ export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => strin
 }
 
 export function plain(text: string): string {
-  return text.replace(/\p{Cs}/gu, "\uFFFD").replace(/\p{Bidi_Control}/gu, "").replace(CONTROLS, " ").trim();
+  return text
+    .replace(/\p{Cs}/gu, "\uFFFD")
+    .replace(/\p{Bidi_Control}/gu, "")
+    .replace(CONTROLS, " ")
+    .trim();
 }
 
 /** Whole characters only. */

@@ -34,7 +34,13 @@ function safeLine(line: string): string {
   const trimmed = line.trimEnd();
   const [first = "", ...rest] = trimmed.slice(trimmed.lastIndexOf("\r") + 1).split(ESC);
   const visible = first + rest.map(withoutSequence).join("");
-  return cutTo(visible.replaceAll("\t", "  ").replace(INVISIBLE, "").replace(/\p{Cs}/gu, "\uFFFD"), limits.alertOutputLineMaxChars);
+  return cutTo(
+    visible
+      .replaceAll("\t", "  ")
+      .replace(INVISIBLE, "")
+      .replace(/\p{Cs}/gu, "\uFFFD"),
+    limits.alertOutputLineMaxChars,
+  );
 }
 
 function withoutSequence(afterEscape: string): string {

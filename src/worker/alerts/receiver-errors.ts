@@ -2,8 +2,7 @@
 // More people can read an error than a payload or output, so a reason never repeats the request's secrets or a run's output.
 
 import { limits } from "../../limits.ts";
-import { failedWith } from "../executor.ts";
-import type { RunContext, RunOutcome } from "../executor.ts";
+import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";
 import { cutTo, plain } from "./message.ts";
 import type { HttpRequest } from "../request.ts";
 import { serviceOf } from "./webhook.ts";
@@ -50,7 +49,10 @@ function jsonIn(text: string): Readonly<Record<string, unknown>> | undefined {
 /** Discord has `message`, PagerDuty adds `errors`, Slack's API has `error`, and a Teams workflow nests both under `error`. */
 function reasonIn({ error, message, errors }: Readonly<Record<string, unknown>>): string {
   const nested = { ...(typeof error === "object" ? error : {}) } as Readonly<Record<string, unknown>>;
-  return [error, nested["code"], nested["message"], message, errors].flat().filter((part) => typeof part === "string").join(": ");
+  return [error, nested["code"], nested["message"], message, errors]
+    .flat()
+    .filter((part) => typeof part === "string")
+    .join(": ");
 }
 
 function withoutSecrets(text: string, { url, headers }: HttpRequest, key: unknown): string {

@@ -1,16 +1,13 @@
 // Owns: the request by which an alert tells its news. Its texts stay texts in whatever they stand in: a URL, a header, JSON, a form.
 
 import { isDeepStrictEqual } from "node:util";
-import { isDiscordUrl, serviceBodies, withDiscordVersion } from "../../base/alertservices.ts";
-import type { Service } from "../../base/alertservices.ts";
+import { isDiscordUrl, serviceBodies, withDiscordVersion, type Service } from "../../base/alertservices.ts";
 import { limits } from "../../limits.ts";
 import type { Briefing } from "./context.ts";
-import { detailedText, discordStyle, plainStyle, slackStyle } from "./details.ts";
-import type { TextStyle } from "./details.ts";
+import { detailedText, discordStyle, plainStyle, slackStyle, type TextStyle } from "./details.ts";
 import { isJson } from "../request.ts";
 import { cutTo, messageForm } from "./message.ts";
-import { Template, wordsOf } from "./templates.ts";
-import type { TemplateValues } from "./templates.ts";
+import { Template, wordsOf, type TemplateValues } from "./templates.ts";
 import { incidentEvents } from "./pagerduty.ts";
 
 const styles: Readonly<Record<Service, TextStyle>> = { slack: slackStyle, teams: plainStyle, discord: discordStyle, pagerduty: plainStyle };
@@ -27,7 +24,9 @@ export function toldPayloads(payload: unknown, news: Briefing, executionId: stri
   if (serviceOf(fields.body) !== "pagerduty") return [toldPayload(payload, news, executionId)];
   return incidentEvents(news, executionId).map((event) => {
     const told = toldPayload(payload, event.action === "trigger" ? event.news : news, executionId);
-    const { body: { payload: details, ...head } } = told as { readonly body: ReturnType<typeof serviceBodies.pagerduty> };
+    const {
+      body: { payload: details, ...head },
+    } = told as { readonly body: ReturnType<typeof serviceBodies.pagerduty> };
     const body = { ...head, event_action: event.action, dedup_key: event.key, ...(event.action === "trigger" && { payload: details }) };
     return { ...(told as object), body };
   });

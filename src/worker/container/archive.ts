@@ -11,6 +11,7 @@ export type ArchiveEntry = { readonly name: string; readonly mode: number; reado
 export type ArchivedFile = { readonly written: WrittenText; readonly changed: string };
 
 const BLOCK = 512;
+// oxfmt-ignore
 /** Where the fields of a header begin, and their lengths. */
 const fields = {
   name: [0, 100], mode: [100, 8], owner: [108, 8], group: [116, 8], size: [124, 12], time: [136, 12], sum: [148, 8], type: [156, 1],
@@ -41,7 +42,13 @@ function headerOf(name: string, mode: number, type: string, size: number): Buffe
   put("magic", "ustar\u000000");
   // The sum counts its own field as spaces.
   put("sum", " ".repeat(fields.sum[1]));
-  put("sum", `${header.reduce((sum, byte) => sum + byte, 0).toString(8).padStart(6, "0")}\0 `);
+  put(
+    "sum",
+    `${header
+      .reduce((sum, byte) => sum + byte, 0)
+      .toString(8)
+      .padStart(6, "0")}\0 `,
+  );
   return header;
 }
 

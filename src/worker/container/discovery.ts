@@ -17,7 +17,10 @@ export type ContainerSettings = {
 
 /** Removes what an earlier process of this node left running. Gives back why there is no executor where nobody answers. */
 export async function openEngine(
-  { socket = usualSocket(), mounts }: ContainerSettings, dataDir: string, system: System, logger: Logger,
+  { socket = usualSocket(), mounts }: ContainerSettings,
+  dataDir: string,
+  system: System,
+  logger: Logger,
 ): Promise<Executor | string> {
   const engine = new Engine(socket, system);
   if (!(await engine.answers())) {

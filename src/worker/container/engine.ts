@@ -3,8 +3,7 @@
 // (N1) Each request has a connection of its own: none is lost to one that the engine just closed, and none is sent twice.
 // (N2) Every answer is waited for with a bound, but that of what lasts as long as the work: a pull, the output, the end.
 
-import { Agent, request } from "undici";
-import type { Dispatcher } from "undici";
+import { Agent, request, type Dispatcher } from "undici";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
@@ -103,7 +102,10 @@ export class Engine {
     const url = `http://localhost${path}?${new URLSearchParams(query).toString()}`;
     const isArchive = body instanceof Uint8Array;
     return request(url, {
-      dispatcher: this.agent, method, signal: signal ?? null, body: body === undefined || isArchive ? (body ?? null) : JSON.stringify(body),
+      dispatcher: this.agent,
+      method,
+      signal: signal ?? null,
+      body: body === undefined || isArchive ? (body ?? null) : JSON.stringify(body),
       headers: { ...headers, ...(body !== undefined && { "content-type": isArchive ? "application/x-tar" : "application/json" }) },
     });
   }

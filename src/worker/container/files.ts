@@ -9,10 +9,8 @@ import type { OwnFiles } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
 import { keepingWarning } from "../exit-codes.ts";
 import { ProgressSaver, resultIn, textOfCheckpoint } from "../output/job-files.ts";
-import { archiveOf, firstFileIn } from "./archive.ts";
-import type { ArchivedFile } from "./archive.ts";
-import { EngineError } from "./engine.ts";
-import type { Engine } from "./engine.ts";
+import { archiveOf, firstFileIn, type ArchivedFile } from "./archive.ts";
+import { EngineError, type Engine } from "./engine.ts";
 import { reasonOf } from "./failures.ts";
 
 const FOLDER = ".pawl";

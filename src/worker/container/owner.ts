@@ -19,7 +19,9 @@ const JOB = "pawl.job";
 const EXECUTION = "pawl.execution";
 
 export function randomId(system: System): string {
-  return Math.floor(system.random() * 2 ** 48).toString(16).padStart(12, "0");
+  return Math.floor(system.random() * 2 ** 48)
+    .toString(16)
+    .padStart(12, "0");
 }
 
 /** The id of a data directory is drawn once and stays in it. */

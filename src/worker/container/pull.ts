@@ -2,8 +2,7 @@
 // - A login goes with the pull alone: into no file, no container and no command line.
 
 import type { RunContext } from "../executor.ts";
-import type { Engine } from "./engine.ts";
-import { EngineError, linesOf } from "./engine.ts";
+import { EngineError, linesOf, type Engine } from "./engine.ts";
 import type { RegistryLogin } from "./payload.ts";
 
 /** Resolves when it is there. Throws EngineError; ends at once when the attempt does. */
@@ -12,7 +11,10 @@ export async function pull(engine: Engine, image: string, login: RegistryLogin |
   const { name, tag } = partsOf(image);
   const headers = login === undefined ? undefined : { "x-registry-auth": loginText(login, name) };
   const answer = await engine.stream("/images/create", {
-    method: "POST", query: { fromImage: name, tag }, signal: context.signal, ...(headers && { headers }),
+    method: "POST",
+    query: { fromImage: name, tag },
+    signal: context.signal,
+    ...(headers && { headers }),
   });
   for await (const line of linesOf(answer)) {
     context.heartbeat?.();

@@ -4,8 +4,7 @@
 import type { Usage } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
-import { linesOf } from "./engine.ts";
-import type { Engine } from "./engine.ts";
+import { linesOf, type Engine } from "./engine.ts";
 
 type Told = {
   readonly cpu_stats?: { readonly cpu_usage?: { readonly total_usage?: number } };

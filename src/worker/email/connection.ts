@@ -2,8 +2,7 @@
 // program on the machine does.
 
 import dns from "node:dns";
-import { connect } from "node:net";
-import type { LookupFunction, Socket } from "node:net";
+import { connect, type LookupFunction, type Socket } from "node:net";
 import type { Address } from "../../base/address.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";

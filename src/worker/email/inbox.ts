@@ -11,8 +11,7 @@ import type { MailAddress } from "../../base/mailaddress.ts";
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { failedWith, succeeded } from "../executor.ts";
-import type { Executor } from "../executor.ts";
+import { failedWith, succeeded, type Executor } from "../executor.ts";
 import { messageOf, parseEmail } from "./message.ts";
 
 export type InboxSettings = { readonly folder: string; readonly from: MailAddress };
@@ -57,7 +56,10 @@ export class Inbox {
   /** Newest first. */
   ids(): number[] {
     try {
-      return readdirSync(this.folder).flatMap((name) => /^([1-9]\d{0,14})\.json$/.exec(name)?.[1] ?? []).map(Number).sort((a, b) => b - a);
+      return readdirSync(this.folder)
+        .flatMap((name) => /^([1-9]\d{0,14})\.json$/.exec(name)?.[1] ?? [])
+        .map(Number)
+        .sort((a, b) => b - a);
     } catch (error) {
       if (hasCode(error, "ENOENT")) return [];
       throw error;
@@ -88,9 +90,14 @@ export function inboxExecutor({ folder, from }: InboxSettings, system: Pick<Syst
       const { to, subject, text } = messageOf(context, from);
       try {
         const id = inbox.add({
-          received_at: formatInstant(system.wallMs()), job_id: context.jobId, execution_id: context.executionId,
-          from: addressText(from), to: to.map(addressText), subject: cut(subject, limits.emailSubjectMaxChars),
-          text: cut(text, limits.inboxTextMaxChars), truncated: text.length > limits.inboxTextMaxChars,
+          received_at: formatInstant(system.wallMs()),
+          job_id: context.jobId,
+          execution_id: context.executionId,
+          from: addressText(from),
+          to: to.map(addressText),
+          subject: cut(subject, limits.emailSubjectMaxChars),
+          text: cut(text, limits.inboxTextMaxChars),
+          truncated: text.length > limits.inboxTextMaxChars,
         });
         context.output.write("response", `not sent, but kept in the inbox as email ${id}\n`);
         return succeeded;

@@ -2,19 +2,14 @@
 // - Nothing of a payload can end one header and begin another: a subject is one line, addresses are base/mailaddress.ts's.
 // - All attempts of an execution send their message under the same id, so that a second delivery can be recognised.
 
-import { parseMailAddress, splitMailAddresses } from "../../base/mailaddress.ts";
-import type { MailAddress } from "../../base/mailaddress.ts";
+import { parseMailAddress, splitMailAddresses, type MailAddress } from "../../base/mailaddress.ts";
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { RunContext } from "../executor.ts";
 import { payloadFields, textOf, unprocessable } from "../payload.ts";
 import { Template, wordsOf } from "../alerts/templates.ts";
 
-export type Email = {
-  readonly to: readonly MailAddress[];
-  readonly subject: string | undefined;
-  readonly text: string | undefined;
-};
+export type Email = { readonly to: readonly MailAddress[]; readonly subject: string | undefined; readonly text: string | undefined };
 
 export type EmailMessage = Email & { readonly subject: string; readonly text: string; readonly messageId: string };
 

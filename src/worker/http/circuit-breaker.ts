@@ -49,12 +49,13 @@ export class Circuits {
 
   /** The connector, with an eye on what becomes of its connections. */
   watching(connect: buildConnector.connector): buildConnector.connector {
-    return (target, callback) => connect(target, (...answer) => {
-      const [error] = answer;
-      if (error === null) this.answered(originOf(target));
-      else if (isUnreachable(error)) this.failed(originOf(target));
-      callback(...answer);
-    });
+    return (target, callback) =>
+      connect(target, (...answer) => {
+        const [error] = answer;
+        if (error === null) this.answered(originOf(target));
+        else if (isUnreachable(error)) this.failed(originOf(target));
+        callback(...answer);
+      });
   }
 
   private failed(origin: string): void {

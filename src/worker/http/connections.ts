@@ -6,8 +6,7 @@
 //      one. Each turn of the event loop serves at least limits.requestsPerTurn of them, so none waits for the answer to another.
 
 import type { Socket } from "node:net";
-import { Client } from "undici";
-import type { buildConnector } from "undici";
+import { Client, type buildConnector } from "undici";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
@@ -27,10 +26,11 @@ export class KeptConnection {
   private readBytes = 0;
 
   constructor(origin: string, connect: buildConnector.connector) {
-    const noting: buildConnector.connector = (target, callback) => connect(target, (...answer) => {
-      this.socket = answer[1] ?? undefined;
-      callback(...answer);
-    });
+    const noting: buildConnector.connector = (target, callback) =>
+      connect(target, (...answer) => {
+        this.socket = answer[1] ?? undefined;
+        callback(...answer);
+      });
     this.client = new Client(origin, { ...common, pipelining: 1, connect: noting });
   }
 

@@ -10,8 +10,7 @@ import dns from "node:dns";
 import type { LookupAddress, LookupAllOptions } from "node:dns";
 import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";
-import { startNamesApart } from "./namehelper.ts";
-import type { NamesApart, Resolved, Resolver } from "./namehelper.ts";
+import { startNamesApart, type NamesApart, type Resolved, type Resolver } from "./namehelper.ts";
 
 export type NamesOptions = {
   readonly system: System;

@@ -4,13 +4,10 @@
 import type { Client, Dispatcher } from "undici";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
-import { failedWith, succeeded } from "../executor.ts";
-import type { RunContext, RunOutcome } from "../executor.ts";
-import { headerList, pawlHeaders } from "../request.ts";
-import type { HttpRequest } from "../request.ts";
+import { failedWith, succeeded, type RunContext, type RunOutcome } from "../executor.ts";
+import { headerList, pawlHeaders, type HttpRequest } from "../request.ts";
 import { keepingWarning } from "../exit-codes.ts";
-import { BodyText, BodyValue, answerOutcome, askedWaitMs } from "./response.ts";
-import type { AnswerHeaders } from "./response.ts";
+import { BodyText, BodyValue, answerOutcome, askedWaitMs, type AnswerHeaders } from "./response.ts";
 import type { Circuits } from "./circuit-breaker.ts";
 import { failureText } from "./failures.ts";
 import { BodyReason } from "../alerts/receiver-errors.ts";
@@ -80,7 +77,10 @@ export class Exchange implements Dispatcher.DispatchHandler {
 
   onResponseError(_controller: unknown, error: Error): void {
     if (this.ended === undefined) return;
-    const { request, context: { logger, jobId, executionId } } = this.sending;
+    const {
+      request,
+      context: { logger, jobId, executionId },
+    } = this.sending;
     if (error instanceof PawlError && error.cause !== undefined) {
       logger.warn({ jobId, executionId, reason: messageOf(error.cause) }, "a request was refused");
     }

@@ -7,8 +7,7 @@ import { TextDecoder } from "node:util";
 import { DateTime } from "luxon";
 import type { Dispatcher } from "undici";
 import { limits } from "../../limits.ts";
-import { failedWith, succeeded } from "../executor.ts";
-import type { OutputSink, RunOutcome } from "../executor.ts";
+import { failedWith, succeeded, type OutputSink, type RunOutcome } from "../executor.ts";
 import { jsonOrText, resultOmitted, succeededWith } from "../output/result.ts";
 import type { HttpRequest } from "../request.ts";
 import { statusOutcome } from "../exit-codes.ts";
@@ -65,7 +64,10 @@ function placeOf(location: string, from: URL): string | undefined {
   const { origin, pathname } = new URL(location, from.href);
   if (origin === "null") return undefined;
   if (pathname === from.pathname) return origin;
-  const path = pathname.split("/").map((segment) => (PLAIN_SEGMENT.test(segment) ? segment : "***")).join("/");
+  const path = pathname
+    .split("/")
+    .map((segment) => (PLAIN_SEGMENT.test(segment) ? segment : "***"))
+    .join("/");
   return origin + (path.length > PATH_SHOWN_CHARS ? `${path.slice(0, PATH_SHOWN_CHARS)}...` : path);
 }
 

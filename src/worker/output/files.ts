@@ -8,16 +8,14 @@
 
 import fs from "node:fs";
 import path from "node:path";
-import { freeSpaceOf, shortageOf, unlimitedSpace } from "../../base/freespace.ts";
-import type { FreeSpace } from "../../base/freespace.ts";
+import { freeSpaceOf, shortageOf, unlimitedSpace, type FreeSpace } from "../../base/freespace.ts";
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
 import { messageOf, PawlError } from "../../base/errors.ts";
 import { diskReserveEnd, limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { Logger, OutputStream } from "../executor.ts";
-import { OutputSegments, segmentName, segmentNamed } from "./segments.ts";
-import type { OutputSegment } from "./segments.ts";
+import { OutputSegments, segmentName, segmentNamed, type OutputSegment } from "./segments.ts";
 
 export type StoredOutputFrame = {
   readonly executionId: string;
@@ -69,7 +67,10 @@ export class OutputFiles {
     this.options = options;
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     const sizeOf = (name: string): number => fs.statSync(path.join(folder, name)).size;
-    this.segments = new OutputSegments(maxBytes, fs.readdirSync(folder).flatMap((name) => segmentNamed(name, sizeOf) ?? []));
+    this.segments = new OutputSegments(
+      maxBytes,
+      fs.readdirSync(folder).flatMap((name) => segmentNamed(name, sizeOf) ?? []),
+    );
     this.cutNewest();
   }
 
@@ -246,7 +247,7 @@ export function openOutputFiles(options: OutputFilesOptions): OutputFiles | unde
 /** The frames with their checksums, which are computed together. */
 function sealed(bytes: Uint8Array): Uint8Array {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + HEAD_BYTES + view.getUint32(at, true);
     view.setUint32(at + 4, checksum(bytes.subarray(at + HEAD_BYTES, end)), true);
     at = end;
@@ -257,7 +258,7 @@ function sealed(bytes: Uint8Array): Uint8Array {
 /** Walks over frames by their lengths: where the body of each begins and ends. */
 function* placesIn(bytes: Uint8Array): Generator<readonly [from: number, to: number]> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = 0; at + HEAD_BYTES <= bytes.length; ) {
+  for (let at = 0; at + HEAD_BYTES <= bytes.length;) {
     const from = at + HEAD_BYTES;
     const to = from + view.getUint32(at, true);
     if (to === from || to > bytes.length) return;

@@ -161,8 +161,12 @@ export class Attachment {
       if (this.running.get(sequence) !== token) continue;
       this.running.delete(sequence);
       this.ended.set(token, {
-        sequence, outcome: batch.outcomes[i] as number, startAtMs: batch.startAtMs[i] as number, endAtMs: batch.endAtMs[i] as number,
-        retryAtMs: batch.retryAtMs?.[i] ?? 0, text: batch.texts?.[i],
+        sequence,
+        outcome: batch.outcomes[i] as number,
+        startAtMs: batch.startAtMs[i] as number,
+        endAtMs: batch.endAtMs[i] as number,
+        retryAtMs: batch.retryAtMs?.[i] ?? 0,
+        text: batch.texts?.[i],
       });
     }
     if (this.isConnected) this.io.send({ kind: "results", batch });

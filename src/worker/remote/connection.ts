@@ -3,8 +3,7 @@
 // (L2) Who is refused for a while, since its name is taken or the cluster has no room, asks again more slowly, and says so once.
 
 import type { Readable } from "node:stream";
-import { WebSocket } from "ws";
-import type { ClientOptions } from "ws";
+import { WebSocket, type ClientOptions } from "ws";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
@@ -93,10 +92,14 @@ export class MemberLine {
     try {
       socket = dial(new URL(PATH, server.replace(/^http/, "ws")), {
         headers: {
-          authorization: `Bearer ${this.options.token()}`, [STATE_VERSION_HEADER]: String(maxStateVersion), "pawl-boot-id": this.bootId,
+          authorization: `Bearer ${this.options.token()}`,
+          [STATE_VERSION_HEADER]: String(maxStateVersion),
+          "pawl-boot-id": this.bootId,
         },
-        perMessageDeflate: false, maxPayload: limits.memberFrameMaxBytes,
-        handshakeTimeout: limits.workerWelcomeMs, ...(ca === undefined ? {} : { ca }),
+        perMessageDeflate: false,
+        maxPayload: limits.memberFrameMaxBytes,
+        handshakeTimeout: limits.workerWelcomeMs,
+        ...(ca === undefined ? {} : { ca }),
       });
     } catch (error) {
       return this.later(server, messageOf(error));

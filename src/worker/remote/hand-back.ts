@@ -4,8 +4,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { failedWith } from "../executor.ts";
-import type { Executor, RunContext, RunOutcome } from "../executor.ts";
+import { failedWith, type Executor, type RunContext, type RunOutcome } from "../executor.ts";
 
 /** Errors that come before any work is done, each with the worker's name for its setting. Anchored, so that no target can imitate one. */
 const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [

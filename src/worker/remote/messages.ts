@@ -34,7 +34,11 @@ export type FromWorker =
 
 /** By the worker's clocks. `leaving`: it takes nothing new. `newest`: the highest token that has reached it. */
 export type Beat = {
-  readonly kind: "beat"; readonly atMs: number; readonly wallMs: number; readonly leaving: boolean; readonly newest: number;
+  readonly kind: "beat";
+  readonly atMs: number;
+  readonly wallMs: number;
+  readonly leaving: boolean;
+  readonly newest: number;
 };
 
 export type ToWorker =

@@ -31,9 +31,14 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
   const count = refused.length;
   const all = (value: number): Float64Array => new Float64Array(count).fill(value);
   const givenBack = {
-    count, texts, sequences: picked(batch.sequences, refused), tokens: picked(batch.tokens, refused),
+    count,
+    texts,
+    sequences: picked(batch.sequences, refused),
+    tokens: picked(batch.tokens, refused),
     outcomes: new Uint8Array(count).fill(resultOutcome.notStarted),
-    startAtMs: all(0), endAtMs: all(wallMs), retryAtMs: all(wallMs + limits.olderWorkerWaitMs),
+    startAtMs: all(0),
+    endAtMs: all(wallMs),
+    retryAtMs: all(wallMs + limits.olderWorkerWaitMs),
   };
   return { starts: only(batch, taken), givenBack };
 }
@@ -61,10 +66,15 @@ function only(batch: StartBatch, rows: readonly number[]): StartBatch {
     return out.length;
   });
   return {
-    ...batch, count: rows.length, details: { idSpace, ends: newEnds, bytes: out.take() },
-    sequences: picked(batch.sequences, rows), tokens: picked(batch.tokens, rows),
-    scheduledAtMs: picked(batch.scheduledAtMs, rows), timeoutsMs: picked(batch.timeoutsMs, rows),
-    attempts: Uint16Array.from(picked(batch.attempts, rows)), types: Uint16Array.from(picked(batch.types, rows)),
+    ...batch,
+    count: rows.length,
+    details: { idSpace, ends: newEnds, bytes: out.take() },
+    sequences: picked(batch.sequences, rows),
+    tokens: picked(batch.tokens, rows),
+    scheduledAtMs: picked(batch.scheduledAtMs, rows),
+    timeoutsMs: picked(batch.timeoutsMs, rows),
+    attempts: Uint16Array.from(picked(batch.attempts, rows)),
+    types: Uint16Array.from(picked(batch.types, rows)),
     past: batch.past && Uint8Array.from(picked(batch.past, rows)),
   };
 }

@@ -11,13 +11,16 @@ export async function probe({ servers, token, ca }: Asked, system: System): Prom
   const failures: PawlError[] = [];
   for (const server of servers) {
     const { promise, resolve } = Promise.withResolvers<PawlError | undefined>();
-    const line = new MemberLine({ servers: [server], token: () => token, ca, system }, {
-      connected: () => resolve(undefined),
-      disconnected: () => undefined,
-      received: () => undefined,
-      failed: resolve,
-      warn: (text) => resolve(new PawlError("unavailable", text.replace(/; retrying$/, ""))),
-    });
+    const line = new MemberLine(
+      { servers: [server], token: () => token, ca, system },
+      {
+        connected: () => resolve(undefined),
+        disconnected: () => undefined,
+        received: () => undefined,
+        failed: resolve,
+        warn: (text) => resolve(new PawlError("unavailable", text.replace(/; retrying$/, ""))),
+      },
+    );
     line.connect();
     const failure = await promise;
     await line.close();

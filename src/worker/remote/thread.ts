@@ -20,25 +20,26 @@ const BIRTHS = 2 ** 48 - 1;
 /** Whether the present member has offered to find out about failed runs. */
 let investigates = false;
 
-const line = new MemberLine({
-  servers, ca, system: realSystem, token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)),
-}, {
-  connected: () => attachment.connected(),
-  disconnected: () => {
-    investigates = false;
-    attachment.disconnected();
+const line = new MemberLine(
+  { servers, ca, system: realSystem, token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)) },
+  {
+    connected: () => attachment.connected(),
+    disconnected: () => {
+      investigates = false;
+      attachment.disconnected();
+    },
+    received: (data) => {
+      const frame = readable(data);
+      if (frame === undefined) return;
+      if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings") return post(frame);
+      if (frame.kind === "welcome") investigates = frame.investigates === true;
+      attachment.received(frame);
+    },
+    answered: () => outputs.answered(),
+    failed: ({ code, message }) => post({ kind: "failed", code, message }),
+    warn: (text) => post({ kind: "warn", text }),
   },
-  received: (data) => {
-    const frame = readable(data);
-    if (frame === undefined) return;
-    if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings") return post(frame);
-    if (frame.kind === "welcome") investigates = frame.investigates === true;
-    attachment.received(frame);
-  },
-  answered: () => outputs.answered(),
-  failed: ({ code, message }) => post({ kind: "failed", code, message }),
-  warn: (text) => post({ kind: "warn", text }),
-});
+);
 
 const attachment = new Attachment({ ...about, birth: 1 + Math.floor(realSystem.random() * BIRTHS) }, realSystem, {
   send: (frame) => {

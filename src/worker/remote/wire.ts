@@ -11,6 +11,7 @@ import { outputStreams } from "../executor.ts";
 import type { ResultBatch, StartBatch } from "../types.ts";
 import type { MemberFrame, WorkerFrame } from "./messages.ts";
 
+// oxfmt-ignore
 const kinds = {
   hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6, investigate: 7, timed_output: 8,
   welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, saved: 23, heard: 24, findings: 25,
@@ -46,7 +47,11 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
     switch (kind) {
       case "beat":
         return {
-          kind, atMs: finite(input.f64()), wallMs: finite(input.f64()), newest: Math.max(0, finite(input.f64())), leaving: input.u8() === 1,
+          kind,
+          atMs: finite(input.f64()),
+          wallMs: finite(input.f64()),
+          newest: Math.max(0, finite(input.f64())),
+          leaving: input.u8() === 1,
         };
       case "results":
         return { kind, batch: resultsIn(input.raw(input.left)) };
@@ -201,7 +206,10 @@ function startsIn(input: ByteReader): StartBatch {
     return details.length;
   });
   return {
-    count: starts.length, notAfterMs, mayGiveBack, typeNames,
+    count: starts.length,
+    notAfterMs,
+    mayGiveBack,
+    typeNames,
     sequences: Float64Array.from(starts, ({ sequence }) => sequence),
     tokens: Float64Array.from(starts, ({ token }) => token),
     attempts: Uint16Array.from(starts, ({ attempt }) => attempt),

@@ -128,7 +128,9 @@ function formsOf(value: string): string[] {
   const forms = [value, JSON.stringify(value).slice(1, -1), encoded, encoded.replaceAll("%20", "+"), encodeURI(value)];
   const lower = forms.map((form) => form.replace(/%[\dA-F]{2}/g, (byte) => byte.toLowerCase()));
   const base64 = [0, 1, 2].flatMap((before) => {
-    const text = Buffer.concat([Buffer.alloc(before), bytes]).toString("base64").replace(/=+$/, "");
+    const text = Buffer.concat([Buffer.alloc(before), bytes])
+      .toString("base64")
+      .replace(/=+$/, "");
     // Characters at both ends that depend on what stands beside the value.
     const whole = text.slice(before === 0 ? 0 : before + 1, (bytes.length + before) % 3 === 0 ? undefined : -1);
     return [whole, whole.replaceAll("+", "-").replaceAll("/", "_")];

@@ -102,7 +102,10 @@ function removeEmpty(own: string): void {
 function ownGroup(): string | undefined {
   try {
     const inside = /^0::(.*)$/m.exec(fs.readFileSync("/proc/self/cgroup", "utf8"))?.[1];
-    const mounts = fs.readFileSync("/proc/self/mountinfo", "utf8").split("\n").map((line) => line.split(" "));
+    const mounts = fs
+      .readFileSync("/proc/self/mountinfo", "utf8")
+      .split("\n")
+      .map((line) => line.split(" "));
     // number, parent, device, root, where, options, ids..., "-", type
     const mount = mounts.find((fields) => fields[fields.indexOf("-") + 1] === "cgroup2");
     if (inside === undefined || mount === undefined) return undefined;

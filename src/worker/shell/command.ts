@@ -5,12 +5,10 @@
 import os from "node:os";
 import { limits } from "../../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "../payload.ts";
-import { missingSecret, revealed, uncheckedSecret } from "../secrets/references.ts";
-import type { SecretOf } from "../secrets/references.ts";
+import { missingSecret, revealed, uncheckedSecret, type SecretOf } from "../secrets/references.ts";
 import { Template, placeIn, wordsOf } from "../alerts/templates.ts";
 import type { RunContext } from "../executor.ts";
-import { userOfProcess } from "./environment.ts";
-import type { Environment } from "./environment.ts";
+import { userOfProcess, type Environment } from "./environment.ts";
 
 export type ShellCommand = {
   readonly argv: readonly string[];
@@ -76,12 +74,14 @@ function parseArgv(value: unknown): string[] {
 export function parseEnvironment(value: unknown, secretOf: SecretOf): Record<string, string> {
   const entries = Object.entries(recordOf(value, "payload.env"));
   if (entries.length > limits.environmentMax) throw unprocessable("payload.env", `at most ${limits.environmentMax} are allowed`);
-  return Object.fromEntries(entries.map(([name, content]) => {
-    if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) throw unprocessable("payload.env", `${JSON.stringify(name)} isn't a valid variable name`);
-    if (name.startsWith("PAWL_")) throw unprocessable(`payload.env.${name}`, "names starting with PAWL_ are reserved");
-    const field = `payload.env.${name}`;
-    return [name, passedText(revealed(content, field, secretOf), field, `${name}=`)];
-  }));
+  return Object.fromEntries(
+    entries.map(([name, content]) => {
+      if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) throw unprocessable("payload.env", `${JSON.stringify(name)} isn't a valid variable name`);
+      if (name.startsWith("PAWL_")) throw unprocessable(`payload.env.${name}`, "names starting with PAWL_ are reserved");
+      const field = `payload.env.${name}`;
+      return [name, passedText(revealed(content, field, secretOf), field, `${name}=`)];
+    }),
+  );
 }
 
 /** A text that the system passes on to a program, behind `prefix` (C2). */

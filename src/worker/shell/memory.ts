@@ -64,7 +64,9 @@ export class MemoryWatch {
 
 /** Up to `maxKib` what is shared may count several times. */
 function usedKib(group: string, maxKib: number): number {
-  const pids = textOf(entryOf(group)).split("\n").filter((pid) => pid !== "");
+  const pids = textOf(entryOf(group))
+    .split("\n")
+    .filter((pid) => pid !== "");
   const sum = (file: string, fields: RegExp): number => pids.reduce((kib, pid) => kib + kibOf(path.join("/proc", pid, file), fields), 0);
   const most = sum("status", /^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm);
   return most <= maxKib ? most : sum("smaps_rollup", /^Pss_(?:Anon|Shmem):\s+(\d+) kB$/gm); // (M1)

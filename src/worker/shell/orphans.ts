@@ -7,8 +7,7 @@ import type { System } from "../../system.ts";
 import type { RunLogFields } from "../executor.ts";
 import type { CommandRecord, Journal } from "../journal.ts";
 import { killCgroup, removeCgroup } from "./cgroups.ts";
-import { Endings } from "./kill.ts";
-import type { Endable } from "./kill.ts";
+import { Endings, type Endable } from "./kill.ts";
 import { Families } from "./process-tree.ts";
 import type { ProcessTable } from "./processes.ts";
 
@@ -42,9 +41,11 @@ export function killLeftovers(journal: Journal, table: ProcessTable, system: Sys
 /** What is known of a recorded command now (L1). `members` are the processes of the session that has its number. */
 function runOf(record: CommandRecord, members: readonly number[], table: ProcessTable): Endable {
   const { group, executionId, startedAt } = record;
-  const tokens = members.map((pid) => table.idsOf(pid)).flatMap((ids) => {
-    return typeof ids === "object" && ids.executionId === executionId ? [ids.token] : [];
-  });
+  const tokens = members
+    .map((pid) => table.idsOf(pid))
+    .flatMap((ids) => {
+      return typeof ids === "object" && ids.executionId === executionId ? [ids.token] : [];
+    });
   const token = record.token === "" ? (tokens[0] ?? "") : record.token;
   const first = table.read(group);
   const isOurs = first === undefined ? tokens.includes(token) : first.startedAt === startedAt;

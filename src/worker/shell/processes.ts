@@ -44,18 +44,24 @@ const TOKEN = "\0PAWL_FENCING_TOKEN=";
 
 const procTable: ProcessTable = {
   tellsIds: true,
-  list: () => fs.readdirSync("/proc").map(Number).filter((pid) => pid > 0),
+  list: () =>
+    fs
+      .readdirSync("/proc")
+      .map(Number)
+      .filter((pid) => pid > 0),
   startOf: (pid) => procTable.read(pid)?.startedAt ?? "",
   read(pid) {
     const fields = statOf(pid);
-    return fields && {
-      parent: Number(fields[field.parent]),
-      group: Number(fields[field.group]),
-      session: Number(fields[field.session]),
-      startedAt: fields[field.startedAt] ?? "",
-      // A first thread that has ended looks like a dead process while others still run.
-      hasEnded: /[ZX]/.test(fields[field.state] ?? "") && Number(fields[field.threads]) <= 1,
-    };
+    return (
+      fields && {
+        parent: Number(fields[field.parent]),
+        group: Number(fields[field.group]),
+        session: Number(fields[field.session]),
+        startedAt: fields[field.startedAt] ?? "",
+        // A first thread that has ended looks like a dead process while others still run.
+        hasEnded: /[ZX]/.test(fields[field.state] ?? "") && Number(fields[field.threads]) <= 1,
+      }
+    );
   },
   idsOf(pid) {
     const environ = (): string => textOf(`/proc/${pid}/environ`);
@@ -106,11 +112,13 @@ class PsTable implements ProcessTable {
   list(): readonly number[] {
     const columns = ["pid", "ppid", "pgid", "stat", "lstart"].flatMap((name) => ["-o", `${name}=`]);
     const { stdout } = spawnSync("ps", ["-A", ...columns], { encoding: "utf8" });
-    this.rows = new Map((stdout ?? "").split("\n").flatMap((line) => {
-      const [, pid, parent, group, state = "", startedAt = ""] = /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S+)\s+(.*\S)/.exec(line) ?? [];
-      const numbers = { parent: Number(parent), group: Number(group), session: Number(group) };
-      return pid === undefined ? [] : [[Number(pid), { ...numbers, startedAt, hasEnded: state.startsWith("Z") }] as const];
-    }));
+    this.rows = new Map(
+      (stdout ?? "").split("\n").flatMap((line) => {
+        const [, pid, parent, group, state = "", startedAt = ""] = /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S+)\s+(.*\S)/.exec(line) ?? [];
+        const numbers = { parent: Number(parent), group: Number(group), session: Number(group) };
+        return pid === undefined ? [] : [[Number(pid), { ...numbers, startedAt, hasEnded: state.startsWith("Z") }] as const];
+      }),
+    );
     return [...this.rows.keys()];
   }
 

@@ -15,12 +15,14 @@ test("what `aws scheduler get-schedule` prints", () => {
   const zone = { ScheduleExpressionTimezone: "America/New_York" };
   const rows: readonly (readonly [string, object, string])[] = [
     [
-      "cron(0 12 ? * 1 2027)", { ...zone, StartDate: "2027-03-01T00:00:00+01:00", EndDate: "2030-01-01T00:00:00Z", State: "DISABLED" },
-      "--cron '0 12 * * SUN' --tz America/New_York --dst-gap skip "
-        + "--start-at 2027-03-01T00:00:00+01:00 --end-at 2027-12-31T23:59:59 --paused",
+      "cron(0 12 ? * 1 2027)",
+      { ...zone, StartDate: "2027-03-01T00:00:00+01:00", EndDate: "2030-01-01T00:00:00Z", State: "DISABLED" },
+      "--cron '0 12 * * SUN' --tz America/New_York --dst-gap skip " +
+        "--start-at 2027-03-01T00:00:00+01:00 --end-at 2027-12-31T23:59:59 --paused",
     ],
     [
-      "rate(1 day)", { ...zone, StartDate: 1_800_000_000, FlexibleTimeWindow: { Mode: "FLEXIBLE", MaximumWindowInMinutes: 15 } },
+      "rate(1 day)",
+      { ...zone, StartDate: 1_800_000_000, FlexibleTimeWindow: { Mode: "FLEXIBLE", MaximumWindowInMinutes: 15 } },
       "--every 1d --anchor 2027-01-15T08:00:00.000Z --jitter 15m",
     ],
     ["at(2027-11-20T13:00:00)", { ...zone, EndDate: "2020-01-01T00:00:00Z" }, "--at 2027-11-20T13:00:00 --tz America/New_York"],
@@ -37,7 +39,10 @@ test("what `aws scheduler get-schedule` prints", () => {
 
 test("every rule of `aws events list-rules` is named by its line", async () => {
   const Arn = "arn:aws:events:eu-west-1:1:rule/a";
-  const Rules = [{ Name: "noon", Arn, ScheduleExpression: "cron(0 12 * * ? *)" }, { Name: "upload", Arn, EventPattern: "{}" }];
+  const Rules = [
+    { Name: "noon", Arn, ScheduleExpression: "cron(0 12 * * ? *)" },
+    { Name: "upload", Arn, EventPattern: "{}" },
+  ];
   const { code, stderr } = await ranWith(["job", "import", "-", "--dry-run"], { input: JSON.stringify({ Rules }, undefined, 4) });
   assert.match(stderr, /^line 3: noon: .* --id noon --cron '0 12 \* \* \*' -- COMMAND\nline 8: upload: .* reacts to events/m);
   assert.equal(code, 1);
@@ -55,7 +60,13 @@ test("every trigger of a Quartz file is named by its line", () => {
       <start-time>2027-02-01T00:00:00.0</start-time><cron-expression><![CDATA[0 15 10 ? * 6L]]></cron-expression></cron>
   </trigger>
 </schedule></job-scheduling-data>`);
-  assert.deepEqual(refused.map(({ line, text }) => [line, text]), [[5, "poll"], [6, "close books"]]);
+  assert.deepEqual(
+    refused.map(({ line, text }) => [line, text]),
+    [
+      [5, "poll"],
+      [6, "close books"],
+    ],
+  );
   const flags = "--id close-books --cron '0 15 10 * * FRIL' --start-at 2027-02-01T00:00:00.0Z --calendar holidays -- COMMAND";
   assert.ok(refused[1]?.reason.endsWith(flags) && refused[1].reason.includes("assumed to be UTC"), refused[1]?.reason);
 });

@@ -5,8 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { NewJob } from "../../../src/client/index.ts";
-import { isCrontab, readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
-import type { CrontabOptions } from "../../../src/cli/import/crontab/crontab.ts";
+import { isCrontab, readCrontab, type CrontabOptions } from "../../../src/cli/import/crontab/crontab.ts";
 
 const place = { tags: ["node:web1"], isEveryNode: false };
 const options = { timezone: "Europe/Berlin", userColumn: undefined, prefix: "" };
@@ -20,13 +19,19 @@ test("two hundred lines of a server: every line is a job, a setting, a comment, 
   assert.ok(isCrontab(server));
   const { jobs, refused, notes } = readCrontab(server, options);
   assert.equal(jobs.length, 159);
-  assert.deepEqual(refused.map(({ line, text, reason }) => [line, text.split(" ")[0], reason]), [
-    [28, "@reboot", "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG"],
-    [29, "@reboot", "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG"],
-    [198, "*/5", "expected five time fields, like 0 9 * * 1-5, and a command"],
-    [200, "run", "expected a schedule and a command, or NAME=value"],
-  ]);
-  assert.deepEqual(notes.map((note) => note.split(": not")[0]), ['line 10: MAILTO="ops@example.com"', "line 191: RANDOM_DELAY=30"]);
+  assert.deepEqual(
+    refused.map(({ line, text, reason }) => [line, text.split(" ")[0], reason]),
+    [
+      [28, "@reboot", "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG"],
+      [29, "@reboot", "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG"],
+      [198, "*/5", "expected five time fields, like 0 9 * * 1-5, and a command"],
+      [200, "run", "expected a schedule and a command, or NAME=value"],
+    ],
+  );
+  assert.deepEqual(
+    notes.map((note) => note.split(": not")[0]),
+    ['line 10: MAILTO="ops@example.com"', "line 191: RANDOM_DELAY=30"],
+  );
   const said = new Set([...jobs, ...refused].map(({ line }) => line));
   const silent = server.split("\n").filter((line, at) => !said.has(at + 1) && line.trim() !== "" && !/^\s*(#|[\w]+ ?= ?)/.test(line));
   assert.deepEqual(silent, []);
@@ -37,19 +42,28 @@ test("a job does what cron did", () => {
   const line = "\t0\t9  * * mon-fri   cd app && ./report --date=$(date +\\%F)  # weekdays";
   const [job] = jobsOf("SHELL=/bin/bash", "HOME = /srv/shop", 'GREETING="a b" ', line);
   assert.deepEqual(job, {
-    job_id: job?.job_id, job_type: "shell", schedule: { cron: "0 9 * * mon-fri", timezone: "Europe/Berlin" },
+    job_id: job?.job_id,
+    job_type: "shell",
+    schedule: { cron: "0 9 * * mon-fri", timezone: "Europe/Berlin" },
     payload: {
       argv: ["/bin/bash", "-c", "cd app && ./report --date=$(date +%F)  # weekdays"],
-      env: { HOME: "/srv/shop", GREETING: "a b", SHELL: "/bin/bash" }, cwd: "~",
+      env: { HOME: "/srv/shop", GREETING: "a b", SHELL: "/bin/bash" },
+      cwd: "~",
     },
-    overlap: "allow", retry: { max_attempts: 1 }, timeout: "P30D",
+    overlap: "allow",
+    retry: { max_attempts: 1 },
+    timeout: "P30D",
   });
 });
 
 test("behind the first bare percent sign is the input", () => {
   const cases: readonly (readonly [string, string, string | undefined])[] = [
-    ["mail a%Hello,%%bye", "mail a", "Hello,\n\nbye\n"], ["mail a%Hello%", "mail a", "Hello\n"], ["date +\\%F", "date +%F", undefined],
-    ["echo 'a\\nb' \\\\ x", "echo 'a\\nb' \\\\ x", undefined], ["cat%100\\% sure", "cat", "100% sure\n"], ["cat%", "cat", undefined],
+    ["mail a%Hello,%%bye", "mail a", "Hello,\n\nbye\n"],
+    ["mail a%Hello%", "mail a", "Hello\n"],
+    ["date +\\%F", "date +%F", undefined],
+    ["echo 'a\\nb' \\\\ x", "echo 'a\\nb' \\\\ x", undefined],
+    ["cat%100\\% sure", "cat", "100% sure\n"],
+    ["cat%", "cat", undefined],
   ];
   for (const [line, command, stdin] of cases) {
     assert.deepEqual(jobsOf(`0 0 * * * ${line}`)[0]?.payload, { command, cwd: "~", ...(stdin === undefined ? {} : { stdin }) }, line);
@@ -58,11 +72,24 @@ test("behind the first bare percent sign is the input", () => {
 
 test("nicknames, zones, times by chance and comments", () => {
   const jobs = jobsOf(
-    "@daily a", "CRON_TZ=UTC", "# Cleans up.", "#  And more.", "@Weekly b", "#0 0 * * * off", "0~9 5 * * * c",
-    "CRON_TZ=Asia/Tokyo", "-*/5 * * * * d",
+    "@daily a",
+    "CRON_TZ=UTC",
+    "# Cleans up.",
+    "#  And more.",
+    "@Weekly b",
+    "#0 0 * * * off",
+    "0~9 5 * * * c",
+    "CRON_TZ=Asia/Tokyo",
+    "-*/5 * * * * d",
   );
-  assert.deepEqual(jobs.map(({ schedule }) => schedule?.timezone), ["Europe/Berlin", undefined, undefined, "Asia/Tokyo"]);
-  assert.deepEqual(jobs.map(({ description }) => description), [undefined, "Cleans up. And more.", undefined, undefined]);
+  assert.deepEqual(
+    jobs.map(({ schedule }) => schedule?.timezone),
+    ["Europe/Berlin", undefined, undefined, "Asia/Tokyo"],
+  );
+  assert.deepEqual(
+    jobs.map(({ description }) => description),
+    [undefined, "Cleans up. And more.", undefined, undefined],
+  );
   const [daily, weekly, chance, marked] = jobs.map(({ schedule }) => schedule?.cron);
   assert.deepEqual([daily, weekly, marked], ["@daily", "@Weekly", "*/5 * * * *"]);
   assert.match(chance ?? "", /^\d 5 \* \* \*$/);
@@ -72,10 +99,13 @@ test("nicknames, zones, times by chance and comments", () => {
 test("the user column of /etc is known by its users, or given", () => {
   const text = "17 *\t* * *\troot    cd / && run-parts /etc/cron.hourly\n25 6 * * * www-data /usr/bin/php cron.php\n";
   const { jobs, notes } = readCrontab(text, options);
-  assert.deepEqual(jobs.map(({ job }) => [job.labels, job.payload]), [
-    [{ user: "root" }, { command: "cd / && run-parts /etc/cron.hourly", cwd: "~" }],
-    [{ user: "www-data" }, { command: "/usr/bin/php cron.php", cwd: "~" }],
-  ]);
+  assert.deepEqual(
+    jobs.map(({ job }) => [job.labels, job.payload]),
+    [
+      [{ user: "root" }, { command: "cd / && run-parts /etc/cron.hourly", cwd: "~" }],
+      [{ user: "www-data" }, { command: "/usr/bin/php cron.php", cwd: "~" }],
+    ],
+  );
   assert.match(notes.join(), /user column, which lists root \(1\), www-data \(1\); .* unless you add --run-as root/);
   const own = readCrontab("0 0 * * * alice backup", { ...options, userColumn: true });
   assert.deepEqual(own.jobs[0]?.job.payload, { command: "backup", cwd: "~" });
@@ -99,9 +129,16 @@ test("prose, settings and tables are no crontabs", () => {
 
 test("a job is named after its program, wherever that is and whatever stands around it", () => {
   const commands = [
-    "$HOME/bin/backup.sh >> log 2>&1", "${HOME}/bin/backup.sh", "~/bin/backup.sh >/dev/null", '"$HOME/bin/backup.sh" --all',
-    "cd app && ./backup", ". $HOME/.profile; ~anna/backup", "source ~/.bashrc && python3 ~/backup.py", "flock -n ~/one.lock backup",
-    "2>/dev/null backup", '"$HOME"/backup',
+    "$HOME/bin/backup.sh >> log 2>&1",
+    "${HOME}/bin/backup.sh",
+    "~/bin/backup.sh >/dev/null",
+    '"$HOME/bin/backup.sh" --all',
+    "cd app && ./backup",
+    ". $HOME/.profile; ~anna/backup",
+    "source ~/.bashrc && python3 ~/backup.py",
+    "flock -n ~/one.lock backup",
+    "2>/dev/null backup",
+    '"$HOME"/backup',
   ];
   for (const command of commands) assert.match(jobsOf(`0 3 * * * ${command}`)[0]?.job_id ?? "", /^backup-[0-9a-f]{6}$/, command);
 });
@@ -143,15 +180,24 @@ test("more than five time fields are refused with both readings, and never becom
 
 test("BSD's options and nicknames", () => {
   const jobs = jobsOf("0 1 * * * -n /bin/a -n", "0 1 * * * -q -s /bin/a", "@every_second /bin/a", "@300 /bin/a");
-  assert.deepEqual(jobs.map(({ payload, overlap }) => [payload, overlap]), [
-    [{ command: "/bin/a -n", cwd: "~" }, "allow"], [{ command: "/bin/a", cwd: "~" }, "skip"], [{ command: "/bin/a", cwd: "~" }, "allow"],
-    [{ command: "/bin/a", cwd: "~" }, "skip"],
-  ]);
+  assert.deepEqual(
+    jobs.map(({ payload, overlap }) => [payload, overlap]),
+    [
+      [{ command: "/bin/a -n", cwd: "~" }, "allow"],
+      [{ command: "/bin/a", cwd: "~" }, "skip"],
+      [{ command: "/bin/a", cwd: "~" }, "allow"],
+      [{ command: "/bin/a", cwd: "~" }, "skip"],
+    ],
+  );
   assert.deepEqual([jobs[2]?.schedule?.cron, jobs[3]?.schedule], ["* * * * * *", { every: "PT5M", after_end: true }]);
   assert.match(readCrontab("0 1 * * * -x /bin/a", options).refused[0]?.reason ?? "", /^-x is neither a command nor/);
   for (const command of ["a", "b", "c", "d"]) {
     const minutes = jobsOf(`0~59/20 * * * * ${command}`)[0]?.schedule?.cron?.split(" ")[0]?.split(",").map(Number) ?? [];
-    assert.deepEqual(minutes.map((minute) => minute - (minutes[0] ?? 0)), [0, 20, 40], "a random offset, and every step");
+    assert.deepEqual(
+      minutes.map((minute) => minute - (minutes[0] ?? 0)),
+      [0, 20, 40],
+      "a random offset, and every step",
+    );
   }
 });
 
@@ -160,13 +206,19 @@ test("@reboot runs at boot once it has a place, and a command in the background 
   const { jobs, notes } = readCrontab(text, { ...options, place });
   assert.deepEqual([jobs[0]?.job.schedule, jobs[0]?.job.payload], [{ at_boot: true }, { command: "a && b 2>&1", cwd: "~" }]);
   assert.deepEqual(jobs[2]?.job.payload, { command: "a & b & wait", cwd: "~" });
-  assert.deepEqual(notes.map((note) => note.slice(0, 18)), ["line 1: Pawl runs ", "line 2: Pawl stops"]);
+  assert.deepEqual(
+    notes.map((note) => note.slice(0, 18)),
+    ["line 1: Pawl runs ", "line 2: Pawl stops"],
+  );
 });
 
 test("a step is written out only where daylight saving time makes a difference", () => {
   const jobs = jobsOf("0-30/10 2 * * * a", "0-30/10 8-18 * * * a", "*/10 2 * * * a", "CRON_TZ=Asia/Tokyo", "0-30/10 2 * * * a");
   const crons = ["0,10,20,30 2 * * *", "0-30/10 8-18 * * *", "*/10 2 * * *", "0-30/10 2 * * *"];
-  assert.deepEqual(jobs.map(({ schedule }) => schedule?.cron), crons);
+  assert.deepEqual(
+    jobs.map(({ schedule }) => schedule?.cron),
+    crons,
+  );
 });
 
 test("a copy of a file in /etc/cron.d is known by its comments, and a doubt is named", () => {
@@ -180,7 +232,8 @@ test("a copy of a file in /etc/cron.d is known by its comments, and a doubt is n
   assert.deepEqual(read("5 4 * * * php /opt/gup/update"), [undefined, false]);
   assert.deepEqual(read("5 4 * * * daemon --name a b\n5 4 * * * /bin/a b"), [undefined, false]);
   const { refused } = readCrontab("5 4 * * * /bin/a b\n5 4 * * * root", { ...options, userColumn: true });
-  assert.deepEqual(refused.map(({ reason }) => reason.split(/[,;]/)[0]), [
-    "expected a user before the command", "the command is missing after the user root",
-  ]);
+  assert.deepEqual(
+    refused.map(({ reason }) => reason.split(/[,;]/)[0]),
+    ["expected a user before the command", "the command is missing after the user root"],
+  );
 });

@@ -15,19 +15,54 @@ function http(config: object): object {
 
 test("a command, with all the fields that the API returns", () => {
   const config = {
-    command: "mail -s 'two words' \"a b\"@c", env: "A=1,B=x=y", cwd: "/app", timeout: "1h30m", payload: "aGk=", mem_limit: "1.5GB",
+    command: "mail -s 'two words' \"a b\"@c",
+    env: "A=1,B=x=y",
+    cwd: "/app",
+    timeout: "1h30m",
+    payload: "aGk=",
+    mem_limit: "1.5GB",
   };
-  const { job, notes } = onlyJob(shell({
-    id: "job1", displayname: "Mail", timezone: "Europe/Berlin", owner: "Platform", owner_email: "", success_count: 4, last_error: null,
-    disabled: true, tags: { role: "dkron:1" }, metadata: { team: "a" }, retries: 2, dependent_jobs: null, parent_job: "", processors: {},
-    concurrency: "forbid", status: "success", next: "2026-11-22T03:00:00Z", ephemeral: false, expires_at: "2030-01-01T00:00:00Z",
-  }, config));
+  const { job, notes } = onlyJob(
+    shell(
+      {
+        id: "job1",
+        displayname: "Mail",
+        timezone: "Europe/Berlin",
+        owner: "Platform",
+        owner_email: "",
+        success_count: 4,
+        last_error: null,
+        disabled: true,
+        tags: { role: "dkron:1" },
+        metadata: { team: "a" },
+        retries: 2,
+        dependent_jobs: null,
+        parent_job: "",
+        processors: {},
+        concurrency: "forbid",
+        status: "success",
+        next: "2026-11-22T03:00:00Z",
+        ephemeral: false,
+        expires_at: "2030-01-01T00:00:00Z",
+      },
+      config,
+    ),
+  );
   assert.equal(notes, "");
   assert.deepEqual(job, {
-    job_id: "job1", job_type: "shell", description: "Mail", owner: "Platform", labels: { team: "a" }, paused: true,
+    job_id: "job1",
+    job_type: "shell",
+    description: "Mail",
+    owner: "Platform",
+    labels: { team: "a" },
+    paused: true,
     schedule: { cron: "0 0 4 * * *", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" }, end_at: "2030-01-01T00:00:00Z" },
     payload: { argv: ["mail", "-s", "two words", "a b@c"], env: { A: "1", B: "x=y", ENV_JOB_NAME: "job1" }, cwd: "/app", stdin: "hi" },
-    misfire: { policy: "skip" }, overlap: "skip", retry: { max_attempts: 3 }, timeout: "PT1H30M", resources: { memory_mb: 1536 },
+    misfire: { policy: "skip" },
+    overlap: "skip",
+    retry: { max_attempts: 3 },
+    timeout: "PT1H30M",
+    resources: { memory_mb: 1536 },
   });
   const piped = onlyJob(shell({}, { shell: "1", command: "a | b" }));
   assert.deepEqual(piped.job["payload"], { command: "a | b", env: { ENV_JOB_NAME: "job1" } });
@@ -124,6 +159,9 @@ test("a child follows its parent, in a list and in objects in a row", () => {
   for (const text of [JSON.stringify(jobs, undefined, 1), jobs.map((job) => JSON.stringify(job)).join("\n")]) {
     assert.ok(isForeign(text));
     const found = read(text).jobs.map(({ job }) => [job.job_id, job.depends_on]);
-    assert.deepEqual(found, [["job1", undefined], ["after", [{ job_id: "job1" }]]]);
+    assert.deepEqual(found, [
+      ["job1", undefined],
+      ["after", [{ job_id: "job1" }]],
+    ]);
   }
 });

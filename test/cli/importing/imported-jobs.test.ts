@@ -3,15 +3,13 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import fc from "../../support/fc.ts";
 import { newJobs } from "../../support/newjobs.ts";
 import { createApi } from "../../../src/api/server.ts";
 import { FakeBackend } from "../../api/fakebackend.ts";
 import { TOKEN, TestSystem } from "../../api/harness.ts";
-import { folder, ranWith } from "../helpers.ts";
-import type { Ran } from "../helpers.ts";
+import { folder, ranWith, type Ran } from "../helpers.ts";
 
 type Cluster = {
   readonly backend: FakeBackend;
@@ -29,7 +27,8 @@ async function cluster(t: TestContext): Promise<Cluster> {
   const file = join(folder(t), "brought");
   const run = (argv: readonly string[], input = ""): Promise<Ran> => ranWith(["job", ...argv], { env, input });
   return {
-    backend, run,
+    backend,
+    run,
     bring(content, ...flags) {
       writeFileSync(file, content);
       return run(["import", file, ...flags]);
@@ -38,7 +37,10 @@ async function cluster(t: TestContext): Promise<Cluster> {
 }
 
 const noop = { job_type: "noop", schedule: { every: "PT1H" } };
-const jobs = [{ job_id: "a", ...noop, description: "größe €" }, { job_id: "b", ...noop, payload: { n: [1, "x  y"] } }];
+const jobs = [
+  { job_id: "a", ...noop, description: "größe €" },
+  { job_id: "b", ...noop, payload: { n: [1, "x  y"] } },
+];
 
 test("the same jobs, whatever the file looks like", async (t) => {
   const { backend, bring, run } = await cluster(t);
@@ -46,18 +48,30 @@ test("the same jobs, whatever the file looks like", async (t) => {
   const windows = `${lines}\n`.replaceAll("\n", "\r\n");
   const pretty = JSON.stringify(jobs, undefined, 2);
   const forms: Readonly<Record<string, string | Uint8Array>> = {
-    lines, "an empty line at the end": `${lines}\n\n  \n`, "with a mark": `\ufeff${lines}\n`, "CRLF": `${windows}\r\n`,
-    "PowerShell": Buffer.from(`\ufeff${windows}`, "utf16le"),
-    "a list": pretty, "a list in UTF-16": Buffer.from(`\ufeff${pretty}`, "utf16le"),
+    lines,
+    "an empty line at the end": `${lines}\n\n  \n`,
+    "with a mark": `\ufeff${lines}\n`,
+    CRLF: `${windows}\r\n`,
+    PowerShell: Buffer.from(`\ufeff${windows}`, "utf16le"),
+    "a list": pretty,
+    "a list in UTF-16": Buffer.from(`\ufeff${pretty}`, "utf16le"),
     "objects in a row": jobs.map((job) => JSON.stringify(job, undefined, 2)).join("\n"),
-    "YAML": "- {job_id: a, job_type: noop, schedule: {every: PT1H}, description: größe €}\n"
-      + "- {job_id: b, job_type: noop, schedule: {every: PT1H}, payload: {n: [1, 'x  y']}}",
+    YAML:
+      "- {job_id: a, job_type: noop, schedule: {every: PT1H}, description: größe €}\n" +
+      "- {job_id: b, job_type: noop, schedule: {every: PT1H}, payload: {n: [1, 'x  y']}}",
   };
   for (const [name, content] of Object.entries(forms)) {
     backend.jobs.clear();
     assert.deepEqual(await bring(content), { code: 0, stdout: "submitted 2\n", stderr: "" }, name);
     const made = [...backend.jobs.values()].map(({ spec }) => [spec.description, spec.payload]);
-    assert.deepEqual(made, [["größe €", null], ["", { n: [1, "x  y"] }]], name);
+    assert.deepEqual(
+      made,
+      [
+        ["größe €", null],
+        ["", { n: [1, "x  y"] }],
+      ],
+      name,
+    );
   }
   backend.jobs.clear();
   assert.equal((await run(["import", "-"], pretty)).stdout, "submitted 2\n");
@@ -115,9 +129,10 @@ test("a crontab is moved by one command, and what is not is named by line, text 
   const text = "MAILTO=ops@example.com\n@reboot /opt/warm\n*/5 * * * * /opt/ping\n0 25 * * * /opt/never\n";
   const { code, stdout, stderr } = await bring(text, "--tz", "Europe/Berlin");
   assert.deepEqual([code, stdout], [1, "submitted 1, refused 2\n"]);
-  assert.deepEqual(stderr.split("\n").map((line) => line.split(": ").slice(0, 2).join(": ")), [
-    "note: line 1", "line 2: @reboot /opt/warm", "line 4: 0 25 * * * /opt/never", "",
-  ]);
+  assert.deepEqual(
+    stderr.split("\n").map((line) => line.split(": ").slice(0, 2).join(": ")),
+    ["note: line 1", "line 2: @reboot /opt/warm", "line 4: 0 25 * * * /opt/never", ""],
+  );
   const [job] = backend.jobs.values();
   assert.deepEqual([job?.spec.schedule.kind, job?.spec.payload], ["cron", { command: "/opt/ping", cwd: "~" }]);
   const again = JSON.parse((await bring(text, "--tz", "Europe/Berlin", "--json")).stdout);
@@ -140,19 +155,31 @@ test("a dry run shows each job with its next times, and changes nothing", async 
   assert.deepEqual([code, stdout.trimEnd().split("\n").at(-1)], [1, "1 changed, 1 new, 1 refused; nothing was changed"]);
   const told = JSON.parse((await bring(list, "--dry-run", "--json")).stdout);
   const seen = told.jobs.map(({ state, next }: { state: string; next: string[] }) => [state, next.length]);
-  assert.deepEqual(seen, [["differs", 3], ["new", 3]]);
+  assert.deepEqual(seen, [
+    ["differs", 3],
+    ["new", 3],
+  ]);
   assert.equal(backend.changes.length, made);
 });
 
 test("a dry run knows the days off of calendars, and that an id decides what an H is", async (t) => {
   const { backend, bring } = await cluster(t);
   backend.calendars.set("de-by", {
-    name: "de-by", dates: [{ date: "2026-11-23", name: "Closed" }], weekend: ["SUN"], days: 1, index: 1, atMs: 0, by: "admin",
-    isRefreshing: false, stopped: [], stoppedCount: 0,
+    name: "de-by",
+    dates: [{ date: "2026-11-23", name: "Closed" }],
+    weekend: ["SUN"],
+    days: 1,
+    index: 1,
+    atMs: 0,
+    by: "admin",
+    isRefreshing: false,
+    stopped: [],
+    stoppedCount: 0,
   });
   const daily = (name: string, cron: string): object => ({ ...noop, schedule_time: undefined, schedule: { cron, calendar: { name } } });
   const list = [
-    { ...daily("de-by", "0 9 * * *"), job_id: "a" }, { ...daily("de-by", "0 9 * * SUN"), job_id: "b" },
+    { ...daily("de-by", "0 9 * * *"), job_id: "a" },
+    { ...daily("de-by", "0 9 * * SUN"), job_id: "b" },
     { ...daily("de-bx", "0 9 * * *"), job_id: "c" },
     { ...noop, schedule_time: undefined, schedule: { cron: "H 9 * * *" } },
   ];
@@ -165,17 +192,20 @@ test("a dry run knows the days off of calendars, and that an id decides what an 
 
 test("whatever is exported can be imported, and is the same then", async (t) => {
   const { backend, bring, run } = await cluster(t);
-  await fc.assert(fc.asyncProperty(fc.array(newJobs, { minLength: 1, maxLength: 5 }), async (definitions) => {
-    backend.jobs.clear();
-    const named = definitions.map((job, at) => ({ ...job, job_id: `j${at}` }));
-    await bring(JSON.stringify(named));
-    const exported = await run(["export"]);
-    const listed = await run(["ls", "--json"]);
-    for (const text of [exported.stdout, listed.stdout]) {
+  await fc.assert(
+    fc.asyncProperty(fc.array(newJobs, { minLength: 1, maxLength: 5 }), async (definitions) => {
       backend.jobs.clear();
-      assert.equal((await bring(text)).stdout, `submitted ${definitions.length}\n`);
-      assert.equal((await run(["export"])).stdout, exported.stdout);
-      assert.equal((await bring(text, "--update")).stdout, `submitted 0, unchanged ${definitions.length}\n`);
-    }
-  }), { numRuns: 10 });
+      const named = definitions.map((job, at) => ({ ...job, job_id: `j${at}` }));
+      await bring(JSON.stringify(named));
+      const exported = await run(["export"]);
+      const listed = await run(["ls", "--json"]);
+      for (const text of [exported.stdout, listed.stdout]) {
+        backend.jobs.clear();
+        assert.equal((await bring(text)).stdout, `submitted ${definitions.length}\n`);
+        assert.equal((await run(["export"])).stdout, exported.stdout);
+        assert.equal((await bring(text, "--update")).stdout, `submitted 0, unchanged ${definitions.length}\n`);
+      }
+    }),
+    { numRuns: 10 },
+  );
 });

@@ -18,15 +18,23 @@ function linesOf(text: string, size = text.length + 1): { lines: string[]; at: r
 test("whatever the layout and the pieces, the same values come out, each on a line", () => {
   const objects = fc.array(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }), { maxKeys: 4 }), { minLength: 1, maxLength: 6 });
   const layouts: readonly ((all: readonly object[]) => string)[] = [
-    (all) => JSON.stringify(all), (all) => JSON.stringify(all, undefined, 2),
+    (all) => JSON.stringify(all),
+    (all) => JSON.stringify(all, undefined, 2),
     (all) => JSON.stringify(all, undefined, "\t").replaceAll("\n", "\r\n"),
-    (all) => all.map((each) => JSON.stringify(each, undefined, 2)).join("\n"), (all) => all.map((each) => JSON.stringify(each)).join(""),
+    (all) => all.map((each) => JSON.stringify(each, undefined, 2)).join("\n"),
+    (all) => all.map((each) => JSON.stringify(each)).join(""),
     (all) => `[\n${all.map((each) => `  ${JSON.stringify(each)},`).join("\n")}\n]\n`,
   ];
-  fc.assert(fc.property(objects, fc.constantFrom(...layouts), fc.integer({ min: 1, max: 40 }), (all, layout, size) => {
-    const { lines } = linesOf(layout(all), size);
-    assert.deepEqual(lines.map((line) => JSON.parse(line)), JSON.parse(JSON.stringify(all)));
-  }), { numRuns: 300 });
+  fc.assert(
+    fc.property(objects, fc.constantFrom(...layouts), fc.integer({ min: 1, max: 40 }), (all, layout, size) => {
+      const { lines } = linesOf(layout(all), size);
+      assert.deepEqual(
+        lines.map((line) => JSON.parse(line)),
+        JSON.parse(JSON.stringify(all)),
+      );
+    }),
+    { numRuns: 300 },
+  );
 });
 
 test("the text of a value stays, and its line is known", () => {

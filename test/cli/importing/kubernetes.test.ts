@@ -45,16 +45,27 @@ spec:
 test("everything that a container job can express is kept", () => {
   const { job, notes } = onlyJob(manifest);
   assert.deepEqual(job, {
-    job_id: "shop.report", job_type: "container",
+    job_id: "shop.report",
+    job_type: "container",
     schedule: { cron: "0 9 1-31/2 * 1", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" } },
     payload: {
-      image: "busybox:1.28", entrypoint: ["/bin/sh", "-c"], command: ["echo me and you $(date) $HOME"], cwd: "/app",
+      image: "busybox:1.28",
+      entrypoint: ["/bin/sh", "-c"],
+      command: ["echo me and you $(date) $HOME"],
+      cwd: "/app",
       env: { WHO: "me", BOTH: "me and you", KEY: { $secret: "db.password" } },
-      mounts: [{ source: "/srv/reports", target: "/data", read_only: true }], registry: { $secret: "ghcr" },
+      mounts: [{ source: "/srv/reports", target: "/data", read_only: true }],
+      registry: { $secret: "ghcr" },
     },
-    resources: { cpu: 0.25, memory_mb: 1024 }, placement: { tags: ["disktype-ssd"] },
-    overlap: "skip", retry: { max_attempts: 3, initial_delay: "PT10S", max_delay: "PT6M" }, timeout: "PT600S",
-    misfire: { policy: "skip", within: "PT200S" }, namespace: "shop", labels: { team: "a" }, paused: true,
+    resources: { cpu: 0.25, memory_mb: 1024 },
+    placement: { tags: ["disktype-ssd"] },
+    overlap: "skip",
+    retry: { max_attempts: 3, initial_delay: "PT10S", max_delay: "PT6M" },
+    timeout: "PT600S",
+    misfire: { policy: "skip", within: "PT200S" },
+    namespace: "shop",
+    labels: { team: "a" },
+    paused: true,
   });
   checkOrder(wholeJob(JSON.stringify(job), NOW_MS).payload);
   for (const note of [/the Pawl secret db\.password/, /becomes the tag disktype-ssd/, /limits each attempt/]) assert.match(notes, note);
@@ -110,7 +121,13 @@ test("every entry of a list or of Helm's output is accounted for, by line", () =
   const [good, bad] = [JSON.stringify(cronJob()), JSON.stringify(cronJob({}, { completions: 2 }))];
   const other = good.replace("report", "other");
   const list = read(`apiVersion: v1\nkind: List\nitems:\n- ${good}\n- ${bad}\n- ${good}\n- ${other}\n`);
-  assert.deepEqual([list.jobs.map(({ line }) => line), list.refused.map(({ line }) => line)], [[4, 7], [5, 6]]);
+  assert.deepEqual(
+    [list.jobs.map(({ line }) => line), list.refused.map(({ line }) => line)],
+    [
+      [4, 7],
+      [5, 6],
+    ],
+  );
   assert.match(list.refused[1]?.reason ?? "", /the job on line 4 has the same name/);
   assert.ok(list.notes.length > 0 && list.notes.every((note) => note.startsWith("lines 4, 7: ")));
   const helm = read(`---\n# Source: empty.yaml\n---\n${manifest}---\n`);

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { test } from "node:test";
-import type { TestContext } from "node:test";
+import { test, type TestContext } from "node:test";
 import { createApi } from "../../../src/api/server.ts";
 import { isAnacrontab, readAnacrontab } from "../../../src/cli/import/crontab/anacrontab.ts";
 import { withEachLine } from "../../../src/cli/import/line-stream.ts";
@@ -12,8 +11,7 @@ import { importPlaceOf, placedJob, whereOf } from "../../../src/cli/import/place
 import { triggerOf } from "../../../src/cli/import/dry-run/untimed.ts";
 import { FakeBackend } from "../../api/fakebackend.ts";
 import { TOKEN, TestSystem } from "../../api/harness.ts";
-import { folder, ranWith } from "../helpers.ts";
-import type { Ran } from "../helpers.ts";
+import { folder, ranWith, type Ran } from "../helpers.ts";
 
 type Machine = {
   readonly backend: FakeBackend;
@@ -30,7 +28,8 @@ async function machine(t: TestContext): Promise<Machine> {
   const root = folder(t);
   const run = (argv: readonly string[], input = ""): Promise<Ran> => ranWith(["job", ...argv], { env, input });
   return {
-    backend, run,
+    backend,
+    run,
     bring(path, text, ...flags) {
       mkdirSync(dirname(join(root, path)), { recursive: true });
       writeFileSync(join(root, path), text);
@@ -58,13 +57,23 @@ test("the sixth field of a file in cron.d is the user, whatever it is called", a
 test("a line that the last release imported under another name isn't imported twice", async (t) => {
   const { backend, bring } = await machine(t);
   const command = "$HOME/bin/backup.sh >> $HOME/backup.log 2>&1";
-  await bring("old.json", lines({
-    job_id: "2-441713", job_type: "shell", schedule: { cron: "0 3 * * *" }, payload: { command, cwd: "~" }, overlap: "allow",
-    retry: { max_attempts: 1 }, timeout: "P30D",
-  }));
+  await bring(
+    "old.json",
+    lines({
+      job_id: "2-441713",
+      job_type: "shell",
+      schedule: { cron: "0 3 * * *" },
+      payload: { command, cwd: "~" },
+      overlap: "allow",
+      retry: { max_attempts: 1 },
+      timeout: "P30D",
+    }),
+  );
   assert.match((await bring("tab", `0 3 * * * ${command}`, "--tz", "UTC", "--dry-run")).stdout, /^line 1: 2-441713: unchanged\n/);
   assert.deepEqual(await bring("tab", `0 4 * * * ${command}`, "--tz", "UTC", "--update"), {
-    code: 0, stdout: "submitted 0, updated 1\n", stderr: "",
+    code: 0,
+    stdout: "submitted 0, updated 1\n",
+    stderr: "",
   });
   assert.deepEqual([...backend.jobs.keys()], ["2-441713"]);
   backend.jobs.clear();
@@ -81,7 +90,10 @@ test("--node and --tag place the jobs of every kind of file, and the dry run say
   const list = lines({ job_id: "a", ...daily }, { job_id: "b", ...daily, placement: { tags: ["gpu"] } });
   const { stdout, stderr } = await run(["import", "-", "--tag", "web,eu", "--tag", "ssd"], `${list}\nnonsense\n`);
   assert.deepEqual([stdout, /\nline 3: the line is not valid JSON/.test(stderr)], ["submitted 2, refused 1\n", true]);
-  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.placement.tags), [["eu", "ssd", "web"], ["gpu"]]);
+  assert.deepEqual(
+    [...backend.jobs.values()].map(({ spec }) => spec.class.placement.tags),
+    [["eu", "ssd", "web"], ["gpu"]],
+  );
   assert.match((await bring("tab", "@daily a", "--node", "a", "--every-node")).stderr, /only one of --node and --every-node/);
   assert.match((await bring("tab", "@daily a", "--node", "a,b")).stderr, /the name of one node/);
   assert.match((await bring("tab", "@reboot a")).stderr, /line 1: @reboot a: .*--node NAME, --every-node or --tag TAG\n/);
@@ -93,10 +105,15 @@ test("jobs for every node, at boot and after the end are worded without times", 
   assert.deepEqual(placed, { job_type: "noop", placement: { tags: ["web"] }, every_node: true });
   const atBoot = { schedule: { at_boot: true } };
   assert.deepEqual([placed, { every_node: true }, atBoot, { ...atBoot, placement: { tags: ["node:a"] } }].map(whereOf), [
-    "on every node with the tag web", "on every member", "on every member", "on a",
+    "on every node with the tag web",
+    "on every member",
+    "on every member",
+    "on a",
   ]);
   assert.deepEqual([atBoot, { schedule: { every: "PT1H30M", after_end: true } }, daily].map(triggerOf), [
-    "at boot", "1h30m after each run ends", undefined,
+    "at boot",
+    "1h30m after each run ends",
+    undefined,
   ]);
 });
 
@@ -107,7 +124,10 @@ test("the same line of a second machine never takes the job away from the first"
   const second = await bring("tab", "@daily /bin/a", "--node", "web2", "--update");
   assert.match(second.stderr, /line 1: .* already runs on web1\. For a second job on web2, add --prefix web2-/);
   assert.equal((await bring("tab", "@daily /bin/a", "--node", "web2", "--prefix", "web2-")).stdout, "submitted 1\n");
-  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.placement.tags), [["node:web1"], ["node:web2"]]);
+  assert.deepEqual(
+    [...backend.jobs.values()].map(({ spec }) => spec.class.placement.tags),
+    [["node:web1"], ["node:web2"]],
+  );
 });
 
 test("--update names the jobs that are no longer in the file", async (t) => {
@@ -127,13 +147,18 @@ test("--update names the jobs that are no longer in the file", async (t) => {
 test("a dry run shows chains and alerts, also those of an export", async (t) => {
   const { bring, run } = await machine(t);
   const text = lines(
-    { job_id: "a", ...daily }, { job_id: "b", depends_on: [{ job_id: "a" }], description: "calendar" },
-    { job_id: "c", depends_on: [{ job_id: "a", on: "failure" }, { job_id: "b" }] }, { job_id: "d", alert: { on: ["failed", "missed"] } },
+    { job_id: "a", ...daily },
+    { job_id: "b", depends_on: [{ job_id: "a" }], description: "calendar" },
+    { job_id: "c", depends_on: [{ job_id: "a", on: "failure" }, { job_id: "b" }] },
+    { job_id: "d", alert: { on: ["failed", "missed"] } },
   );
   const headsOf = ({ stdout }: Ran): string[] => stdout.split("\n").filter((line) => line.startsWith("line"));
   const tried = await bring("jobs", `${text}\n${lines({ job_id: "e", depends_on: [{ job_id: "x" }] })}`, "--dry-run");
   assert.deepEqual(headsOf(tried), [
-    "line 1: a: new", "line 2: b: new, after a", "line 3: c: new, after a fails and b", "line 4: d: new, an alert on failed, missed",
+    "line 1: a: new",
+    "line 2: b: new, after a",
+    "line 3: c: new, after a fails and b",
+    "line 4: d: new, an alert on failed, missed",
   ]);
   assert.equal(tried.stderr, "line 5: e: depends_on: x is neither in the cluster nor on an earlier line\n");
   await bring("jobs", text);
@@ -182,11 +207,17 @@ test("an anacrontab is known by its lines, and keeps its names, hours and delays
   const text = "SHELL=/bin/sh\nRANDOM_DELAY=45\nSTART_HOURS_RANGE=3-22\n1\t5\tcron.daily\tdate +%F \\\n  -u\n@monthly 70 monthly a\n";
   const options = { timezone: "Europe/Berlin", userColumn: undefined, prefix: "" };
   const { jobs, refused } = readAnacrontab(`${text}1 5 monthly b\n0 5 always c\n1 5 d\nSTART_HOURS_RANGE=9\n`, options);
-  assert.deepEqual(jobs.map(({ line, job }) => [line, job.job_id, job.schedule, job.payload]), [
-    [4, "cron.daily", { cron: "6 3 * * *", timezone: "Europe/Berlin", jitter: "PT45M" }, { command: "date +%F   -u", cwd: "~" }],
-    [6, "monthly", { cron: "11 4 1 * *", timezone: "Europe/Berlin", jitter: "PT45M" }, { command: "a", cwd: "~" }],
-  ]);
-  assert.deepEqual(refused.map(({ line }) => line), [7, 8, 9, 10]);
+  assert.deepEqual(
+    jobs.map(({ line, job }) => [line, job.job_id, job.schedule, job.payload]),
+    [
+      [4, "cron.daily", { cron: "6 3 * * *", timezone: "Europe/Berlin", jitter: "PT45M" }, { command: "date +%F   -u", cwd: "~" }],
+      [6, "monthly", { cron: "11 4 1 * *", timezone: "Europe/Berlin", jitter: "PT45M" }, { command: "a", cwd: "~" }],
+    ],
+  );
+  assert.deepEqual(
+    refused.map(({ line }) => line),
+    [7, 8, 9, 10],
+  );
   const crontabs = ["0 3 * * * a", "0 3 L * * a", "0 3 15W * * a", "0 3 ? * 1 a", "@daily a b c", "1 5 a b\n0 3 * * * a"];
   assert.deepEqual(crontabs.filter(isAnacrontab), []);
   assert.ok(isAnacrontab("SHELL=/bin/sh\na damaged line\n1 5 daily a"));
@@ -227,7 +258,10 @@ test("--label marks the jobs of every kind of file, beside their own labels", as
 test("--one-node keeps Dkron jobs without a count, and their children, on one node", async (t) => {
   const { bring } = await machine(t);
   const work = { executor: "shell", executor_config: { command: "date" } };
-  const text = JSON.stringify([{ name: "a", schedule: "@daily", ...work }, { name: "b", parent_job: "a", ...work }]);
+  const text = JSON.stringify([
+    { name: "a", schedule: "@daily", ...work },
+    { name: "b", parent_job: "a", ...work },
+  ]);
   const everywhere = await bring("dkron.json", text, "--dry-run");
   assert.match(everywhere.stdout, /runs on every member/);
   assert.match(everywhere.stderr, /b: it runs after its parent on every node.*add --one-node/);
@@ -239,7 +273,14 @@ test("--one-node keeps Dkron jobs without a count, and their children, on one no
 test("a tag in a translated file that no node has gets one note", async (t) => {
   const { bring } = await machine(t);
   const work = { schedule: "@daily", tags: { role: "web:1" }, executor: "shell", executor_config: { command: "date" } };
-  const { stderr } = await bring("dkron.json", JSON.stringify([{ name: "a", ...work }, { name: "b", ...work }]), "--dry-run");
+  const { stderr } = await bring(
+    "dkron.json",
+    JSON.stringify([
+      { name: "a", ...work },
+      { name: "b", ...work },
+    ]),
+    "--dry-run",
+  );
   const unused = await bring("dkron.json", JSON.stringify([{ name: "a", ...work }]), "--dry-run", "--tag", "dkron");
   assert.doesNotMatch(unused.stderr, /tagged dkron/);
   assert.equal(stderr.match(/no node is tagged role-web, so jobs that need it won't run/g)?.length, 1);
@@ -250,7 +291,10 @@ test("--namespace takes the jobs that name none", async (t) => {
   await bring("tab", "@daily /bin/a", "--namespace", "cron");
   const list = lines({ job_id: "a", ...daily, namespace: null }, { job_id: "b", ...daily, namespace: "shop" });
   await bring("list.ndjson", list, "--namespace", "cron");
-  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.namespace), ["cron", "cron", "shop"]);
+  assert.deepEqual(
+    [...backend.jobs.values()].map(({ spec }) => spec.class.namespace),
+    ["cron", "cron", "shop"],
+  );
   assert.match((await bring("tab", "@daily /bin/a", "--namespace", "Cron")).stderr, /--namespace: expected 1 to 63 lowercase/);
 });
 
@@ -265,7 +309,10 @@ test("jobs whose runs would pile up while their node is down get a note, and --o
   const list = lines(...["allow", "cancel_running"].map((overlap) => ({ job_id: overlap, ...daily, overlap })));
   await bring("list.ndjson", list, "--overlap", "queue");
   await bring("tab", "@daily /bin/a", "--overlap", "skip");
-  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.overlap), ["queue", "cancel_running", "skip"]);
+  assert.deepEqual(
+    [...backend.jobs.values()].map(({ spec }) => spec.class.overlap),
+    ["queue", "cancel_running", "skip"],
+  );
   assert.equal((await bring("tab", tab, "--overlap", "never")).code, 2);
   const chained = lines({ job_id: "next", job_type: "noop", depends_on: [{ job_id: "allow" }], overlap: "allow" });
   await bring("next.ndjson", chained, "--overlap", "queue");
@@ -277,7 +324,10 @@ test("--at-most-once applies to every job but alerts", async (t) => {
   const list = lines({ job_id: "a", ...daily, retry: { max_attempts: 5 } }, { job_id: "b", alert: { on: ["failed"] } });
   await bring("list.ndjson", list, "--at-most-once");
   await bring("tab", "@daily /bin/a", "--at-most-once");
-  assert.deepEqual([...backend.jobs.values()].map(({ spec }) => spec.class.delivery), ["at_most_once", "at_least_once", "at_most_once"]);
+  assert.deepEqual(
+    [...backend.jobs.values()].map(({ spec }) => spec.class.delivery),
+    ["at_most_once", "at_least_once", "at_most_once"],
+  );
   assert.match((await bring("tab", "@daily /bin/a", "--at-most-once")).stdout, /unchanged 1/);
 });
 

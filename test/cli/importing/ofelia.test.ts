@@ -25,8 +25,12 @@ test("each kind of job runs what it ran", () => {
     [
       ini("job-run", "image = alpine:3", "command = sh -c 'date | tee /t/d'", "volume = /tmp/t:/t:rw", "volume = cache:/c:ro"),
       {
-        image: "alpine:3", command: ["sh", "-c", "date | tee /t/d"],
-        mounts: [{ source: "/tmp/t", target: "/t" }, { source: "cache", target: "/c", read_only: true }],
+        image: "alpine:3",
+        command: ["sh", "-c", "date | tee /t/d"],
+        mounts: [
+          { source: "/tmp/t", target: "/t" },
+          { source: "cache", target: "/c", read_only: true },
+        ],
       },
     ],
     [
@@ -100,11 +104,14 @@ services:
 
 test("the labels of a Compose file, by line", () => {
   const { jobs, refused, notes } = read(compose);
-  assert.deepEqual(jobs.map(({ line, job }) => [line, job.job_id, job.schedule?.cron ?? job.schedule?.every, job.payload]), [
-    [8, "tick", "0 30 4 */2 * 1", { argv: ["sh", "-c", "echo $HOME"], env: { A: "1", B: "2" } }],
-    [15, "uname", "PT5S", { argv: ["docker", "exec", "--user=root", "myshop-nginx-1", "uname", "-a"] }],
-    [21, "dump", "@daily", { argv: ["docker", "exec", "--user=root", "postgres", "pg_dump", "--file=a"] }],
-  ]);
+  assert.deepEqual(
+    jobs.map(({ line, job }) => [line, job.job_id, job.schedule?.cron ?? job.schedule?.every, job.payload]),
+    [
+      [8, "tick", "0 30 4 */2 * 1", { argv: ["sh", "-c", "echo $HOME"], env: { A: "1", B: "2" } }],
+      [15, "uname", "PT5S", { argv: ["docker", "exec", "--user=root", "myshop-nginx-1", "uname", "-a"] }],
+      [21, "dump", "@daily", { argv: ["docker", "exec", "--user=root", "postgres", "pg_dump", "--file=a"] }],
+    ],
+  );
   assert.equal(jobs[0]?.job.schedule?.timezone, "Europe/Berlin");
   const reasons = refused.map(({ line, reason }) => `${line} ${reason}`).join("\n");
   assert.match(reasons, /^23 it uses \$\{WHEN\}.*\n24 ofelia 0\.3 ignores it.*\n26 .* lacks the label ofelia\.enabled=true$/);

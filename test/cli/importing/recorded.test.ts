@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../../src/base/errors.ts";
 import { daysOffIn } from "../../../src/cli/import/icalendar/icalendar.ts";
-import { fakeServer, ranWith } from "../helpers.ts";
-import type { FakeServer } from "../helpers.ts";
+import { fakeServer, ranWith, type FakeServer } from "../helpers.ts";
 import { cronJob, nextTen, onlyJob, onlyReason, recorded } from "./translated.ts";
 
 function fileOf(tool: string, zone: string, schedule: string): object {
@@ -70,6 +69,13 @@ test("the recurrence rules of iCalendar", () => {
   for (const [start, rule, days] of recorded("rrule.tsv")) {
     const text = `BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART;VALUE=DATE:${start}\nRRULE:${rule}\nEND:VEVENT\nEND:VCALENDAR\n`;
     const { dates } = daysOffIn(text, Date.UTC(1998, 0, 1));
-    assert.equal(dates.slice(0, 10).map(({ date }) => date).join(" "), days, `${start} ${rule}`);
+    assert.equal(
+      dates
+        .slice(0, 10)
+        .map(({ date }) => date)
+        .join(" "),
+      days,
+      `${start} ${rule}`,
+    );
   }
 });

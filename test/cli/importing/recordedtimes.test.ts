@@ -56,11 +56,15 @@ test("a calendar event runs when systemd says, also when the clocks change", () 
     }
   });
   for (const { text, zone, from, times, found } of kept) assert.deepEqual(found, times, `${text} in ${zone} from ${from}`);
-  assert.deepEqual(refused, {
-    "05:40:23.4200004/3.1700005": "a schedule can't have fractions of a second",
-    "2027,2029-01-01": "a job can have only one range of years",
-    "Tue *-*-2..8 4:00": "a cron expression can't require these weekdays and these dates together",
-  }, "only these are refused although systemd runs them");
+  assert.deepEqual(
+    refused,
+    {
+      "05:40:23.4200004/3.1700005": "a schedule can't have fractions of a second",
+      "2027,2029-01-01": "a job can have only one range of years",
+      "Tue *-*-2..8 4:00": "a cron expression can't require these weekdays and these dates together",
+    },
+    "only these are refused although systemd runs them",
+  );
 });
 
 test("a line with seconds runs when robfig/cron says, also when the clocks change", () => {

@@ -23,7 +23,11 @@ test("quotes, input, the shell and the crontab's variables survive, and no passw
   const settings = "PATH=/opt/my bin:/usr/bin:/bin\nPYTHONPATH=/it's\nPGPASSWORD=hunter2\n";
   const line = String.raw`@daily pwd; echo "$PATH" $PYTHONPATH $PGPASSWORD '50\%'; cat # a comment%it's input`;
   for (const shell of ["", "SHELL=/bin/bash\n"]) {
-    const { argv: [program = "", ...words], env, stdin } = payloadOf(shell + settings + line);
+    const {
+      argv: [program = "", ...words],
+      env,
+      stdin,
+    } = payloadOf(shell + settings + line);
     const printed = execFileSync(program, words, { env: { ...env, PATH: home }, input: stdin, encoding: "utf8" });
     assert.equal(printed, `-nEH -u www-data\n${home}\n/opt/my bin:/usr/bin:/bin /it's hunter2 50%\nit's input\n`);
     assert.deepEqual([env, words.join().includes("hunter2")], [{ PGPASSWORD: "hunter2" }, false]);
@@ -39,8 +43,7 @@ test("a user can have a group or be a number, and a command can be a list of wor
 
 test("a service that never ran as root doesn't become root, and a lost privilege is named", async () => {
   const dry = async (service: string, folder = "/etc/systemd/system"): Promise<string> => {
-    const input =
-      `# ${folder}/a.timer\n[Timer]\nOnCalendar=daily\n\n# ${folder}/a.service\n[Service]\nExecStart=/bin/true\n${service}\n`;
+    const input = `# ${folder}/a.timer\n[Timer]\nOnCalendar=daily\n\n# ${folder}/a.service\n[Service]\nExecStart=/bin/true\n${service}\n`;
     return (await ranWith(["job", "import", "-", "--dry-run", "--run-as", "root"], { input })).stderr;
   };
   assert.match(await dry("DynamicUser=yes"), /a.service didn't run as root/);

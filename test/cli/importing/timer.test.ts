@@ -30,23 +30,55 @@ function pair(timer: string, service = ONESHOT, place?: ImportPlace): Promise<Br
 async function ran(service: string): Promise<[number | null, string]> {
   const { jobs, refused } = await pair("OnCalendar=daily", `[Service]\nType=oneshot\n${service}`);
   assert.deepEqual(refused, []);
-  const { argv: [program = "", ...args], env, cwd } = parseCommand(jobs[0]?.job.payload);
+  const {
+    argv: [program = "", ...args],
+    env,
+    cwd,
+  } = parseCommand(jobs[0]?.job.payload);
   const { status, stdout } = spawnSync(program, args, { cwd, env: { PATH: process.env["PATH"], ...env }, encoding: "utf8" });
   return [status, stdout];
 }
 
 test("a timer and its service become one job", async () => {
   const service = [
-    "[Unit]", "Description=Nightly backup of %N", "After=network.target", "ConditionACPower=true", "[Service]", "Type=oneshot", "User=anna",
-    "Environment=A=1 'B=2 3'", "WorkingDirectory=/srv", "; a comment", "ExecStart=/bin/backup \\", "# another one", "  --all",
-    "TimeoutStartSec=2h", "SuccessExitStatus=1 TEMPFAIL", "PrivateTmp=yes", "[Install]", "WantedBy=multi-user.target",
+    "[Unit]",
+    "Description=Nightly backup of %N",
+    "After=network.target",
+    "ConditionACPower=true",
+    "[Service]",
+    "Type=oneshot",
+    "User=anna",
+    "Environment=A=1 'B=2 3'",
+    "WorkingDirectory=/srv",
+    "; a comment",
+    "ExecStart=/bin/backup \\",
+    "# another one",
+    "  --all",
+    "TimeoutStartSec=2h",
+    "SuccessExitStatus=1 TEMPFAIL",
+    "PrivateTmp=yes",
+    "[Install]",
+    "WantedBy=multi-user.target",
   ].join("\n");
   const { jobs, notes } = await pair("OnCalendar=*-*-* 04:00:00\nRandomizedDelaySec=10m\nPersistent=true\nWakeSystem=yes", service);
-  assert.deepEqual(jobs.map(({ job }) => job), [{
-    job_id: "a", job_type: "shell", description: "Nightly backup of a", schedule: { cron: "0 4 * * *", jitter: "PT10M" },
-    payload: { argv: ["/bin/backup", "--all"], env: { A: "1", B: "2 3" }, cwd: "/srv" }, labels: { user: "anna" }, timeout: "PT2H",
-    retry: { max_attempts: 1 }, overlap: "queue", misfire: { policy: "fire_once" }, exit_codes: "1=ok 75=ok",
-  }]);
+  assert.deepEqual(
+    jobs.map(({ job }) => job),
+    [
+      {
+        job_id: "a",
+        job_type: "shell",
+        description: "Nightly backup of a",
+        schedule: { cron: "0 4 * * *", jitter: "PT10M" },
+        payload: { argv: ["/bin/backup", "--all"], env: { A: "1", B: "2 3" }, cwd: "/srv" },
+        labels: { user: "anna" },
+        timeout: "PT2H",
+        retry: { max_attempts: 1 },
+        overlap: "queue",
+        misfire: { policy: "fire_once" },
+        exit_codes: "1=ok 75=ok",
+      },
+    ],
+  );
   assert.deepEqual(notes, [
     "a.timer: the random delay is chosen once, as with FixedRandomDelay=yes",
     "a.timer: User=anna isn't imported; commands run as the node's user, unless you add --run-as root",
@@ -64,12 +96,30 @@ test("each kind of trigger", async () => {
     ["OnBootSec=50", [["a", { at_boot: true }, undefined]]],
     ["OnCalendar=Mon 9:00\nOnCalendar=Sat 11:00", [["a", { any_of: [{ cron: "0 9 * * MON" }, { cron: "0 11 * * SAT" }] }, undefined]]],
     ["OnBootSec=1\nOnCalendar=daily\nOnCalendar=\nOnCalendar=6:00", [["a", { cron: "0 6 * * *" }, undefined]]],
-    ["OnCalendar=daily\nOnBootSec=0", [["a", { cron: "0 0 * * *" }, "a"], ["a-boot", { at_boot: true }, "a"]]],
-    ["OnCalendar=daily\nOnUnitActiveSec=6h", [["a", { cron: "0 0 * * *" }, "a"], ["a-interval", { every: "PT6H" }, "a"]]],
+    [
+      "OnCalendar=daily\nOnBootSec=0",
+      [
+        ["a", { cron: "0 0 * * *" }, "a"],
+        ["a-boot", { at_boot: true }, "a"],
+      ],
+    ],
+    [
+      "OnCalendar=daily\nOnUnitActiveSec=6h",
+      [
+        ["a", { cron: "0 0 * * *" }, "a"],
+        ["a-interval", { every: "PT6H" }, "a"],
+      ],
+    ],
   ];
   for (const [timer, schedules] of cases) assert.deepEqual(await schedulesOf(timer), schedules, timer);
   const nine = await pair([1, 2, 3, 4, 5, 6, 7, 8, 9].map((hour) => `OnCalendar=${hour}:${hour}`).join("\n"));
-  assert.deepEqual(nine.jobs.map(({ job }) => [job.job_id, job.schedule?.any_of?.length]), [["a", 8], ["a-2", undefined]]);
+  assert.deepEqual(
+    nine.jobs.map(({ job }) => [job.job_id, job.schedule?.any_of?.length]),
+    [
+      ["a", 8],
+      ["a-2", undefined],
+    ],
+  );
   const [late] = (await pair("OnBootSec=2min", `${ONESHOT}\nTimeoutSec=60`, web1)).jobs;
   assert.deepEqual([late?.job.payload, late?.job.timeout], [{ command: "sleep 120; /bin/backup", cwd: "/" }, "PT3M"]);
   assert.match((await pair("OnBootSec=15min\nOnUnitActiveSec=1d")).notes.join(), /OnBootSec only starts the interval/);
@@ -77,8 +127,15 @@ test("each kind of trigger", async () => {
 
 test("time spans are those of `systemd-analyze timespan`", () => {
   const spans = {
-    "2 h": 7_200_000, "2hours": 7_200_000, "48hr": 172_800_000, "1y 12month": 63_115_200_000, "55s500ms": 55_500,
-    "300ms20s 5day": 432_020_300, "50": 50_000, "1.5m": 90_000, "1w": 604_800_000,
+    "2 h": 7_200_000,
+    "2hours": 7_200_000,
+    "48hr": 172_800_000,
+    "1y 12month": 63_115_200_000,
+    "55s500ms": 55_500,
+    "300ms20s 5day": 432_020_300,
+    "50": 50_000,
+    "1.5m": 90_000,
+    "1w": 604_800_000,
   };
   assert.deepEqual(Object.fromEntries(Object.keys(spans).map((text) => [text, timeSpanMs(text)])), spans);
 });
@@ -140,7 +197,8 @@ test("what can't keep its meaning is refused with the setting and the reason", a
 test("the service, its template and the drop-ins are found next to the timer", async (t) => {
   const root = join(folder(t), "systemd", "user");
   const files = {
-    "dump@.timer": "[Timer]\nOnCalendar=weekly\n", "dump@.service": "[Service]\nExecStart=/bin/old\n",
+    "dump@.timer": "[Timer]\nOnCalendar=weekly\n",
+    "dump@.service": "[Service]\nExecStart=/bin/old\n",
     "dump@.service.d/20-run.conf": "[Service]\nExecStart=\nExecStart=%h/dump %i %I\n",
     "dump@15-main.timer.d/override.conf": "[Timer]\nOnCalendar=\nOnCalendar=3:00\n",
   };
@@ -162,9 +220,16 @@ test("`systemctl cat` brings several timers with their drop-ins, and a bare pipe
   const printed = [
     "# /lib/systemd/system/a.timer\n[Timer]\nOnCalendar=daily",
     "# /etc/systemd/system/a.timer.d/override.conf\n[Timer]\nOnCalendar=\nOnCalendar=hourly",
-    "# /lib/systemd/system/b.timer\n[Timer]\nOnCalendar=weekly\nUnit=a.service", `# /lib/systemd/system/a.service\n${ONESHOT}`,
+    "# /lib/systemd/system/b.timer\n[Timer]\nOnCalendar=weekly\nUnit=a.service",
+    `# /lib/systemd/system/a.service\n${ONESHOT}`,
   ];
   const { jobs } = await read(printed.join("\n\n"));
-  assert.deepEqual(jobs.map(({ line, job }) => [line, job.job_id, job.schedule?.cron]), [[2, "a", "0 * * * *"], [11, "b", "0 0 * * MON"]]);
+  assert.deepEqual(
+    jobs.map(({ line, job }) => [line, job.job_id, job.schedule?.cron]),
+    [
+      [2, "a", "0 * * * *"],
+      [11, "b", "0 0 * * MON"],
+    ],
+  );
   assert.match((await read(`[Timer]\nOnCalendar=daily\n${ONESHOT}`)).refused[0]?.reason ?? "", /systemctl cat NAME\.timer NAME\.service/);
 });

@@ -35,7 +35,9 @@ export function cronJob(spec: object = {}, job: object = {}, pod: object = {}, c
 
 /** The rows of a table in recorded/. */
 export function recorded(name: string): string[][] {
-  const rows = readFileSync(new URL(`recorded/${name}`, import.meta.url), "utf8").split("\n").filter(Boolean);
+  const rows = readFileSync(new URL(`recorded/${name}`, import.meta.url), "utf8")
+    .split("\n")
+    .filter(Boolean);
   assert.ok(rows.length > 30);
   return rows.map((row) => row.split("\t"));
 }

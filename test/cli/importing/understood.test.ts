@@ -23,15 +23,21 @@ test("a request body may repeat a key only with the same value", () => {
     assert.throws(() => parseBody(Buffer.from(text)), { code: "invalid", message: /is set twice/ }, text);
   }
   assert.deepEqual(parseBody(Buffer.from('{"a": [1,{"a":2}], "b":0, "a":[1,{"a":2}] }')), { a: [1, { a: 2 }], b: 0 });
-  assert.deepEqual(parseBody(Buffer.from('{"a":1,"a":2}'), false, () => undefined), { a: 2 }, "a worker's call isn't refused");
+  assert.deepEqual(
+    parseBody(Buffer.from('{"a":1,"a":2}'), false, () => undefined),
+    { a: 2 },
+    "a worker's call isn't refused",
+  );
 });
 
 test("a misspelled variable gets a warning, and those of Kubernetes and of other commands don't", async () => {
   const said = async (line: string, ...names: string[]): Promise<string> =>
     (await ranWith(line.split(" "), { env: Object.fromEntries(names.map((name) => [`PAWL_${name}`, "x"])) })).stderr;
   const cases = [
-    ["start --check", "HTTP_REFUSE_ADRESSES", "HTTP_REFUSE_ADDRESSES"], ["start --check", "DATA_DIR", "NODE_DATA_DIR"],
-    ["worker --slots x", "WORKER_MEMORY_MB", "WORKER_MEMORY"], ["job pause", "SERVERS", "SERVER"],
+    ["start --check", "HTTP_REFUSE_ADRESSES", "HTTP_REFUSE_ADDRESSES"],
+    ["start --check", "DATA_DIR", "NODE_DATA_DIR"],
+    ["worker --slots x", "WORKER_MEMORY_MB", "WORKER_MEMORY"],
+    ["job pause", "SERVERS", "SERVER"],
   ] as const;
   for (const [line, name, meant] of cases) {
     assert.match(await said(line, name), new RegExp(`^warning: .*PAWL_${name}; did you mean PAWL_${meant}\\?`));
@@ -67,7 +73,10 @@ test("a CronJobList is read, and a pod's own grace period gets a note", () => {
     const pod = { containers: [{ image: "a:1" }], terminationGracePeriodSeconds: seconds, dnsPolicy: "ClusterFirst" };
     const item = { metadata: { name: "a" }, spec: { schedule: "0 9 * * *", jobTemplate: { spec: { template: { spec: pod } } } } };
     const { jobs, notes } = read(JSON.stringify({ kind: "CronJobList", apiVersion: "batch/v1", items: [item] }));
-    assert.deepEqual(jobs.map(({ job }) => job.job_id), ["a"]);
+    assert.deepEqual(
+      jobs.map(({ job }) => job.job_id),
+      ["a"],
+    );
     return notes.join("\n");
   };
   assert.match(notesOf(600), /terminationGracePeriodSeconds: 600; a stopped run is killed after 5 seconds/);
@@ -77,10 +86,15 @@ test("a CronJobList is read, and a pod's own grace period gets a note", () => {
 test("a mistake in the settings gets advice that fits it", (t) => {
   const file = join(folder(t), "c.toml");
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['data_dir\u00a0= "d"', /no-break/], ["data_dir = \u201cd\u201d", /curly quotes/], ['data_dir = "a\\d"', /single quotes/],
-    ['id = "b"', /already set/], ["```", /Markdown/],
-    ["data_dir: d", /looks like YAML/], ['data_dir = "$HOME/pawl"', /aren't expanded/],
-    ["data_dir = '\"/srv\"'", /quotes would be part/], ['data_dir = "a\\temp"', /control character/],
+    ['data_dir\u00a0= "d"', /no-break/],
+    ["data_dir = \u201cd\u201d", /curly quotes/],
+    ['data_dir = "a\\d"', /single quotes/],
+    ['id = "b"', /already set/],
+    ["```", /Markdown/],
+    ["data_dir: d", /looks like YAML/],
+    ['data_dir = "$HOME/pawl"', /aren't expanded/],
+    ["data_dir = '\"/srv\"'", /quotes would be part/],
+    ['data_dir = "a\\temp"', /control character/],
   ];
   for (const [line, message] of cases) {
     assert.throws(() => load(put(file, `[cluster]\nname = "c"\n[node]\nid = "a"\n${line}\n`)), { code: "config", message }, line);

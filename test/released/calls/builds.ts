@@ -3,14 +3,11 @@
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { realSystem } from "../../../src/system.ts";
-import type { System } from "../../../src/system.ts";
-import { ranWith } from "../../cli/helpers.ts";
-import type { RunOptions } from "../../cli/helpers.ts";
+import { realSystem, type System } from "../../../src/system.ts";
+import { ranWith, type RunOptions } from "../../cli/helpers.ts";
 import { Pawl, root } from "../../support/processes.ts";
 import { dated } from "../dated.ts";
-import { calledAtMs } from "./world.ts";
-import type { Build } from "./world.ts";
+import { calledAtMs, type Build } from "./world.ts";
 
 export async function releasedBuild(folder: string): Promise<Build> {
   const startedAtMs = Date.now();

@@ -28,7 +28,8 @@ const ofJobs: readonly Row[] = [
   { argv: words("job add --id c-plain --every 1h30m --anchor 2026-01-01T00:00:00Z --type noop") },
   {
     argv: [
-      ...words("job add --id c-full --cron"), "0 9 * * 1-5",
+      ...words("job add --id c-full --cron"),
+      "0 9 * * 1-5",
       ...words("--tz Europe/Berlin --dst-gap skip --dst-overlap both --priority high"),
       ...words("--url http://127.0.0.1:1/ --method PUT --header x-a:1 --header x-b:2 --body text --description words --label team=a"),
       ...words("--label tier=1 --tag eu --max-attempts 4 --retry-delay 2s --timeout 5m --overlap allow --misfire fire_all --at-most-once"),
@@ -36,7 +37,7 @@ const ofJobs: readonly Row[] = [
     ],
   },
   { argv: words("job get c-full") },
-  { argv: words("job add --id c-once --at 2026-12-24T18:00:00+01:00 --type noop --payload {\"data\":1}") },
+  { argv: words('job add --id c-once --at 2026-12-24T18:00:00+01:00 --type noop --payload {"data":1}') },
   { argv: words("job add --id c-later --in 1h30m --type noop"), varying: "next_run" },
   { argv: words("job add --id c-soon -- echo hello") },
   { argv: words("job add --id c-file --file -"), input: jobFile },

@@ -16,14 +16,23 @@ export async function runEmbedding(of: Package, dataDir: string, keep: (call: st
     if (attempt === 1 && !signal.aborted) throw new Error("not yet");
   };
   const options: EmbedOptions = {
-    dataDir, id: "inside", cluster: "programs", slots: 3, listen: "127.0.0.1:0", logLevel: "silent", configFile: undefined,
+    dataDir,
+    id: "inside",
+    cluster: "programs",
+    slots: 3,
+    listen: "127.0.0.1:0",
+    logLevel: "silent",
+    configFile: undefined,
     handlers: { greet },
   };
   const node: EmbeddedNode = await of.createNode(options);
   try {
     const client: Client = node.client;
     await client.jobs.submit({
-      job_id: "greeting", job_type: "greet", schedule_time: new Date().toISOString(), payload: { name: "world" },
+      job_id: "greeting",
+      job_type: "greet",
+      schedule_time: new Date().toISOString(),
+      payload: { name: "world" },
       retry: { max_attempts: 2, backoff: "fixed", initial_delay: "PT0.05S" },
     });
     for await (const { type } of client.events({ after: "1.0" })) if (type === "execution.completed") break;

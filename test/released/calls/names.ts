@@ -40,32 +40,44 @@ function routesIn(document: Fields): Fields {
   const resolved = (schema: unknown): Fields => {
     const { $ref: ref } = fieldsOf(schema);
     if (typeof ref !== "string") return fieldsOf(schema);
-    return resolved(ref.split("/").slice(1).reduce<unknown>((at, name) => fieldsOf(at)[name], document));
+    return resolved(
+      ref
+        .split("/")
+        .slice(1)
+        .reduce<unknown>((at, name) => fieldsOf(at)[name], document),
+    );
   };
   const bodyOf = (operation: Fields): Fields => {
     const contents = Object.entries(fieldsOf(resolved(operation["requestBody"])["content"]));
-    return Object.fromEntries(contents.map(([type, content]) => {
-      const names = Object.keys(fieldsOf(resolved(fieldsOf(content)["schema"])["properties"]));
-      return [type, Object.fromEntries(names.map((name) => [name, true]))];
-    }));
+    return Object.fromEntries(
+      contents.map(([type, content]) => {
+        const names = Object.keys(fieldsOf(resolved(fieldsOf(content)["schema"])["properties"]));
+        return [type, Object.fromEntries(names.map((name) => [name, true]))];
+      }),
+    );
   };
   const one = (operation: Fields): Fields => {
     const parameters = ((operation["parameters"] ?? []) as readonly unknown[]).map(resolved);
     const names = Object.fromEntries(parameters.map(({ in: place, name }) => [`${place} ${name}`, true]));
     return { operationId: operation["operationId"], parameters: names, body: bodyOf(operation) };
   };
-  return Object.fromEntries(Object.entries(fieldsOf(document["paths"])).flatMap(([path, methods]) =>
-    Object.entries(fieldsOf(methods)).map(([method, operation]) => [`${method.toUpperCase()} ${path}`, one(fieldsOf(operation))])));
+  return Object.fromEntries(
+    Object.entries(fieldsOf(document["paths"])).flatMap(([path, methods]) =>
+      Object.entries(fieldsOf(methods)).map(([method, operation]) => [`${method.toUpperCase()} ${path}`, one(fieldsOf(operation))]),
+    ),
+  );
 }
 
 /** Type and labels of each metric. */
 function metricsIn(text: string): Fields {
   const types = [...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)];
-  return Object.fromEntries(types.map(([, name = "", type]) => {
-    const samples = [...text.matchAll(new RegExp(`^${name}\\{([^}]*)\\}`, "gm"))];
-    const labels = samples.flatMap(([, pairs = ""]) => [...pairs.matchAll(/([a-z_]+)=/g)]);
-    return [name, { type, labels: Object.fromEntries(labels.map(([, label]) => [label, true])) }];
-  }));
+  return Object.fromEntries(
+    types.map(([, name = "", type]) => {
+      const samples = [...text.matchAll(new RegExp(`^${name}\\{([^}]*)\\}`, "gm"))];
+      const labels = samples.flatMap(([, pairs = ""]) => [...pairs.matchAll(/([a-z_]+)=/g)]);
+      return [name, { type, labels: Object.fromEntries(labels.map(([, label]) => [label, true])) }];
+    }),
+  );
 }
 
 export async function keepNames(world: World): Promise<void> {

@@ -1,5 +1,6 @@
 // Owns: answers without what differs from run to run: ids, tokens, places in the log, instants of the run, addresses, and texts for people.
 
+// oxfmt-ignore
 /** Fields that differ, whatever they hold. */
 const varying = new Set([
   "cluster_id", "term", "commit_index", "applied_index", "match_index", "lag", "clock_skew_ms", "fencing_token", "lateness_ms", "session",

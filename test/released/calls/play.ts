@@ -8,8 +8,7 @@ import { keepNames } from "./names.ts";
 import { runProgram } from "./program.ts";
 import { callRoutes } from "./routes.ts";
 import { callSettings } from "./settings.ts";
-import { World } from "./world.ts";
-import type { Build } from "./world.ts";
+import { World, type Build } from "./world.ts";
 
 /** Answers by call, without what differs from run to run. */
 export async function play(build: Build, folder: string): Promise<Readonly<Record<string, unknown>>> {

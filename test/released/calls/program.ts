@@ -2,10 +2,51 @@
 // compiled with the types of today and played on a node of today; whatever it needs stays, so nothing in it is ever changed.
 
 import type {
-  CancelledExecution, ChangeOptions, Changed, Client, ClientCall, ClientOptions, Cluster, ClusterMember, Consistency, Dst, ErrorCode,
-  EventOptions, Execution, ExecutionFilter, ExecutionStatus, ImportOptions, ImportProgress, Job, JobChange, JobFilter, JobStatus, ListedJob,
-  Misfire, NewJob, NewMember, Node, Outcome, Output, Page, PageOptions, PawlError, PawlEvent, Placement, Preview, PreviewedSchedule,
-  Priority, ReadOptions, RefusedLine, Retry, Schedule, Transport, TransportError, TransportRequest, TransportResponse, Triggered,
+  CancelledExecution,
+  ChangeOptions,
+  Changed,
+  Client,
+  ClientCall,
+  ClientOptions,
+  Cluster,
+  ClusterMember,
+  Consistency,
+  Dst,
+  ErrorCode,
+  EventOptions,
+  Execution,
+  ExecutionFilter,
+  ExecutionStatus,
+  ImportOptions,
+  ImportProgress,
+  Job,
+  JobChange,
+  JobFilter,
+  JobStatus,
+  ListedJob,
+  Misfire,
+  NewJob,
+  NewMember,
+  Node,
+  Outcome,
+  Output,
+  Page,
+  PageOptions,
+  PawlError,
+  PawlEvent,
+  Placement,
+  Preview,
+  PreviewedSchedule,
+  Priority,
+  ReadOptions,
+  RefusedLine,
+  Retry,
+  Schedule,
+  Transport,
+  TransportError,
+  TransportRequest,
+  TransportResponse,
+  Triggered,
 } from "pawl/client";
 
 export type Package = typeof import("pawl/client");
@@ -24,6 +65,7 @@ const schedule: Schedule = { cron: "0 9 * * 1-5", timezone: "Europe/Berlin", dst
 const retry: Retry = { max_attempts: 4, backoff: "exponential", initial_delay: "PT1S", max_delay: "PT2M", multiplier: 2, jitter: 0 };
 const misfire: Misfire = { policy: "fire_once", within: "PT5M", max: 3 };
 const placement: Placement = { tags: ["eu"], mode: "all" };
+// oxfmt-ignore
 const change: JobChange = {
   job_type: "noop", schedule, priority, payload: { data: 1 }, description: "of a program", labels: { team: "a" }, retry, timeout: "PT1M",
   overlap: "skip", misfire, delivery: "at_least_once", placement,
@@ -118,14 +160,20 @@ async function callCluster({ cluster, nodes, schedules, request }: Client, keep:
   keep("client.nodes.list", list);
   const asked: PreviewedSchedule[] = [{ ...schedule, after: "2026-03-28T12:00:00Z", count: 2 }, { every: "PT0S" }];
   const previews: Preview[] = await schedules.preview(asked);
-  keep("client.schedules.preview", previews.map((each) => ("next" in each ? each.next : each.error.code)));
+  keep(
+    "client.schedules.preview",
+    previews.map((each) => ("next" in each ? each.next : each.error.code)),
+  );
   const call: ClientCall = { method: "GET", path: "/livez", headers: { accept: "application/json" } };
   keep("client.request", await request(call));
 }
 
 /** What a program decides by, of a call that fails. */
 async function refusal(call: Promise<unknown>): Promise<object> {
-  const error = await call.then(() => undefined, (reason: PawlError) => reason);
+  const error = await call.then(
+    () => undefined,
+    (reason: PawlError) => reason,
+  );
   const code: ErrorCode | undefined = error?.code;
   const outcome: Outcome | undefined = error?.outcome;
   return { name: error?.name, code, outcome, field: error?.field };
@@ -176,7 +224,10 @@ export async function runProgram(of: Package, place: Place, keep: Keep): Promise
     await callEvents(client, place, keep);
     const missing = client.jobs.get("p-nobody");
     const refused = await refusal(missing);
-    const isPawlError = await missing.then(() => false, (error: unknown) => error instanceof of.PawlError);
+    const isPawlError = await missing.then(
+      () => false,
+      (error: unknown) => error instanceof of.PawlError,
+    );
     keep("client.jobs.get of nobody", { isPawlError, ...refused });
   } finally {
     await client.close();

@@ -25,34 +25,44 @@ function lines(...bodies: readonly object[]): string {
 
 const submissions: readonly Row[] = [
   { call: `POST ${jobs}`, body: { job_id: "once", job_type: "noop", ...anHourLater } },
-  {
-    call: `POST ${jobs}`, as: "without an id", headers: { "idempotency-key": "r-1" },
-    body: { job_type: "noop", ...anHourLater },
-  },
+  { call: `POST ${jobs}`, as: "without an id", headers: { "idempotency-key": "r-1" }, body: { job_type: "noop", ...anHourLater } },
   { call: `POST ${jobs}`, as: "the key with another body", body: { job_type: "noop", ...now }, headers: { "idempotency-key": "r-1" } },
   {
-    call: `POST ${jobs}`, as: "every field",
+    call: `POST ${jobs}`,
+    as: "every field",
     body: {
-      job_id: "full", job_type: "http", namespace: "billing", description: "d", labels: { "example.org/a": "1" }, priority: "high",
-      paused: true, timeout: "PT90S", overlap: "allow",
+      job_id: "full",
+      job_type: "http",
+      namespace: "billing",
+      description: "d",
+      labels: { "example.org/a": "1" },
+      priority: "high",
+      paused: true,
+      timeout: "PT90S",
+      overlap: "allow",
       schedule: { cron: "30 2 * * *", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" } },
       payload: { url: "http://127.0.0.1:1/", method: "POST", headers: { "x-a": "1" }, body: "{}", expected_status: [200, 409] },
       retry: { max_attempts: 5, backoff: "fixed", initial_delay: "PT2S", max_delay: "PT1M", multiplier: 3, jitter: 0.5 },
-      misfire: { policy: "fire_all", within: "PT2M", max: 7 }, delivery: "at_most_once", placement: { tags: ["eu"], mode: "any" },
+      misfire: { policy: "fire_all", within: "PT2M", max: 7 },
+      delivery: "at_most_once",
+      placement: { tags: ["eu"], mode: "any" },
     },
   },
   {
-    call: `POST ${jobs}`, as: "interval",
+    call: `POST ${jobs}`,
+    as: "interval",
     body: { job_id: "hourly", job_type: "noop", schedule: { every: "PT1H", anchor: "2026-01-01T00:15:00Z" } },
   },
   { call: `POST ${jobs}`, as: "http", body: { job_id: "called", job_type: "http", ...now, payload: { url: "{target}" } } },
   { call: `POST ${jobs}`, as: "shell", body: { job_id: "command", job_type: "shell", ...now, payload: { argv: ["sh", "-c", script] } } },
   {
-    call: `POST ${jobs}`, as: "plugin",
+    call: `POST ${jobs}`,
+    as: "plugin",
     body: { job_id: "report", job_type: "report", schedule: { at: "2026-11-21T09:00:00Z" }, payload: { month: 1 } },
   },
   {
-    call: `POST ${jobs}`, as: "fails",
+    call: `POST ${jobs}`,
+    as: "fails",
     body: { job_id: "fails", job_type: "noop", ...now, payload: { fail: true }, retry: { max_attempts: 1 } },
   },
   { call: `POST ${jobs}`, as: "runs for long", body: { job_id: "long", job_type: "noop", ...now, payload: { duration_ms: 3_600_000 } } },
@@ -66,11 +76,13 @@ const submissions: readonly Row[] = [
   { call: `POST ${jobs}`, as: "without a token", body: { job_type: "noop", ...now }, headers: { authorization: "" } },
   { call: `POST ${jobs}`, as: "a list instead", body: "{}", headers: {} },
   {
-    call: `POST ${jobs}/batch`, headers: { "idempotency-key": "r-2" },
+    call: `POST ${jobs}/batch`,
+    headers: { "idempotency-key": "r-2" },
     body: lines({ job_id: "b1", job_type: "noop", ...anHourLater }, { job_id: "b2" }, { job_id: "once", job_type: "noop", ...anHourLater }),
   },
   {
-    call: `POST ${jobs}/batch?results=errors&cursor=3`, headers: { "idempotency-key": "r-2" },
+    call: `POST ${jobs}/batch?results=errors&cursor=3`,
+    headers: { "idempotency-key": "r-2" },
     body: lines({ job_id: "b4", job_type: "noop", ...anHourLater }),
   },
 ];
@@ -121,7 +133,8 @@ const others: readonly Row[] = [
     body: {
       schedules: [
         { cron: "30 2 * * *", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" }, after: "2026-10-24T12:00:00Z", count: 3 },
-        { every: "PT6H", anchor: "2026-01-01T01:00:00Z", after: "2026-10-24T12:00:00Z", count: 2 }, { cron: "61 * * * *" },
+        { every: "PT6H", anchor: "2026-01-01T01:00:00Z", after: "2026-10-24T12:00:00Z", count: 2 },
+        { cron: "61 * * * *" },
       ],
     },
   },

@@ -58,7 +58,11 @@ export class World {
   keep(call: string, answer: unknown): void {
     if (call in this.answers) throw new Error(`two calls are named ${call}`);
     const { api, peer } = this.node;
-    const ofNode = [[api, "{api}"], [api.slice("http://".length), "{api}"], [peer, "{peer}"]] as const;
+    const ofNode = [
+      [api, "{api}"],
+      [api.slice("http://".length), "{api}"],
+      [peer, "{peer}"],
+    ] as const;
     const names = [...ofNode, [this.target.url(), "{target}"], [this.folder, "{folder}"]] as const;
     this.answers[call] = normal(answer, { names, fromMs: calledAtMs, toMs: calledAtMs + SPAN_MS });
   }

@@ -54,14 +54,14 @@ const HOLIDAYS = ["BEGIN:VCALENDAR", "BEGIN:VEVENT", "DTSTART;VALUE=DATE:2026122
 const dkron = { name: "Nightly_Sum", schedule: "0 0 3 * * *", executor: "shell", executor_config: { command: "echo summed" } };
 
 export const files: Readonly<Record<string, string>> = {
-  "empty": "",
-  "blank": "\n\n",
+  empty: "",
+  blank: "\n\n",
   "none.json": "[]\n",
   "comments.cron": "# nothing today\n",
   "user.cron": CRONTAB,
   "system.cron": "SHELL=/bin/sh\n17 3 * * * root cd / && run-parts --report /etc/cron.hourly\n",
   "broken.cron": "0 3 * * * /bin/true\n61 3 * * * /bin/false\n",
-  "anacrontab": "1 5 cron.daily run-parts /etc/cron.daily\n",
+  anacrontab: "1 5 cron.daily run-parts /etc/cron.daily\n",
   "cronjob.yaml": CRONJOB,
   "dkron.json": JSON.stringify([dkron]),
   "trim.timer": TIMER,

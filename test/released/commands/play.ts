@@ -2,11 +2,9 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { World } from "../calls/world.ts";
-import type { Build, Said } from "../calls/world.ts";
+import { World, type Build, type Said } from "../calls/world.ts";
 import { files } from "./files.ts";
-import { script } from "./script.ts";
-import type { Call } from "./script.ts";
+import { script, type Call } from "./script.ts";
 import { jsonIn, stable } from "./stable.ts";
 
 export type Answers = Readonly<Record<string, unknown>>;
@@ -62,10 +60,10 @@ function writeHomes({ folder, node, target }: World): void {
   const own = { pid: process.pid, servers: [node.api], tokenFile: join(folder, "admin.token") };
   const other = { ...own, servers: [new URL(target.url()).origin], id: "other", members: [] };
   const homes = {
-    "nothing": {},
-    "login": {},
-    "init": {},
-    "dev": { "dev.json": own },
+    nothing: {},
+    login: {},
+    init: {},
+    dev: { "dev.json": own },
     "dev-and-node": { "dev.json": own, "node-2.json": other },
     "two-nodes": { "node-1.json": { ...own, id: node.id, members: [] }, "node-2.json": other },
   };

@@ -8,10 +8,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { releasedBuildInProcess } from "../calls/builds.ts";
 import { differences } from "../kept.ts";
-import { folderOf, recorded, versions } from "../versions.ts";
-import type { Version } from "../versions.ts";
-import { namedCalls, playCommands } from "./play.ts";
-import type { Answers, NamedCall } from "./play.ts";
+import { folderOf, recorded, versions, type Version } from "../versions.ts";
+import { namedCalls, playCommands, type Answers, type NamedCall } from "./play.ts";
 import { commandIn, commandsOf } from "./released.ts";
 
 /** Leaves out the calls that need a command or a flag of a later release. */

@@ -1,7 +1,6 @@
 // Which commands and flags a release has, according to its recorded help.
 
-import { recorded } from "../versions.ts";
-import type { Version } from "../versions.ts";
+import { recorded, type Version } from "../versions.ts";
 
 /** Version 1's commands are all in calls/commands.ts. */
 export const FIRST_RECORDED = 2;
@@ -9,10 +8,12 @@ export const FIRST_RECORDED = 2;
 /** Flags by command, such as "job add". */
 export function commandsOf(version: Version): ReadonlyMap<string, readonly string[]> {
   const answers = Object.entries(recorded(version, "answers") as Readonly<Record<string, object>>);
-  return new Map(answers.flatMap(([call, flags]) => {
-    const command = /^pawl (.+) --help$/.exec(call)?.[1];
-    return command === undefined ? [] : [[command, Object.keys(flags)]];
-  }));
+  return new Map(
+    answers.flatMap(([call, flags]) => {
+      const command = /^pawl (.+) --help$/.exec(call)?.[1];
+      return command === undefined ? [] : [[command, Object.keys(flags)]];
+    }),
+  );
 }
 
 /** The command that a line calls: "backup verify" for "backup verify FILE", and "backup" for "backup FILE". */

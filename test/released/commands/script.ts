@@ -23,6 +23,7 @@ const CONFIG = "--config {folder}/node-a.toml";
 const FAILING = ["fails-1", "fails-2", "fails-3"];
 const PASSWORD = "correct horse battery staple";
 
+// oxfmt-ignore
 const emptyCluster: readonly Row[] = [
   ...["job", "execution", "dead-letter", "alert", "queue", "operation", "calendar", "secret", "user", "token", "access", "namespace"]
     .map((group) => `${group} ls`),
@@ -31,6 +32,7 @@ const emptyCluster: readonly Row[] = [
   "whoami",
 ];
 
+// oxfmt-ignore
 const missing: readonly Row[] = [
   ...["get", "logs", "history", "why", "trigger", "skip", "pause", "resume", "rm", "graph", "redrive"].map((verb) => `job ${verb} nobody`),
   "job update nobody --priority low", "job diff nobody 1", "job rollback nobody", `job backfill nobody ${DAYS}`,
@@ -45,6 +47,7 @@ const missing: readonly Row[] = [
   "backup verify {folder}/made/absent", "job import {folder}/made/absent", "apply {folder}/made/absent --yes",
 ];
 
+// oxfmt-ignore
 const jobs: readonly Row[] = [
   `job add --id plain ${NIGHTLY} --type noop`, `job add --id plain ${NIGHTLY} --type noop`, `job add --id other ${NIGHTLY} --type noop`,
   "job add --id worded --when 'every weekday at 9:00' --tz Europe/Berlin --type noop", "job add --id next --after plain --type noop",
@@ -72,11 +75,13 @@ const jobs: readonly Row[] = [
   "schedule preview @weekly --after 2026-01-01T00:00:00Z --count 2",
 ];
 
+// oxfmt-ignore
 const formats = [
   "user.cron", "broken.cron", "anacrontab", "cronjob.yaml", "dkron.json", "trim.timer", "ofelia.ini", "compose.yaml", "eventbridge.json",
   "quartz.xml", "table.csv", "jobs.yaml",
 ];
 
+// oxfmt-ignore
 const imports: readonly Row[] = [
   { line: "job import -", input: "" }, { line: "job import - --dry-run", input: "" }, { line: "job import - --crontab", input: "" },
   ...["empty", "blank", "none.json", "comments.cron"].map((name) => `job import {folder}/made/${name}`),
@@ -94,6 +99,7 @@ const imports: readonly Row[] = [
   "apply {folder}/made/empty --name repo --yes --prune",
 ];
 
+// oxfmt-ignore
 const resources: readonly Row[] = [
   "queue set mail --weight 2 --max-concurrent 3", "queue get mail", "queue pause mail --reason repair", "queue pause mail",
   "queue resume mail", "queue resume mail", "queue rm mail",
@@ -105,6 +111,7 @@ const resources: readonly Row[] = [
   "alert ls", "alert mute ops 1h", "alert unmute ops", "alert unmute ops", "alert test ops", "alert rm ops",
 ];
 
+// oxfmt-ignore
 const access: readonly Row[] = [
   "token add ci --grant viewer@*", "token add ci --grant viewer@*", "token ls", "token rm ci",
   "access map staff --grant viewer@*", "access ls", "access unmap staff",
@@ -116,6 +123,7 @@ const access: readonly Row[] = [
   "user ls", "user logout anna", "user rm anna", "dashboard", "audit ls --limit 1", "audit verify",
 ];
 
+// oxfmt-ignore
 const cluster: readonly Row[] = [
   ...(["nothing", "dev", "dev-and-node", "two-nodes"] as const).map((home) => ({ line: "queue get default", home })),
   "node drain node-a --reason repair", "node drain node-a", "node resume node-a",
@@ -130,5 +138,6 @@ const cluster: readonly Row[] = [
   "uninstall --no-such-flag", "worker install --no-such-flag", "worker check --only nothing -- true",
 ];
 
-export const script: readonly Call[] = [...emptyCluster, ...missing, ...jobs, ...imports, ...resources, ...access, ...cluster]
-  .map((row) => (typeof row === "string" ? { line: row } : row));
+export const script: readonly Call[] = [...emptyCluster, ...missing, ...jobs, ...imports, ...resources, ...access, ...cluster].map((row) =>
+  typeof row === "string" ? { line: row } : row,
+);

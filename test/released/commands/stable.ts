@@ -1,5 +1,6 @@
 // Reduces a command's output to what is the same on every run. calls/normal.ts then replaces addresses, times and execution ids.
 
+// oxfmt-ignore
 /** Fields whose values are random, measured, or written for people. Their type is still compared. */
 const UNSTABLE: ReadonlySet<string> = new Set([
   "operation_id", "id", "token", "link", "number", "hash", "previous", "head", "memory_mb", "peak_memory_mb",

@@ -3,8 +3,7 @@
 
 import type { SimNode } from "../node.ts";
 import type { DialFailure } from "../sockets.ts";
-import { recurring, target } from "./fault.ts";
-import type { FaultClass, Field } from "./fault.ts";
+import { recurring, target, type FaultClass, type Field } from "./fault.ts";
 
 /** Connections of `others` to the node fail for a while. With "both", so do its own connections to them. */
 export function reject(field: Field, node: SimNode, others: readonly SimNode[], ways: "to" | "both", how: DialFailure, ms: number): void {

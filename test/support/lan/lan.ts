@@ -1,8 +1,7 @@
 // Machines made of Linux namespaces, each with the real systemd as process 1, on a network that has no route to anywhere else. One more,
 // without systemd, is the admin's computer, where `ssh` and `scp` are stand-ins that enter the namespaces. Everybody is root.
 
-import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFile, execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -51,7 +50,9 @@ export class Lan {
   /** `machines`: addresses in 10.0.0.0/24, by name. The mail server is mail.example.com:587. */
   async start(machines: Readonly<Record<string, string>>): Promise<void> {
     const { cert, private: key } = await generate([{ name: "commonName", value: "mail.example.com" }], {
-      keyType: "ec", algorithm: "sha256", extensions: [{ name: "subjectAltName", altNames: [{ type: 2, value: "mail.example.com" }] }],
+      keyType: "ec",
+      algorithm: "sha256",
+      extensions: [{ name: "subjectAltName", altNames: [{ type: 2, value: "mail.example.com" }] }],
     });
     const mailServer = [process.execPath, join(import.meta.dirname, "mailserver.ts"), JSON.stringify({ cert, key })];
     const { pid, output } = await this.spawned(["unshare", "--net", ...mailServer]);
@@ -65,7 +66,9 @@ export class Lan {
       mkdirSync(folder, { recursive: true });
       writeFileSync(join(folder, "ca-certificates.crt"), cert);
     }
-    const pidOf = Object.keys(machines).map((name) => `${name}) pid=${this.pids.get(name)};;`).join(" ");
+    const pidOf = Object.keys(machines)
+      .map((name) => `${name}) pid=${this.pids.get(name)};;`)
+      .join(" ");
     this.addCommand(ADMIN, "ssh", `[ "$1" = -t ] && shift\ncase $1 in ${pidOf} esac\nshift\nexec nsenter -t $pid ${ENTER} sh -c "$*"`);
     this.addCommand(ADMIN, "scp", SCP);
     for (const name of this.pids.keys()) this.addCommand(name, "sudo", 'exec "$@"');
@@ -75,7 +78,10 @@ export class Lan {
   }
 
   get mails(): readonly Mail[] {
-    return this.mailbox().split("\n").slice(1, -1).map((line) => JSON.parse(line) as Mail);
+    return this.mailbox()
+      .split("\n")
+      .slice(1, -1)
+      .map((line) => JSON.parse(line) as Mail);
   }
 
   /** A file of a machine, as this process reaches it. */
@@ -92,7 +98,8 @@ export class Lan {
     const argv = ["-t", String(this.pids.get(machine)), ...ENTER.split(" "), "sh", "-c", `exec 2>&1 </dev/null; ${line}`];
     return new Promise((resolve) => {
       const child = execFile("nsenter", argv, { timeout: underLoad(120_000) }, (_, stdout, stderr) =>
-        resolve({ code: child.exitCode ?? 1, text: `${stdout}${stderr}` }));
+        resolve({ code: child.exitCode ?? 1, text: `${stdout}${stderr}` }),
+      );
     });
   }
 

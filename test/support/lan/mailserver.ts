@@ -5,7 +5,9 @@ import { text } from "node:stream/consumers";
 import { SMTPServer } from "smtp-server";
 
 const server = new SMTPServer({
-  ...(JSON.parse(process.argv[2] ?? "") as { cert: string; key: string }), disableReverseLookup: true, logger: false,
+  ...(JSON.parse(process.argv[2] ?? "") as { cert: string; key: string }),
+  disableReverseLookup: true,
+  logger: false,
   onAuth: ({ username, password }, _, done) => done(null, { user: `${username}:${password}` }),
   onData: (stream, { user, envelope }, done) => {
     void text(stream).then((raw) => {

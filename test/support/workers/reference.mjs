@@ -39,7 +39,7 @@ async function call() {
 }
 
 if (mistake !== "just-dies") process.on("SIGTERM", () => (leaving = true));
-for (let answer; answer?.leave !== true; ) {
+for (let answer; answer?.leave !== true;) {
   answer = await call();
   if (answer === undefined) {
     await sleep(200);

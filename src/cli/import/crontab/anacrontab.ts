@@ -20,7 +20,12 @@ const DAY_MINUTES = 24 * 60;
 /** A fixed day to count periods from, so that a file reads the same whenever it is imported. */
 const FIRST_DAY = "2024-01-01";
 const days: ReadonlyMap<string, string> = new Map([
-  ["1", "* * *"], ["@daily", "* * *"], ["7", "* * MON"], ["@weekly", "* * MON"], ["@monthly", "1 * *"], ["@yearly", "1 1 *"],
+  ["1", "* * *"],
+  ["@daily", "* * *"],
+  ["7", "* * MON"],
+  ["@weekly", "* * MON"],
+  ["@monthly", "1 * *"],
+  ["@yearly", "1 1 *"],
   ["@annually", "1 1 *"],
 ]);
 const NOTES = [

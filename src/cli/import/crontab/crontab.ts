@@ -7,16 +7,13 @@
 import type { NewJob } from "../../../client/index.ts";
 import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
 import { reasonIn, unreadable } from "../cron-fields.ts";
-import { CRON_SETTING, anacronLineOf, cronLineOf, firstWord, isUserName, withInput, withoutOptions } from "./line.ts";
-import type { CronLine } from "./line.ts";
+import { CRON_SETTING, anacronLineOf, cronLineOf, firstWord, isUserName, withInput, withoutOptions, type CronLine } from "./line.ts";
 import { CronSettings, descriptionOf, onceWithoutLimit, unquoted, endsInBackground } from "./variables.ts";
-import { cronScheduleOf, wrapsAround } from "./time-fields.ts";
-import type { SixthField } from "./time-fields.ts";
+import { cronScheduleOf, wrapsAround, type SixthField } from "./time-fields.ts";
 import { hasUserColumn, possibleUser } from "./user-column.ts";
 import { formerIdsIn } from "./legacy-ids.ts";
 import { UniqueNames } from "../derive-ids.ts";
-import { NEEDS_A_PLACE } from "../placement.ts";
-import type { ImportPlace } from "../placement.ts";
+import { NEEDS_A_PLACE, type ImportPlace } from "../placement.ts";
 import { RUN_AS_ADVICE } from "../run-as.ts";
 
 export type CrontabOptions = {
@@ -43,7 +40,10 @@ const WAITS_FOR_DAEMONS = "Pawl runs this in the foreground, and stops it after 
 
 /** Whether the first line that says something is one of a crontab, and some line runs a command. */
 export function isCrontab(text: string): boolean {
-  const lines = text.split("\n").map((line) => line.trim()).filter((line) => line !== "" && !line.startsWith("#"));
+  const lines = text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "" && !line.startsWith("#"));
   const [first = ""] = lines;
   return (cronLineOf(first) !== undefined || CRON_SETTING.test(first)) && lines.some((line) => cronLineOf(line) !== undefined);
 }
@@ -140,9 +140,14 @@ class Reader {
     if (DETACHES.test(command)) note(STOPS_DAEMONS);
     else if ("at_boot" in schedule && endsInBackground(command)) note(WAITS_FOR_DAEMONS);
     const job = {
-      job_id: jobId, job_type: "shell", schedule, payload: this.settings.payloadOf(withInput(command)),
-      overlap: isSingle || "after_end" in schedule ? "skip" : "allow", ...onceWithoutLimit,
-      ...descriptionOf(this.remark.join(" ")), ...(user === "" ? {} : { labels: { user } }),
+      job_id: jobId,
+      job_type: "shell",
+      schedule,
+      payload: this.settings.payloadOf(withInput(command)),
+      overlap: isSingle || "after_end" in schedule ? "skip" : "allow",
+      ...onceWithoutLimit,
+      ...descriptionOf(this.remark.join(" ")),
+      ...(user === "" ? {} : { labels: { user } }),
     } as NewJob;
     const hasDefaultZone = this.ownZone === undefined && "cron" in schedule;
     this.jobs.push({ ...origin, job, hasDefaultZone });

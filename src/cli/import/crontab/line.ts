@@ -51,7 +51,10 @@ export function isUserName(word: string): boolean {
 /** BSD and cronie take options before the command: -n (mail only on failure), -q (no log) and -s (one run at a time). */
 export function withoutOptions(text: string): { readonly command: string; readonly isSingle: boolean } {
   const [options = ""] = /^(?:-\S*(?:\s+|$))*/.exec(text) ?? [];
-  const unknown = options.trim().split(/\s+/).find((option) => option !== "" && !/^-[nqs]+$/.test(option));
+  const unknown = options
+    .trim()
+    .split(/\s+/)
+    .find((option) => option !== "" && !/^-[nqs]+$/.test(option));
   if (unknown !== undefined) throw unreadable(`${unknown} is neither a command nor one of cron's options -n, -q and -s`);
   return { command: text.slice(options.length), isSingle: options.includes("s") };
 }

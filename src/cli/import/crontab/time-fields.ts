@@ -3,8 +3,7 @@
 
 import { formatDuration } from "../../../base/time.ts";
 import { parseFields } from "../../../schedule/expression.ts";
-import { elapses } from "../../../schedule/fields.ts";
-import type { CronFields } from "../../../schedule/fields.ts";
+import { elapses, type CronFields } from "../../../schedule/fields.ts";
 import { parseCron } from "../../../schedule/schedule.ts";
 import { scheduleInWords } from "../../../schedule/words.ts";
 import { cronListOf, meetsClockChange, reasonIn, stepped, unreadable, windowOf, zoneField } from "../cron-fields.ts";
@@ -26,7 +25,10 @@ const HIGHEST = [59, 59, 23, 31, 12, 6];
 const NAMES = "sun mon tue wed thu fri sat jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 const OWN_DST_RULES = "when daylight saving time skips or repeats an hour, lines with a year follow Pawl's rules, not supercronic's";
 /** FreeBSD's. */
-const nicknames: ReadonlyMap<string, string> = new Map([["@every_minute", "* * * * *"], ["@every_second", "* * * * * *"]]);
+const nicknames: ReadonlyMap<string, string> = new Map([
+  ["@every_minute", "* * * * *"],
+  ["@every_second", "* * * * * *"],
+]);
 
 export function cronScheduleOf(time: readonly string[], { timezone, sixth, seed, note }: CronTimeOptions): Fields {
   const [first = ""] = time;
@@ -97,13 +99,15 @@ function yearsOf(field: string): number[] {
 /** "0~59" is a value that cron draws at random, and "0~59/10" a step with a random offset. Here the seed decides, once and for all. */
 function chosen(fields: readonly string[], seed: string): string[] {
   const number = Array.from(seed).reduce((sum, char) => (sum * 31 + char.charCodeAt(0)) % 1_000_003, 7);
-  return fields.map((field, at) => field.replace(/(\d*)~(\d*)(?:\/([1-9]\d*))?/g, (_, from: string, to: string, step?: string) => {
-    const place = at + LOWEST.length - fields.length;
-    const [low, high] = [from === "" ? (LOWEST[place] ?? 0) : Number(from), to === "" ? (HIGHEST[place] ?? 0) : Number(to)];
-    const size = Math.max(0, high - low) + 1;
-    if (step === undefined) return String(low + (number % size));
-    return cronListOf(stepped(low + (number % Math.min(size, Number(step))), Math.max(low, high), Number(step)));
-  }));
+  return fields.map((field, at) =>
+    field.replace(/(\d*)~(\d*)(?:\/([1-9]\d*))?/g, (_, from: string, to: string, step?: string) => {
+      const place = at + LOWEST.length - fields.length;
+      const [low, high] = [from === "" ? (LOWEST[place] ?? 0) : Number(from), to === "" ? (HIGHEST[place] ?? 0) : Number(to)];
+      const size = Math.max(0, high - low) + 1;
+      if (step === undefined) return String(low + (number % size));
+      return cronListOf(stepped(low + (number % Math.min(size, Number(step))), Math.max(low, high), Number(step)));
+    }),
+  );
 }
 
 /**

@@ -5,6 +5,7 @@ import { realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cronLineOf, firstWord, isUserName } from "./line.ts";
 
+// oxfmt-ignore
 /** Accounts that packages and cloud images create, and whose names are not those of common programs. */
 const accounts: ReadonlySet<string> = new Set([
   "root", "nobody", "daemon", "www-data", "apache", "postgres", "munin", "ubuntu", "centos", "ec2-user", "news", "list", "www", "wwwrun",
@@ -12,10 +13,12 @@ const accounts: ReadonlySet<string> = new Set([
 ]);
 const NAMES_THE_COLUMN = /^#.*(?:\b(?:dow|wday)\s+(?:user|who)\b|\buser-?name\s+command\b)|^#\s*\/etc\/(?:crontab|cron\.d\/)/m;
 /** Programs whose first argument is often a path. */
-const TAKES_A_PATH = new RegExp(`^(?:${[
-  "(?:ba|z|da|k)?sh|(?:php|python|perl|ruby|node)[\\d.]*|java|Rscript|source|exec|env|sudo|nice|ionice|nohup|flock|chronic|cronic|time",
-  "run-parts|run-one|cd|find|rm|cp|mv|cat|touch|ls|du|df|mkdir|rsync|logrotate|gzip|echo|test|mount|umount|fstrim|setsid",
-].join("|")})$`);
+const TAKES_A_PATH = new RegExp(
+  `^(?:${[
+    "(?:ba|z|da|k)?sh|(?:php|python|perl|ruby|node)[\\d.]*|java|Rscript|source|exec|env|sudo|nice|ionice|nohup|flock|chronic|cronic|time",
+    "run-parts|run-one|cd|find|rm|cp|mv|cat|touch|ls|du|df|mkdir|rsync|logrotate|gzip|echo|test|mount|umount|fstrim|setsid",
+  ].join("|")})$`,
+);
 
 /** Undefined if the path doesn't tell. */
 export function userColumnAt(file: string): boolean | undefined {

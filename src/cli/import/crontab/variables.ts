@@ -9,9 +9,7 @@ import type { Fields } from "../unknown-values.ts";
 export const onceWithoutLimit = { retry: { max_attempts: 1 }, timeout: `P${limits.timeoutMaxMs / 86_400_000}D` } as const;
 
 /** Lines that say something of cron itself; the commands do not get them. */
-const ofCron: ReadonlySet<string> = new Set([
-  "MAILFROM", "CONTENT_TYPE", "CONTENT_TRANSFER_ENCODING", "LOGNAME", "USER", "NO_MAIL_OUTPUT",
-]);
+const ofCron: ReadonlySet<string> = new Set(["MAILFROM", "CONTENT_TYPE", "CONTENT_TRANSFER_ENCODING", "LOGNAME", "USER", "NO_MAIL_OUTPUT"]);
 
 export class CronSettings {
   private readonly variables = new Map<string, string>();
@@ -58,5 +56,11 @@ export function unquoted(value: string): string {
 }
 
 export function descriptionOf(text: string): Fields {
-  return text === "" ? {} : { description: Array.from(text).slice(0, limits.descriptionMaxChars / 2).join("") };
+  return text === ""
+    ? {}
+    : {
+        description: Array.from(text)
+          .slice(0, limits.descriptionMaxChars / 2)
+          .join(""),
+      };
 }

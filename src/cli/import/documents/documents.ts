@@ -1,14 +1,12 @@
 // Owns: jobs in a whole document, YAML or JSON: those of Pawl as they are, those of other schedulers by way of
 // import/schedulers/readers.ts. Long lists do not come by here: import/source.ts passes them on as they are read.
 
-import { LineCounter, isMap, isScalar, isSeq, parseAllDocuments } from "yaml";
-import type { Document, Node } from "yaml";
+import { LineCounter, isMap, isScalar, isSeq, parseAllDocuments, type Document, type Node } from "yaml";
 import { messageOf } from "../../../base/errors.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { upstreamsFirst } from "../../../client/dependency-order.ts";
 import { limits } from "../../../limits.ts";
-import { RefusedFile } from "../imported-jobs.ts";
-import type { Brought, BroughtJob, RefusedEntry } from "../imported-jobs.ts";
+import { RefusedFile, type Brought, type BroughtJob, type RefusedEntry } from "../imported-jobs.ts";
 import { isRecord, listIn, recordIn, textIn } from "../unknown-values.ts";
 import { OtherFormats } from "../schedulers/readers.ts";
 import type { TranslationOptions } from "../schedulers/translation.ts";
@@ -59,17 +57,21 @@ function valuesIn(text: string, name: string): Values {
   const options = { lineCounter: counter, intAsBigInt: true, merge: true, uniqueKeys: false, prettyErrors: false };
   const documents = [...parseAllDocuments(separated, { ...options, logLevel: "error" })];
   const check = new YamlCheck(separated, counter);
-  const values = documents.filter((document) => check.check(document)).flatMap((document) => itemsOf(document).flatMap((node) => {
-    const { line } = counter.linePos(node.range?.[0] ?? 0);
-    try {
-      return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
-    } catch (error) {
-      // The parser only notices a wrong merge, or too many aliases, here. The check has named an alias without an anchor.
-      const why = /alias count/.test(messageOf(error)) ? TOO_MANY_ALIASES : messageOf(error);
-      if (check.problems.size === 0 || !why.startsWith("Unresolved alias")) check.refuse(node.range?.[0] ?? 0, why);
-      return [];
-    }
-  }));
+  const values = documents
+    .filter((document) => check.check(document))
+    .flatMap((document) =>
+      itemsOf(document).flatMap((node) => {
+        const { line } = counter.linePos(node.range?.[0] ?? 0);
+        try {
+          return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
+        } catch (error) {
+          // The parser only notices a wrong merge, or too many aliases, here. The check has named an alias without an anchor.
+          const why = /alias count/.test(messageOf(error)) ? TOO_MANY_ALIASES : messageOf(error);
+          if (check.problems.size === 0 || !why.startsWith("Unresolved alias")) check.refuse(node.range?.[0] ?? 0, why);
+          return [];
+        }
+      }),
+    );
   const problems = [...check.problems].sort(([a], [b]) => a - b).map(([, problem]) => `${name}: ${problem}`);
   return { values, notes: firstOf(check.notes), problems };
 }

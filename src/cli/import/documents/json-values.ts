@@ -17,7 +17,8 @@ const CLOSE_OBJECT = 0x7d;
 
 /** 1 for a byte that is only copied where it stands within an object. */
 const meansNothing = Uint8Array.from({ length: 256 }, (_, byte) =>
-  byte > SPACE && ![QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT].includes(byte) ? 1 : 0);
+  byte > SPACE && ![QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT].includes(byte) ? 1 : 0,
+);
 
 /** What the next byte belongs to. A bare value is a word, a number or a text where an object should stand. */
 type Place = "between" | "object" | "bare" | "text of an object" | "text that is bare";
@@ -79,10 +80,14 @@ export class JsonValues {
   /** What is kept of a byte, or 0. A value ends where the place is "between" again. */
   private take(byte: number): number {
     switch (this.place) {
-      case "between": return this.begin(byte);
-      case "object": return this.inObject(byte);
-      case "bare": return this.inBare(byte);
-      default: return this.inText(byte);
+      case "between":
+        return this.begin(byte);
+      case "object":
+        return this.inObject(byte);
+      case "bare":
+        return this.inBare(byte);
+      default:
+        return this.inText(byte);
     }
   }
 
@@ -131,8 +136,10 @@ export function isOnePerLine(start: string): boolean {
   if (!first.startsWith("{") || !first.endsWith("}")) return false;
   const brackets = first.replace(/"(?:[^"\\]|\\.)*"?/g, "").replace(/[^{}[\]]/g, "");
   let depth = 0;
-  return Array.from(brackets).every((bracket, at) => {
-    depth += bracket === "{" || bracket === "[" ? 1 : -1;
-    return depth > 0 || at === brackets.length - 1;
-  }) && depth === 0;
+  return (
+    Array.from(brackets).every((bracket, at) => {
+      depth += bracket === "{" || bracket === "[" ? 1 : -1;
+      return depth > 0 || at === brackets.length - 1;
+    }) && depth === 0
+  );
 }

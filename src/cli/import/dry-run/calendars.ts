@@ -3,10 +3,8 @@
 import { PawlError } from "../../../base/errors.ts";
 import { hashText } from "../../../base/checksum.ts";
 import type { Client, RefusedLine } from "../../../client/index.ts";
-import { namedCalendarDays } from "../../../schedule/holidays.ts";
-import type { CalendarDays } from "../../../schedule/holidays.ts";
-import { scheduleOfJob } from "../../../schedule/schedule.ts";
-import type { ScheduleSpec } from "../../../schedule/schedule.ts";
+import { namedCalendarDays, type CalendarDays } from "../../../schedule/holidays.ts";
+import { scheduleOfJob, type ScheduleSpec } from "../../../schedule/schedule.ts";
 import { wholeJob } from "../compare.ts";
 import { specOf } from "./next-runs.ts";
 
@@ -57,6 +55,6 @@ export class CalendarsThere {
 
   withDays(spec: ScheduleSpec): ScheduleSpec {
     const use = spec.kind === "any" ? spec.calendar : undefined;
-    return use === undefined ? spec : { ...spec, calendar: { ...use, days: this.days.get(use.name) } } as ScheduleSpec;
+    return use === undefined ? spec : ({ ...spec, calendar: { ...use, days: this.days.get(use.name) } } as ScheduleSpec);
   }
 }

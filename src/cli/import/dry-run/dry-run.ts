@@ -16,8 +16,7 @@ import { whereOf } from "../placement.ts";
 import { runAsText } from "../run-as.ts";
 import type { Source } from "../source.ts";
 import type { ImportTally } from "../report.ts";
-import { specOf, timesOf } from "./next-runs.ts";
-import type { Times } from "./next-runs.ts";
+import { specOf, timesOf, type Times } from "./next-runs.ts";
 import { KnownUpstreams, triggerOf } from "./untimed.ts";
 
 type Line = { readonly line: number; readonly text: string };
@@ -36,7 +35,11 @@ const RUNS_CHARS = 100;
 
 /** Prints each job, or with --json returns them. Without a client the jobs are only read here. */
 export async function rehearse(
-  source: Source, tally: ImportTally, client: Client | undefined, flags: GlobalOptions, context: Context,
+  source: Source,
+  tally: ImportTally,
+  client: Client | undefined,
+  flags: GlobalOptions,
+  context: Context,
 ): Promise<{ readonly sum: string; readonly jobs: readonly object[] }> {
   const upstreams = new KnownUpstreams(client);
   const nowMs = context.io.system.wallMs();
@@ -67,7 +70,10 @@ export async function rehearse(
 /** Only finds what is wrong with single jobs. Without an answer from the cluster, they are checked here. */
 export async function checkEach(source: Source, tally: ImportTally, client: Client | undefined, nowMs: number): Promise<void> {
   // An import waits long for a cluster that is down; a read doesn't.
-  let asked = await client?.calendars.list().then(() => client, () => undefined);
+  let asked = await client?.calendars.list().then(
+    () => client,
+    () => undefined,
+  );
   for await (const lines of partsOf(source)) {
     const there = await refusedThere(lines, asked, tally).catch((error: unknown) => {
       if (!(error instanceof PawlError)) throw error;
@@ -111,7 +117,11 @@ async function* partsOf(source: Source): AsyncGenerator<readonly Line[], void, u
 }
 
 async function refusedOf(
-  lines: readonly Line[], client: Client | undefined, calendars: CalendarsThere | undefined, nowMs: number, tally: ImportTally,
+  lines: readonly Line[],
+  client: Client | undefined,
+  calendars: CalendarsThere | undefined,
+  nowMs: number,
+  tally: ImportTally,
 ): Promise<RefusedLine[]> {
   const refused = (await refusedThere(lines, client, tally)) ?? refusedHere(lines, nowMs);
   return [...refused, ...((await calendars?.refused(without(lines, refused))) ?? [])];

@@ -2,8 +2,7 @@
 
 import type { Client, RefusedLine } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
-import { isRecord, listIn, recordIn, textIn } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
+import { isRecord, listIn, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { jobInLine, runsOnEveryNode } from "../placement.ts";
 
 type Line = { readonly line: number; readonly text: string };
@@ -40,7 +39,10 @@ export class KnownUpstreams {
     const { client, ids } = this;
     if (client === undefined || ids.size >= limits.importIdsKeptMax) return [];
     const jobs = lines.map((line) => ({ line, job: jobInLine(line.text) ?? {} }));
-    const idsBefore = (job: Fields): string[] => upstreamsOf(job).map((each) => textIn(each, "job_id") ?? "").filter((id) => !ids.has(id));
+    const idsBefore = (job: Fields): string[] =>
+      upstreamsOf(job)
+        .map((each) => textIn(each, "job_id") ?? "")
+        .filter((id) => !ids.has(id));
     const existing = await client.jobs.find(jobs.flatMap(({ job }) => idsBefore(job)));
     const whyNotAfter = (id: string): string[] => {
       const there = existing.get(id);

@@ -9,8 +9,7 @@ import type { Holiday } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import { localOf } from "../../../schedule/zone.ts";
 import type { SourceLine } from "../imported-jobs.ts";
-import { contentOf, refusedAt } from "./lines.ts";
-import type { CalendarEvent, CalendarProperty } from "./lines.ts";
+import { contentOf, refusedAt, type CalendarEvent, type CalendarProperty } from "./lines.ts";
 import { recurringDays } from "./recurrence.ts";
 
 export type FoundDays = {
@@ -39,7 +38,10 @@ export function daysOffIn(text: string, nowMs: number, timezone?: string): Found
   const horizon = { from: Date.UTC(thisYear - 1, 0, 1) / DAY_MS, to: Date.UTC(thisYear + YEARS_AHEAD, 11, 31) / DAY_MS };
   const { events, zones } = contentOf(text);
   const zone = timezone ?? zones.find((name) => IANAZone.isValidZone(name));
-  const exceptions = Map.groupBy(events.filter((event) => event.properties.has("RECURRENCE-ID")), (event) => valueIn(event, "UID"));
+  const exceptions = Map.groupBy(
+    events.filter((event) => event.properties.has("RECURRENCE-ID")),
+    (event) => valueIn(event, "UID"),
+  );
   const names = new Map<number, Set<string>>();
   const timed: SourceLine[] = [];
   let untilYear: number | undefined;
@@ -117,7 +119,11 @@ function endOf(event: CalendarEvent, start: Moment): Moment {
 
 /** The first day of each occurrence. `replaced` has the events that take the place of single occurrences. */
 function firstDaysOf(
-  event: CalendarEvent, replaced: readonly CalendarEvent[], whole: WholeDays, { from, to }: Horizon, fileZone: string | undefined,
+  event: CalendarEvent,
+  replaced: readonly CalendarEvent[],
+  whole: WholeDays,
+  { from, to }: Horizon,
+  fileZone: string | undefined,
 ): { readonly firsts: readonly number[]; readonly isCut: boolean } {
   const moved = replaced.flatMap((each) => all(each, "RECURRENCE-ID"));
   const unread = all(event, "EXRULE")[0] ?? moved.find(({ parameters }) => /THISANDFUTURE/i.test(parameters));

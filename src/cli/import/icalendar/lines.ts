@@ -47,7 +47,10 @@ export function contentOf(text: string): CalendarContent {
 
 function propertiesOf(text: string): CalendarProperty[] {
   const unfolded: { at: number; whole: string }[] = [];
-  for (const [at, line] of text.replace(/^\uFEFF/, "").split(/\r\n|\n|\r/).entries()) {
+  for (const [at, line] of text
+    .replace(/^\uFEFF/, "")
+    .split(/\r\n|\n|\r/)
+    .entries()) {
     const last = unfolded.at(-1);
     if (/^[ \t]/.test(line) && last !== undefined) last.whole += line.slice(1);
     else if (line.trim() !== "") unfolded.push({ at: at + 1, whole: line });

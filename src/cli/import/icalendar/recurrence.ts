@@ -34,10 +34,17 @@ const FREQUENCIES = ["DAILY", "WEEKLY", "MONTHLY", "YEARLY"];
 const KNOWN = ["FREQ", "INTERVAL", "COUNT", "UNTIL", "BYMONTH", "BYMONTHDAY", "BYYEARDAY", "BYDAY", "BYSETPOS", "WKST"];
 
 export function recurringDays(text: string, { first, from, to, untilOf }: RecurrenceBounds, refused: Refused): RecurringDays {
-  const parts = new Map(text.trim().toUpperCase().split(";").filter(Boolean).map((part) => {
-    const [name = "", value = ""] = part.split("=");
-    return [name, value];
-  }));
+  const parts = new Map(
+    text
+      .trim()
+      .toUpperCase()
+      .split(";")
+      .filter(Boolean)
+      .map((part) => {
+        const [name = "", value = ""] = part.split("=");
+        return [name, value];
+      }),
+  );
   const rule = ruleOf(parts, first, refused);
   const [interval = 1] = numbersOf(parts, "INTERVAL", [1, 999_999], refused) ?? [];
   const [count] = numbersOf(parts, "COUNT", [1, 999_999], refused) ?? [];
@@ -51,7 +58,9 @@ export function recurringDays(text: string, { first, from, to, untilOf }: Recurr
     const period = periodOf(rule, first, index);
     if (!(period[0] <= last)) break;
     if (count === undefined && period[1] <= from) continue;
-    const found = daysIn(period, rule).filter((day) => day >= first && day <= last).slice(0, left);
+    const found = daysIn(period, rule)
+      .filter((day) => day >= first && day <= last)
+      .slice(0, left);
     left -= found.length;
     days.push(...found.filter((day) => day >= from));
   }
@@ -66,7 +75,10 @@ function ruleOf(parts: ReadonlyMap<string, string>, first: number, refused: Refu
   const months = numbersOf(parts, "BYMONTH", [1, 12], refused);
   const dates = numbersOf(parts, "BYMONTHDAY", [-31, 31], refused);
   const yearDays = numbersOf(parts, "BYYEARDAY", [-366, 366], refused);
-  const weekdays = parts.get("BYDAY")?.split(",").map((text) => weekdayOf(text, "BYDAY", refused));
+  const weekdays = parts
+    .get("BYDAY")
+    ?.split(",")
+    .map((text) => weekdayOf(text, "BYDAY", refused));
   if (["DAILY", "WEEKLY"].includes(frequency) && weekdays?.some(({ nth }) => nth !== 0)) {
     throw refused("BYDAY has a number, which only a monthly or yearly rule can have");
   }
@@ -108,11 +120,13 @@ function matches(day: number, { frequency, months, dates, yearDays, weekdays }: 
   const around = (unit: string): Span => periodOf({ frequency: unit, weekStart: 0 }, day, 0);
   if (dates !== undefined && !isAmong(day, around("MONTHLY"), dates)) return false;
   if (yearDays !== undefined && !isAmong(day, around("YEARLY"), yearDays)) return false;
-  return weekdays?.some(({ weekday, nth }) => {
-    if (weekday !== date.getUTCDay()) return false;
-    const [begin, end] = around(months === undefined ? frequency : "MONTHLY");
-    return nth === 0 || nth === Math.ceil((day - begin + 1) / 7) || -nth === Math.ceil((end - day) / 7);
-  }) ?? true;
+  return (
+    weekdays?.some(({ weekday, nth }) => {
+      if (weekday !== date.getUTCDay()) return false;
+      const [begin, end] = around(months === undefined ? frequency : "MONTHLY");
+      return nth === 0 || nth === Math.ceil((day - begin + 1) / 7) || -nth === Math.ceil((end - day) / 7);
+    }) ?? true
+  );
 }
 
 /** Position 1 is the first of the span, and -1 the last. */
@@ -128,9 +142,13 @@ function weekdayOf(text: string, part: string, refused: Refused): Weekday {
 }
 
 function numbersOf(parts: ReadonlyMap<string, string>, name: string, [min, max]: Span, refused: Refused): number[] | undefined {
-  return parts.get(name)?.split(",").map((text) => {
-    const number = /^[+-]?\d+$/.test(text) ? Number(text) : 0;
-    if (number === 0 || number < min || number > max) throw refused(`${name} has ${text}; expected a number from ${min} to ${max}, not 0`);
-    return number;
-  });
+  return parts
+    .get(name)
+    ?.split(",")
+    .map((text) => {
+      const number = /^[+-]?\d+$/.test(text) ? Number(text) : 0;
+      if (number === 0 || number < min || number > max)
+        throw refused(`${name} has ${text}; expected a number from ${min} to ${max}, not 0`);
+      return number;
+    });
 }

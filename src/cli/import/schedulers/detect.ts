@@ -1,8 +1,7 @@
 // Recognizes other schedulers' files by features that no Pawl job has, and names the formats that aren't read, with what to do instead.
 
 import { PawlError } from "../../../base/errors.ts";
-import { isRecord, textIn } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
+import { isRecord, textIn, type Fields } from "../unknown-values.ts";
 
 const LIKE = '{"job_id": "report", "job_type": "http", "schedule": {"cron": "0 9 * * 1-5"}, "payload": {"url": "https://..."}}';
 const INSTEAD = `write one JSON job per line, like ${LIKE}`;

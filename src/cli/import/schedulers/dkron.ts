@@ -3,16 +3,15 @@
 import { isUtf8 } from "node:buffer";
 import { parseText } from "../../../api/json.ts";
 import { formatDuration, parseInstant } from "../../../base/time.ts";
-import { present, recordIn, textIn } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
-import { goDurationMs, goSchedule, inGoZone } from "./go-cron.ts";
-import type { GoDialect } from "./go-cron.ts";
+import { present, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { goDurationMs, goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { RUN_AS_ADVICE, jobAsUser } from "../run-as.ts";
 import { placeAdvice } from "../placement.ts";
 import { NO_TIMEOUT, isSet, labelsOf, noteOthers, pairsOf, refuseEntry, safeName, tagOf, unlessEmpty } from "./translation.ts";
 import type { AddNote, TranslationOptions } from "./translation.ts";
 
 const DKRON: GoDialect = { tool: "Dkron", hasSeconds: true, library: 3 };
+// oxfmt-ignore
 const READ = [
   "name", "displayname", "schedule", "timezone", "owner", "owner_email", "disabled", "tags", "metadata", "retries", "parent_job",
   "processors", "concurrency", "executor", "executor_config", "ephemeral", "starts_at", "expires_at",
@@ -23,6 +22,7 @@ const BOUNDS = ["starts_at", "expires_at", "ephemeral"];
 /** Every job needs a time. Unlike a paused schedule, this one can't be started by resuming the job. */
 const NEVER = "9999-01-01T00:00:00Z";
 const HTTP_TIMEOUT_SECONDS = 30;
+// oxfmt-ignore
 /** For each field of a schedule, the lowest number that ~ can stand for, and how many there are. */
 const HASH_RANGES = [[0, 60], [0, 60], [0, 24], [1, 28], [1, 12], [0, 7]] as const;
 
@@ -107,10 +107,12 @@ function withHash(time: string, name: string): string {
   const sum = Array.from(name).reduce((total, char) => total + (char.codePointAt(0) ?? 0), 0);
   const words = time.split(/\s+/);
   const skipped = /^(?:CRON_)?TZ=/.test(time) ? 1 : 0;
-  return words.map((word, at) => {
-    const [lowest, count] = HASH_RANGES[at - skipped] ?? [0, 1];
-    return word.replaceAll("~", String(lowest + (sum % count)));
-  }).join(" ");
+  return words
+    .map((word, at) => {
+      const [lowest, count] = HASH_RANGES[at - skipped] ?? [0, 1];
+      return word.replaceAll("~", String(lowest + (sum % count)));
+    })
+    .join(" ");
 }
 
 /** A job runs on every node that has all its tags. A count, as in "web:1", limits that, and the lowest count wins. */
@@ -181,7 +183,10 @@ function requestOf(config: Fields, note: AddNote): Fields {
   const given = config["headers"];
   const headers = typeof given === "string" ? parseText(given || "[]", "executor_config.headers") : (given ?? []);
   if (!Array.isArray(headers)) refuseEntry('headers: expected a list like ["Accept: text/html"]');
-  const codes = (textIn(config, "expectCode") ?? "").split(",").filter((code) => code.trim() !== "").map(Number);
+  const codes = (textIn(config, "expectCode") ?? "")
+    .split(",")
+    .filter((code) => code.trim() !== "")
+    .map(Number);
   if (codes.some(Number.isNaN)) refuseEntry("expectCode: expected status codes like 200,206");
   note("Dkron follows redirects, and Pawl doesn't");
   if (codes.length === 0) note("without expectCode, an error status counts as success, as in Dkron; status_codes changes that");

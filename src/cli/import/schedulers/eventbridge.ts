@@ -3,10 +3,8 @@
 
 import { formatInstant } from "../../../base/time.ts";
 import { cronFieldsIn, onceIn, rateIn, respelled } from "../../../schedule/quartz.ts";
-import { cronFlags, refuseWithAdvice } from "./add-advice.ts";
-import type { AddFlags } from "./add-advice.ts";
-import { recordIn, textIn } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
+import { cronFlags, refuseWithAdvice, type AddFlags } from "./add-advice.ts";
+import { recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { refuseEntry } from "./translation.ts";
 
 export function refuseEventBridge(value: Fields): never {

@@ -3,8 +3,7 @@
 
 import { formatDuration } from "../../../base/time.ts";
 import type { Schedule } from "../../../client/index.ts";
-import { refuseEntry } from "./translation.ts";
-import type { AddNote } from "./translation.ts";
+import { refuseEntry, type AddNote } from "./translation.ts";
 
 export type GoDialect = {
   readonly tool: string;
@@ -18,7 +17,12 @@ export type GoDialect = {
 type Range = readonly [lowest: number, highest: number, names?: string];
 
 const RANGES: readonly Range[] = [
-  [0, 59], [0, 59], [0, 23], [1, 31], [1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"], [0, 6, "sun mon tue wed thu fri sat"],
+  [0, 59],
+  [0, 59],
+  [0, 23],
+  [1, 31],
+  [1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"],
+  [0, 6, "sun mon tue wed thu fri sat"],
 ];
 const [DATE, WEEKDAY] = [3, 5];
 const UNIT_MS: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
@@ -62,7 +66,12 @@ function expressionOf(written: readonly string[], { tool, five, hasSeconds, libr
   }
   const isMinutesFirst = written.length === 5 && five === "minutes first";
   const six = isMinutesFirst ? ["0", ...written] : [...written, "*"].slice(0, 6);
-  const items = six.map((field) => field.replaceAll("?", "*").split(",").filter((item) => item !== ""));
+  const items = six.map((field) =>
+    field
+      .replaceAll("?", "*")
+      .split(",")
+      .filter((item) => item !== ""),
+  );
   const isStar = (item: string): boolean => (library === 1 ? item.startsWith("*") : /^\*(?:\/1)?$/.test(item));
   const mustBothMatch = [DATE, WEEKDAY].some((at) => items[at]?.some(isStar));
   const fields = items.map((own, at) => {
@@ -72,7 +81,10 @@ function expressionOf(written: readonly string[], { tool, five, hasSeconds, libr
     if (mustBothMatch) return [...own.filter(isStar), ...own.filter((item) => !isStar(item)).map((item) => withStep(item, range))];
     return own.map((item) => withStep(item.replace(/^\*/, `${range[0]}-${range[1]}`), range));
   });
-  return fields.slice(isMinutesFirst ? 1 : 0).map((own) => own.join(",")).join(" ");
+  return fields
+    .slice(isMinutesFirst ? 1 : 0)
+    .map((own) => own.join(","))
+    .join(" ");
 }
 
 /** The library accepts a step that is larger than its range, and its open-ended weekdays stop at Saturday. */

@@ -1,23 +1,24 @@
 // Translates the pod of a Kubernetes CronJob into a container job's payload, resources and placement.
 
 import { limits } from "../../../limits.ts";
-import { isRecord, listIn, present, recordIn, textIn } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
-import { isSet, noteOthers, refuseEntry, tagOf, unlessEmpty } from "./translation.ts";
-import type { AddNote } from "./translation.ts";
+import { isRecord, listIn, present, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { isSet, noteOthers, refuseEntry, tagOf, unlessEmpty, type AddNote } from "./translation.ts";
 
 type SecretReference = { readonly $secret: string };
 type Variables = ReadonlyMap<string, string | SecretReference>;
 
+// oxfmt-ignore
 /** Includes what Kubernetes adds to every pod by default. */
 const POD_FIELDS = [
   "containers", "volumes", "nodeSelector", "nodeName", "imagePullSecrets", "restartPolicy",
   "dnsPolicy", "schedulerName", "terminationGracePeriodSeconds",
 ];
+// oxfmt-ignore
 const CONTAINER_FIELDS = [
   "name", "image", "command", "args", "workingDir", "env", "resources", "volumeMounts", "imagePullPolicy",
   "terminationMessagePath", "terminationMessagePolicy",
 ];
+// oxfmt-ignore
 const SUFFIXES: Readonly<Record<string, number>> = {
   "": 1, m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40,
 };
@@ -63,7 +64,10 @@ function noteIgnored(pod: Fields, note: AddNote): void {
   const grace = textIn(pod, "terminationGracePeriodSeconds") ?? "30";
   const own = `a stopped run is killed after ${limits.killGraceMs / 1000} seconds`;
   if (grace !== "30") note(`not imported: terminationGracePeriodSeconds: ${grace}; ${own}`);
-  for (const [name, usual] of [["dnsPolicy", "ClusterFirst"], ["schedulerName", "default-scheduler"]] as const) {
+  for (const [name, usual] of [
+    ["dnsPolicy", "ClusterFirst"],
+    ["schedulerName", "default-scheduler"],
+  ] as const) {
     const value = textIn(pod, name) ?? usual;
     if (value !== usual) note(`not imported: ${name}: ${value}`);
   }

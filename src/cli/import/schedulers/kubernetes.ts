@@ -1,24 +1,37 @@
 // Translates a Kubernetes CronJob into a container job: its schedule and policies here, what it runs and where in kubernetes-pod.ts.
 
 import { limits } from "../../../limits.ts";
-import { present, recordIn, textIn } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
-import { goSchedule, inGoZone } from "./go-cron.ts";
-import type { GoDialect } from "./go-cron.ts";
+import { present, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { isYamlTrue, podOf } from "./kubernetes-pod.ts";
-import { NO_TIMEOUT, labelsOf, noteOthers, refuseEntry } from "./translation.ts";
-import type { AddNote, TranslationOptions } from "./translation.ts";
+import { NO_TIMEOUT, labelsOf, noteOthers, refuseEntry, type AddNote, type TranslationOptions } from "./translation.ts";
 
 const KUBERNETES: GoDialect = { tool: "Kubernetes", five: "minutes first", hasSeconds: false, library: 3 };
-const overlaps: ReadonlyMap<string, string> = new Map([["Allow", "allow"], ["Forbid", "skip"], ["Replace", "cancel_running"]]);
+const overlaps: ReadonlyMap<string, string> = new Map([
+  ["Allow", "allow"],
+  ["Forbid", "skip"],
+  ["Replace", "cancel_running"],
+]);
 const BACKOFF_LIMIT_DEFAULT = 6;
 /** The last two only say how long Kubernetes keeps finished pods. */
 const CRON_JOB_FIELDS = [
-  "schedule", "timeZone", "concurrencyPolicy", "startingDeadlineSeconds", "suspend", "jobTemplate",
-  "successfulJobsHistoryLimit", "failedJobsHistoryLimit",
+  "schedule",
+  "timeZone",
+  "concurrencyPolicy",
+  "startingDeadlineSeconds",
+  "suspend",
+  "jobTemplate",
+  "successfulJobsHistoryLimit",
+  "failedJobsHistoryLimit",
 ];
 const JOB_FIELDS = [
-  "template", "backoffLimit", "activeDeadlineSeconds", "completions", "parallelism", "suspend", "ttlSecondsAfterFinished",
+  "template",
+  "backoffLimit",
+  "activeDeadlineSeconds",
+  "completions",
+  "parallelism",
+  "suspend",
+  "ttlSecondsAfterFinished",
 ];
 
 export function isCronJob(value: Fields): boolean {
@@ -58,6 +71,8 @@ function requireOnePod(job: Fields): void {
   const [completions, parallelism] = [textIn(job, "completions"), textIn(job, "parallelism")];
   if (parallelism === "0" || isYamlTrue(job["suspend"])) refuseEntry("its jobs start no pods (parallelism: 0, or suspend in jobTemplate)");
   if ((completions ?? parallelism ?? "1") === "1") return;
-  const named = Object.entries(present({ completions, parallelism })).map(([name, count]) => `${name}: ${String(count)}`).join(", ");
+  const named = Object.entries(present({ completions, parallelism }))
+    .map(([name, count]) => `${name}: ${String(count)}`)
+    .join(", ");
   refuseEntry(`each run has ${completions ?? parallelism} pods (${named}), but a run in Pawl is one container; add a job for each pod`);
 }

@@ -1,11 +1,8 @@
 // Finds ofelia's jobs in the labels of a Docker Compose file, and what the file shows of ofelia's version and time zone.
 
-import { isRecord, recordIn, textIn } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
-import { noteReporting, ofeliaJobOf } from "./ofelia.ts";
-import type { OfeliaSettings, OfeliaSetup } from "./ofelia.ts";
-import { refuseEntry } from "./translation.ts";
-import type { AddNote, TranslationOptions, Translations } from "./translation.ts";
+import { isRecord, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { noteReporting, ofeliaJobOf, type OfeliaSettings, type OfeliaSetup } from "./ofelia.ts";
+import { refuseEntry, type AddNote, type TranslationOptions, type Translations } from "./translation.ts";
 
 /** `folder` is the name of the file's folder, which Compose takes as the project's name. */
 export type ComposeFile = { readonly value: Fields; readonly text: string; readonly folder: string | undefined };
@@ -102,7 +99,12 @@ function containerOf({ name, fields }: Service, { value, folder }: ComposeFile, 
   const own = textIn(fields, "container_name");
   if (own !== undefined) return literal(own);
   const named = textIn(value, "name");
-  const project = named ?? folder?.toLowerCase().replace(/[^a-z0-9_-]/g, "").replace(/^[_-]+/, "");
+  const project =
+    named ??
+    folder
+      ?.toLowerCase()
+      .replace(/[^a-z0-9_-]/g, "")
+      .replace(/^[_-]+/, "");
   if (!project) refuseEntry(`the container's name depends on the Compose project name; ${RESOLVED}`);
   const container = `${literal(project)}-${name}-1`;
   if (named === undefined) note(`the container is assumed to be ${container}, based on the file's folder; if it isn't, ${RESOLVED}`);

@@ -1,8 +1,7 @@
 // Reads ofelia's INI file, which has the syntax of git's config: ; and # start a comment, and double quotes aren't part of a value.
 
 import { noteReporting, ofeliaJobOf } from "./ofelia.ts";
-import { refuseEntry } from "./translation.ts";
-import type { TranslationOptions, Translations } from "./translation.ts";
+import { refuseEntry, type TranslationOptions, type Translations } from "./translation.ts";
 
 type Section = {
   readonly line: number;
@@ -68,6 +67,10 @@ function addSetting({ settings, errors, notes }: Section, text: string, line: nu
   settings.set(name, [...(settings.get(name) ?? []), value]);
   if (name !== "command") return;
   if (comment !== undefined) notes.push(`as in ofelia, the command ends at the ${comment[0]}, which starts a comment`);
-  const hasInnerQuotes = raw.replace(/\\./g, "").trim().replace(/^"([^"]*)"$/, "$1").includes('"');
+  const hasInnerQuotes = raw
+    .replace(/\\./g, "")
+    .trim()
+    .replace(/^"([^"]*)"$/, "$1")
+    .includes('"');
   if (hasInnerQuotes) notes.push("as in ofelia, double quotes in an INI file don't group a command's words; single quotes do");
 }

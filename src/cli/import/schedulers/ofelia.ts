@@ -3,13 +3,10 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Schedule } from "../../../client/index.ts";
-import { present } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
-import { goSchedule, inGoZone } from "./go-cron.ts";
-import type { GoDialect } from "./go-cron.ts";
+import { present, type Fields } from "../unknown-values.ts";
+import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { placeAdvice } from "../placement.ts";
-import { NO_TIMEOUT, pairsOf, refuseEntry, safeName, unlessEmpty } from "./translation.ts";
-import type { AddNote } from "./translation.ts";
+import { NO_TIMEOUT, pairsOf, refuseEntry, safeName, unlessEmpty, type AddNote } from "./translation.ts";
 
 /** By lowercase name. A setting can be given several times. */
 export type OfeliaSettings = ReadonlyMap<string, readonly string[]>;
@@ -36,7 +33,10 @@ export function ofeliaJobOf({ kind, name, settings }: OfeliaJob, setup: OfeliaSe
   const schedule = inGoZone(scheduleOf(last(settings, "schedule") ?? "", setup), setup.timezone, "ofelia", note);
   const work = kind === "job-local" ? localOf(settings) : kind === "job-exec" ? execOf(settings) : runOf(settings, note);
   if (work["job_type"] === "shell") note(placeAdvice.ofelia);
-  noteReporting([...settings.keys()].filter((key) => REPORTING.test(key)), note);
+  noteReporting(
+    [...settings.keys()].filter((key) => REPORTING.test(key)),
+    note,
+  );
   return {
     job_id: setup.prefix + safeName(name),
     ...work,
@@ -107,8 +107,9 @@ function runOf(settings: OfeliaSettings, note: AddNote): Fields {
   const [isDeleted, isPulled] = [isOn(settings, "delete", "true"), isOn(settings, "pull", "true")];
   if (isPulled) note("ofelia pulls the image for every run, but Pawl pulls it only if the node doesn't have it");
   const special = ["network", "hostname", "volumes-from"];
-  const beyond = [...special, "user"].find((name) => last(settings, name) !== undefined)
-    ?? (isOn(settings, "tty") ? "tty" : !isDeleted ? "delete" : volumes.includes(null) ? "volume" : undefined);
+  const beyond =
+    [...special, "user"].find((name) => last(settings, name) !== undefined) ??
+    (isOn(settings, "tty") ? "tty" : !isDeleted ? "delete" : volumes.includes(null) ? "volume" : undefined);
   if (beyond !== undefined) {
     note(`it becomes a \`docker run\` command, because container jobs don't support its ${beyond} setting`);
     const flags = [...special, "volume"].flatMap((name) => flagsOf(settings, name));

@@ -3,8 +3,7 @@
 
 import { respelled } from "../../../schedule/quartz.ts";
 import { cronFlags, refuseWithAdvice } from "./add-advice.ts";
-import { refuseEntry } from "./translation.ts";
-import type { TranslationOptions, Translations } from "./translation.ts";
+import { refuseEntry, type TranslationOptions, type Translations } from "./translation.ts";
 
 const WHY = "this Quartz trigger runs a class inside your application";
 

@@ -10,8 +10,7 @@ import { foreignValue, isEventBridge, isOfeliaIni, isQuartzXml } from "./detect.
 import { cronJobOf, isCronJob } from "./kubernetes.ts";
 import { readOfeliaIni } from "./ofelia-ini.ts";
 import { readQuartzXml } from "./quartz-xml.ts";
-import { Translations } from "./translation.ts";
-import type { TranslationOptions } from "./translation.ts";
+import { Translations, type TranslationOptions } from "./translation.ts";
 
 export class OtherFormats {
   private readonly translations = new Translations();

@@ -7,8 +7,7 @@ import { formatDuration } from "../../../base/time.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
-import { isRecord } from "../unknown-values.ts";
-import type { Fields } from "../unknown-values.ts";
+import { isRecord, type Fields } from "../unknown-values.ts";
 
 /** For a note about every job. A longer list would only hide the note. */
 const LINES_LISTED_MAX = 10;
@@ -97,7 +96,12 @@ export function labelsOf(labels: Fields, note: AddNote): Fields | undefined {
   const texts = Object.entries(labels).map(([name, value]) => [name, typeof value === "string" ? value : JSON.stringify(value)] as const);
   const kept = texts.filter(([name, value]) => LABEL_KEY.test(name) && value.length <= limits.labelValueMaxChars);
   const fitting = kept.slice(0, limits.labelsMax);
-  noteOthers(Object.fromEntries(texts.map(([name]) => [name, true])), fitting.map(([name]) => name), note, "the label ");
+  noteOthers(
+    Object.fromEntries(texts.map(([name]) => [name, true])),
+    fitting.map(([name]) => name),
+    note,
+    "the label ",
+  );
   return unlessEmpty(Object.fromEntries(fitting));
 }
 
@@ -118,9 +122,13 @@ export function tagOf(name: string, value: string, note: AddNote): string {
 
 /** {"A": "b=c"} from ["A=b=c"]. */
 export function pairsOf(texts: readonly string[], separator: string, what: string): Readonly<Record<string, string>> {
-  return Object.fromEntries(texts.filter((text) => text.trim() !== "").map((text, index) => {
-    const at = text.indexOf(separator);
-    if (at < 1) refuseEntry(`item ${index + 1} of ${what} isn't of the form name${separator}value`);
-    return [text.slice(0, at).trim(), text.slice(at + 1)];
-  }));
+  return Object.fromEntries(
+    texts
+      .filter((text) => text.trim() !== "")
+      .map((text, index) => {
+        const at = text.indexOf(separator);
+        if (at < 1) refuseEntry(`item ${index + 1} of ${what} isn't of the form name${separator}value`);
+        return [text.slice(0, at).trim(), text.slice(at + 1)];
+      }),
+  );
 }

@@ -13,13 +13,23 @@ const ESCAPES: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f",
 const WORD = /\s*((?:[^\s"'\\]|\\.?|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')+)\s*/gy;
 const QUOTED = /\\.|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'/g;
 const ON_THE_NODE: Readonly<Record<string, string>> = {
-  H: '"$(uname -n)"', l: '"$(uname -n | cut -d. -f1)"', v: '"$(uname -r)"', m: '"$(cat /etc/machine-id)"',
+  H: '"$(uname -n)"',
+  l: '"$(uname -n | cut -d. -f1)"',
+  v: '"$(uname -r)"',
+  m: '"$(cat /etc/machine-id)"',
 };
+// oxfmt-ignore
 const OF_SYSTEM: Readonly<Record<string, string>> = {
   h: "/root", u: "root", U: "0", g: "root", G: "0", t: "/run", S: "/var/lib", C: "/var/cache", L: "/var/log", E: "/etc",
 };
 const OF_USER: Readonly<Record<string, string>> = {
-  h: '"$HOME"', u: '"$USER"', U: '"$(id -u)"', g: '"$(id -gn)"', G: '"$(id -g)"', t: '"/run/user/$(id -u)"', C: '"$HOME/.cache"',
+  h: '"$HOME"',
+  u: '"$USER"',
+  U: '"$(id -u)"',
+  g: '"$(id -gn)"',
+  G: '"$(id -g)"',
+  t: '"/run/user/$(id -u)"',
+  C: '"$HOME/.cache"',
   E: '"$HOME/.config"',
 };
 
@@ -50,8 +60,19 @@ function specified(letter: string, { name, isOfUser }: SystemdUnit): Piece {
   const asPath = (text: string): string => unescaped(text.replaceAll("-", "/"));
   const last = prefix.slice(prefix.lastIndexOf("-") + 1);
   const known: Readonly<Record<string, string>> = {
-    "%": "%", n: name, N: stem, p: prefix, P: asPath(prefix), i: instance, I: asPath(instance), j: last, J: asPath(last),
-    f: `/${asPath(instance || prefix)}`.replace("//", "/"), T: "/tmp", V: "/var/tmp", ...(isOfUser ? {} : OF_SYSTEM),
+    "%": "%",
+    n: name,
+    N: stem,
+    p: prefix,
+    P: asPath(prefix),
+    i: instance,
+    I: asPath(instance),
+    j: last,
+    J: asPath(last),
+    f: `/${asPath(instance || prefix)}`.replace("//", "/"),
+    T: "/tmp",
+    V: "/var/tmp",
+    ...(isOfUser ? {} : OF_SYSTEM),
   };
   const shell = ON_THE_NODE[letter] ?? (isOfUser ? OF_USER[letter] : undefined);
   const piece = shell === undefined ? known[letter] : { shell };
@@ -61,11 +82,14 @@ function specified(letter: string, { name, isOfUser }: SystemdUnit): Piece {
 
 /** `hasVariables`: ${NAME} and $$ count too. */
 function piecesOf(text: string, unit: SystemdUnit, hasVariables: boolean): Piece[] {
-  return text.split(hasVariables ? /(%[%A-Za-z\d]|\$\$|\$\{[A-Za-z_]\w*\})/ : /(%[%A-Za-z\d])/).map((part, at) => {
-    if (at % 2 === 0) return part;
-    if (part.startsWith("%")) return specified(part.slice(1), unit);
-    return part === "$$" ? "$" : { shell: `"${part}"` };
-  }).filter((piece) => piece !== "");
+  return text
+    .split(hasVariables ? /(%[%A-Za-z\d]|\$\$|\$\{[A-Za-z_]\w*\})/ : /(%[%A-Za-z\d])/)
+    .map((part, at) => {
+      if (at % 2 === 0) return part;
+      if (part.startsWith("%")) return specified(part.slice(1), unit);
+      return part === "$$" ? "$" : { shell: `"${part}"` };
+    })
+    .filter((piece) => piece !== "");
 }
 
 /** Undefined if only the node knows a part of it. */
@@ -93,16 +117,18 @@ export function unitCommandsOf(line: string, unit: SystemdUnit): UnitCommand[] {
     if (raw === ";") commands.push([]);
     else commands.at(-1)?.push(raw === "\\;" ? ";" : unescaped(raw));
   }
-  return commands.filter((words) => words.length > 0).map(([first = "", ...args]) => {
-    const [, prefixes = "", program = ""] = /^([-@:+!|]*)(.*)$/s.exec(first) ?? [];
-    if (/[@|]/.test(prefixes)) throw unreadable(`the prefix ${/[@|]/.exec(prefixes)?.[0]} isn't supported`);
-    if (program === "") throw unreadable("the program is missing");
-    const hasVariables = !prefixes.includes(":");
-    // A word that is only $NAME is split at white space, in sh as in systemd.
-    const wordOf = (word: string): Piece[] =>
-      hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : piecesOf(word, unit, hasVariables);
-    return { words: [piecesOf(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };
-  });
+  return commands
+    .filter((words) => words.length > 0)
+    .map(([first = "", ...args]) => {
+      const [, prefixes = "", program = ""] = /^([-@:+!|]*)(.*)$/s.exec(first) ?? [];
+      if (/[@|]/.test(prefixes)) throw unreadable(`the prefix ${/[@|]/.exec(prefixes)?.[0]} isn't supported`);
+      if (program === "") throw unreadable("the program is missing");
+      const hasVariables = !prefixes.includes(":");
+      // A word that is only $NAME is split at white space, in sh as in systemd.
+      const wordOf = (word: string): Piece[] =>
+        hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : piecesOf(word, unit, hasVariables);
+      return { words: [piecesOf(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };
+    });
 }
 
 /** Undefined if it needs a shell. */

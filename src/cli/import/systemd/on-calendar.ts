@@ -3,8 +3,7 @@
 
 import { weekdayNames } from "../../../schedule/holidays.ts";
 import { zoneOf } from "../../../schedule/zone.ts";
-import { ascending, cronListOf, meetsClockChange, stepped, unreadable, windowOf, zoneField } from "../cron-fields.ts";
-import type { YearWindow } from "../cron-fields.ts";
+import { ascending, cronListOf, meetsClockChange, stepped, unreadable, windowOf, zoneField, type YearWindow } from "../cron-fields.ts";
 import type { Fields } from "../unknown-values.ts";
 
 export type OnCalendarEvent = { readonly rule: Fields; readonly window: YearWindow; readonly hasDefaultZone: boolean };
@@ -22,14 +21,25 @@ const SECOND: Part = { name: "second", lowest: 0, highest: 59 };
 const WEEK = "monday tuesday wednesday thursday friday saturday sunday".split(" ");
 
 const shorthands: ReadonlyMap<string, string> = new Map([
-  ["minutely", "*:*"], ["hourly", "*:00"], ["daily", "00:00"], ["weekly", "Mon"], ["monthly", "*-01"], ["quarterly", "01,04,07,10-01"],
+  ["minutely", "*:*"],
+  ["hourly", "*:00"],
+  ["daily", "00:00"],
+  ["weekly", "Mon"],
+  ["monthly", "*-01"],
+  ["quarterly", "01,04,07,10-01"],
   ...["yearly", "annually", "anually"].map((word) => [word, "01-01"] as const),
   ...["semiannually", "semi-annually", "biannually", "bi-annually"].map((word) => [word, "01,07-01"] as const),
 ]);
 const DAY_MS = 86_400_000;
 const units: readonly (readonly [RegExp, number])[] = [
-  [/^(?:usec|[uµμ]s)$/, 0.001], [/^(?:msec|ms)$/, 1], [/^(?:seconds?|sec|s|)$/, 1_000], [/^(?:minutes?|min|m)$/, 60_000],
-  [/^(?:hours?|hr|h)$/, 3_600_000], [/^(?:days?|d)$/, DAY_MS], [/^(?:weeks?|w)$/, 7 * DAY_MS], [/^(?:months?|M)$/, 30.4375 * DAY_MS],
+  [/^(?:usec|[uµμ]s)$/, 0.001],
+  [/^(?:msec|ms)$/, 1],
+  [/^(?:seconds?|sec|s|)$/, 1_000],
+  [/^(?:minutes?|min|m)$/, 60_000],
+  [/^(?:hours?|hr|h)$/, 3_600_000],
+  [/^(?:days?|d)$/, DAY_MS],
+  [/^(?:weeks?|w)$/, 7 * DAY_MS],
+  [/^(?:months?|M)$/, 30.4375 * DAY_MS],
   [/^(?:years?|y)$/, 365.25 * DAY_MS],
 ];
 
@@ -66,9 +76,9 @@ export function calendarEventOf(text: string, defaultZone: string): OnCalendarEv
   const hours = valuesOf(hour, HOUR);
   const isFixed = meetsClockChange(hours, timezone);
   const seconds = fieldOf(valuesOf(second, SECOND), SECOND);
-  const clock = isFixed ? [valuesOf(minute, MINUTE), hours].map((values) => cronListOf(values)) : [
-    fieldOf(valuesOf(minute, MINUTE), MINUTE), fieldOf(hours, HOUR),
-  ];
+  const clock = isFixed
+    ? [valuesOf(minute, MINUTE), hours].map((values) => cronListOf(values))
+    : [fieldOf(valuesOf(minute, MINUTE), MINUTE), fieldOf(hours, HOUR)];
   const cron = [...(seconds === "0" ? [] : [seconds]), ...clock, dates, fieldOf(valuesOf(month, MONTH), MONTH), days].join(" ");
   return {
     rule: { cron, ...zoneField(timezone), ...(isFixed ? { dst: { gap: "skip", overlap: "first" } } : {}) },
@@ -79,12 +89,20 @@ export function calendarEventOf(text: string, defaultZone: string): OnCalendarEv
 
 /** 0 is Sunday. */
 function weekdaysOf(text: string): number[] {
-  return ascending(text.replace(/,$/, "").split(",").flatMap((item) => {
-    const ends = item.toLowerCase().split(/\.\.|-/).map((word) => WEEK.findIndex((name) => word === name || word === name.slice(0, 3)));
-    const [from = -1, to = from] = ends;
-    if (ends.length > 2 || from < 0 || to < from) throw unreadable(`${item} isn't a weekday, or a range within Mon..Sun`);
-    return stepped(from, to).map((day) => (day + 1) % 7);
-  }));
+  return ascending(
+    text
+      .replace(/,$/, "")
+      .split(",")
+      .flatMap((item) => {
+        const ends = item
+          .toLowerCase()
+          .split(/\.\.|-/)
+          .map((word) => WEEK.findIndex((name) => word === name || word === name.slice(0, 3)));
+        const [from = -1, to = from] = ends;
+        if (ends.length > 2 || from < 0 || to < from) throw unreadable(`${item} isn't a weekday, or a range within Mon..Sun`);
+        return stepped(from, to).map((day) => (day + 1) % 7);
+      }),
+  );
 }
 
 function valuesOf(text: string, part: Part): number[] {
@@ -93,18 +111,20 @@ function valuesOf(text: string, part: Part): number[] {
   if (part === SECOND && /\d\.0*[1-9]/.test(text)) throw unreadable("a schedule can't have fractions of a second");
   const centuryOf = (value: number): number => (part !== YEAR || value >= 100 ? 0 : value < 70 ? 2000 : 1900);
   const numberOf = (digits: string): number => Number(digits) + centuryOf(Number(digits));
-  return ascending(text.split(",").flatMap((item) => {
-    const whole = part === SECOND ? item.replace(/(?<=\d)\.0+/g, "") : item;
-    const [, first, last, step] = /^(\d+)(?:\.\.(\d+))?(?:\/(0*[1-9]\d*))?$/.exec(whole) ?? [];
-    const from = numberOf(first ?? "-1");
-    const to = last === undefined ? from : numberOf(last);
-    if (first === undefined || from < lowest || to < from || to > highest) {
-      throw unreadable(`the ${name} ${item} isn't a value from ${lowest} to ${highest}, a range a..b or a repetition a/n`);
-    }
-    if (step === undefined || last !== undefined) return stepped(from, to, Number(step ?? 1));
-    // Counted from the end, a repetition still runs toward the end of the month.
-    return part === FROM_END ? stepped(-from, -1, Number(step)).map((value) => -value) : stepped(from, highest, Number(step));
-  }));
+  return ascending(
+    text.split(",").flatMap((item) => {
+      const whole = part === SECOND ? item.replace(/(?<=\d)\.0+/g, "") : item;
+      const [, first, last, step] = /^(\d+)(?:\.\.(\d+))?(?:\/(0*[1-9]\d*))?$/.exec(whole) ?? [];
+      const from = numberOf(first ?? "-1");
+      const to = last === undefined ? from : numberOf(last);
+      if (first === undefined || from < lowest || to < from || to > highest) {
+        throw unreadable(`the ${name} ${item} isn't a value from ${lowest} to ${highest}, a range a..b or a repetition a/n`);
+      }
+      if (step === undefined || last !== undefined) return stepped(from, to, Number(step ?? 1));
+      // Counted from the end, a repetition still runs toward the end of the month.
+      return part === FROM_END ? stepped(-from, -1, Number(step)).map((value) => -value) : stepped(from, highest, Number(step));
+    }),
+  );
 }
 
 /** With a star where that is shorter. */

@@ -6,15 +6,17 @@ import { reasonIn, unreadable } from "../cron-fields.ts";
 import { onceWithoutLimit } from "../crontab/variables.ts";
 import type { Fields } from "../unknown-values.ts";
 import { RUN_AS_ADVICE } from "../run-as.ts";
-import { argvOf, commandLineOf, unitCommandsOf, unitText, unitWords } from "./exec-lines.ts";
-import type { UnitCommand } from "./exec-lines.ts";
-import { unitFlag, unitValues } from "./unit-files.ts";
-import type { SystemdUnit } from "./unit-files.ts";
+import { argvOf, commandLineOf, unitCommandsOf, unitText, unitWords, type UnitCommand } from "./exec-lines.ts";
+import { unitFlag, unitValues, type SystemdUnit } from "./unit-files.ts";
 import { timeSpanMs } from "./on-calendar.ts";
 
 const STEPS = ["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"];
 const fileTests: Readonly<Record<string, string>> = {
-  PathExists: "-e", PathIsDirectory: "-d", PathIsSymbolicLink: "-L", FileNotEmpty: "-s", FileIsExecutable: "-x",
+  PathExists: "-e",
+  PathIsDirectory: "-d",
+  PathIsSymbolicLink: "-L",
+  FileNotEmpty: "-s",
+  FileIsExecutable: "-x",
 };
 /** sysexits.h, from 64 on. */
 const EXIT_NAMES = "USAGE DATAERR NOINPUT NOUSER NOHOST UNAVAILABLE SOFTWARE OSERR OSFILE CANTCREAT IOERR TEMPFAIL PROTOCOL NOPERM CONFIG";
@@ -60,15 +62,17 @@ export class UnitReader {
 
   /** Shell commands that end the run unless the unit's conditions on files hold. A failed assertion fails it. */
   guards(): string[] {
-    return Object.entries(fileTests).flatMap(([name, option]) => ["Condition", "Assert"].flatMap((kind) => {
-      const key = `${kind}${name}`;
-      // Those with | are alternatives across keys, and stay unused.
-      if (unitValues(this.unit, "Unit", key).some((text) => text.startsWith("|"))) return [];
-      return this.all("Unit", key, (text) => {
-        const path = unitText(text.replace(/^!/, ""), this.unit).shell;
-        return `test ${text.startsWith("!") ? "! " : ""}${option} ${path} || exit ${kind === "Assert" ? 1 : 0}`;
-      });
-    }));
+    return Object.entries(fileTests).flatMap(([name, option]) =>
+      ["Condition", "Assert"].flatMap((kind) => {
+        const key = `${kind}${name}`;
+        // Those with | are alternatives across keys, and stay unused.
+        if (unitValues(this.unit, "Unit", key).some((text) => text.startsWith("|"))) return [];
+        return this.all("Unit", key, (text) => {
+          const path = unitText(text.replace(/^!/, ""), this.unit).shell;
+          return `test ${text.startsWith("!") ? "! " : ""}${option} ${path} || exit ${kind === "Assert" ? 1 : 0}`;
+        });
+      }),
+    );
   }
 }
 
@@ -116,7 +120,11 @@ export function checkRunAs(service: UnitReader, runAs: string, note: (text: stri
   if (runAs === "root" && valuesOf("User").length === 0 && (unit.isOfUser || service.flag("Service", "DynamicUser"))) {
     throw unreadable(`${unit.name} didn't run as root; import it separately, with --run-as and another user`);
   }
-  if (STEPS.concat("ExecCondition", "ExecStopPost").flatMap(valuesOf).some((line) => /^[-:]*[+!]/.test(line))) {
+  if (
+    STEPS.concat("ExecCondition", "ExecStopPost")
+      .flatMap(valuesOf)
+      .some((line) => /^[-:]*[+!]/.test(line))
+  ) {
     note("commands with the prefix + or ! run as the job's user, not as root");
   }
 }
@@ -130,11 +138,13 @@ function scriptOf(setUp: readonly string[], steps: readonly UnitCommand[], clean
 }
 
 function environmentOf(service: UnitReader, note: (text: string) => void): { readonly env: Fields; readonly exports: readonly string[] } {
-  const pairs = service.all("Service", "Environment", (line) => unitWords(line).map((word) => {
-    const [, name, value = ""] = /^([A-Za-z_]\w*)=(.*)$/s.exec(word) ?? [];
-    if (name === undefined) throw unreadable(`${word} isn't NAME=value; put quotes around a value with spaces`);
-    return [name, unitText(value, service.unit)] as const;
-  }));
+  const pairs = service.all("Service", "Environment", (line) =>
+    unitWords(line).map((word) => {
+      const [, name, value = ""] = /^([A-Za-z_]\w*)=(.*)$/s.exec(word) ?? [];
+      if (name === undefined) throw unreadable(`${word} isn't NAME=value; put quotes around a value with spaces`);
+      return [name, unitText(value, service.unit)] as const;
+    }),
+  );
   const variables = [...new Map(pairs.flat())];
   const files = service.all("Service", "EnvironmentFile", (text) => {
     const path = unitText(text.replace(/^-/, ""), service.unit).shell;

@@ -14,8 +14,7 @@ import { NEEDS_A_PLACE } from "../placement.ts";
 import { unitText } from "./exec-lines.ts";
 import type { TimerUnits } from "./unit-files.ts";
 import { UnitReader, checkRunAs, readSetting, serviceFieldsOf } from "./service.ts";
-import { calendarEventOf, timeSpanMs } from "./on-calendar.ts";
-import type { OnCalendarEvent } from "./on-calendar.ts";
+import { calendarEventOf, timeSpanMs, type OnCalendarEvent } from "./on-calendar.ts";
 
 type Note = (text: string) => void;
 /** `suffix` tells it from the timer's first job. `delayMs`: how long the command waits before it starts. */
@@ -61,7 +60,7 @@ function jobsOf(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOp
     const isFirstOfKind = triggers.findIndex((each) => each.suffix === suffix) === at;
     const id = at === 0 ? jobId : `${jobId}-${isFirstOfKind ? suffix : at + 1}`;
     // The wait is no part of the service's time limit, and must not hold up the other jobs.
-    const own = delayMs === 0 ? (isShared && { concurrency_key: jobId }) : { timeout: longerBy(String(work["timeout"]), delayMs) };
+    const own = delayMs === 0 ? isShared && { concurrency_key: jobId } : { timeout: longerBy(String(work["timeout"]), delayMs) };
     return { job: { job_id: id, ...work, ...fields, ...own, ...description } as NewJob, hasDefaultZone };
   });
   if (jobs.length > 1) {

@@ -11,7 +11,10 @@ export type UnitSetting = { readonly section: string; readonly key: string; read
 export type SystemdUnit = { readonly name: string; readonly isOfUser: boolean; readonly settings: readonly UnitSetting[] };
 /** `service` is undefined if it wasn't found. `line` is where the timer begins. */
 export type TimerUnits = {
-  readonly timer: SystemdUnit; readonly line: number; readonly serviceName: string; readonly service: SystemdUnit | undefined;
+  readonly timer: SystemdUnit;
+  readonly line: number;
+  readonly serviceName: string;
+  readonly service: SystemdUnit | undefined;
 };
 
 type ReadText = (path: string) => Promise<string>;
@@ -23,7 +26,10 @@ const SYSTEM_FOLDERS = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].ma
 const OF_USER = /\/systemd\/user\b/;
 
 export function isUnitText(text: string): boolean {
-  const first = text.split(/[\r\n]/).map((line) => line.trim()).find((line) => !/^(?:[#;]|$)/.test(line));
+  const first = text
+    .split(/[\r\n]/)
+    .map((line) => line.trim())
+    .find((line) => !/^(?:[#;]|$)/.test(line));
   return /^\[(?:Unit|Timer|Service|Install)\]$/.test(first ?? "");
 }
 
@@ -81,7 +87,10 @@ function split(unit: SystemdUnit): SystemdUnit[] {
   if (count("Timer") > 1 || count("Service") > 1) {
     throw new PawlError("config", "can't tell which service belongs to which timer; `systemctl cat` prints them with their names");
   }
-  return [{ ...unit, settings: unit.settings.filter(({ section }) => section === "Timer") }, { ...unit, name: ".service" }];
+  return [
+    { ...unit, settings: unit.settings.filter(({ section }) => section === "Timer") },
+    { ...unit, name: ".service" },
+  ];
 }
 
 function printedUnits(text: string): SystemdUnit[] {

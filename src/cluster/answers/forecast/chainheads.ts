@@ -22,7 +22,10 @@ export class ChainHeads {
 
   /** 0 if the job follows no schedule. Undefined when `edgesMax` edges weren't enough: ask again for the same job. */
   of(job: number, edgesMax: number): number | undefined {
-    const { open, state: { jobs, links } } = this;
+    const {
+      open,
+      state: { jobs, links },
+    } = this;
     const heads = (this.heads ??= new Uint32Array(jobs.rows.rowCount()));
     if (open[0]?.job !== job) open.length = 0;
     if (open.length === 0 && heads[job] === 0) this.enter(heads, job);

@@ -6,14 +6,12 @@
 // - Paused jobs are not in it, nor runs that will be skipped because an earlier one is not over: nobody can know those.
 
 import { withDays } from "../../../planner/calendars.ts";
-import { scheduleOnce } from "../../../schedule/schedule.ts";
-import type { DueTimes } from "../../../schedule/schedule.ts";
+import { scheduleOnce, type DueTimes } from "../../../schedule/schedule.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { SharedSchedule } from "../../../definition/stored.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { Space } from "../../../jobs/tables/groups.ts";
-import { isWanted, needOf } from "../../../jobs/views/demand.ts";
-import type { Wanted } from "../../../jobs/views/demand.ts";
+import { isWanted, needOf, type Wanted } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
 import { ChainHeads } from "./chainheads.ts";
 

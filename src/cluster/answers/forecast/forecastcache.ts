@@ -15,19 +15,14 @@ import type { Wanted } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { BusyMinutes } from "./busyminutes.ts";
-import { ForecastMaker } from "./forecast.ts";
-import type { ComputedForecast } from "./forecast.ts";
+import { ForecastMaker, type ComputedForecast } from "./forecast.ts";
 import type { Slices } from "../slices.ts";
 
 const MINUTE_MS = 60_000;
 
 type Made = { readonly forecast: ComputedForecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };
 /** Of which jobs: those in these namespaces, in this queue, and for machines with such tags. */
-type Of = {
-  readonly names: readonly string[] | undefined;
-  readonly queue: string | undefined;
-  readonly wanted?: Wanted | undefined;
-};
+type Of = { readonly names: readonly string[] | undefined; readonly queue: string | undefined; readonly wanted?: Wanted | undefined };
 
 export class Forecasts {
   private readonly state: State;
@@ -107,12 +102,14 @@ export class Forecasts {
 
   private anew(key: string, of: Of): Promise<Made> {
     this.waiting.delete(key);
-    const making = this.lastMade.then(() => this.make(of)).then((made) => {
-      const [oldest] = this.made.keys();
-      if (oldest !== undefined && !this.made.has(key) && this.made.size >= limits.forecastsKeptMax) this.made.delete(oldest);
-      this.made.set(key, made);
-      return made;
-    });
+    const making = this.lastMade
+      .then(() => this.make(of))
+      .then((made) => {
+        const [oldest] = this.made.keys();
+        if (oldest !== undefined && !this.made.has(key) && this.made.size >= limits.forecastsKeptMax) this.made.delete(oldest);
+        this.made.set(key, made);
+        return made;
+      });
     const done = making.finally(() => this.making.delete(key));
     this.making.set(key, done);
     this.lastMade = done.catch(() => undefined);

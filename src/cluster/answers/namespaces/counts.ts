@@ -7,8 +7,7 @@ import { liveState } from "../../../jobs/tables/livetable.ts";
 import { JobScan } from "../../../jobs/views/jobscan.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
-import { Rested } from "../cachedquery.ts";
-import type { TimedValue } from "../cachedquery.ts";
+import { Rested, type TimedValue } from "../cachedquery.ts";
 import type { Slices, Step } from "../slices.ts";
 
 /** Of one step: rows that are passed over, and rows that are counted. */

@@ -4,8 +4,7 @@
 //      short.
 
 import { PawlError } from "../../../base/errors.ts";
-import { everything } from "../../../jobs/access.ts";
-import type { Permission, Rights } from "../../../jobs/access.ts";
+import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../../jobs/definition.ts";
 import type { CalendarView } from "../../../jobs/followups.ts";
@@ -16,6 +15,7 @@ import type { Answer, OperationView, Page, Query } from "../../../jobs/views.ts"
 import type { GraphView } from "../../../jobs/views/chainviews.ts";
 import { searchBy, WORDS_VERSION } from "../../../jobs/views/searchtext.ts";
 
+// oxfmt-ignore
 const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   job: "jobs:read", jobs: "jobs:read", graph: "jobs:read", alerts: "jobs:read", operations: "jobs:read", due_times: "jobs:read",
   namespaces: "jobs:read",

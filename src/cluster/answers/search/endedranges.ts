@@ -2,8 +2,7 @@
 // A range remembers the last ids that were archived in it, so what was learned stays useful while jobs keep ending.
 // Invariant: `candidates` never omits a job that matches. It may name jobs that don't match, or that are gone.
 
-import { isWithin } from "../../../jobs/views/searchtext.ts";
-import type { Search } from "../../../jobs/views/searchtext.ts";
+import { isWithin, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 import { mayContain } from "./textfilter.ts";
 import type { TextFilters } from "./namefilter.ts";
@@ -55,7 +54,10 @@ export class EndedRange {
     const finding = this.findings.find((each) => each.scope === scope && isWithin(search, each.search) && this.isRecent(each.writes));
     if (finding !== undefined) return this.withArrivals(finding.ids, finding.writes);
     if (this.learned === undefined || !this.isKnown) return undefined;
-    const { filters: { open, payload }, writes } = this.learned;
+    const {
+      filters: { open, payload },
+      writes,
+    } = this.learned;
     return mayContain(open, hashes) || (withPayloads && mayContain(payload, hashes)) ? undefined : this.withArrivals([], writes);
   }
 

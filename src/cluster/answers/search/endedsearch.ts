@@ -1,18 +1,15 @@
 // One page of a search for a text among archived jobs, in the order of their ids.
 // It reads only the jobs that earlier searches haven't ruled out (endedranges.ts), and learns from those that it reads.
 
-import { decodeDefinition, decodeEnded } from "../../../jobs/definition.ts";
-import type { Ended } from "../../../jobs/definition.ts";
+import { decodeDefinition, decodeEnded, type Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { containsText, searchOf, storedTexts } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
-import { EndedRanges, LAST_ID } from "./endedranges.ts";
-import type { EndedQuery, EndedRange } from "./endedranges.ts";
+import { EndedRanges, LAST_ID, type EndedQuery, type EndedRange } from "./endedranges.ts";
 import type { Read } from "../slices.ts";
-import { isLastPage } from "../stores.ts";
-import type { ColdPages } from "../stores.ts";
+import { isLastPage, type ColdPages } from "../stores.ts";
 import { searchHashes, TextFilterWriter } from "./textfilter.ts";
 
 const RANGE_ROWS = 256;

@@ -6,11 +6,9 @@
 // (F3) A job that contains "repo" contains "rep", so a search starts from what one for a part of its text found, if all else is equal.
 
 import { Kept } from "../../../base/kept.ts";
-import { PART_ROWS, partOf } from "../../../jobs/tables/tableparts.ts";
-import type { TableParts } from "../../../jobs/tables/tableparts.ts";
+import { PART_ROWS, partOf, type TableParts } from "../../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
-import { isWithin, searchOf } from "../../../jobs/views/searchtext.ts";
-import type { Search as Text } from "../../../jobs/views/searchtext.ts";
+import { isWithin, searchOf, type Search as Text } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
 /** Of one part: the jobs that are named so among its rows before `upTo`. */

@@ -7,12 +7,10 @@
 
 import { hashText } from "../../../base/checksum.ts";
 import { Kept } from "../../../base/kept.ts";
-import { specOf } from "../../../jobs/definition.ts";
-import type { Definition } from "../../../jobs/definition.ts";
+import { specOf, type Definition } from "../../../jobs/definition.ts";
 import type { TableParts } from "../../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
-import { storedTexts } from "../../../jobs/views/searchtext.ts";
-import type { SearchedTexts } from "../../../jobs/views/searchtext.ts";
+import { storedTexts, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 import { mayContain, TextFilterWriter } from "./textfilter.ts";
 

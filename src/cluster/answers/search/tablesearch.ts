@@ -4,22 +4,17 @@
 // (S2) Ids and labels are in definitions, which are not in memory. Where names of a part are not known yet, all its definitions are read,
 //      and the next search knows them.
 
-import { specOf } from "../../../jobs/definition.ts";
-import type { Definition } from "../../../jobs/definition.ts";
+import { specOf, type Definition } from "../../../jobs/definition.ts";
 import { BLOCK_JOBS, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
-import { PART_ROWS, partOf } from "../../../jobs/tables/tableparts.ts";
-import type { TableParts } from "../../../jobs/tables/tableparts.ts";
+import { PART_ROWS, partOf, type TableParts } from "../../../jobs/tables/tableparts.ts";
 import { JobScan } from "../../../jobs/views/jobscan.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../../jobs/views.ts";
-import { containsText, searchOf, storedTexts } from "../../../jobs/views/searchtext.ts";
-import type { Search, SearchedTexts } from "../../../jobs/views/searchtext.ts";
+import { containsText, searchOf, storedTexts, type Search, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
-import { FoundNames } from "./matchcache.ts";
-import type { FoundJobs, Seen } from "./matchcache.ts";
-import { hashesOf, mayHaveTraits, NamedParts, TextParts } from "./namefilter.ts";
-import type { Learning, NameHashes } from "./namefilter.ts";
+import { FoundNames, type FoundJobs, type Seen } from "./matchcache.ts";
+import { hashesOf, mayHaveTraits, NamedParts, TextParts, type Learning, type NameHashes } from "./namefilter.ts";
 import { searchHashes } from "./textfilter.ts";
 
 /** Rows of the table, and parts of it, that one step passes over. */
@@ -190,7 +185,7 @@ export class TableSearch {
   private learn(learning: Learning, wanted: Wanted, until: number): number {
     const last = Math.min(this.at + BLOCK_JOBS, until);
     const walk = this.walkIn(partOf(this.at));
-    for (let bytes = 0; this.at < last && bytes < limits.searchStepBytes; ) {
+    for (let bytes = 0; this.at < last && bytes < limits.searchStepBytes;) {
       const job = this.at++;
       const isThere = ((this.state.jobs.flags[job] as number) & HIDDEN) === jobFlags.used;
       const definition = isThere ? walk.of(job) : undefined;

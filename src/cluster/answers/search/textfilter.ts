@@ -1,8 +1,7 @@
 // A Bloom filter of all sequences of one, two and three characters in the texts of one part of the job table.
 // It never rules out a text that was added. It starts at its largest size and is folded in half while it stays sparse.
 
-import { requiredTexts } from "../../../jobs/views/searchtext.ts";
-import type { Search } from "../../../jobs/views/searchtext.ts";
+import { requiredTexts, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
 /** A longer text would hold the loop for too long, so its part matches every search. */

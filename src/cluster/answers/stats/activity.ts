@@ -12,6 +12,7 @@ import type { System, Timer } from "../../../system.ts";
 import type { Step } from "../slices.ts";
 import { SpaceActivity } from "../namespaces/activity.ts";
 
+// oxfmt-ignore
 export const activityKinds = ["started", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const satisfies
   readonly (keyof ActivityCounts)[];
 

@@ -6,8 +6,7 @@
 import { PawlError } from "../../../base/errors.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { Query, Waits } from "../../../jobs/views.ts";
-import { isWanted, machinesFor, runsOf, slotsFor } from "../../../jobs/views/demand.ts";
-import type { DemandView } from "../../../jobs/views/demand.ts";
+import { isWanted, machinesFor, runsOf, slotsFor, type DemandView } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import type { Forecasts } from "../forecast/forecastcache.ts";

@@ -10,8 +10,7 @@ import type { HeldBackView } from "../../../jobs/views/heldbackview.ts";
 import { blockersOf, rightNodes } from "../../../jobs/views/waiting.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
-import { Rested } from "../cachedquery.ts";
-import type { TimedValue } from "../cachedquery.ts";
+import { Rested, type TimedValue } from "../cachedquery.ts";
 import type { Slices } from "../slices.ts";
 
 const STEP_CLASSES = 32;
@@ -40,7 +39,11 @@ export class HeldBack {
     const reasons = Object.entries(waits?.reasons ?? {}).filter(([, count]) => count > 0) as [WaitReason, number][];
     const found = (waits?.reasons.placement ?? 0) > 0 ? await this.stranded.newest() : new Map<string, Stranded>();
     const seen = names?.flatMap((name) => found.get(name) ?? []) ?? [...found.values()];
-    const jobs = seen.slice(0, NAMED_MAX).flatMap((each) => each.jobs).slice(0, NAMED_MAX).flatMap((job) => this.named(job, names));
+    const jobs = seen
+      .slice(0, NAMED_MAX)
+      .flatMap((each) => each.jobs)
+      .slice(0, NAMED_MAX)
+      .flatMap((job) => this.named(job, names));
     return {
       reasons: waits && Object.fromEntries(reasons.map(([reason, count]) => [reason, Math.round(count)])),
       lateMs: this.lateIn(names),

@@ -3,13 +3,11 @@
 // - Reading goes backwards and is bounded in time and memory. `sinceMs` of an answer says how far it got.
 
 import { PawlError } from "../../../base/errors.ts";
-import { endings } from "../../../jobs/history.ts";
-import type { HistoryRow } from "../../../jobs/history.ts";
+import { endings, type HistoryRow } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { ActivityView, Query } from "../../../jobs/views.ts";
 import { limits } from "../../../limits.ts";
-import { activityKinds, countsOf } from "./activity.ts";
-import type { ActivityRing } from "./activity.ts";
+import { activityKinds, countsOf, type ActivityRing } from "./activity.ts";
 import type { Owners } from "../owners.ts";
 import { namespaceOf } from "../namespaces/visibility.ts";
 import type { Slices } from "../slices.ts";
@@ -101,10 +99,12 @@ export class PastActivity {
     if (this.reading !== undefined || this.below === undefined) return;
     const first = this.readShare();
     const rest = async (): Promise<void> => {
-      for (let goesOn = await first; goesOn && !this.isStopped; ) goesOn = await this.readShare();
+      for (let goesOn = await first; goesOn && !this.isStopped;) goesOn = await this.readShare();
     };
     // History that is missing or unreadable stays uncounted, and the next question tries again.
-    this.reading = rest().catch(() => undefined).finally(() => (this.reading = undefined));
+    this.reading = rest()
+      .catch(() => undefined)
+      .finally(() => (this.reading = undefined));
     await first.catch((error: unknown) => {
       if (!(error instanceof PawlError)) throw error;
     });
@@ -150,7 +150,10 @@ export class PastActivity {
   }
 
   private onlySpace(): number | undefined {
-    const { groups: { spaces }, hasFirstJobs } = this.parts.state;
+    const {
+      groups: { spaces },
+      hasFirstJobs,
+    } = this.parts.state;
     return spaces.size === 1 && !hasFirstJobs ? spaces.values().next().value?.number : undefined;
   }
 

@@ -5,8 +5,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { TIMES_RECORDED, recordedRows, recordedTime, tablePath } from "./tables.ts";
-import type { RecordedRow, RecordedTool } from "./tables.ts";
+import { TIMES_RECORDED, recordedRows, recordedTime, tablePath, type RecordedRow, type RecordedTool } from "./tables.ts";
 
 const DAY_MS = 86_400_000;
 const DAYS_MAX = 800;
@@ -26,7 +25,10 @@ function ofSystemd({ text, zone, from }: RecordedRow): number[] {
 /** The program is next.go. */
 function ofLibrary({ text, zone, from }: RecordedRow): number[] {
   const printed = execFileSync(program, [tool, text, zone, String(Date.parse(`${from}Z`) / 1000)], { encoding: "utf8" });
-  return printed.split("\n").filter((line) => line !== "").map((second) => Number(second) * 1000);
+  return printed
+    .split("\n")
+    .filter((line) => line !== "")
+    .map((second) => Number(second) * 1000);
 }
 
 /** In a mount namespace, so that it sees no crontab but this one. */
@@ -34,11 +36,18 @@ function ofCron({ text, zone, from }: RecordedRow): number[] {
   const startMs = Date.parse(`${from}Z`);
   const script = [
     "for each in /run /var/spool /etc/cron.d; do mount -t tmpfs -o mode=755 none $each || exit; done",
-    "mkdir -p /var/spool/cron/crontabs", 'echo "$LINE root true" > /etc/cron.d/line', 'LD_PRELOAD="$CLOCK" exec "$0" -f',
+    "mkdir -p /var/spool/cron/crontabs",
+    'echo "$LINE root true" > /etc/cron.d/line',
+    'LD_PRELOAD="$CLOCK" exec "$0" -f',
   ].join("\n");
   const env = {
-    ...process.env, TZ: zone, LINE: text, CLOCK: clock, CLOCK_NOW: String(startMs / 1000 + 1),
-    CLOCK_END: String((startMs + DAYS_MAX * DAY_MS) / 1000), CLOCK_MINUTES: String(TIMES_RECORDED),
+    ...process.env,
+    TZ: zone,
+    LINE: text,
+    CLOCK: clock,
+    CLOCK_NOW: String(startMs / 1000 + 1),
+    CLOCK_END: String((startMs + DAYS_MAX * DAY_MS) / 1000),
+    CLOCK_MINUTES: String(TIMES_RECORDED),
   };
   const printed = execFileSync("unshare", ["--mount", "--net", "sh", "-c", script, program], { encoding: "utf8", env });
   return [...printed.matchAll(/^fork (\d+)$/gm)].map(([, second]) => Number(second) * 1000);
@@ -68,7 +77,9 @@ try {
     execFileSync("cc", ["-shared", "-fPIC", "-o", clock, join(import.meta.dirname, "clock.c")]);
   }
   const timesOf = { cron: ofCron, anacron: ofAnacron, systemd: ofSystemd, robfig: ofLibrary, cronexpr: ofLibrary }[tool];
-  const comments = readFileSync(tablePath(tool), "utf8").split("\n").filter((line) => line.startsWith("#"));
+  const comments = readFileSync(tablePath(tool), "utf8")
+    .split("\n")
+    .filter((line) => line.startsWith("#"));
   const rows = recordedRows(tool).map((row) => [row.text, row.zone, row.from, timesOf(row).map(recordedTime).join(" ")].join(" | ").trim());
   writeFileSync(tablePath(tool), `${[...comments, ...rows].join("\n")}\n`);
 } finally {

@@ -15,7 +15,9 @@ export function tablePath(tool: RecordedTool): string {
 }
 
 export function recordedRows(tool: RecordedTool): RecordedRow[] {
-  const lines = readFileSync(tablePath(tool), "utf8").split("\n").filter((line) => line !== "" && !line.startsWith("#"));
+  const lines = readFileSync(tablePath(tool), "utf8")
+    .split("\n")
+    .filter((line) => line !== "" && !line.startsWith("#"));
   return lines.map((line) => {
     const [text = "", zone = "", from = "", times = ""] = line.split("|").map((part) => part.trim());
     return { text, zone, from, times: times.split(" ").filter((time) => time !== "") };
