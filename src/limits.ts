@@ -389,7 +389,7 @@ export const limits = {
   nameTimeoutMs: 5_000,
   connectTimeoutMs: 5_000,
   addressTimeoutMs: 2_000,
-  /** Targets to which so many connections in a row have failed are given a rest, each time a longer one; see worker/http/circuit-breaker.ts. */
+  /** Targets to which so many connections in a row have failed are given a rest, each time a longer one; see circuit-breaker.ts. */
   circuitFailures: 10,
   circuitRestMinMs: 5_000,
   circuitRestMaxMs: 60_000,

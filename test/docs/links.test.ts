@@ -11,7 +11,12 @@ function filesIn(folder: string, pattern: RegExp): string[] {
   return names.filter((name) => pattern.test(name)).map((name) => join(folder, name));
 }
 
-const pages = ["README.md", "CHANGELOG.md", ...["docs", "src", "clients", "test"].flatMap((folder) => filesIn(folder, /\.md$/))];
+const pages = [
+  "README.md",
+  "CHANGELOG.md",
+  "CONTRIBUTING.md",
+  ...["docs", "src", "clients", "test"].flatMap((folder) => filesIn(folder, /\.md$/)),
+];
 const { files } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { readonly files: readonly string[] };
 const isPacked = (path: string): boolean => files.some((pattern) => matchesGlob(path, pattern) || path.startsWith(`${pattern}/`));
 

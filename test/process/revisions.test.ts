@@ -52,12 +52,22 @@ async function hiddenPayloads({ jobs, secrets, operations }: Client, writer: Cli
   assert.deepEqual(targets, ["namespace=default search=***"]);
 }
 
+async function rollBackAndDelete({ jobs }: Client): Promise<void> {
+  await jobs.rollback("report", 2);
+  assert.deepEqual((await jobs.get("report")).payload, { data: "new" });
+  await jobs.cancel("report");
+  assert.deepEqual((await jobs.revisions("report")).revisions.map(({ action }) => action).slice(0, 2), ["deleted", "changed"]);
+  await assert.rejects(jobs.rollback("report", 1), { code: "not_found" });
+  await jobs.submit({ job_id: "report", job_type: "noop", schedule: yearly });
+  assert.deepEqual(
+    (await jobs.revisions("report")).revisions.map(({ revision, by }) => [revision, by]),
+    [[1, "admin"]],
+  );
+}
+
 test("revisions on a real node", async (t) => {
-  const {
-    nodes: [node],
-    client,
-    folder,
-  } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  const { nodes, client, folder } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
+  const [node] = nodes;
   assert.ok(node);
   node.start();
   await node.ready();
@@ -120,15 +130,6 @@ test("revisions on a real node", async (t) => {
     node.start();
     await node.ready();
     assert.deepEqual(await jobs.revisions("report"), before);
-    await jobs.rollback("report", 2);
-    assert.deepEqual((await jobs.get("report")).payload, { data: "new" });
-    await jobs.cancel("report");
-    assert.deepEqual((await jobs.revisions("report")).revisions.map(({ action }) => action).slice(0, 2), ["deleted", "changed"]);
-    await assert.rejects(jobs.rollback("report", 1), { code: "not_found" });
-    await jobs.submit({ job_id: "report", job_type: "noop", schedule: yearly });
-    assert.deepEqual(
-      (await jobs.revisions("report")).revisions.map(({ revision, by }) => [revision, by]),
-      [[1, "admin"]],
-    );
+    await rollBackAndDelete(client);
   });
 });

@@ -48,15 +48,17 @@ async function alerted(client: Client, api: string): Promise<void> {
   }
 }
 
+async function newestRun(client: Client, jobId: string): Promise<Execution | undefined> {
+  for await (const run of client.executions.list({ job_id: jobId })) return run;
+  return undefined;
+}
+
 test("workers take work, outlive the member that they speak to, and leave in order", async (t) => {
   const { nodes, folder, client } = await layOut(t, ["n1", "n2", "n3"]);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
   const [first] = nodes as [(typeof nodes)[0]];
-  const runs = async (jobId: string): Promise<Execution | undefined> => {
-    for await (const run of client.executions.list({ job_id: jobId })) return run;
-    return undefined;
-  };
+  const runs = (jobId: string): Promise<Execution | undefined> => newestRun(client, jobId);
   const submit = (job: NewJob): Promise<unknown> => client.jobs.submit({ schedule_time: new Date().toISOString(), ...job });
   const ended = (jobId: string): ReturnType<typeof runs> =>
     until(`${jobId} has ended`, 40_000, async () => {
@@ -70,8 +72,7 @@ test("workers take work, outlive the member that they speak to, and leave in ord
   await assert.rejects(submit({ job_id: "early", job_type: "greet" }), /unknown job type "greet"/);
   const greeted: unknown[] = [];
   // They end once the member that they were started by is gone.
-  let release = (): void => undefined;
-  const released = new Promise<void>((resolve) => (release = resolve));
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
   const own = await createWorker({
     servers: [first.api],
     token: TOKEN,

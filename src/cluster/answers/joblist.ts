@@ -1,5 +1,6 @@
 // Owns: one job, jobs by their ids, and lists of jobs page by page: those in the table by number, then those that ended by id. How the
-// table is looked through is search/tablesearch.ts's, how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes slices.ts's.
+// table is looked through is search/tablesearch.ts's, how a job is shown src/jobs/views/show.ts's, how much of a turn all this takes
+// slices.ts's.
 // (J1) A page is short, even empty, before the end, when its read has had its share (slices.ts, S2) or many rows did not fit: its cursor
 //      says how far it came.
 // (J2) A cursor is a place: a number of the table, which stays a job's for as long as it is there, or an id. One that was made up begins
