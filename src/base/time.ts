@@ -1,17 +1,12 @@
 // Owns: instants and durations as texts. Inside Pawl an instant is milliseconds since 1970 UTC, a duration is milliseconds.
 
 import { Duration } from "luxon";
+import { DAY_MS, typedDurationMs } from "./duration.ts";
 import { PawlError } from "./errors.ts";
 
 /** The usual durations, in whole numbers; Luxon, which reads the others, takes ten times as long. */
 const PLAIN_DURATION = /^P(?=[\dT])(?:(\d{1,6})D)?(?:T(?=\d)(?:(\d{1,9})H)?(?:(\d{1,9})M)?(?:(\d{1,9})S)?)?$/;
-export const UNITS_MS: Readonly<Record<string, number>> = {
-  ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000,
-};
-/** Longer words for the units. */
-const UNIT_WORDS = /\b(?:(s)ec(?:ond)?s?|(m)in(?:ute)?s|(m)inute|(h)(?:ou)?rs?|(d)ays?|(w)(?:ee)?ks?)\b/g;
 const SHORTEST_MONTH_DAYS = 28;
-const DAY_MS = 86_400_000;
 const SHOWN_CHARS = 64;
 const RFC3339 = /^(\d{4})-(\d{2})-(\d{2})[Tt ](\d{2}):(\d{2}):(\d{2})(\.\d{1,9})?([Zz]|[+-]\d{2}:\d{2})$/;
 
@@ -107,17 +102,13 @@ export function formatInstant(atMs: number): string {
 
 /** Milliseconds of "1h30m", "2 weeks" or "PT90M". Months and years have no fixed length, so they are refused. */
 export function parseDuration(value: string, field: string): number {
-  if (/^[-+]?P/i.test(value)) return isoDuration(value.toUpperCase(), field);
-  const short = value.replace(/(?<=\d)(?=[a-z])/g, " ").replace(UNIT_WORDS, (_word, ...units) => units.find((unit) => unit !== undefined));
-  if (!/^(?:\d+(?:\.\d+)?\s?(?:ms|min|[smhdw])\s?)+$/.test(short)) {
+  if (/^\s*[-+]?P/i.test(value)) return isoDuration(value.trim().toUpperCase(), field);
+  const ms = typedDurationMs(value);
+  if (ms === undefined) {
     const got = JSON.stringify(value.slice(0, SHOWN_CHARS));
     throw new PawlError("invalid", `${field}: expected a duration like 10s, 1h30m, 2w or PT90M, got ${got}`, { field });
   }
-  let totalMs = 0;
-  for (const [, amount, unit = ""] of short.matchAll(/(\d+(?:\.\d+)?)\s?(ms|min|[smhdw])/g)) {
-    totalMs += Number(amount) * (UNITS_MS[unit] ?? 0);
-  }
-  return Math.round(totalMs);
+  return ms;
 }
 
 function isoDuration(value: string, field: string): number {

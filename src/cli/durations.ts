@@ -1,9 +1,9 @@
 // Owns: durations as people type and read them: 500ms, 10s, 1h30m, "2 min 3 s". What is shown of a job's definition can be typed back.
 
+import { MINUTE_MS, UNITS_MS } from "../base/duration.ts";
 import { PawlError } from "../base/errors.ts";
-import { UNITS_MS, formatDuration, parseDuration } from "../base/time.ts";
+import { formatDuration, parseDuration } from "../base/time.ts";
 
-const MINUTE_MS = 60_000;
 /** What has no fixed length, or is no length at all, as cron has it. */
 const NOT_FIXED = [
   [/^\d*\s?months?$/i, "@monthly"], [/^\d*\s?(?:y|years?)$/i, "@yearly"], [/^(?:mon|tue|wed|thu|fri|sat|sun)/i, "0 9 * * MON"],
@@ -44,7 +44,7 @@ export function roughDuration(ms: number): string {
 function partsOf(ms: number): string[] {
   let left = ms;
   return SHOWN.flatMap((unit) => {
-    const size = UNITS_MS[unit] ?? 1;
+    const size = UNITS_MS[unit];
     const count = Math.floor(left / size);
     left -= count * size;
     return count === 0 ? [] : [`${count} ${unit}`];

@@ -299,7 +299,7 @@ test("durations as people type them", () => {
     "1 h 30 min": 5_400_000, "2w": 1_209_600_000, "2 weeks": 1_209_600_000, "90 minutes": 5_400_000, "1hour 30mins": 5_400_000,
   };
   for (const [text, ms] of Object.entries(typed)) assert.equal(typedDuration(text, "--in"), ms, text);
-  const bad = ["", "10", "s", "10  s", "-1s", "1m2", "2 fortnights", "weeks"];
+  const bad = ["", "10", "s", "-1s", "1m2", "2 fortnights", "weeks"];
   for (const text of bad) assert.throws(() => typedDuration(text, "--in"), /--in: expected/, text);
 });
 

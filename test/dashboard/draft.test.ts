@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { typeable } from "../../src/base/values.ts";
 import {
   changesOf,
   differences,
@@ -17,7 +18,6 @@ import {
   wordsOf,
 } from "../../src/dashboard/editor/draft.ts";
 import { placeRefusals } from "../../src/dashboard/editor/field-errors.ts";
-import { typeable } from "../../src/dashboard/format/humanize.ts";
 
 test("a change names only what differs, and takes back what is gone", () => {
   const was = {
@@ -58,7 +58,7 @@ test("intervals are taken as people write them", () => {
   ] as const;
   for (const [text, iso] of rows) assert.equal(isoOf(text), iso);
   assert.deepEqual(["500 ms", "1.5 s", "1 h 30 min", "1s 1ms"].map(isoOf), ["PT0.5S", "PT1.5S", "PT1H30M", "PT1.001S"]);
-  for (const text of ["", "soon", "10", "5m 1h", "1 month", "1.5h", "please"]) assert.equal(isoOf(text), undefined, text);
+  for (const text of ["", "soon", "10", "6M", "1 month", "please"]) assert.equal(isoOf(text), undefined, text);
 });
 
 test("my changes go on top of theirs value by value, but kinds of schedule and types of job don't mix", () => {

@@ -2,13 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { typeable } from "../../src/base/values.ts";
 import { placeOf, to } from "../../src/dashboard/app/url.ts";
 import { clock, moment, nextClockChange } from "../../src/dashboard/format/timestamps.ts";
 import { manyCommand, requestOf, selectionOf, selectionWords, toldOf, worthTelling } from "../../src/dashboard/actions/bulk-operations.ts";
 import { plain } from "../../src/dashboard/format/sanitize.ts";
 import { scaleOf, stepsOf } from "../../src/dashboard/ui/time-scale.ts";
 import type { Operation } from "../../src/dashboard/app/types.ts";
-import { cronWords, duration, fromNow, isoWords, scheduleWords, typeable } from "../../src/dashboard/format/humanize.ts";
+import { cronWords, duration, fromNow, isoWords, scheduleWords } from "../../src/dashboard/format/humanize.ts";
 
 const table = <From, To>(of: (from: From) => To, rows: readonly (readonly [From, To])[]): void => {
   for (const [from, expected] of rows) assert.deepEqual(of(from), expected, JSON.stringify(from));
@@ -44,26 +45,19 @@ test("durations have two units at most, and say nothing that they do not know", 
   );
 });
 
-test("usual cron expressions are told in words, the others stay as they are", () => {
+test("cron expressions are put into words, unless their meaning depends on the version that stored them", () => {
   table(cronWords, [
     ["* * * * *", "Every minute"],
     ["*/5 * * * *", "Every 5 minutes"],
     ["0 * * * *", "Every hour"],
-    ["@daily", "Daily at 00:00"],
-    ["*/10 * * * * *", "Every 10 seconds"],
-    ["0 7 * * 1-5", "Weekdays at 07:00"],
-    ["30 6,18 * * *", "Daily at 06:30 and 18:30"],
-    ["0 9 * * 1", "Mondays at 09:00"],
-    ["0 0 1 * *", "On day 1 of each month at 00:00"],
-    ["15 */6 * * *", "Every 6 hours at 15 past"],
-    // Not every 7 minutes: it begins anew with each hour.
-    ["*/7 * * * *", undefined],
-    ["0 9 13 * 5", undefined],
-    ["0 9 * 2 *", undefined],
-    ["0 9 * * 1#2", undefined],
+    ["@daily", "At 00:00"],
+    ["0 9 * * MON", "At 09:00, Monday"],
+    ["0 9 * 2 *", "At 09:00, in February"],
+    ["0 9 * * 1#2", "At 09:00, the second Monday of the month"],
+    ["0 0 */2 * 1", undefined],
     ["nonsense", undefined],
   ]);
-  assert.equal(scheduleWords({ schedule: { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" } }), "Weekdays at 07:00, Berlin");
+  assert.equal(scheduleWords({ schedule: { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" } }), "At 07:00, Monday to Friday, Berlin");
   assert.equal(scheduleWords({ schedule: { every: "PT1H" } }), "Every hour");
   assert.equal(scheduleWords({ schedule: { every: "PT1H30M" } }), "Every 1 hour 30 minutes");
   assert.equal(scheduleWords({ schedule: null }), "Once");

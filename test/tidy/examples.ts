@@ -66,6 +66,10 @@ export const examples: readonly Example[] = [
     "src/raft/c.ts": 'import { a } from "./a.ts";',
   }),
   example(cycle, 1, { "src/raft/a.ts": 'import { a } from "./a.ts";' }),
+  example(cycle, 1, {
+    "src/dashboard/a.ts": 'import { B } from "./b.tsx";',
+    "src/dashboard/b.tsx": 'import {\n  a,\n} from "./a.ts";\nexport const B = () => <p>{a}</p>;',
+  }),
   example(cycle, 0, {
     "src/raft/a.ts": 'import "./b.ts"; import "./c.ts";',
     "src/raft/b.ts": 'import "./c.ts";',

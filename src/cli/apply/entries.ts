@@ -3,6 +3,7 @@
 
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
 import { textOfFile } from "../../base/textfile.ts";
@@ -10,7 +11,7 @@ import type { ApplyItem, Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { RefusedFile, type Brought } from "../import/imported-jobs.ts";
-import { isRecord, listIn, recordIn, textIn, type Fields } from "../import/unknown-values.ts";
+import { listIn, recordIn, textIn, type Fields } from "../import/unknown-values.ts";
 import { daysOffIn } from "../import/icalendar/icalendar.ts";
 import { withWholeCharacters } from "../import/icalendar/lines.ts";
 import { matchedWithCluster } from "../import/match-ids.ts";
@@ -152,7 +153,7 @@ class EntryReader implements ReadFiles {
 
   private entryOf(file: string, line: number, text: string, isCompact: boolean): FileEntry {
     const value = parseText(text, "the entry");
-    if (!isRecord(value)) throw new PawlError("invalid", "expected an object with fields like job_id and job_type");
+    if (!isObject(value)) throw new PawlError("invalid", "expected an object with fields like job_id and job_type");
     if ("job_id" in value || "job_type" in value) {
       const name = value["job_id"];
       if (typeof name !== "string") throw new PawlError("invalid", "job_id: a string is required, because apply finds jobs by their id");

@@ -2,7 +2,8 @@
 // What the two might read differently, and every mistake, is left to import's reader and its messages.
 
 import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents, type Event } from "js-yaml";
-import { isRecord, type Fields } from "../import/unknown-values.ts";
+import { isObject } from "../../base/values.ts";
+import { type Fields } from "../import/unknown-values.ts";
 import { FREE_FIELDS, doubtAbout, firstOf } from "../import/documents/yaml-scalars.ts";
 
 export type YamlEntry = { readonly line: number; readonly value: Fields };
@@ -17,7 +18,7 @@ export function plainEntries(text: string): { readonly entries: YamlEntry[]; rea
     const { starts, notes = [] } = outlineOf(events, text) ?? {};
     if (starts === undefined) return undefined;
     const values = constructFromEvents(events, { source: text }).flat();
-    if (values.length !== starts.length || !values.every(isRecord) || !values.every(isExact)) return undefined;
+    if (values.length !== starts.length || !values.every(isObject) || !values.every(isExact)) return undefined;
     const [entryLine, noteLine] = [lineFinder(text), lineFinder(text)];
     return {
       entries: values.map((value, at) => ({ line: entryLine(starts[at] as number), value })),

@@ -1,8 +1,8 @@
 // How a plan looks: for people, one block for each item with its fields; for programs, JSON.
 
+import { isObject } from "../../base/values.ts";
 import type { ApplyCommit, FieldChange, PlannedItem } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { isRecord } from "../import/unknown-values.ts";
 import { plain, type Output, type Style } from "../output.ts";
 import { keyOf } from "./entries.ts";
 import { isChange, type WholePlan } from "./plan.ts";
@@ -73,7 +73,7 @@ function addBlock(lines: string[], item: PlanEntry, prunes: boolean, { paint }: 
 }
 
 function addFields(lines: string[], path: string, value: unknown): void {
-  if (!isRecord(value)) return void lines.push(plain(`    ${path}: ${valueText(value)}`));
+  if (!isObject(value)) return void lines.push(plain(`    ${path}: ${valueText(value)}`));
   for (const name in value) if (path !== "" || name !== "job_id") addFields(lines, path === "" ? name : `${path}.${name}`, value[name]);
 }
 

@@ -4,6 +4,7 @@
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Command } from "commander";
+import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import { auditWords } from "../../client/audit-labels.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
@@ -12,7 +13,6 @@ import { hashOf } from "../../jobs/tables/audit.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { isRecord } from "../import/unknown-values.ts";
 import { plain, type Display } from "../output.ts";
 import type { TableView } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
@@ -172,7 +172,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
 function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
   if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${textOf(before)} -> ${textOf(after)}`];
   if (after === null) return [];
-  return isRecord(after) ? Object.entries(after).map(([key, value]) => `${key} ${textOf(value)}`) : [`${name} ${textOf(after)}`];
+  return isObject(after) ? Object.entries(after).map(([key, value]) => `${key} ${textOf(value)}`) : [`${name} ${textOf(after)}`];
 }
 
 function textOf(value: unknown): string {

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { Calendar, Holiday, Weekday } from "../../client/index.ts";
+import type { Calendar, Weekday } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { weekdayNames } from "../../schedule/holidays.ts";
 import { zoneOf } from "../../schedule/zone.ts";
@@ -10,7 +10,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { daysOffIn } from "../import/icalendar/icalendar.ts";
 import { withWholeCharacters } from "../import/icalendar/lines.ts";
 import { wholeText } from "../import/source.ts";
-import { plain } from "../output.ts";
+import { counted, plain } from "../output.ts";
 import { calendarTable, holidayTable } from "../views.ts";
 
 const examples = `
@@ -78,7 +78,7 @@ async function importDays(context: Context, name: string, file: string, options:
   const weekend = typed ?? (await weekendBefore(() => client.calendars.get(name)));
   const set = await client.calendars.set(name, { dates, weekend });
   if (options.json) return out.json(set);
-  out.line(`calendar ${name} has ${countOf(set.dates)}, the last on ${dates.at(-1)?.date}${weekendText(set.weekend)}`);
+  out.line(`calendar ${name} has ${counted(set.dates.length, "holiday")}, the last on ${dates.at(-1)?.date}${weekendText(set.weekend)}`);
   if (set.never_due !== undefined) {
     const { count, job_ids: ids } = set.never_due;
     const jobs = `${ids.map(plain).join(", ")}${count > ids.length ? ` and ${count - ids.length} more` : ""}`;
@@ -104,10 +104,6 @@ function weekendOf(text: string): Weekday[] {
     if (day !== undefined) return day;
     throw new PawlError("invalid", `--weekend: ${JSON.stringify(typed)} is not a day of the week; expected days like SAT,SUN`);
   });
-}
-
-function countOf(dates: readonly Holiday[]): string {
-  return dates.length === 1 ? "1 holiday" : `${dates.length} holidays`;
 }
 
 function weekendText(weekend: readonly Weekday[]): string {

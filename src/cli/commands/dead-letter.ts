@@ -8,7 +8,7 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { nothingToRedrive, refusalText } from "../format/error-messages.ts";
-import { plain, shownOn } from "../output.ts";
+import { counted, plain, shownOn } from "../output.ts";
 import { progress } from "../progress.ts";
 import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
@@ -157,7 +157,7 @@ async function rehearse(found: AsyncIterable<Named> | Iterable<Named>, options: 
   for await (const { job_id: id } of found) if (count++ < SHOWN) jobs.push(id);
   if (options.json) return out.json({ would_redrive: count, jobs });
   for (const id of jobs) out.line(plain(id));
-  io.stderr.write(`${count > SHOWN ? `and ${count - SHOWN} more; ` : ""}${counted(count)} would run again\n`);
+  io.stderr.write(`${count > SHOWN ? `and ${count - SHOWN} more; ` : ""}${counted(count, "job")} would run again\n`);
 }
 
 const SHOWN = 20;
@@ -197,10 +197,6 @@ function tell(redriven: number, refused: AllRedriven["refused"], { json }: Globa
   if (json) return;
   for (const each of refused.slice(0, SHOWN)) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
   if (refused.length > SHOWN) io.stderr.write(`and ${refused.length - SHOWN} more\n`);
-}
-
-function counted(count: number): string {
-  return count === 1 ? "1 job" : `${count} jobs`;
 }
 
 async function* inGroups<T>(items: AsyncIterable<T> | Iterable<T>, size: number): AsyncGenerator<readonly T[], void, undefined> {

@@ -2,6 +2,7 @@
 // (D1) A change is made from the job as it is. Was somebody quicker, it is made anew from that; who brought a revision in --file is told.
 
 import type { Command } from "commander";
+import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, JobUpdate, NewJob, Submitted } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -10,7 +11,7 @@ import { withLocalFiles } from "../dev/local-files.ts";
 import { plain } from "../output.ts";
 import { collect, fieldOptions } from "../flags/job-fields.ts";
 import { jobBody, needsJob, newJobBody, typedJob, type BodyInputs, type JobFlags, type Typed } from "../jobbody.ts";
-import { commandOf, nameOf, typeable } from "../parser/positionals.ts";
+import { commandOf, nameOf } from "../parser/positionals.ts";
 import { ownTimesNote } from "../flags/placement.ts";
 import { blockersOf, showDone, tellBlockers, tellIfEveryNode, tellNextRun, tellPlaces, tellSchedule, whyNow } from "../format/results.ts";
 

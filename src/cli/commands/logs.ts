@@ -1,12 +1,12 @@
 // `pawl job logs` and `pawl execution logs`: the output of a run, each stream to where the job wrote it.
 
 import type { Command } from "commander";
+import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, Job, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain, shownOn, type Io } from "../output.ts";
-import { typeable } from "../parser/positionals.ts";
 import { runsAreOnNodes } from "../flags/placement.ts";
 
 type Options = GlobalOptions & { readonly follow?: boolean };

@@ -11,7 +11,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { labelList, numberOf } from "../flags/job-fields.ts";
 import { pairs } from "../flags/payload.ts";
 import { refusalText } from "../format/error-messages.ts";
-import { plain } from "../output.ts";
+import { counted, plain } from "../output.ts";
 import { progress } from "../progress.ts";
 import { operationTable } from "../views.ts";
 import { showOne } from "../format/results.ts";
@@ -125,7 +125,7 @@ function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: 
   const { action, dry_run: isDry, done: count, refused, refusals, reason } = operation;
   if (refused > 0 || reason !== null) exit(exitCodes.refused);
   if (json) return out.json(operation);
-  const what = `${count} ${action === "backfill" ? "run" : "job"}${count === 1 ? "" : "s"}`;
+  const what = counted(count, action === "backfill" ? "run" : "job");
   const text = isDry ? `${what} would be ${pastTense[action]}` : `${pastTense[action]} ${what}`;
   out.line(`${text}${refused === 0 ? "" : `, refused ${refused}`}`);
   if (action === "backfill" && !isDry && count > 0) out.line(BACKFILL_RESULTS);

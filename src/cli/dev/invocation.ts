@@ -3,6 +3,7 @@
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { delimiter, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { shellQuote } from "../../base/values.ts";
 import { packed } from "../../base/packed.ts";
 
 export type OwnCommand = {
@@ -26,10 +27,10 @@ export function invocationOf({ kind, program }: Installation, path: string | und
   const folders = (path ?? "").split(delimiter).filter((folder) => folder !== "" && !folder.endsWith(join("node_modules", ".bin")));
   if (folders.some((folder) => isProgram(join(folder, "pawl")))) return { command: "pawl", install: undefined };
   const near = relative(cwd, program);
-  const command = quoted(near.startsWith("..") ? program : near.includes("/") ? near : `./${near}`);
+  const command = shellQuote(near.startsWith("..") ? program : near.includes("/") ? near : `./${near}`);
   const install = {
-    clone: `npm install -g ${quoted(resolve(program, "..", ".."))}`,
-    executable: `sudo install ${quoted(program)} /usr/local/bin/pawl`,
+    clone: `npm install -g ${shellQuote(resolve(program, "..", ".."))}`,
+    executable: `sudo install ${shellQuote(program)} /usr/local/bin/pawl`,
     package: undefined,
   };
   return { command, install: install[kind] };
@@ -42,8 +43,4 @@ function isProgram(file: string): boolean {
   } catch {
     return false;
   }
-}
-
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -2,6 +2,7 @@
 // hold is checked by the server.
 // (W1) A part changes only itself: the rest of a call or of a command is as in --file, or as the job has it.
 
+import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
 import { NAMESPACE } from "../../definition/fields.ts";
@@ -113,7 +114,7 @@ export function pairs(texts: readonly string[], separator: string, what: string)
 
 /** The fields of an object; none of anything else. */
 export function recordOf(value: unknown): JobBody {
-  return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : {};
+  return isObject(value) ? { ...value } : {};
 }
 
 export function defined(fields: JobBody): JobBody {

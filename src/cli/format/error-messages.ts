@@ -2,9 +2,9 @@
 // Only the message changes. The code, the field and the outcome stay, and so does whatever the message quotes.
 
 import type { Command } from "commander";
+import { typeable } from "../../base/values.ts";
 import { PawlError, type ErrorCode } from "../../base/errors.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
-import { typeable } from "../parser/positionals.ts";
 
 /** The command that is running, and its line. */
 export type Invocation = { readonly command: Command; readonly argv: readonly string[] };

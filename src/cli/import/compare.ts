@@ -1,6 +1,7 @@
 // Owns: whether a job that somebody brings is the one that exists: both as definitions with every default filled in, field by field.
 
 import { isDeepStrictEqual } from "node:util";
+import { isObject } from "../../base/values.ts";
 import { placed, scoped } from "../../api/access/new-jobs.ts";
 import { submissionOf } from "../../api/job-input/round-trip.ts";
 import { parseText } from "../../api/json.ts";
@@ -12,7 +13,6 @@ import { definitionOf } from "../../client/definition.ts";
 import type { Job, NewJob } from "../../client/index.ts";
 import { allFields, groupNames, type FieldValues } from "../../definition/table.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
-import { isRecord } from "./unknown-values.ts";
 
 /** One of these replaces the other. */
 const kindNames: ReadonlySet<string> = new Set(["cron", "every", "any_of", "at_boot"]);
@@ -63,7 +63,7 @@ export function replacing(name: keyof NewJob, wanted: NewJob, existing: Job): un
 }
 
 function withNulls(wanted: unknown, present: unknown): unknown {
-  if (!isRecord(wanted) || !isRecord(present)) return wanted ?? null;
+  if (!isObject(wanted) || !isObject(present)) return wanted ?? null;
   const names = Object.keys({ ...present, ...wanted }).filter((name) => name in wanted || !kindNames.has(name));
   // Further down, only an alert's `match` is merged.
   return Object.fromEntries(names.map((name) => [name, withNulls(wanted[name], name === "match" ? present[name] : undefined)]));

@@ -1,10 +1,10 @@
 // The jobs that the cluster has and a file doesn't, which --update leaves running. An import doesn't mark its jobs, so this looks at
 // those that could have come from the file: the same namespaces, and for a machine's file the same prefix, type and place.
 
+import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { typeable } from "../parser/positionals.ts";
 import { withEachLine } from "./line-stream.ts";
 import { textIn, type Fields } from "./unknown-values.ts";
 import { jobInLine, tagsOf } from "./placement.ts";

@@ -1,9 +1,10 @@
 // Where imported jobs run: what --node, --every-node and --tag add to a job, and how a dry run words it.
 
+import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { ReadingFlags } from "../flags/import-options.ts";
-import { isRecord, listIn, recordIn, type Fields } from "./unknown-values.ts";
+import { listIn, recordIn, type Fields } from "./unknown-values.ts";
 
 export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
 
@@ -37,7 +38,7 @@ export function placedJob<Job extends Fields>(job: Job, { tags, isEveryNode }: I
 export function jobInLine(text: string): Fields | undefined {
   try {
     const value = parseText(text, "the job");
-    return isRecord(value) ? value : undefined;
+    return isObject(value) ? value : undefined;
   } catch (error) {
     if (error instanceof PawlError) return undefined;
     throw error;

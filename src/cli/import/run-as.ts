@@ -1,6 +1,6 @@
 // --run-as: wraps an imported command in sudo, so that it runs as the user that the old scheduler ran it as.
 
-import { typeable } from "../parser/positionals.ts";
+import { typeable } from "../../base/values.ts";
 import { recordIn, textIn, type Fields } from "./unknown-values.ts";
 
 /** Ends the notes that are left out once the flag is given. */

@@ -3,6 +3,7 @@
 
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
+import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, ImportOptions, ImportProgress, RefusedLine } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -10,7 +11,6 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 import { bar, progress, type Words } from "../progress.ts";
 import { readingWords, type ReadingFlags } from "../flags/import-options.ts";
-import { typeable } from "../parser/positionals.ts";
 import { JobsOfFile } from "./extra-jobs.ts";
 import { RefusedFile } from "./imported-jobs.ts";
 import type { OnExisting, Settled } from "./existing.ts";

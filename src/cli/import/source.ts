@@ -4,6 +4,7 @@
 // - Long lists pass through piece by piece; only what has to be translated is held whole.
 
 import { createReadStream, statSync } from "node:fs";
+import { isObject } from "../../base/values.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { lenientText } from "../../base/bytes.ts";
 import { textOfFile, utf8Pieces } from "../../base/textfile.ts";
@@ -15,7 +16,7 @@ import { RefusedFile, type Brought } from "./imported-jobs.ts";
 import { isCrontab, readCrontab, type CrontabOptions } from "./crontab/crontab.ts";
 import { userColumnAt } from "./crontab/user-column.ts";
 import { withEachLine } from "./line-stream.ts";
-import { isRecord, listIn, recordIn, type Fields } from "./unknown-values.ts";
+import { listIn, recordIn, type Fields } from "./unknown-values.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
 import { JsonValues, isOnePerLine } from "./documents/json-values.ts";
 import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./placement.ts";
@@ -97,7 +98,7 @@ function markedJob<Job extends Fields>(job: Job, { labels, namespace, overlap, i
   const own = job["labels"] ?? {};
   return {
     ...job,
-    ...(labels !== undefined && isRecord(own) && { labels: { ...own, ...labels } }),
+    ...(labels !== undefined && isObject(own) && { labels: { ...own, ...labels } }),
     ...(namespace !== undefined && { namespace: job["namespace"] ?? namespace }),
     ...(overlap !== undefined && recursWithOverlap(job) && { overlap }),
     // An alert that isn't retried would be lost while its receiver is down.

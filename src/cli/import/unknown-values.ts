@@ -1,14 +1,12 @@
 // Owns: looking into values whose form nobody has checked: what is not of the expected kind is absent.
 
+import { isObject } from "../../base/values.ts";
+
 export type Fields = Readonly<Record<string, unknown>>;
 
-export function isRecord(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 export function recordIn(value: unknown, ...names: readonly string[]): Fields {
-  const found = names.reduce<unknown>((inner, name) => (isRecord(inner) ? inner[name] : undefined), value);
-  return isRecord(found) ? found : {};
+  const found = names.reduce<unknown>((inner, name) => (isObject(inner) ? inner[name] : undefined), value);
+  return isObject(found) ? found : {};
 }
 
 /** A text, or a number or a word that stands for one. */

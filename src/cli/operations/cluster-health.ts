@@ -4,7 +4,7 @@
 import type { PawlError } from "../../base/errors.ts";
 import type { AlertState, Cluster, ClusterMember } from "../../client/index.ts";
 import { roughDuration } from "../durations.ts";
-import { plain } from "../output.ts";
+import { counted, plain } from "../output.ts";
 
 export const checkCodes = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
 
@@ -43,7 +43,7 @@ export function healthWithout(error: PawlError): ClusterHealth {
 /** The one line of a check. Nagios reads what follows a `|` as performance data. */
 export function checkLine(health: ClusterHealth, cluster: Cluster | undefined): string {
   const count = cluster?.members.length ?? 0;
-  const fine = `${count} member${count === 1 ? "" : "s"} up, leader ${cluster?.leader_id ?? "none"}`;
+  const fine = `${counted(count, "member")} up, leader ${cluster?.leader_id ?? "none"}`;
   const text = health.problems.length === 0 ? fine : health.problems.map((problem) => problem.text).join("; ");
   return `PAWL ${health.class.toUpperCase()} - ${plain(text).replaceAll("|", "/")}`;
 }

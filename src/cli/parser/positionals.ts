@@ -1,5 +1,6 @@
 // Owns: the words of a command line that stand for themselves: which of them are a job's command, and a line as it can be typed.
 
+import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import { crontabLine } from "./unquoted-cron.ts";
 
@@ -48,9 +49,4 @@ function leadingName(argv: readonly string[]): string | undefined {
 
 function refused(why: string, meant: readonly string[]): PawlError {
   return new PawlError("invalid", `${why}: ${typeable(["pawl", ...meant])}`);
-}
-
-/** As a shell takes it. */
-export function typeable(words: readonly string[]): string {
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
 }

@@ -2,13 +2,13 @@
 // Everything after `--` and the value of every option stay as typed. `withGroup` needs no commands, so it can decide which ones to load.
 
 import type { Command, Option } from "commander";
+import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import { nearest } from "../../base/didyoumean.ts";
 import { checkQuoted } from "./unquoted-cron.ts";
 import { pathOf } from "./help.ts";
 import { plain } from "../output.ts";
 import { everythingOptions, formatOptions, hints, nouns, options, phrases, verbs } from "./synonyms.ts";
-import { typeable } from "./positionals.ts";
 
 type Words = readonly string[];
 

@@ -2,10 +2,10 @@
 // A paused job stays due at its first time that didn't become a run, so the file splits done from undone without comparing clocks.
 
 import { readFileSync } from "node:fs";
+import { isObject } from "../../base/values.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { Client, Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { isRecord } from "../import/unknown-values.ts";
 
 export type WaitingRun = Pick<Execution, "job_id" | "scheduled_at" | "kind"> & { readonly execution_id: string };
 /** A job that was neither finished nor paused. `met`: which of its several upstream jobs had finished. */
@@ -88,10 +88,10 @@ export function readBacklog(file: string): Backlog {
 }
 
 function isBacklog(value: unknown): value is Backlog {
-  const hasTexts = (item: unknown, ...names: string[]): boolean => isRecord(item) && names.every((name) => typeof item[name] === "string");
+  const hasTexts = (item: unknown, ...names: string[]): boolean => isObject(item) && names.every((name) => typeof item[name] === "string");
   const isListOf = (list: unknown, ...names: string[]): boolean => Array.isArray(list) && list.every((item) => hasTexts(item, ...names));
   return (
-    isRecord(value) &&
+    isObject(value) &&
     hasTexts(value, "cluster_id") &&
     isListOf(value["jobs"], "job_id") &&
     isListOf(value["waiting"], "execution_id", "job_id", "scheduled_at")

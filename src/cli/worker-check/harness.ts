@@ -4,6 +4,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, NewJob, TakeAnswer, TakeRequest } from "../../client/index.ts";
 import { openRelay, type Relay, type RelayedAnswer, type RelayedRequest } from "../../net/relay.ts";
@@ -215,7 +216,7 @@ function whileElecting(error: unknown): undefined {
 function objectIn(text: string): Partial<TakeRequest> | undefined {
   try {
     const value: unknown = JSON.parse(text);
-    return typeof value === "object" && value !== null && !Array.isArray(value) ? value : undefined;
+    return isObject(value) ? value : undefined;
   } catch {
     return undefined;
   }

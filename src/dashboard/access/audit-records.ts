@@ -1,10 +1,10 @@
 // Owns: audit records in plain words, and the question that the filters of the page ask. Pure.
 
+import { typeable } from "../../base/values.ts";
 import { auditWords } from "../../client/audit-labels.ts";
 import { offsetMinutes } from "../format/timestamps.ts";
 import { grantWords, listed } from "./permissions.ts";
 import type { AuditRecord } from "../app/types.ts";
-import { typeable } from "../format/humanize.ts";
 
 export const BOOKS = { access: "access", work: "jobs" } as const;
 export const PAGE = 100;

@@ -1,10 +1,10 @@
 // Owns: users, tokens and what they may do, as they are typed on the page: what is sent, the command that does the same, and how each is
 // doing. Pure.
 
+import { typeable } from "../../base/values.ts";
 import { isoOf } from "../editor/draft.ts";
 import { EVERY, grantWords, grantsIn } from "./permissions.ts";
 import type { AccessToken, User } from "../app/types.ts";
-import { typeable } from "../format/humanize.ts";
 
 export const ROLES = ["viewer", "submitter", "operator", "admin"];
 const DAY_MS = 86_400_000;

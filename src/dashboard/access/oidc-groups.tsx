@@ -1,6 +1,7 @@
 // The groups of the company login on the People page: their grants, and a form that maps another one.
 
 import { useState } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import type { Action } from "../actions/actions.ts";
 import { grantOf, mayWords } from "./grants.ts";
 import { change } from "../app/api.ts";
@@ -9,7 +10,7 @@ import type { Notice } from "../actions/run-action.ts";
 import { grantObstacle, grantWords, grantsIn } from "./permissions.ts";
 import { rights } from "../app/session.ts";
 import type { MappedGroup } from "../app/types.ts";
-import { count, typeable } from "../format/humanize.ts";
+import { count } from "../format/humanize.ts";
 import { Act } from "../actions/buttons.tsx";
 import { Columns } from "../ui/table-header.tsx";
 import { Text } from "../editor/text-field.tsx";

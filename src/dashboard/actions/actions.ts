@@ -1,6 +1,7 @@
 // Owns: the table of what can be done from a page. Buttons, dialogs, keys and commands come from it: a new action is one row.
 // (D2) What can't be undone asks for a name first, what needs words asks for them; all else is done at once.
 
+import { typeable } from "../../base/values.ts";
 import { change } from "../app/api.ts";
 import { redriveMany, toPutAside, toRedrive, type Seen } from "../runs/dead-letters.ts";
 import { tookMs } from "../jobs/last-run.ts";
@@ -9,7 +10,7 @@ import { queueChange, queueOptions, settingsOf, type Typed } from "../cluster/qu
 import type { Permission } from "../access/permissions.ts";
 import { to } from "../app/router.ts";
 import type { Execution, ListedJob, Queue } from "../app/types.ts";
-import { duration, typeable } from "../format/humanize.ts";
+import { duration } from "../format/humanize.ts";
 
 export type Done = {
   readonly text: string;

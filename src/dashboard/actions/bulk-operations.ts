@@ -1,7 +1,8 @@
 // Owns: operations on many jobs: which one the filters of a list amount to, as a request, as a command and in words. Pure.
 
+import { typeable } from "../../base/values.ts";
 import type { Operation } from "../app/types.ts";
-import { count, typeable } from "../format/humanize.ts";
+import { count } from "../format/humanize.ts";
 
 /** What the list of jobs is filtered by; "" where it is not. */
 export type Filters = {

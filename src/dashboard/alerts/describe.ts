@@ -1,10 +1,11 @@
 // Owns: alerts in words: whom each tells, of what, and how it is doing; and the definition and the command that make a new one. Pure.
 
+import { isObject, typeable } from "../../base/values.ts";
 import { alertForms } from "../../client/alert-channels.ts";
 import { kinds, type AlertKind } from "./channels.ts";
-import { isObject, isoOf, lineOf, textIn } from "../editor/draft.ts";
+import { isoOf, lineOf, textIn } from "../editor/draft.ts";
 import type { Alert } from "../app/types.ts";
-import { isoWords, typeable } from "../format/humanize.ts";
+import { isoWords } from "../format/humanize.ts";
 
 export const EVENTS: Readonly<Record<string, string>> = {
   failed: "fails its last attempt",

@@ -69,6 +69,32 @@ export async function ask<T>(path: string, sent: Sent = {}): Promise<Answer<T>> 
   }
 }
 
+type Paging<T> = Sent & {
+  readonly cursor?: string | undefined;
+  /** Stops after the page that brings the number of items to this. */
+  readonly most?: number;
+  readonly pagesMax?: number;
+  readonly isEnough?: (page: readonly T[]) => boolean;
+  /** Receives the items so far, whenever there are new ones and more to fetch. */
+  readonly onProgress?: (items: readonly T[], next: string) => void;
+};
+
+/** Follows a list's cursor. A page may be short, or empty, before the end. `path` must have a query, and may depend on the page. */
+export async function askPages<T>(path: string | ((page: number) => string), paging: Paging<T>): Promise<Omit<Answer<T[]>, "etag">> {
+  const { most = Infinity, pagesMax = Infinity, isEnough, onProgress } = paging;
+  const body: T[] = [];
+  let next = paging.cursor;
+  for (let page = 0; page < pagesMax && body.length < most; page++) {
+    const cursor = next === undefined ? "" : `&cursor=${encodeURIComponent(next)}`;
+    const answer = await ask<T[]>((typeof path === "string" ? path : path(page)) + cursor, paging);
+    body.push(...answer.body);
+    next = isEnough?.(answer.body) ? undefined : answer.next;
+    if (next === undefined) break;
+    if (answer.body.length > 0 && body.length < most) onProgress?.([...body], next);
+  }
+  return { body, next };
+}
+
 async function once<T>(path: string, { method = "GET", body, headers = {}, signal: stop }: Sent): Promise<Answer<T>> {
   const timeout = AbortSignal.timeout(ANSWER_MAX_MS);
   const response = await fetch(`/api/v1${path}`, {

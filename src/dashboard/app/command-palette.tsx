@@ -76,10 +76,8 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   const [isEntered, enter] = useState(false);
   const results = useResults(typed.trim(), pages);
   const { hits, isStale, isDone } = results;
-  const at = Math.max(
-    0,
-    hits.findIndex(({ address }) => address === chosen),
-  );
+  const chosenAt = hits.findIndex(({ address }) => address === chosen);
+  const at = Math.max(0, chosenAt);
   const hit = hits[at];
   const open = ({ address }: Hit): void => {
     close();

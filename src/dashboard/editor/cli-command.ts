@@ -1,8 +1,8 @@
 // Owns: a definition, or a change of one, as the options of `pawl job add` and `pawl job update`, or as JSON where it has what they lack.
 
+import { isObject, typeable } from "../../base/values.ts";
 import { allFields, groupNames, leavesOf } from "../../definition/table.ts";
-import { isObject, lineOf, wordsIn, type Fields } from "./draft.ts";
-import { typeable } from "../format/humanize.ts";
+import { lineOf, wordsIn, type Fields } from "./draft.ts";
 
 type Upstreams = readonly { readonly job_id: string; readonly on?: string }[];
 

@@ -1,7 +1,7 @@
 // Owns: the fields of a container job in the form of a definition. What it mounts is told in the JSON below them.
 
-import { isObject, textIn, variablesIn, variablesOf, withField, withNeed, wordsIn, wordsOf, type Fields } from "./draft.ts";
-import { typeable } from "../format/humanize.ts";
+import { isObject, typeable } from "../../base/values.ts";
+import { textIn, variablesIn, variablesOf, withField, withNeed, wordsIn, wordsOf, type Fields } from "./draft.ts";
 import { Numeral, Text, useTyped, type Change } from "./text-field.tsx";
 import { Lines } from "./multiline-field.tsx";
 

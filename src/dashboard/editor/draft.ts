@@ -1,5 +1,7 @@
 // Owns: a definition while it is edited: the fields that a caller may set, what was changed, and that as the API wants it. Pure.
 
+import { isObject } from "../../base/values.ts";
+import { durationAmounts } from "../../base/duration.ts";
 import { groupNames, inputFields } from "../../definition/table.ts";
 import type { Job } from "../app/types.ts";
 
@@ -16,10 +18,6 @@ export function definitionOf(job: Job): Fields {
   const fields = names.map((name) => [name, job[name]] as const);
   // The queue of its namespace is the one that it is in anyway.
   return Object.fromEntries(fields.filter(([name, value]) => value !== undefined && !(name === "queue" && value === job.namespace)));
-}
-
-export function isObject(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function isSame(a: unknown, b: unknown): boolean {
@@ -76,21 +74,17 @@ export function differences(was: unknown, now: unknown, field = ""): readonly Di
   return [{ field, was: text(was), now: text(now) }];
 }
 
-const UNITS = ["w(?:eeks?)?", "d(?:ays?)?", "h(?:rs?|ours?)?", "m(?:ins?|inutes?)?", "s(?:ecs?|econds?)?", "ms"];
-/** Only seconds can have a fraction. */
-const amountOf = (unit: string): string => (unit.startsWith("s") ? "\\d+(?:\\.\\d{1,3})?" : "\\d+");
-const SPAN = new RegExp(`^${UNITS.map((unit) => `(?:(${amountOf(unit)})\\s*${unit}\\s*)?`).join("")}$`, "i");
-
 /** "10m", "1h 30m", "1.5 s", "500 ms" or an ISO 8601 duration, as the API takes it; undefined when it is none. */
 export function isoOf(text: string): string | undefined {
   const plain = text.trim();
   if (/^PT?\d[\d.TWDHMS]*[WDHMS]$/i.test(plain)) return plain.toUpperCase();
-  const found = SPAN.exec(plain);
-  if (found === null || plain === "") return undefined;
-  const [weeks, days, hours, minutes, whole, ms] = found.slice(1);
-  const seconds = ms === undefined ? whole : String((Math.round(Number(whole ?? 0) * 1000) + Number(ms)) / 1000);
-  const time = [hours && `${hours}H`, minutes && `${minutes}M`, seconds && `${seconds}S`].filter(Boolean).join("");
-  return `P${weeks === undefined ? "" : `${weeks}W`}${days === undefined ? "" : `${days}D`}${time === "" ? "" : `T${time}`}`;
+  const amounts = durationAmounts(plain);
+  if (amounts === undefined) return undefined;
+  const { w, d, h, min, s = 0, ms = 0 } = amounts;
+  const part = (amount: number | undefined, unit: string): string => (amount ? `${amount}${unit}` : "");
+  const date = part(w, "W") + part(d, "D");
+  const time = part(h, "H") + part(min, "M") + part(Math.round(s * 1000 + ms) / 1000, "S");
+  return time === "" ? `P${date || "T0S"}` : `P${date}T${time}`;
 }
 
 /** Whether it can be a job's id. */

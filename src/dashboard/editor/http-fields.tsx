@@ -1,7 +1,8 @@
 // The fields of an http job in the form: URL, method, headers and body.
 
 import type { ComponentChildren } from "preact";
-import { headersIn, headersOf, isObject, methodOf, textIn, withField, type Fields } from "./draft.ts";
+import { isObject } from "../../base/values.ts";
+import { headersIn, headersOf, methodOf, textIn, withField, type Fields } from "./draft.ts";
 import { Choice } from "./policy-fields.tsx";
 import { Area, Text, type Change } from "./text-field.tsx";
 import { Lines } from "./multiline-field.tsx";

@@ -2,12 +2,12 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
-import { isJobId, isObject, lineOf, textIn, wordsOf, type Fields } from "./draft.ts";
+import { isObject, typeable } from "../../base/values.ts";
+import { isJobId, lineOf, textIn, wordsOf, type Fields } from "./draft.ts";
 import { place } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import { localZone } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
-import { typeable } from "../format/humanize.ts";
 import { Care, Choice, Sharing } from "./policy-fields.tsx";
 import { misfitsOf } from "./exit-code-fields.tsx";
 import { Container } from "./container-fields.tsx";
@@ -229,7 +229,7 @@ function Json({ fields, set }: FormProps) {
     type(typed);
     try {
       const value: unknown = JSON.parse(typed);
-      if (typeof value !== "object" || value === null || Array.isArray(value)) throw new SyntaxError("a definition must be an object");
+      if (!isObject(value)) throw new SyntaxError("a definition must be an object");
       fail(undefined);
       set(value as Fields);
     } catch (failure) {

@@ -1,7 +1,8 @@
 // Owns: the fields of a definition that say what becomes of a run that fails, takes long or is due while another one runs, and labels.
 
 import { useState } from "preact/hooks";
-import { isObject, isoOf, labelsIn, labelsOf, textIn, type Fields } from "./draft.ts";
+import { isObject } from "../../base/values.ts";
+import { isoOf, labelsIn, labelsOf, textIn, type Fields } from "./draft.ts";
 import { isoWords } from "../format/humanize.ts";
 import { Codes } from "./exit-code-fields.tsx";
 import { Field, Numeral, Text, useTyped, type Change } from "./text-field.tsx";

@@ -1,11 +1,11 @@
-// Owns: what people read instead of values: durations, counts, schedules in words, and commands as a shell takes them. Pure.
+// Owns: what people read instead of values: durations, counts and schedules in words. Pure.
 
+import { cronInWords } from "../../schedule/cron-words.ts";
+import { parseFields } from "../../schedule/expression.ts";
+import { sameTimes } from "../../schedule/fields.ts";
+import { firstReading } from "../../schedule/firstreading.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, typedDurationMs } from "../../base/duration.ts";
 import type { Execution, Job } from "../app/types.ts";
-
-const SECOND_MS = 1000;
-const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 
 /** Two units at most: "8 min 30 s". */
 export function duration(ms: number): string {
@@ -26,10 +26,7 @@ export function duration(ms: number): string {
 
 /** An ISO 8601 duration of the API, as PT1H30M. */
 export function isoMs(text: string): number | undefined {
-  const found = /^P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/.exec(text);
-  if (found === null) return undefined;
-  const [weeks = 0, days = 0, hours = 0, minutes = 0, seconds = 0] = found.slice(1).map((part) => Number(part ?? 0));
-  return (weeks * 7 + days) * DAY_MS + hours * HOUR_MS + minutes * MINUTE_MS + seconds * SECOND_MS;
+  return /^P[\d.WD]*(?:T|$)/.test(text) ? typedDurationMs(text.replace(/[PT]/g, "").toLowerCase()) : undefined;
 }
 
 export function isoWords(text: string): string {
@@ -80,68 +77,19 @@ export function scheduleWords({ schedule, depends_on: upstreams, alert }: Pick<J
   if (schedule.after_end === true) return `${spelled(isoWords(schedule.every ?? ""), true)} after each run ends`;
   if (schedule.every !== undefined) return `Every ${spelled(isoWords(schedule.every))}${zoneWords(schedule)}`;
   if (schedule.cron === undefined) return "Once";
-  return `${cronWords(schedule.cron) ?? schedule.cron}${zoneWords(schedule)}`;
+  return `${cronWords(schedule.cron) ?? schedule.cron}${zoneWords(schedule) || ", UTC"}`;
 }
 
 function zoneWords({ timezone }: Schedule): string {
   return timezone === undefined || timezone === "UTC" ? "" : `, ${timezone.replace(/^.*\//, "").replaceAll("_", " ")}`;
 }
 
-const DAYS = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
-const ALIASES: Readonly<Record<string, string>> = {
-  "@hourly": "0 * * * *",
-  "@daily": "0 0 * * *",
-  "@midnight": "0 0 * * *",
-  "@weekly": "0 0 * * 0",
-  "@monthly": "0 0 1 * *",
-  "@yearly": "0 0 1 1 *",
-  "@annually": "0 0 1 1 *",
-};
-
-/** The usual cron expressions in words; undefined for the others, which are clearer as they are. */
+/** Undefined if older versions read the expression differently: a listed job doesn't say which reading it was stored with. */
 export function cronWords(expression: string): string | undefined {
-  const fields = (ALIASES[expression] ?? expression).trim().split(/\s+/);
-  const [second = "0", minute = "", hour = "", day = "", month = "", weekday = ""] = fields.length === 6 ? fields : ["0", ...fields];
-  if (month !== "*" && !(month === "1" && day === "1")) return undefined;
-  const isEveryDay = day === "*" && month === "*" && (weekday === "*" || weekday === "?");
-  if (isEveryDay && hour === "*") return withinAnHour(second, minute);
-  if (second !== "0" || !/^\d+$/.test(minute)) return undefined;
-  const past = minute === "0" ? "" : ` at ${minute} past`;
-  const hours = /^\*\/(\d+)$/.exec(hour)?.[1];
-  if (isEveryDay && hours !== undefined && 24 % Number(hours) === 0) return `Every ${hours} hours${past}`;
-  if (!/^\d+(,\d+)*$/.test(hour)) return undefined;
-  const at = `at ${hour
-    .split(",")
-    .map((each) => `${each.padStart(2, "0")}:${minute.padStart(2, "0")}`)
-    .join(" and ")}`;
-  const when = isEveryDay ? "Daily" : daysWords(day, month, weekday);
-  return when && `${when} ${at}`;
-}
-
-function withinAnHour(second: string, minute: string): string | undefined {
-  const seconds = /^\*\/(\d+)$/.exec(second)?.[1];
-  if (minute === "*" && (second === "*" || seconds !== undefined)) {
-    return second === "*" ? "Every second" : 60 % Number(seconds) === 0 ? `Every ${seconds} seconds` : undefined;
+  try {
+    const [fields, legacy] = [parseFields(expression), firstReading(expression)];
+    return legacy === undefined || sameTimes(legacy, fields) ? cronInWords(fields) : undefined;
+  } catch {
+    return undefined;
   }
-  if (second !== "0") return undefined;
-  if (minute === "*" || minute === "*/1") return "Every minute";
-  const minutes = /^\*\/(\d+)$/.exec(minute)?.[1];
-  if (minutes !== undefined) return 60 % Number(minutes) === 0 ? `Every ${minutes} minutes` : undefined;
-  if (minute === "0") return "Every hour";
-  return /^\d+$/.test(minute) ? `Every hour at ${minute} past` : undefined;
-}
-
-function daysWords(day: string, month: string, weekday: string): string | undefined {
-  if (day === "1" && month === "1" && weekday === "*") return "Yearly on 1 January";
-  if (month !== "*") return undefined;
-  if (weekday === "*") return /^\d+$/.test(day) ? `On day ${day} of each month` : undefined;
-  if (day !== "*") return undefined;
-  if (weekday === "1-5" || /^mon-fri$/i.test(weekday)) return "Weekdays";
-  if (["0,6", "6,0", "6,7"].includes(weekday)) return "Weekends";
-  return /^[0-7]$/.test(weekday) ? `${DAYS[Number(weekday)]}s` : undefined;
-}
-
-/** As a shell takes it. */
-export function typeable(words: readonly string[]): string {
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
 }

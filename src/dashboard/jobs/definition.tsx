@@ -1,12 +1,13 @@
 // Owns: a job's definition in words, and as JSON.
 
 import type { ComponentChildren } from "preact";
+import { isObject, typeable } from "../../base/values.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
-import { isObject, lineOf, methodOf, textIn, type Fields } from "../editor/draft.ts";
+import { lineOf, methodOf, textIn, type Fields } from "../editor/draft.ts";
 import { limitWords } from "../cluster/queues.ts";
 import { to } from "../app/router.ts";
 import type { Job as Definition } from "../app/types.ts";
-import { count, cronWords, isoMs, isoWords, scheduleWords, typeable } from "../format/humanize.ts";
+import { count, cronWords, isoMs, isoWords, scheduleWords } from "../format/humanize.ts";
 import { Copy } from "../ui/copy-command.tsx";
 import { endRows } from "../editor/exit-code-fields.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";

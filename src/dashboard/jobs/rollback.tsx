@@ -2,13 +2,13 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import { change, Problem, textOf } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
 import { managedText, type OfManaged } from "./drift-notice.ts";
 import type { Differences } from "./timeline-entries.ts";
 import type { Job } from "../app/types.ts";
-import { typeable } from "../format/humanize.ts";
 import { Changes } from "./diff.tsx";
 import { FormDialog } from "../actions/confirm-dialog.tsx";
 import { ErrorText } from "../ui/page-layout.tsx";

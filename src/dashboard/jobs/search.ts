@@ -2,7 +2,7 @@
 // empty before the end, so nothing is known to be absent until the last page has arrived.
 
 import { useEffect, useState } from "preact/hooks";
-import { ask, isSilence, sharing, textOf } from "../app/api.ts";
+import { ask, askPages, isSilence, sharing, textOf } from "../app/api.ts";
 import { returns } from "../app/live-stats.ts";
 import { namedFilters, type Filters } from "../actions/bulk-operations.ts";
 import type { Job, ListedJob } from "../app/types.ts";
@@ -32,18 +32,10 @@ type Walk = {
 };
 
 /** Goes on from page to page until there are enough, or no more. */
-export async function walk({ query, cursor, most, signal, maxAgeS = 0, tell }: Walk): Promise<Found> {
-  const jobs: ListedJob[] = [];
-  let next = cursor;
-  for (let page = 0; page < PAGES_MAX && jobs.length < most; page++) {
-    if (next !== undefined) query.set("cursor", next);
-    const answer = await ask<ListedJob[]>(`/jobs?${query.toString()}`, { ...sharing(maxAgeS), ...(signal && { signal }) });
-    jobs.push(...answer.body);
-    next = answer.next;
-    if (next === undefined) break;
-    if (answer.body.length > 0 && jobs.length < most) tell?.({ jobs: [...jobs], next });
-  }
-  return { jobs, next };
+export async function walk({ query, maxAgeS = 0, tell, ...paging }: Walk): Promise<Found> {
+  const onProgress = (jobs: readonly ListedJob[], next: string): void => tell?.({ jobs, next });
+  const found = await askPages(`/jobs?${query.toString()}`, { ...paging, ...sharing(maxAgeS), pagesMax: PAGES_MAX, onProgress });
+  return { jobs: found.body, next: found.next };
 }
 
 function findJobs(filters: Filters, how: Omit<Walk, "query" | "most">): Promise<Found> {

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { actionsOf } from "../actions/actions.ts";
-import { ask } from "../app/api.ts";
+import { askPages } from "../app/api.ts";
 import { useAnswer, type Asked } from "../app/use-query.ts";
 import { notice, obstacle } from "../actions/run-action.ts";
 import { to } from "../app/router.ts";
@@ -35,13 +35,9 @@ function useRevisions(job: Job, isNeeded: boolean): Asked<Revisions> {
 
 async function findRun(job: Job, query: Readonly<Record<string, string>>): Promise<Execution | undefined> {
   const params = new URLSearchParams({ ...query, limit: "20" });
-  for (let pages = 0; pages < PAGES_MAX; pages++) {
-    const { body, next } = await ask<Execution[]>(`${jobPath(job)}/executions?${params.toString()}`);
-    const found = decisive(body);
-    if (found !== undefined || next === undefined) return found;
-    params.set("cursor", next);
-  }
-  return undefined;
+  const isEnough = (runs: readonly Execution[]): boolean => decisive(runs) !== undefined;
+  const { body } = await askPages(`${jobPath(job)}/executions?${params.toString()}`, { pagesMax: PAGES_MAX, isEnough });
+  return decisive(body);
 }
 
 export function StoryNotes({ job, runs = [] }: StoryProps): ComponentChildren {

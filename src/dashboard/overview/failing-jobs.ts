@@ -1,7 +1,7 @@
 // Owns: finding the jobs that need somebody: those whose newest run failed, or ended nobody knows how, and nobody has decided about that.
 // The node looks through its table of jobs a share at a time, so an answer may hold few of them and say where to go on.
 
-import { ask, sharing } from "../app/api.ts";
+import { ask, askPages, sharing } from "../app/api.ts";
 import { badRow, isBad } from "../jobs/last-run.ts";
 import type { DeadLetter, ListedJob, Live, RecentRun } from "../app/types.ts";
 
@@ -44,15 +44,7 @@ function jobsThat(status: string, signal: AbortSignal, maxAgeS: number): Promise
 
 /** A page may be short before the end. */
 export async function pagesOf(path: string, most: number, sent: Parameters<typeof ask>[1]): Promise<ListedJob[]> {
-  const jobs: ListedJob[] = [];
-  let cursor = "";
-  for (let page = 0; page < PAGES_MAX && jobs.length < most; page++) {
-    const { body, next } = await ask<ListedJob[]>(`${path}${cursor}`, sent);
-    jobs.push(...body);
-    if (next === undefined) break;
-    cursor = `&cursor=${encodeURIComponent(next)}`;
-  }
-  return jobs;
+  return (await askPages<ListedJob>(path, { ...sent, most, pagesMax: PAGES_MAX })).body;
 }
 
 /** The newest run that ended badly, and the first one of those in a row with it. */

@@ -2,10 +2,11 @@
 // many that share one all commands are listed when somebody asks for them.
 
 import { useState } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import { textOf } from "../app/api.ts";
 import { idsWithSchedule } from "../jobs/search.ts";
 import type { Forecast } from "../app/types.ts";
-import { count, isoWords, typeable } from "../format/humanize.ts";
+import { count, isoWords } from "../format/humanize.ts";
 import { Command, Copy } from "../ui/copy-command.tsx";
 import { Time } from "../ui/timestamp.tsx";
 

@@ -1,12 +1,11 @@
 // Owns: "last night": which hours that is in the viewer's zone, and what the runs of those hours add up to. Pure.
 
+import { DAY_MS, HOUR_MS } from "../../base/duration.ts";
 import { instantIn, offsetMinutes } from "../format/timestamps.ts";
 import { isBad } from "../jobs/last-run.ts";
 import type { Execution, ListedJob } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 const EVENING = "18:00";
 const MORNING = "08:00";
 

@@ -187,7 +187,7 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
         )}
       </td>
       <td class="fit num">
-        <Act action={alertActions.test} {...shared} /> <Act action={muted === null ? alertActions.mute : alertActions.unmute} {...shared} />{" "}
+        <Act action={alertActions.test} {...shared} /> <Act action={alertActions[muted === null ? "mute" : "unmute"]} {...shared} />{" "}
         <Act action={jobActions.delete} {...shared} />
       </td>
     </tr>

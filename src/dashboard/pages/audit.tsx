@@ -1,7 +1,7 @@
 // Owns: the audit log: who changed what, when, and from where? Newest first, by book, person and time; and all of it as a file.
 
 import { useState } from "preact/hooks";
-import { ask, textOf } from "../app/api.ts";
+import { askPages, textOf } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { BOOKS, auditCommand, auditQuery, fieldOf, linkedWords, wayWords, whatWords } from "../access/audit-records.ts";
 import { notice } from "../actions/run-action.ts";
@@ -110,16 +110,9 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
 function Save({ query }: { readonly query: URLSearchParams }) {
   const [done, tell] = useState<number>();
   const save = async (): Promise<void> => {
-    const records: AuditRecord[] = [];
-    let cursor: string | undefined = "";
-    while (cursor !== undefined) {
-      tell(records.length);
-      const { body, next }: { body: AuditRecord[]; next: string | undefined } = await ask(
-        `/audit?${auditQuery(query, cursor, FILE_PAGE).toString()}`,
-      );
-      records.push(...body);
-      cursor = next;
-    }
+    tell(0);
+    const path = `/audit?${auditQuery(query, "", FILE_PAGE).toString()}`;
+    const { body: records } = await askPages<AuditRecord>(path, { onProgress: ({ length }) => tell(length) });
     const link = document.createElement("a");
     link.href = URL.createObjectURL(new Blob([`${JSON.stringify(records, null, 2)}\n`], { type: "application/json" }));
     link.download = `audit-${query.get("book") ?? "access"}.json`;

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import { cancelRun, executionActions, jobActions, letterActions } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
@@ -23,7 +24,7 @@ import { useTimesOf } from "../runs/fetch-durations.ts";
 import type { Execution as Run, Job } from "../app/types.ts";
 import { runWith, setOptions } from "../actions/trigger-skip.ts";
 import { waitText } from "../format/wait-reason.ts";
-import { count, duration, typeable, whyOf } from "../format/humanize.ts";
+import { count, duration, whyOf } from "../format/humanize.ts";
 
 export function Execution() {
   const id = place.value.parts[1] ?? "";

@@ -2,6 +2,7 @@
 
 import { Fragment } from "preact";
 import { useEffect, useState, type Dispatch, type StateUpdater } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import { letterActions } from "../actions/actions.ts";
 import { textOf } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
@@ -19,7 +20,7 @@ import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { place, refine, to } from "../app/router.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
-import { count, typeable } from "../format/humanize.ts";
+import { count } from "../format/humanize.ts";
 
 const PAGE = 100;
 const SHOWN_ERRORS = 8;
@@ -128,7 +129,7 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
   if (isFiltered) return null;
   return (
     <Empty>
-      A job appears here when its latest run fails with no retries left. It stays until it succeeds, or you run it again or set it aside.{" "}
+      A job appears here when its latest run fails with no retries left. It stays until it succeeds, or you rerun it or set it aside.{" "}
       <a href={to(["alerts"])}>Get notified of failures</a>
     </Empty>
   );

@@ -1,5 +1,6 @@
 // Owns: the forecast: when will it be tight? A row for each hour, a cell for each minute, and the busiest minutes with their jobs.
 
+import { HOUR_MS, MINUTE_MS } from "../../base/duration.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { atMoment, clock, date } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
@@ -13,8 +14,6 @@ import { zone } from "../app/preferences.ts";
 import type { Forecast as Coming, Queue } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
-const HOUR_MS = 3_600_000;
-const MINUTE_MS = 60_000;
 const lengths = { "6": "6 h", "24": "24 h", "72": "3 days", "168": "7 days" } as const;
 
 export function Forecast() {

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import { actionsOf } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { atMoment } from "../format/timestamps.ts";
@@ -19,7 +20,7 @@ import { place, to } from "../app/router.ts";
 import { jobZone, zone } from "../app/preferences.ts";
 import type { Execution, Graph, Job as Definition } from "../app/types.ts";
 import { waitText } from "../format/wait-reason.ts";
-import { fromNow, typeable } from "../format/humanize.ts";
+import { fromNow } from "../format/humanize.ts";
 import { NextAfterEnd, OneRunButtons, SkipMark, SkippedRuns } from "../jobs/upcoming-runs.tsx";
 import { lastWords } from "../actions/trigger-skip.ts";
 import { CopyList, CopyOf } from "../jobs/node-copies.tsx";

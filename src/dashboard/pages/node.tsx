@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import { nodeActions } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { useHeld } from "../app/stable-list.ts";
@@ -15,7 +16,7 @@ import { place, to } from "../app/router.ts";
 import { latestFirst } from "../ui/row-order.ts";
 import { versionWords } from "../cluster/workers.tsx";
 import type { Execution, WorkerNode } from "../app/types.ts";
-import { count, typeable } from "../format/humanize.ts";
+import { count } from "../format/humanize.ts";
 
 const EVERY_MS = 2_000;
 const MOST = 100;

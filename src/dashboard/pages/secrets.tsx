@@ -1,6 +1,7 @@
 // Owns: the secrets: which are there, and who changed them last? Their values go in here and never come out.
 
 import { useState } from "preact/hooks";
+import { typeable } from "../../base/values.ts";
 import { secretActions, secretIn } from "../access/actions.ts";
 import { secretName } from "../access/grants.ts";
 import { change } from "../app/api.ts";
@@ -18,7 +19,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { place } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import type { Secret } from "../app/types.ts";
-import { count, typeable } from "../format/humanize.ts";
+import { count } from "../format/humanize.ts";
 
 const PAGE = 1000;
 const DEFAULT = "default";

@@ -2,7 +2,7 @@
 // (D8) Who puts a failure aside, or has found out that something was not done, knows nothing of a later run: then the execution is named.
 //      What failed for good and has failed again meanwhile is still to be run again.
 
-import { ask, change, textOf } from "../app/api.ts";
+import { askPages, change, textOf } from "../app/api.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
 
 export type LetterFilters = { readonly prefix: string; readonly error: string; readonly namespace: string };
@@ -27,16 +27,8 @@ export function sumOf({ errors }: Pick<DeadErrors, "errors">): number {
 
 /** All that match, up to a bound that a browser bears. */
 export async function lettersLike(filters: LetterFilters): Promise<readonly DeadLetter[]> {
-  const found: DeadLetter[] = [];
-  let cursor: string | undefined = "";
-  while (cursor !== undefined && found.length < SELECT_MAX) {
-    const page: { body: readonly DeadLetter[]; next: string | undefined } = await ask(
-      `/dead-letters${letterQuery(filters, { limit: String(PAGE), cursor })}`,
-    );
-    found.push(...page.body);
-    cursor = page.next;
-  }
-  return found.slice(0, SELECT_MAX);
+  const { body } = await askPages<DeadLetter>(`/dead-letters${letterQuery(filters, { limit: String(PAGE) })}`, { most: SELECT_MAX });
+  return body.slice(0, SELECT_MAX);
 }
 
 /** By job the failure that somebody has looked at. */

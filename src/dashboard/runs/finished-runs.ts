@@ -1,7 +1,7 @@
 // Owns: finding the runs of one status in a stretch of time. The API filters by due time and lists the runs that ended last first, so the
 // search starts at the end of the stretch and stops at the first run that ended before it.
 
-import { ask, sharing } from "../app/api.ts";
+import { askPages, sharing } from "../app/api.ts";
 import { endedMs, type NightHours } from "../overview/night-totals.ts";
 import type { Execution } from "../app/types.ts";
 
@@ -18,15 +18,9 @@ type Search = { readonly most: number; readonly maxAgeS: number; readonly signal
 
 /** Some of the runs may have ended before or after the stretch. */
 export async function runsAround(status: string, { fromMs, toMs }: NightHours, { most, maxAgeS, signal }: Search): Promise<Found> {
-  const runs: Execution[] = [];
   const path = `/executions?status=${status}&from=${iso(fromMs - DUE_BEFORE_MS)}&to=${iso(toMs)}`;
-  let cursor = "";
-  for (let page = 0; page < PAGES_MAX && runs.length < most; page++) {
-    const limit = page === 0 ? 50 : Math.min(most, PAGE_MAX);
-    const { body, next } = await ask<Execution[]>(`${path}&limit=${limit}${cursor}`, { signal, ...sharing(maxAgeS) });
-    runs.push(...body);
-    if (next === undefined || body.some((run) => run.end_time !== null && endedMs(run) < fromMs)) return { runs, isWhole: true };
-    cursor = `&cursor=${encodeURIComponent(next)}`;
-  }
-  return { runs, isWhole: false };
+  const pagePath = (page: number): string => `${path}&limit=${page === 0 ? 50 : Math.min(most, PAGE_MAX)}`;
+  const isEnough = (runs: readonly Execution[]): boolean => runs.some((run) => run.end_time !== null && endedMs(run) < fromMs);
+  const { body, next } = await askPages(pagePath, { signal, ...sharing(maxAgeS), most, pagesMax: PAGES_MAX, isEnough });
+  return { runs: body, isWhole: next === undefined };
 }

@@ -1,10 +1,8 @@
 // Owns: where the steps of a ribbon of time lie: how much time is shown, in which steps, and what falls into each. Pure.
 
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../base/duration.ts";
 import type { Activity, Execution, Forecast } from "../app/types.ts";
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 /** How much of the ribbon has happened. */
 const PAST = 0.65;
 

@@ -2,12 +2,13 @@
 // import/schedulers/readers.ts. Long lists do not come by here: import/source.ts passes them on as they are read.
 
 import { LineCounter, isMap, isScalar, isSeq, parseAllDocuments, type Document, type Node } from "yaml";
+import { isObject } from "../../../base/values.ts";
 import { messageOf } from "../../../base/errors.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { upstreamsFirst } from "../../../client/dependency-order.ts";
 import { limits } from "../../../limits.ts";
 import { RefusedFile, type Brought, type BroughtJob, type RefusedEntry } from "../imported-jobs.ts";
-import { isRecord, listIn, recordIn, textIn } from "../unknown-values.ts";
+import { listIn, recordIn, textIn } from "../unknown-values.ts";
 import { OtherFormats } from "../schedulers/readers.ts";
 import type { TranslationOptions } from "../schedulers/translation.ts";
 import { YamlCheck } from "./yaml-check.ts";
@@ -27,7 +28,7 @@ export function readDocuments(text: string, name: string, options: TranslationOp
   const read = others.readWhole() ? { values: [], notes: [], problems: [] } : valuesIn(text, name);
   for (const { line, value } of read.values) {
     const origin = { line, text: labelOf(value) };
-    if (!isRecord(value)) odd.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
+    if (!isObject(value)) odd.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
     else if (!others.readValue(value, origin)) own.push({ ...origin, job: value as NewJob });
   }
   const { jobs, refused, notes } = others.brought();
@@ -44,7 +45,7 @@ function upstreamsOf({ job }: BroughtJob): string[] {
 
 /** How people know it: its name, or its kind. */
 function labelOf(value: unknown): string {
-  if (!isRecord(value)) return String(value).slice(0, 80);
+  if (!isObject(value)) return String(value).slice(0, 80);
   const metadata = recordIn(value, "metadata");
   const name = textIn(value, "job_id") ?? textIn(value, "name") ?? textIn(metadata, "name") ?? textIn(value, "Name");
   return name ?? textIn(value, "kind") ?? Object.keys(value).slice(0, 4).join(", ");
@@ -95,6 +96,6 @@ function itemsOf({ contents }: Document): readonly Node[] {
 function plainValue(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(plainValue);
-  if (!isRecord(value)) return value;
+  if (!isObject(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, plainValue(inner)]));
 }

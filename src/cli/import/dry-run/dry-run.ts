@@ -1,13 +1,13 @@
 // Owns: `pawl job import --dry-run`: each job with what it does and when it runs next, and what an import would do with it. A cluster
 // checks the jobs as it would take them, and is asked for those that exist; nothing is changed.
 
+import { typeable } from "../../../base/values.ts";
 import { utf8Bytes } from "../../../base/bytes.ts";
 import { PawlError } from "../../../base/errors.ts";
 import type { Client, Job, NewJob, RefusedLine } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import type { Context, GlobalOptions } from "../../context.ts";
 import { plain } from "../../output.ts";
-import { typeable } from "../../parser/positionals.ts";
 import { CalendarsThere } from "./calendars.ts";
 import { differences, wholeJob } from "../compare.ts";
 import { lookAtEach } from "../existing.ts";

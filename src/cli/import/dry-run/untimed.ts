@@ -1,8 +1,9 @@
 // Jobs that have no times to show in a dry run: chains, alerts, and jobs that run at boot or after their last run ended.
 
+import { isObject } from "../../../base/values.ts";
 import type { Client, RefusedLine } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
-import { isRecord, listIn, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { listIn, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { jobInLine, runsOnEveryNode } from "../placement.ts";
 
 type Line = { readonly line: number; readonly text: string };
@@ -13,7 +14,7 @@ const conditions: Readonly<Record<string, string>> = { failure: " fails", comple
 export function triggerOf(job: Fields): string | undefined {
   const upstreams = upstreamsOf(job).map((each) => `${textIn(each, "job_id")}${conditions[textIn(each, "on") ?? ""] ?? ""}`);
   if (upstreams.length > 0) return `after ${upstreams.join(" and ")}`;
-  if (isRecord(job["alert"])) return `an alert on ${listIn(job["alert"], "on").join(", ")}`;
+  if (isObject(job["alert"])) return `an alert on ${listIn(job["alert"], "on").join(", ")}`;
   const schedule = recordIn(job, "schedule");
   if (schedule["at_boot"] === true) return "at boot";
   if (schedule["after_end"] !== true) return undefined;
@@ -21,7 +22,7 @@ export function triggerOf(job: Fields): string | undefined {
 }
 
 function upstreamsOf(job: Fields): Fields[] {
-  return listIn(job, "depends_on").filter(isRecord);
+  return listIn(job, "depends_on").filter(isObject);
 }
 
 /** The server's dry run stores nothing, so it can't tell whether the job that another runs after would exist. */

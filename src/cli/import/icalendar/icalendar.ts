@@ -3,6 +3,7 @@
 // Rules are followed for YEARS_AHEAD years, and days before last year are left out.
 
 import { IANAZone } from "luxon";
+import { DAY_MS, HOUR_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { parseLocalTime } from "../../../base/time.ts";
 import type { Holiday } from "../../../client/index.ts";
@@ -27,8 +28,6 @@ type WholeDays = { readonly start: Moment; readonly first: number; readonly leng
 type Horizon = { readonly from: number; readonly to: number };
 
 export const YEARS_AHEAD = 10;
-const HOUR_MS = 3_600_000;
-const DAY_MS = 86_400_000;
 const MOMENT = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z?))?$/i;
 const DURATION = /^\+?P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
 

@@ -1,9 +1,9 @@
 // Writes the `pawl job add` command for a schedule whose work can't be imported, such as a Lambda function or a Java class.
 
+import { typeable } from "../../../base/values.ts";
 import { parseInstant, parseLocalTime } from "../../../base/time.ts";
 import type { Respelled } from "../../../schedule/quartz.ts";
 import { instantOfLocal } from "../../../schedule/zone.ts";
-import { typeable } from "../../parser/positionals.ts";
 import { refuseEntry, safeName } from "./translation.ts";
 
 /** Flags with their values. Those without a value are left out, and true is a flag that takes none. */

@@ -1,11 +1,11 @@
 // Owns: telling a job of another tool by the beginning of a text of JSON. Reading it is the business of import/documents/documents.ts, which is only loaded
 // for that.
 
+import { isObject } from "../../../base/values.ts";
 import { parseText } from "../../../api/json.ts";
 import { lenientText, utf8Bytes } from "../../../base/bytes.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { isDkron } from "./dkron.ts";
-import { isRecord } from "../unknown-values.ts";
 import { foreignValue } from "./detect.ts";
 import { JsonValues } from "../documents/json-values.ts";
 
@@ -13,7 +13,7 @@ import { JsonValues } from "../documents/json-values.ts";
 export function isForeign(start: string): boolean {
   if (/^\[?\s*\{\s*"(?:apiVersion|kind)"\s*:/.test(start)) return true;
   const value = firstValue(start);
-  return isRecord(value) && !("job_type" in value) && (isDkron(value) || foreignValue(value) !== undefined);
+  return isObject(value) && !("job_type" in value) && (isDkron(value) || foreignValue(value) !== undefined);
 }
 
 /** Undefined where it is not whole, or broken, which is told of it later. */

@@ -1,7 +1,8 @@
 // Recognizes other schedulers' files by features that no Pawl job has, and names the formats that aren't read, with what to do instead.
 
+import { isObject } from "../../../base/values.ts";
 import { PawlError } from "../../../base/errors.ts";
-import { isRecord, textIn, type Fields } from "../unknown-values.ts";
+import { textIn, type Fields } from "../unknown-values.ts";
 
 const LIKE = '{"job_id": "report", "job_type": "http", "schedule": {"cron": "0 9 * * 1-5"}, "payload": {"url": "https://..."}}';
 const INSTEAD = `write one JSON job per line, like ${LIKE}`;
@@ -30,7 +31,7 @@ const WORKFLOW =
   "to run its commands here, add a job with `pawl job add --cron SCHEDULE --tz UTC -- COMMAND`";
 
 const tools: readonly (readonly [string, (value: Fields) => boolean])[] = [
-  ["a CloudFormation template", (value) => "AWSTemplateFormatVersion" in value || isRecord(value["Resources"])],
+  ["a CloudFormation template", (value) => "AWSTemplateFormatVersion" in value || isObject(value["Resources"])],
   ["a Serverless Framework file", (value) => "provider" in value && "functions" in value],
   ["a GitLab CI or Azure Pipelines file", (value) => Array.isArray(value["stages"]) || ("pool" in value && "steps" in value)],
   ["a CircleCI file", (value) => "workflows" in value && "version" in value],
@@ -45,8 +46,8 @@ export function foreignValue(value: Fields): string | undefined {
   if (isEventBridge(value)) return "it is an Amazon EventBridge schedule";
   if ("httpTarget" in value || "pubsubTarget" in value) return `it is a Google Cloud Scheduler job; ${INSTEAD}`;
   if (typeof value["apiVersion"] === "string") return `it is a Kubernetes ${String(value["kind"])}; only CronJobs can be imported`;
-  if (isRecord(value["jobs"]) && ("on" in value || "name" in value)) return WORKFLOW;
-  if (isRecord(value["services"])) return "this Docker Compose file has no ofelia jobs in its service labels";
+  if (isObject(value["jobs"]) && ("on" in value || "name" in value)) return WORKFLOW;
+  if (isObject(value["services"])) return "this Docker Compose file has no ofelia jobs in its service labels";
   if ("job_id" in value) return undefined;
   const tool = tools.find(([, matches]) => matches(value))?.[0];
   return tool && `it is ${tool}, which can't be imported; ${INSTEAD}`;

@@ -1,7 +1,8 @@
 // Translates the pod of a Kubernetes CronJob into a container job's payload, resources and placement.
 
+import { isObject } from "../../../base/values.ts";
 import { limits } from "../../../limits.ts";
-import { isRecord, listIn, present, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { listIn, present, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { isSet, noteOthers, refuseEntry, tagOf, unlessEmpty, type AddNote } from "./translation.ts";
 
 type SecretReference = { readonly $secret: string };
@@ -30,7 +31,7 @@ export function isYamlTrue(value: unknown): boolean {
 
 export function podOf(pod: Fields, note: AddNote): Fields {
   const [container, ...others] = listIn(pod, "containers");
-  if (!isRecord(container)) refuseEntry("it has no container");
+  if (!isObject(container)) refuseEntry("it has no container");
   if (others.length > 0 || isSet(pod["initContainers"])) refuseEntry("its pod has several containers, but a container job runs one");
   if (isSet(container["envFrom"])) refuseEntry("it takes environment variables from a ConfigMap or Secret (envFrom); list them in env");
   const image = textIn(container, "image") || refuseEntry("its container has no image");
@@ -75,7 +76,7 @@ function noteIgnored(pod: Fields, note: AddNote): void {
 
 function variablesOf(container: Fields, note: AddNote): Variables {
   const env = new Map<string, string | SecretReference>();
-  for (const each of listIn(container, "env").filter(isRecord)) {
+  for (const each of listIn(container, "env").filter(isObject)) {
     const name = textIn(each, "name") ?? "";
     const [source] = Object.keys(recordIn(each, "valueFrom"));
     if (source === undefined) env.set(name, expanded(textIn(each, "value") ?? "", env));

@@ -1,6 +1,7 @@
 // Finds ofelia's jobs in the labels of a Docker Compose file, and what the file shows of ofelia's version and time zone.
 
-import { isRecord, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { isObject } from "../../../base/values.ts";
+import { recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { noteReporting, ofeliaJobOf, type OfeliaSettings, type OfeliaSetup } from "./ofelia.ts";
 import { refuseEntry, type AddNote, type TranslationOptions, type Translations } from "./translation.ts";
 
@@ -40,7 +41,7 @@ export function readCompose(file: ComposeFile, options: TranslationOptions, into
 
 /** Compose accepts both a map and a list of name=value. */
 function pairsIn(value: unknown): Map<string, string> {
-  if (isRecord(value)) return new Map(Object.keys(value).map((name) => [name, textIn(value, name) ?? ""]));
+  if (isObject(value)) return new Map(Object.keys(value).map((name) => [name, textIn(value, name) ?? ""]));
   const items = Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];
   return new Map(items.map((item) => [item.split("=", 1)[0] ?? "", item.replace(/^[^=]*=?/, "")]));
 }

@@ -2,12 +2,13 @@
 // An entry is refused if it would do other work, or run at other times or in another place. Any other difference gets a note.
 
 import { hash } from "node:crypto";
+import { isObject } from "../../../base/values.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { formatDuration } from "../../../base/time.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
-import { isRecord, type Fields } from "../unknown-values.ts";
+import { type Fields } from "../unknown-values.ts";
 
 /** For a note about every job. A longer list would only hide the note. */
 const LINES_LISTED_MAX = 10;
@@ -78,7 +79,7 @@ export class Translations {
 /** Exports list every field, so an empty or zero value counts as absent. */
 export function isSet(value: unknown): boolean {
   if (Array.isArray(value)) return value.length > 0;
-  return isRecord(value) ? Object.keys(value).length > 0 : Boolean(value);
+  return isObject(value) ? Object.keys(value).length > 0 : Boolean(value);
 }
 
 /** Names the fields that are set and that the reader doesn't know. Their values can be passwords, and aren't shown. */

@@ -1,6 +1,7 @@
 // The command lines of a systemd service as a shell job runs them: their quoting, specifiers and variables (systemd.service(5)).
 // systemd uses no shell, so whatever it passes on literally is quoted for sh.
 
+import { shellQuote } from "../../../base/values.ts";
 import { lenientText } from "../../../base/bytes.ts";
 import { unreadable } from "../cron-fields.ts";
 import type { SystemdUnit } from "./unit-files.ts";
@@ -98,10 +99,9 @@ function literalOf(pieces: readonly Piece[]): string | undefined {
 }
 
 function shellOf(pieces: readonly Piece[]): string {
-  const quoted = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
   const literal = literalOf(pieces);
-  if (literal !== undefined) return quoted(literal);
-  return pieces.map((piece) => (typeof piece === "string" ? quoted(piece) : piece.shell)).join("");
+  if (literal !== undefined) return shellQuote(literal);
+  return pieces.map((piece) => (typeof piece === "string" ? shellQuote(piece) : piece.shell)).join("");
 }
 
 /** A value with its specifiers filled in: as text if they are all known here, and for sh. */

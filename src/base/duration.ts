@@ -1,0 +1,30 @@
+// Units of time, and the parser for durations as people type them. Shared by the CLI, the API and the dashboard.
+
+export const SECOND_MS = 1000;
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 3_600_000;
+export const DAY_MS = 86_400_000;
+export const UNITS_MS = { ms: 1, s: SECOND_MS, min: MINUTE_MS, h: HOUR_MS, d: DAY_MS, w: 7 * DAY_MS } as const;
+
+type Unit = keyof typeof UNITS_MS;
+
+const PART = /(\d+(?:\.\d+)?)\s*(?:(ms)|(s)(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?|(w)(?:(?:ee)?ks?)?)\s*/gy;
+/** A leading capital M may mean months, unless hours or seconds follow it. */
+const MAYBE_MONTHS = /^\s*[\d.]+\s*M(?![a-zA-Z]|\s*[\d.]+\s*(?:[hH]|[mM]?[sS]))/;
+
+/** The amount of each unit in "1h 30m", "1.5H" or "10 Minutes". Undefined if the text isn't such a duration. */
+export function durationAmounts(text: string): Partial<Record<Unit, number>> | undefined {
+  const lower = text.trim().toLowerCase();
+  if (lower === "" || lower.replace(PART, "") !== "" || MAYBE_MONTHS.test(text)) return undefined;
+  const amounts: Partial<Record<Unit, number>> = {};
+  for (const [, amount, ...units] of lower.matchAll(PART)) {
+    const unit = (units.find(Boolean) ?? "min") as Unit;
+    amounts[unit] = (amounts[unit] ?? 0) + Number(amount);
+  }
+  return amounts;
+}
+
+export function typedDurationMs(text: string): number | undefined {
+  const amounts = durationAmounts(text);
+  return amounts && Math.round(Object.entries(amounts).reduce((sum, [unit, amount]) => sum + amount * UNITS_MS[unit as Unit], 0));
+}
