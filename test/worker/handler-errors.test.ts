@@ -32,7 +32,7 @@ test("Retry delays the next attempt, and GiveUp ends the run", async () => {
 test("an error keeps its stack and its causes", async () => {
   const { outcome, log } = await throwing(new Error("fetch failed", { cause: new Error("ECONNREFUSED") }));
   assert.equal(outcome.error, "fetch failed: ECONNREFUSED");
-  assert.match(log, /^error Error: fetch failed\n +at .*thrown\.test\.ts[^]*\[cause\]: Error: ECONNREFUSED/);
+  assert.match(log, /^error Error: fetch failed\n +at .*handler-errors\.test\.ts[^]*\[cause\]: Error: ECONNREFUSED/);
 });
 
 test("any thrown value fails its attempt with well-formed text", async () => {
