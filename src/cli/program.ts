@@ -126,7 +126,9 @@ async function program(context: Context, name: string): Promise<Command> {
     .showHelpAfterError("(use --help for usage)")
     .hook("preAction", (_, command) => warnOfMisspelledVariables(command, context.io))
     .hook("preAction", (_, command) => readShownTimes(command, context.io))
-    .hook("preAction", (_, command) => replaceFormerIds(command, context));
+    .hook("preAction", (_, command) => replaceFormerIds(command, context))
+    // Every action finds the global options among its own.
+    .hook("preAction", (_, command) => void Object.assign(command.opts(), command.optsWithGlobals()));
   await addCommands(root, context, name);
   context.stale?.offerIn(root);
   addHelp(root, (names) => commandAt(root, names));

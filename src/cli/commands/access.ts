@@ -18,8 +18,7 @@ export function addAccess(program: Command, context: Context): void {
     .description("set a group's grants, replacing the ones it had")
     .requiredOption("--grant <grant>", GRANT, collected)
     .addHelpText("after", examples)
-    .action(async (group: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly grant: readonly string[] }>();
+    .action(async (group: string, options: GlobalOptions & { readonly grant: readonly string[] }) => {
       const mapped = await context.connect(options).groups.map(group, options.grant);
       if (options.json) context.out.json(mapped);
       else context.out.line(`users in ${plain(group)} get: ${plain(mapped.grants.join(", "))}`);
@@ -27,8 +26,7 @@ export function addAccess(program: Command, context: Context): void {
   access
     .command("ls")
     .description("list the mapped groups and their grants")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const groups = await context.connect(options).groups.list();
       const { out } = context;
       if (options.json) return out.json(groups);
@@ -44,8 +42,7 @@ export function addAccess(program: Command, context: Context): void {
     .command("unmap")
     .argument("<group>")
     .description("remove a group's grants, even from logged-in users")
-    .action(async (group: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (group: string, options: GlobalOptions) => {
       const done = await context.connect(options).groups.unmap(group);
       if (options.json) context.out.json(done);
       else context.out.line(`${plain(group)} no longer has any grants`);

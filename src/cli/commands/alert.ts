@@ -49,8 +49,7 @@ export function addAlert(program: Command, context: Context): void {
   alert
     .command("ls")
     .description("list alerts and their delivery status")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const alerts = await context.connect(options).alerts.list();
       if (options.json) return context.out.json(alerts);
       if (alerts.length === 0) return context.out.line("none");
@@ -62,23 +61,20 @@ export function addAlert(program: Command, context: Context): void {
     .argument("<job>")
     .description("send a test message, and wait until the receiver accepts it")
     .option("--wait <duration>", "how long to wait", "1m")
-    .action((id: string, _: unknown, command: Command) => {
-      return tryOut(id, command.optsWithGlobals<GlobalOptions & { readonly wait: string }>(), context);
-    });
+    .action((id: string, options: GlobalOptions & { readonly wait: string }) => tryOut(id, options, context));
   const mute = alert.command("mute").argument("<job>").argument("<duration>", "how long, like 1h");
   mute.description("silence an alert for a while; events in that time are dropped");
-  mute.action((id: string, time: string, _: unknown, command: Command) => {
+  mute.action((id: string, time: string, options: GlobalOptions) => {
     const iso = isoOfTyped(time, "the duration");
-    return silence(id, iso, command.optsWithGlobals<GlobalOptions>(), context);
+    return silence(id, iso, options, context);
   });
   const unmute = alert.command("unmute").argument("<job>").description("turn a muted alert back on");
-  unmute.action((id: string, _: unknown, command: Command) => silence(id, null, command.optsWithGlobals<GlobalOptions>(), context));
+  unmute.action((id: string, options: GlobalOptions) => silence(id, null, options, context));
   alert
     .command("rm")
     .argument("<job>")
     .description("delete an alert")
-    .action(async (id: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (id: string, options: GlobalOptions) => {
       const client = context.connect(options);
       const job = await client.jobs.get(id);
       if (job.alert === undefined) throw new PawlError("conflict", `${id} is not an alert. To delete the job: \`pawl job rm ${id}\``);
@@ -104,7 +100,7 @@ function addAdd(alert: Command, context: Context): void {
     .option("--after <duration>", "with overdue: how long after its scheduled time a run must be complete")
     .option("--every <duration>", "send at most one message per interval; 5m by default")
     .addHelpText("after", examples)
-    .action((name: string | undefined, _: unknown, command: Command) => submit(name, command.optsWithGlobals<AddOptions>(), context));
+    .action((name: string | undefined, options: AddOptions) => submit(name, options, context));
 }
 
 /** `--on failed --on missed` says the same as `--on failed,missed`. */

@@ -26,8 +26,8 @@ export function addApply(program: Command, context: Context): void {
     .option("--rollback", "apply this commit even if a newer one was applied");
   addReadingOptions(apply)
     .addHelpText("after", examples)
-    .action(async (path: string | undefined, _: unknown, command: Command) => {
+    .action(async (path: string | undefined, options: ApplyFlags) => {
       const { runApply } = await import("../apply/run.ts");
-      await runApply(path, command.optsWithGlobals<ApplyFlags>(), context);
+      await runApply(path, options, context);
     });
 }

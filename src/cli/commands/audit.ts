@@ -39,8 +39,7 @@ export function addAudit(program: Command, context: Context): void {
     .option("--by <name>", "only changes by this user or token")
     .option("--from <time>", "only changes at or after this time; a date alone means 00:00 UTC")
     .option("--to <time>", "only changes before this time")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<Listing>();
+    .action(async (options: Listing) => {
       const limit = limitOf(options);
       const { by: principal, from, to } = options;
       const filter = { book: bookOf(options), principal, from: wholeInstant(from), to: wholeInstant(to), limit: pageSize(limit) };
@@ -53,8 +52,7 @@ export function addAudit(program: Command, context: Context): void {
     .description("check for missing or changed records; exits with 1 if there are any")
     .option("--book <book>", BOOK)
     .option("--head <number:hash>", "the head that an earlier check printed; verifies that nothing up to it was rewritten")
-    .action(async (file: string | undefined, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<OfBook & { readonly head?: string }>();
+    .action(async (file: string | undefined, options: OfBook & { readonly head?: string }) => {
       const book = bookOf(options);
       const head = headOf(options.head);
       const found = file === undefined ? await verifiedAt(context.connect(options), book, head) : await verified(recordsIn(file), head);

@@ -47,7 +47,7 @@ export function addBackfill(job: Command, context: Context): void {
     .option("--max-concurrent <n>", "how many runs of a job go at once; 1 by default")
     .option("--dry-run", "only count the runs")
     .addHelpText("after", examples)
-    .action((id: string | undefined, _: unknown, command: Command) => backfill(id, command.optsWithGlobals<Options>(), context));
+    .action((id: string | undefined, options: Options) => backfill(id, options, context));
 }
 
 async function backfill(id: string | undefined, options: Options, context: Context): Promise<void> {

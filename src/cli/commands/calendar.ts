@@ -30,30 +30,27 @@ export function addCalendar(program: Command, context: Context): void {
     .option("--weekend <days>", "weekly days off, like SAT,SUN, or `none`; unchanged by default")
     .option("--tz <zone>", "the calendar's time zone, if the file writes whole days in UTC and names none")
     .addHelpText("after", examples)
-    .action(async (name: string, file: string, _: unknown, command: Command) => {
-      await importDays(context, name, file, command.optsWithGlobals<ImportOptions>());
+    .action(async (name: string, file: string, options: ImportOptions) => {
+      await importDays(context, name, file, options);
     });
   calendar
     .command("ls")
     .description("list calendars with their next holidays")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const calendars = await context.connect(options).calendars.list();
       if (options.json) return context.out.json(calendars);
       const { head, rows } = calendarTable(calendars);
       context.out.table(head, rows);
     });
   const get = calendar.command("get").argument("<name>").description("show a calendar's days off");
-  get.action(async (name: string, _: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
+  get.action(async (name: string, options: GlobalOptions) => {
     const found = await context.connect(options).calendars.get(name);
     if (options.json) return context.out.json(found);
     const { head, rows } = holidayTable(found);
     context.out.table(head, rows);
   });
   const remove = calendar.command("rm").argument("<name>").description("delete a calendar that no job uses");
-  remove.action(async (name: string, _: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
+  remove.action(async (name: string, options: GlobalOptions) => {
     const done = await context.connect(options).calendars.remove(name);
     if (options.json) context.out.json(done);
     else context.out.line(`calendar ${name} deleted`);

@@ -87,7 +87,7 @@ export function addInit(cluster: Command, context: Context): void {
     .option("--days <n>", "how long the certificates are valid", "825")
     .option("--renew", "write new certificates into the folders")
     .addHelpText("after", EXAMPLES)
-    .action((words: readonly string[], _: unknown, command: Command) => init(words, command.optsWithGlobals<Options>(), context));
+    .action((words: readonly string[], options: Options) => init(words, options, context));
 }
 
 async function init(words: readonly string[], options: Options, context: Context): Promise<void> {

@@ -42,13 +42,13 @@ export function addPause(cluster: Command, context: Context): void {
     .option("--reason <text>", "a note for others")
     .option("--wait <duration>", "wait up to this long for current runs to finish, like 10m")
     .option("--save <file>", "then save what hasn't run yet, for `resume --from` after a restore")
-    .action((_: unknown, command: Command) => pause(command.optsWithGlobals<PauseOptions>(), context));
+    .action((options: PauseOptions) => pause(options, context));
   cluster
     .command("resume")
     .description("let a paused cluster start runs again")
     .option("--from <file or time>", "after a restore, continue where the earlier cluster stopped")
     .addHelpText("after", RESUME_HELP)
-    .action((_: unknown, command: Command) => resume(command.optsWithGlobals<ResumeOptions>(), context));
+    .action((options: ResumeOptions) => resume(options, context));
 }
 
 async function pause({ reason, wait, save, ...options }: PauseOptions, context: Context): Promise<void> {

@@ -11,8 +11,7 @@ export function addDashboard(program: Command, context: Context): void {
   program
     .command("dashboard")
     .description("print a one-time link that opens the dashboard")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const link = await linkTo(findConnection(options, context.io.env).servers, (server) => context.connect({ ...options, server }));
       if (options.json === true) context.out.json({ link });
       else context.out.line(link);

@@ -29,28 +29,26 @@ export function addDeadLetter(program: Command, context: Context): void {
   addFilter(addLimit(group.command("ls")))
     .description("list jobs whose last run failed and has no attempts left")
     .option("--by-error", "count the jobs by error")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<ListOptions>();
+    .action(async (options: ListOptions) => {
       if (options.byError) return byError(options, context);
       const limit = limitOf(options);
       const letters = context.connect(options).deadLetters.list({ ...filterOf(options), limit: pageSize(limit) });
       await showFirst(letters, limit, options, context, (items) => deadLetterTable(items, context.out));
     });
   const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
-  show.action((id: string, _: unknown, command: Command) => showLetter(id, command.optsWithGlobals<GlobalOptions>(), context));
+  show.action((id: string, options: GlobalOptions) => showLetter(id, options, context));
   addFilter(group.command("redrive").argument("[job...]"))
     .description("run failed jobs again")
     .option("--all", "all dead letters, or all that match --error, --namespace and --prefix")
     .option("--dry-run", "list the jobs without running them")
     .addHelpText("after", examples)
-    .action((ids: string[], _: unknown, command: Command) => redrive(ids, command.optsWithGlobals<RedriveOptions>(), context));
+    .action((ids: string[], options: RedriveOptions) => redrive(ids, options, context));
   group
     .command("aside")
     .argument("<job>")
     .description("set a dead letter aside as handled; the job keeps its schedule")
     .requiredOption("--reason <text>", "a note for others")
-    .action(async (id: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly reason: string }>();
+    .action(async (id: string, options: GlobalOptions & { readonly reason: string }) => {
       showDone(await context.connect(options).deadLetters.putAside(id, options.reason), options, context);
     });
 }

@@ -16,8 +16,7 @@ export function addExport(job: Command, context: Context): void {
     .description("export all active jobs, in the format that `pawl job import` reads")
     .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
     .option("--type <type>", "only jobs of this type")
-    .action(async (_: unknown, command: Command) => {
-      const flags = command.optsWithGlobals<Flags>();
+    .action(async (flags: Flags) => {
       const jobs = definitions(context.connect(flags), flags.type === undefined ? {} : { job_type: flags.type });
       if (flags.out !== undefined && flags.out !== "-") return toFile(jobs, flags.out, flags, context);
       for await (const each of jobs) context.out.line(JSON.stringify(each));

@@ -13,8 +13,7 @@ export function addGraph(job: Command, context: Context): void {
     .argument("<job>")
     .description("show the chain that a job is part of")
     .option("--limit <n>", "maximum number of jobs to show, nearest first", LIMIT_DEFAULT)
-    .action(async (id: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & LimitOptions>();
+    .action(async (id: string, options: GlobalOptions & LimitOptions) => {
       const limit = limitOf(options);
       const graph = await context.connect(options).jobs.graph(id);
       if (options.json) return context.out.json(graph);

@@ -12,8 +12,7 @@ export function addGrow(cluster: Command, context: Context): void {
     .command("grow")
     .description("permanently raise the job limit; first set storage.job_capacity on every member")
     .requiredOption("--jobs <n>", "the new limit, like 50M or 50000000")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly jobs: string }>();
+    .action(async (options: GlobalOptions & { readonly jobs: string }) => {
       const jobs = jobCountOf(options.jobs);
       const answer = await context.connect(options).cluster.grow(jobs);
       if (options.json) return context.out.json(answer);

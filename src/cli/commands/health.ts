@@ -17,7 +17,7 @@ export function addHealth(program: Command, context: Context): void {
     .description("check whether each server is ready; exits with 5 if not")
     .option("--live", "check liveness instead; a node without a majority is still alive")
     .option("--wait <duration>", "wait up to this long for the check to pass, like 5m")
-    .action((_: unknown, command: Command) => health(command.optsWithGlobals<Options>(), context));
+    .action((options: Options) => health(options, context));
 }
 
 async function health(options: Options, { io, out }: Context): Promise<void> {

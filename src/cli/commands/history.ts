@@ -19,7 +19,7 @@ export function addHistory(job: Command, context: Context): void {
     .description("list a job's runs, newest first")
     .option("--earlier", "search the whole history for runs of deleted jobs with the same id")
     .option("--changes", "list the job's revisions instead: who changed what, and when")
-    .action((id: string, _: unknown, command: Command) => history(id, command.optsWithGlobals<Options>(), context));
+    .action((id: string, options: Options) => history(id, options, context));
 }
 
 async function history(id: string, options: Options, context: Context): Promise<void> {

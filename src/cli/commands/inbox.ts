@@ -24,9 +24,7 @@ export function addInbox(program: Command, context: Context): void {
     .description("list the emails that `pawl dev` has caught, or show one")
     .option("--wait <duration>", "if the email isn't there yet, wait up to this long, like 30s")
     .addHelpText("after", examples)
-    .action((mail: string | undefined, _: unknown, command: Command) => {
-      return showInbox(wantedOf(mail), command.optsWithGlobals<Options>(), context);
-    });
+    .action((mail: string | undefined, options: Options) => showInbox(wantedOf(mail), options, context));
 }
 
 function wantedOf(text = "ls"): Wanted {

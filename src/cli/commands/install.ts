@@ -44,7 +44,7 @@ export function addInstall(program: Command, context: Context): void {
     .description("stop and remove the service; shows the plan and asks first")
     .option("--purge", "also delete its settings, keys and data, its user and the executable")
     .option("--yes", "don't ask for confirmation")
-    .action((_: unknown, command: Command) => uninstall(command.optsWithGlobals<UninstallOptions>(), context, new Machine()));
+    .action((options: UninstallOptions) => uninstall(options, context, new Machine()));
 }
 
 export async function uninstall(options: UninstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {

@@ -41,14 +41,12 @@ export function addDefine(job: Command, context: Context): void {
     .option("--type <type>", "http, shell, container, noop or a plugin's type; usually implied")
     .option("--key <key>", "idempotency key: repeating the command with the same key doesn't add a second job")
     .addHelpText("after", addExamples)
-    .action((words: string[], _: unknown, command: Command) => add(words, command.optsWithGlobals<Flags>(), context));
+    .action((words: string[], options: Flags) => add(words, options, context));
   withBody(job.command("update").argument("<job>").argument("[command...]", "the command to run, after --"), false)
     .description("change a job; whatever you leave out stays as it is")
     .option("--unset <field>", "reset a field, like description, retry.jitter or labels.team", collect)
     .addHelpText("after", updateExamples)
-    .action((id: string, words: string[], _: unknown, command: Command) => {
-      return update(id, words, command.optsWithGlobals<Flags>(), context);
-    });
+    .action((id: string, words: string[], options: Flags) => update(id, words, options, context));
 }
 
 async function add(words: readonly string[], flags: Flags, context: Context): Promise<void> {

@@ -31,8 +31,7 @@ export function addLogin(program: Command, context: Context): void {
     .option("--code <code>", "one-time code from `pawl user add` or `pawl user code`; asks for a new password")
     .option("--no-browser", "company login: show a code to enter on another device")
     .addHelpText("after", examples)
-    .action(async (name: string | undefined, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly code?: string; readonly browser: boolean }>();
+    .action(async (name: string | undefined, options: GlobalOptions & { readonly code?: string; readonly browser: boolean }) => {
       const place = findPlace(options, context.io.env);
       const { code } = options;
       const { auth, companyLogin } = context.open(place);
@@ -46,10 +45,9 @@ export function addLogin(program: Command, context: Context): void {
   program
     .command("logout")
     .description("log out on this machine")
-    .action((_: unknown, command: Command) => logOut(command.optsWithGlobals<GlobalOptions>(), context));
+    .action((options: GlobalOptions) => logOut(options, context));
   const password = program.command("password").description("change your password; this logs you out everywhere else");
-  password.addHelpText("after", PASSWORD_HELP).action(async (_: unknown, command: Command) => {
-    const options = command.optsWithGlobals<GlobalOptions>();
+  password.addHelpText("after", PASSWORD_HELP).action(async (options: GlobalOptions) => {
     const place = findPlace(options, context.io.env);
     const { auth } = context.connect(options);
     const typed = await typedHidden(context.io, "Current password: ");
@@ -62,8 +60,7 @@ export function addLogin(program: Command, context: Context): void {
   program
     .command("whoami")
     .description("show who you are and your permissions")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const me = await context.connect(options).auth.me();
       if (options.json) return context.out.json(me);
       const { name, via, expires_at: end, grants, cluster } = me;

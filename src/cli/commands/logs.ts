@@ -31,7 +31,7 @@ export function addJobLogs(job: Command, context: Context): void {
     .description("print the output of a job's newest run")
     .option(...FOLLOW)
     .addHelpText("after", examples)
-    .action((id: string, _: unknown, command: Command) => jobLogs(id, command.optsWithGlobals<Options>(), context));
+    .action((id: string, options: Options) => jobLogs(id, options, context));
 }
 
 export function addExecutionLogs(execution: Command, context: Context): void {
@@ -40,10 +40,7 @@ export function addExecutionLogs(execution: Command, context: Context): void {
     .argument("<execution>")
     .description("print the output of a run; a command's standard error goes to stderr")
     .option(...FOLLOW)
-    .action((id: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<Options>();
-      return print(id, context.connect(options), options, context);
-    });
+    .action((id: string, options: Options) => print(id, context.connect(options), options, context));
 }
 
 async function jobLogs(id: string, options: Options, context: Context): Promise<void> {

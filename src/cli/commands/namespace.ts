@@ -10,8 +10,7 @@ export function addNamespace(program: Command, context: Context): void {
   namespace
     .command("ls")
     .description("list namespaces")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const all = await context.connect(options).namespaces.list();
       if (options.json) return context.out.json(all);
       const rows = all.map(({ name, jobs, jobs_max: most }) => [plain(name), String(jobs), most === null ? "no limit" : String(most)]);
@@ -22,8 +21,7 @@ export function addNamespace(program: Command, context: Context): void {
     .argument("<name>")
     .description("limit the number of jobs in a namespace; existing jobs are kept")
     .requiredOption("--jobs <n>", "maximum number of unfinished jobs; `none` removes the limit")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly jobs: string }>();
+    .action(async (name: string, options: GlobalOptions & { readonly jobs: string }) => {
       const most = options.jobs === "none" ? null : (numberOf(options.jobs, "--jobs") ?? null);
       const set = await context.connect(options).namespaces.set(name, { jobs_max: most });
       if (options.json) return context.out.json(set);

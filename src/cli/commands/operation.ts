@@ -139,8 +139,7 @@ export function addOperation(program: Command, context: Context): void {
   group
     .command("ls")
     .description("list current and recent operations")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const operations = await context.connect(options).operations.list();
       if (options.json) return context.out.json(operations);
       const { head, rows } = operationTable(operations, context.out);
@@ -154,8 +153,7 @@ export function addOperation(program: Command, context: Context): void {
       .command(name)
       .argument("<operation>")
       .description(text)
-      .action(async (id: string, _: unknown, command: Command) => {
-        const options = command.optsWithGlobals<GlobalOptions>();
+      .action(async (id: string, options: GlobalOptions) => {
         showOne(await context.connect(options).operations[name](id), options, context);
       });
   }

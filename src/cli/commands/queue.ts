@@ -27,8 +27,7 @@ export function addQueue(program: Command, context: Context): void {
   queue
     .command("ls")
     .description("list queues with their running and waiting runs")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const queues: Queue[] = [];
       for await (const each of context.connect(options).queues.list()) queues.push(each);
       if (options.json) return context.out.json(queues);
@@ -39,8 +38,7 @@ export function addQueue(program: Command, context: Context): void {
     .command("get")
     .argument("<name>")
     .description("show a queue")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (name: string, options: GlobalOptions) => {
       showOne(await context.connect(options).queues.get(name), options, context);
     });
   queue
@@ -52,8 +50,7 @@ export function addQueue(program: Command, context: Context): void {
     .option("--rate <count/time>", "rate limit, like 100/1m")
     .option("--burst <n>", "how many extra runs can start after an idle period")
     .addHelpText("after", examples)
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<SetOptions>();
+    .action(async (name: string, options: SetOptions) => {
       showOne(await context.connect(options).queues.set(name, changeOf(options)), options, context);
     });
   queue
@@ -61,8 +58,7 @@ export function addQueue(program: Command, context: Context): void {
     .argument("<name>")
     .description("hold back new runs until you resume it; current runs continue")
     .option("--reason <text>", "a note for others")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & { readonly reason?: string }>();
+    .action(async (name: string, options: GlobalOptions & { readonly reason?: string }) => {
       showDone(await context.connect(options).queues.pause(name, options.reason), options, context);
     });
   const others = [
@@ -74,8 +70,7 @@ export function addQueue(program: Command, context: Context): void {
       .command(word)
       .argument("<name>")
       .description(text)
-      .action(async (name: string, _: unknown, command: Command) => {
-        const options = command.optsWithGlobals<GlobalOptions>();
+      .action(async (name: string, options: GlobalOptions) => {
         showDone(await context.connect(options).queues[call](name), options, context);
       });
   }

@@ -21,8 +21,7 @@ export function addRevisions(job: Command, context: Context): void {
     .argument("<from>", "a revision, as `pawl job history --changes` lists them")
     .argument("[to]", "the revision to compare it with; the current one by default")
     .description("show the differences between two revisions of a job")
-    .action(async (id: string, from: string, to: string | undefined, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (id: string, from: string, to: string | undefined, options: GlobalOptions) => {
       const between = { from: revisionIn(from), ...(to !== undefined && { to: revisionIn(to) }) };
       const diff = await context.connect(options).jobs.diff(id, between);
       if (options.json) return context.out.json(diff);
@@ -34,7 +33,7 @@ export function addRevisions(job: Command, context: Context): void {
     .description("roll a job back to an earlier revision")
     .option("--to <revision>", "the revision to go back to; by default the one before the last change")
     .option("--if-revision <revision>", "only if the job still has this revision")
-    .action((id: string, _: unknown, command: Command) => rollBack(id, command.optsWithGlobals<RollbackOptions>(), context));
+    .action((id: string, options: RollbackOptions) => rollBack(id, options, context));
 }
 
 function revisionIn(text: string): number {

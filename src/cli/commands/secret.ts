@@ -50,8 +50,7 @@ export function addSecret(program: Command, context: Context): void {
     .command("ls")
     .description("list secrets, without their values")
     .option("--namespace <name>", "only secrets in this namespace")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<OfNamespace>();
+    .action(async (options: OfNamespace) => {
       const secrets: Secret[] = [];
       for await (const each of context.connect(options).secrets.list({ namespace: options.namespace })) secrets.push(each);
       if (options.json) return context.out.json(secrets);
@@ -63,8 +62,7 @@ export function addSecret(program: Command, context: Context): void {
     .argument("<name>")
     .description("delete a secret; jobs that use it fail until you set it again")
     .option("--namespace <name>", `the secret's namespace; ${USUAL}`)
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<OfNamespace>();
+    .action(async (name: string, options: OfNamespace) => {
       const done = await context.connect(options).secrets.remove(name, { namespace: options.namespace });
       if (options.json) context.out.json(done);
       else context.out.line(`${name} deleted from ${done.namespace}`);

@@ -24,7 +24,7 @@ export function addSkip(job: Command, context: Context): void {
     .option("--reason <text>", "the reason; shown with the job and kept in its history")
     .option("--undo", "undo the earliest skip, or the one at --at")
     .addHelpText("after", examples)
-    .action((id: string, _: unknown, command: Command) => skip(id, command.optsWithGlobals<Options>(), context));
+    .action((id: string, options: Options) => skip(id, options, context));
 }
 
 async function skip(id: string, options: Options, context: Context): Promise<void> {

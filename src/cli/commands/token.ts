@@ -34,12 +34,11 @@ export function addToken(program: Command, context: Context): void {
     .option("--own", "create a personal token with your permissions, or fewer with --grant")
     .option("--out <file>", "write the token to this file, which only you can read")
     .addHelpText("after", examples)
-    .action((name: string, _: unknown, command: Command) => add(name, command.optsWithGlobals<Making>(), context));
+    .action((name: string, options: Making) => add(name, options, context));
   token
     .command("ls")
     .description("list tokens, without their values")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const tokens = await context.connect(options).tokens.list();
       if (options.json) return context.out.json(tokens);
       if (tokens.length === 0) return context.out.line("none that you can see; create one with `pawl token add`");
@@ -52,8 +51,7 @@ export function addToken(program: Command, context: Context): void {
     .command("rm")
     .argument("<name>")
     .description("revoke a token on all nodes")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (name: string, options: GlobalOptions) => {
       const done = await context.connect(options).tokens.remove(name);
       if (options.json) context.out.json(done);
       else context.out.line(`${done.name} deleted: it's no longer accepted`);

@@ -21,13 +21,13 @@ export function addInsight(program: Command, context: Context): void {
     .command("top")
     .description("show what the cluster is doing, every second")
     .option("--once", "print one line and exit")
-    .action(async (_: unknown, command: Command) => top(command.optsWithGlobals<TopOptions>(), context));
+    .action(async (options: TopOptions) => top(options, context));
   program
     .command("forecast")
     .description("show how many runs are due in the coming hours")
     .option("--hours <n>", `how many hours to look ahead, 1 to ${HOURS_MAX}`, "24")
     .option("--queue <name>", "only jobs in this queue")
-    .action(async (_: unknown, command: Command) => forecast(command.optsWithGlobals<ForecastOptions>(), context));
+    .action(async (options: ForecastOptions) => forecast(options, context));
 }
 
 async function top(options: TopOptions, context: Context): Promise<void> {

@@ -29,8 +29,7 @@ export function addUser(program: Command, context: Context): void {
   user
     .command("ls")
     .description("list users and their grants")
-    .action(async (_: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const users = await context.connect(options).users.list();
       if (options.json) return context.out.json(users);
       if (users.length === 0) return context.out.line("none that you can see; create one with `pawl user add`");
@@ -45,8 +44,7 @@ export function addUser(program: Command, context: Context): void {
     .description("change a user's grants or rate limit")
     .option("--grant <grant>", `${GRANT}. Replaces all current grants; \`none\` removes them`, collected)
     .option("--rate <n>", "rate limit: requests per second to each node; `none` removes it")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<Granting>();
+    .action(async (name: string, options: Granting) => {
       const { grant, rate } = options;
       if (grant === undefined && rate === undefined) throw new PawlError("invalid", "nothing to change: give --grant or --rate");
       const grants = grant?.join() === "none" ? [] : grant;
@@ -58,8 +56,7 @@ export function addUser(program: Command, context: Context): void {
     .command("logout")
     .argument("<name>")
     .description("log a user out everywhere; their password and tokens stay valid")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (name: string, options: GlobalOptions) => {
       const done = await context.connect(options).users.logout(name);
       if (options.json) context.out.json(done);
       else context.out.line(`${name} is logged out everywhere; their tokens still work: see \`pawl token ls\``);
@@ -68,8 +65,7 @@ export function addUser(program: Command, context: Context): void {
     .command("rm")
     .argument("<name>")
     .description("delete a user and their personal tokens")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (name: string, options: GlobalOptions) => {
       const done = await context.connect(options).users.remove(name);
       if (options.json) context.out.json(done);
       else context.out.line(`${name} deleted, along with their personal tokens; the jobs, users and other tokens that they created remain`);
@@ -83,8 +79,7 @@ function addMaking(user: Command, context: Context): void {
     .description("create a user, and print a code for their first login")
     .option("--grant <grant>", GRANT, collected)
     .option("--rate <n>", "rate limit: requests per second to each node")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<Granting>();
+    .action(async (name: string, options: Granting) => {
       const added = { name, grants: options.grant ?? [], rate: rateOf(options.rate) ?? undefined };
       tellCode(await context.connect(options).users.add(added), options, context);
     });
@@ -92,8 +87,7 @@ function addMaking(user: Command, context: Context): void {
     .command("code")
     .argument("<name>")
     .description("print a new login code for a user who forgot their password")
-    .action(async (name: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (name: string, options: GlobalOptions) => {
       tellCode(await context.connect(options).users.code(name), options, context);
     });
 }

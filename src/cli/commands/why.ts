@@ -13,8 +13,7 @@ export function addWhy(job: Command, context: Context): void {
     .description("explain why a job did or didn't run")
     .option("--at <time>", "the time to explain, like 09:00 (today) or 2026-12-20T09:00; now by default")
     .option("--tz <zone>", "the time zone of --at; the job's by default")
-    .action(async (id: string, _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<Options>();
+    .action(async (id: string, options: Options) => {
       const why = await context.connect(options).jobs.why(id, { at: options.at, timezone: options.tz });
       if (options.json) return context.out.json(why);
       context.out.line(`${plain(why.code)}: ${plain(why.text)}`);

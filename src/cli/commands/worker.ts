@@ -83,11 +83,11 @@ export function addWorker(program: Command, context: Context): void {
   const worker = withFlags(program.command("worker"), "the host name plus four digits")
     .description("run jobs on this machine, without storing any data")
     .option("--exit-when-idle [duration]", `exit after being idle this long; ${IDLE} if no value is given (PAWL_WORKER_EXIT_WHEN_IDLE)`)
-    .action((_: unknown, command: Command) => work(withVariables(command.optsWithGlobals<Given>(), context.io), context));
+    .action((options: Given) => work(withVariables(options, context.io), context));
   withFlags(worker.command("install"), "the host name")
     .description(`install and start a worker as a service, without asking; shell jobs run as ${places.jobsUser} by default`)
-    .action(async (_: unknown, command: Command) => {
-      const given = withVariables(command.optsWithGlobals<Given>(), context.io);
+    .action(async (options: Given) => {
+      const given = withVariables(options, context.io);
       const { join, server = join, tokenFile, caFile, json } = given;
       const [{ installWorker }, { Machine }] = await Promise.all([import("./install-worker.ts"), import("../install/machine.ts")]);
       await installWorker({ server, tokenFile, caFile, json }, optionsOf(given), context, new Machine());

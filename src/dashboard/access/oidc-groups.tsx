@@ -12,7 +12,7 @@ import { rights } from "../app/session.ts";
 import type { MappedGroup } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { Empty, Section, Waiting } from "../ui/page-layout.tsx";
 import { Grant, Making, cannot, ownSpace } from "./user-token-forms.tsx";
@@ -72,26 +72,23 @@ export function Groups({ after }: { readonly after: () => void }) {
 
 function GroupTable({ groups, again }: { readonly groups: readonly MappedGroup[]; readonly again: () => void }) {
   return (
-    <table class="stack people">
-      <Columns ascending="Group" names={["Group", "Permissions", "Seen"]} hasActions />
-      <tbody>
-        {groups.map((row) => {
-          const shared = { ids: [row.group], after: again, look: "small", over: grantObstacle(rights.value, row.grants) };
-          return (
-            <tr key={row.group}>
-              <td class="name" title={row.group}>
-                <b>{row.group}</b>
-              </td>
-              <td class="cut">{row.grants.map(grantWords).join("; ")}</td>
-              <td class="fit soft">{count(row.users, "user")}</td>
-              <td class="fit num">
-                <Act action={changing(row)} {...shared} /> <Act action={unmapping} {...shared} />
-              </td>
-            </tr>
-          );
-        })}
-      </tbody>
-    </table>
+    <DataTable class="stack people" ascending="Group" names={["Group", "Permissions", "Seen"]} hasActions>
+      {groups.map((row) => {
+        const shared = { ids: [row.group], after: again, look: "small", over: grantObstacle(rights.value, row.grants) };
+        return (
+          <tr key={row.group}>
+            <td class="name" title={row.group}>
+              <b>{row.group}</b>
+            </td>
+            <td class="cut">{row.grants.map(grantWords).join("; ")}</td>
+            <td class="fit soft">{count(row.users, "user")}</td>
+            <td class="fit num">
+              <Act action={changing(row)} {...shared} /> <Act action={unmapping} {...shared} />
+            </td>
+          </tr>
+        );
+      })}
+    </DataTable>
   );
 }
 

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { option } from "../ui/filter.tsx";
 import { toldCode } from "./actions.ts";
 import { ROLES, grantOf, mayWords, tokenBody, tokenCommand, userBody, userCommand } from "./grants.ts";
 import type { Granted, NewToken, NewUser } from "./grants.ts";
@@ -82,11 +83,7 @@ export function Grant({ granted, put }: { readonly granted: Granted; readonly pu
       <label class="field">
         <span>Role</span>
         <select value={granted.role} onChange={(event) => put({ role: event.currentTarget.value })}>
-          {ROLES.map((role) => (
-            <option key={role} value={role}>
-              {role}
-            </option>
-          ))}
+          {ROLES.map((role) => option([role, role]))}
         </select>
         <small class="soft">{mayWords(grantOf(granted))}</small>
       </label>
@@ -107,6 +104,26 @@ type MakingProps = AfterProps & {
 
 /** A form whose button says why it cannot be pressed, and the command that does the same. */
 export function Making({ title, id, label, add, after, why, command, children }: MakingProps) {
+  const { error, isBusy, submit } = useAddForm(add, after, why);
+  return (
+    <Section title={title} id={id}>
+      <form onSubmit={submit}>
+        <div class="fields">{children}</div>
+        <ErrorText error={error} />
+        <div class="acts save">
+          <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
+            {isBusy ? "Adding…" : label}
+          </button>
+          {why === undefined ? null : <span class="soft">{why}</span>}
+        </div>
+        <Command text={command} />
+      </form>
+    </Section>
+  );
+}
+
+/** Submits one request at a time, and none while there is a reason `why` not. */
+export function useAddForm(add: () => Promise<Notice>, after: () => void, why: string | undefined) {
   const [error, fail] = useState<string>();
   const [isBusy, busy] = useState(false);
   const make = async (): Promise<void> => {
@@ -124,19 +141,5 @@ export function Making({ title, id, label, add, after, why, command, children }:
     busy(true);
     void make().finally(() => busy(false));
   };
-  return (
-    <Section title={title} id={id}>
-      <form onSubmit={submit}>
-        <div class="fields">{children}</div>
-        <ErrorText error={error} />
-        <div class="acts save">
-          <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
-            {isBusy ? "Adding…" : label}
-          </button>
-          {why === undefined ? null : <span class="soft">{why}</span>}
-        </div>
-        <Command text={command} />
-      </form>
-    </Section>
-  );
+  return { error, isBusy, submit };
 }

@@ -1,10 +1,12 @@
 // Owns: the form in which an alert is made: whom to tell, of what, and the command that does the same.
 
 import { useState } from "preact/hooks";
+import { useAddForm } from "../access/user-token-forms.tsx";
+import { option } from "../ui/filter.tsx";
 import { alertWarnings } from "../../client/alert-channels.ts";
 import { kinds, type AlertKind } from "./channels.ts";
-import { change, textOf } from "../app/api.ts";
-import { notice, obstacle } from "../actions/run-action.ts";
+import { change } from "../app/api.ts";
+import { obstacle, type Notice } from "../actions/run-action.ts";
 import { EVENTS, FIRST, alertCommand, definitionOf, nameFor, type NewAlert as Typed } from "./describe.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
@@ -14,35 +16,18 @@ type NewAlertProps = { readonly taken: readonly string[]; readonly after: () => 
 
 export function NewAlert({ taken, after }: NewAlertProps) {
   const [typed, type] = useState<Typed>(FIRST);
-  const [error, fail] = useState<string>();
-  const [isBusy, busy] = useState(false);
   const needed = ["jobs:write", "settings:write", ...(typed.kind === "command" ? (["shell:write"] as const) : [])] as const;
   const why = needed.map((permission) => obstacle({ permission })).find((each) => each !== undefined);
   const put = (changes: Partial<Typed>): void => type((was) => ({ ...was, ...changes }));
   const { asks, hint } = kinds[typed.kind];
   const name = nameFor(typed.kind, taken);
-  const add = async (): Promise<void> => {
-    fail(undefined);
-    try {
-      const { job_id: id } = await change<{ job_id: string }>(
-        "Creating the alert",
-        "POST",
-        "/jobs",
-        definitionOf({ ...typed, id: typed.id.trim() || name }),
-      );
-      notice.value = { text: `${id} was created. Click Test to check that its messages arrive.` };
-      type({ ...FIRST, kind: typed.kind });
-      after();
-    } catch (failure) {
-      fail(textOf(failure));
-    }
+  const add = async (): Promise<Notice> => {
+    const definition = definitionOf({ ...typed, id: typed.id.trim() || name });
+    const { job_id: id } = await change<{ job_id: string }>("Creating the alert", "POST", "/jobs", definition);
+    type({ ...FIRST, kind: typed.kind });
+    return { text: `${id} was created. Click Test to check that its messages arrive.` };
   };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    if (isBusy || why !== undefined) return;
-    busy(true);
-    void add().finally(() => busy(false));
-  };
+  const { error, isBusy, submit } = useAddForm(add, after, why);
   return (
     <Section title="Add an alert" id="add">
       <form onSubmit={submit}>
@@ -50,11 +35,7 @@ export function NewAlert({ taken, after }: NewAlertProps) {
           <label class="field">
             <span>Notify by</span>
             <select value={typed.kind} onChange={(event) => put({ kind: event.currentTarget.value as AlertKind })}>
-              {Object.entries(kinds).map(([kind, { label }]) => (
-                <option key={kind} value={kind}>
-                  {label}
-                </option>
-              ))}
+              {Object.entries(kinds).map(([kind, { label }]) => option([kind, label]))}
             </select>
           </label>
           <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />

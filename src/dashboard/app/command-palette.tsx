@@ -3,6 +3,7 @@
 
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { abortableAfter } from "./use-query.ts";
 import { textOf } from "./api.ts";
 import { SEARCH_MAX_CHARS, TYPING_MS } from "../jobs/search.ts";
 import { lookUp, matching, nodesAndQueues, type Destination, type Hit } from "./palette-search.ts";
@@ -38,9 +39,7 @@ function useResults(text: string, pages: readonly Hit[]): Results & { readonly i
   const others = useRef<Promise<readonly Hit[]>>(undefined);
   useEffect(() => {
     if (text === "") return undefined;
-    const stop = new AbortController();
-    const { signal } = stop;
-    const look = (): void => {
+    return abortableAfter(TYPING_MS, (signal) => {
       others.current ??= nodesAndQueues(new AbortController().signal).then((hits) => [...pages, ...hits]);
       const tell = (hits: readonly Hit[], isDone: boolean): void => void (signal.aborted || show({ text, hits, isDone }));
       lookUp({ text, others: others.current, signal, tell }).catch((error: unknown) => {
@@ -48,12 +47,7 @@ function useResults(text: string, pages: readonly Hit[]): Results & { readonly i
         others.current = undefined;
         show({ text, hits: matching(pages, text), isDone: true, error: textOf(error) });
       });
-    };
-    const timer = setTimeout(look, TYPING_MS);
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
+    });
   }, [text]);
   if (text === "") return { text, hits: pages, isDone: true, isStale: false };
   if (results.text === text) return { ...results, isStale: false };

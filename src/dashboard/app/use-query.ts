@@ -60,3 +60,13 @@ export function useAnswer<T>(path: string | undefined, everyMs = EVERY_MS, keeps
   const { body, next, etag } = own?.answer ?? {};
   return { body, next, etag, error: own?.error, status: own?.status, again: () => again.current() };
 }
+
+/** Starts `work` after a delay. Returns an effect's cleanup, which cancels or aborts it. */
+export function abortableAfter(delayMs: number, work: (signal: AbortSignal) => void): () => void {
+  const stop = new AbortController();
+  const timer = setTimeout(() => work(stop.signal), delayMs);
+  return () => {
+    stop.abort();
+    clearTimeout(timer);
+  };
+}

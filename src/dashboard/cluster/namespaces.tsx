@@ -6,7 +6,7 @@ import { useAnswer } from "../app/use-query.ts";
 import type { Namespace } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Section, Waiting } from "../ui/page-layout.tsx";
 
 function limiting({ jobs_max: most }: Namespace): Action {
@@ -33,25 +33,22 @@ export function Namespaces() {
   return (
     <Section title="Namespaces" note="Job counts and limits">
       <Waiting asked={asked} what="Namespaces" />
-      <table class="stack">
-        <Columns ascending="Namespace" names={["Namespace", "Jobs"]} hasActions />
-        <tbody>
-          {asked.body?.map((space) => (
-            <tr key={space.name}>
-              <td class="name">
-                <b>{space.name}</b>
-              </td>
-              <td>
-                {count(space.jobs, "job")}
-                {space.jobs_max === null ? "" : ` of ${space.jobs_max.toLocaleString("en")}`}
-              </td>
-              <td class="fit num">
-                <Act action={limiting(space)} ids={[space.name]} after={asked.again} look="small" />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <DataTable class="stack" ascending="Namespace" names={["Namespace", "Jobs"]} hasActions>
+        {asked.body?.map((space) => (
+          <tr key={space.name}>
+            <td class="name">
+              <b>{space.name}</b>
+            </td>
+            <td>
+              {count(space.jobs, "job")}
+              {space.jobs_max === null ? "" : ` of ${space.jobs_max.toLocaleString("en")}`}
+            </td>
+            <td class="fit num">
+              <Act action={limiting(space)} ids={[space.name]} after={asked.again} look="small" />
+            </td>
+          </tr>
+        ))}
+      </DataTable>
     </Section>
   );
 }

@@ -7,7 +7,7 @@ import { byName } from "../ui/row-order.ts";
 import type { WorkerNode } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { NodeState } from "./node-status.tsx";
@@ -75,14 +75,11 @@ type TableProps = { readonly nodes: readonly WorkerNode[]; readonly gone: Readon
 
 function Table({ nodes, gone, again }: TableProps) {
   return (
-    <table class="stack">
-      <Columns ascending="Worker" names={["State", "Worker", "Slots", "Tags", "Job types", "Version"]} hasActions />
-      <tbody>
-        {nodes.map((node) => (
-          <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
-        ))}
-      </tbody>
-    </table>
+    <DataTable class="stack" ascending="Worker" names={["State", "Worker", "Slots", "Tags", "Job types", "Version"]} hasActions>
+      {nodes.map((node) => (
+        <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
+      ))}
+    </DataTable>
   );
 }
 

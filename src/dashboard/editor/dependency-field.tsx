@@ -1,6 +1,8 @@
 // Owns: the field in which somebody says after which other jobs a new one runs; what a job runs after never changes later.
 
 import { useEffect, useState } from "preact/hooks";
+import { abortableAfter } from "../app/use-query.ts";
+import { option } from "../ui/filter.tsx";
 import { ask } from "../app/api.ts";
 import { to } from "../app/router.ts";
 import type { Job, ListedJob } from "../app/types.ts";
@@ -19,19 +21,14 @@ function useFound(typed: string): readonly string[] {
   const [found, find] = useState<readonly string[]>([]);
   useEffect(() => {
     if (!SEARCHED.test(typed)) return find([]);
-    const stop = new AbortController();
-    const timer = setTimeout(() => {
+    return abortableAfter(PAUSE_MS, (signal) => {
       const path = `/jobs?limit=${FOUND_MAX}${typed === "" ? "" : `&prefix=${encodeURIComponent(typed)}`}`;
-      ask<ListedJob[]>(path, { signal: stop.signal }).then(
+      ask<ListedJob[]>(path, { signal }).then(
         ({ body }) => find(body.map(({ job_id: id }) => id)),
         // Without proposals the whole id is typed.
         () => undefined,
       );
-    }, PAUSE_MS);
-    return () => {
-      clearTimeout(timer);
-      stop.abort();
-    };
+    });
   }, [typed]);
   return found;
 }
@@ -67,11 +64,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
                 put(upstreams.map((each) => (each.job_id === id ? { job_id: id, on: chosen } : each)));
               }}
             >
-              {Object.entries(ENDS).map(([end, words]) => (
-                <option key={end} value={end}>
-                  {words}
-                </option>
-              ))}
+              {Object.entries(ENDS).map(option)}
             </select>
             <button
               type="button"

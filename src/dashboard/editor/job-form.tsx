@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
+import { option } from "../ui/filter.tsx";
 import { isObject, typeable } from "../../base/values.ts";
 import { isJobId, lineOf, textIn, wordsOf, type Fields } from "./draft.ts";
 import { place } from "../app/router.ts";
@@ -191,11 +192,7 @@ function When({ fields, change, isNew }: WhenProps) {
         <select value={way} onChange={(event) => turn(event.currentTarget.value as Way)}>
           {Object.entries(ways)
             .filter(([name]) => (isNew || name !== "after") && (name !== "several" || way === "several"))
-            .map(([name, label]) => (
-              <option key={name} value={name}>
-                {label}
-              </option>
-            ))}
+            .map(option)}
         </select>
       </label>
       {schedule === undefined || way === "boot" ? null : <Times schedule={schedule} change={change} />}

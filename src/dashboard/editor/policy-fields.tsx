@@ -1,6 +1,7 @@
 // Owns: the fields of a definition that say what becomes of a run that fails, takes long or is due while another one runs, and labels.
 
 import { useState } from "preact/hooks";
+import { option } from "../ui/filter.tsx";
 import { isObject } from "../../base/values.ts";
 import { isoOf, labelsIn, labelsOf, textIn, type Fields } from "./draft.ts";
 import { isoWords } from "../format/humanize.ts";
@@ -14,6 +15,7 @@ const OVERLAPS = { skip: "skip the new run", queue: "queue the new run", cancel_
 
 export function Care({ fields, change }: CareProps) {
   const retry = isObject(fields["retry"]) ? fields["retry"] : {};
+  const bound = (field: string) => ({ field, value: textIn(fields, field), set: (iso?: string) => change({ [field]: iso }) });
   const setRetry = (name: string, value: unknown): void => {
     const { [name]: _, ...others } = retry;
     const all = value === undefined ? others : { ...others, [name]: value };
@@ -36,20 +38,8 @@ export function Care({ fields, change }: CareProps) {
           value={textIn(retry, "initial_delay")}
           set={(iso) => setRetry("initial_delay", iso)}
         />
-        <Span
-          label="Timeout per attempt"
-          hint="1h"
-          field="timeout"
-          value={textIn(fields, "timeout")}
-          set={(iso) => change({ timeout: iso })}
-        />
-        <Span
-          label="Heartbeat timeout"
-          field="heartbeat_timeout"
-          hint="none"
-          value={textIn(fields, "heartbeat_timeout")}
-          set={(iso) => change({ heartbeat_timeout: iso })}
-        />
+        <Span label="Timeout per attempt" hint="1h" {...bound("timeout")} />
+        <Span label="Heartbeat timeout" hint="none" {...bound("heartbeat_timeout")} />
         <Choice
           label="If it is still running when due"
           field="overlap"
@@ -64,13 +54,7 @@ export function Care({ fields, change }: CareProps) {
           set={(delivery) => change({ delivery })}
         />
         <Codes fields={fields} change={change} />
-        <Span
-          label="Keep output for"
-          field="keep_output"
-          hint="as long as there is room"
-          value={textIn(fields, "keep_output")}
-          set={(iso) => change({ keep_output: iso })}
-        />
+        <Span label="Keep output for" hint="as long as there is room" {...bound("keep_output")} />
         <Labels fields={fields} change={change} />
       </div>
     </Section>
@@ -80,7 +64,11 @@ export function Care({ fields, change }: CareProps) {
 /** Beside what else it runs, and where. */
 export function Sharing({ fields, change }: CareProps) {
   const isAtBoot = isObject(fields["schedule"]) && fields["schedule"]["at_boot"] === true;
-  const text = (name: string) => (typed: string) => change({ [name]: typed.trim() === "" ? undefined : typed.trim() });
+  const bound = (field: string) => ({
+    field,
+    value: textIn(fields, field),
+    set: (typed: string) => change({ [field]: typed.trim() || undefined }),
+  });
   return (
     <Section title="Limits and placement">
       <div class="fields">
@@ -91,15 +79,8 @@ export function Sharing({ fields, change }: CareProps) {
           value={fields["max_concurrent"]}
           set={(most) => change({ max_concurrent: most })}
         />
-        <Text
-          field="concurrency_key"
-          label="Concurrency key"
-          note="Jobs with the same key share the limit"
-          hint="customer-7"
-          value={textIn(fields, "concurrency_key")}
-          set={text("concurrency_key")}
-        />
-        <Text label="Queue" field="queue" hint="the namespace's queue" value={textIn(fields, "queue")} set={text("queue")} />
+        <Text label="Concurrency key" note="Jobs with the same key share the limit" hint="customer-7" {...bound("concurrency_key")} />
+        <Text label="Queue" hint="the namespace's queue" {...bound("queue")} />
         <Tags fields={fields} change={change} />
         <Choice
           label="Runs on"
@@ -168,11 +149,7 @@ type ChoiceProps = {
 export function Choice({ value, words, set, ...others }: ChoiceProps) {
   const control = (attributes: object) => (
     <select {...attributes} value={value} onInput={(event) => set(event.currentTarget.value)}>
-      {Object.entries(words).map(([each, word]) => (
-        <option key={each} value={each}>
-          {word}
-        </option>
-      ))}
+      {Object.entries(words).map(option)}
     </select>
   );
   return <Field {...others} control={control} />;

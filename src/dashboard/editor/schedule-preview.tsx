@@ -3,6 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { abortableAfter } from "../app/use-query.ts";
 import { ask, isSilence } from "../app/api.ts";
 import { clock, date, isZone, moment, nextClockChange } from "../format/timestamps.ts";
 import { nowMs, returns } from "../app/live-stats.ts";
@@ -63,18 +64,13 @@ function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   // Asked again when the first of them has come.
   const isPast = times?.next[0] !== undefined && Date.parse(times.next[0]) < nowMs.value;
   useEffect(() => {
-    const stop = new AbortController();
-    const timer = setTimeout(() => {
-      timesOf(job === undefined ? schedule : { ...schedule, job_id: job }, zone, stop.signal).then(
+    return abortableAfter(PAUSE_MS, (signal) => {
+      timesOf(job === undefined ? schedule : { ...schedule, job_id: job }, zone, signal).then(
         (found) => tell({ key, ...found }),
         // What is there stays; of a node that is silent the bar at the top tells.
-        (error: unknown) => stop.signal.aborted || isSilence(error) || tell({ key, ...refusedTimes(error) }),
+        (error: unknown) => signal.aborted || isSilence(error) || tell({ key, ...refusedTimes(error) }),
       );
-    }, PAUSE_MS);
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
+    });
   }, [key, isPast, returns.value]);
   const [isAtField, place] = useState(false);
   useEffect(() => {

@@ -1,6 +1,7 @@
 // A job that runs on every node: its copy on each of them, and from a copy the way back.
 
 import type { ComponentChildren } from "preact";
+import { DataTable } from "../ui/data-table.tsx";
 import { tookMs } from "./last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
@@ -34,38 +35,26 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
         {nodes.length === 0 ? (
           <Empty>No node matches this job yet.</Empty>
         ) : (
-          <table class="stack">
-            <thead>
-              <tr>
-                <th>Last run</th>
-                <th aria-sort="ascending">Node</th>
-                <th>Copy</th>
-                <th>Started</th>
-                <th class="num">Took</th>
-                <th>Reason</th>
+          <DataTable class="stack" ascending="Node" names={["Last run", "Node", "Copy", "Started", "Took", "Reason"]} numbers={["Took"]}>
+            {nodes.map(({ node_id: node, job_id: id, status, reason, warning }) => (
+              <tr key={node}>
+                <td class="fit">
+                  <State {...(looks[status] ?? { state: warning === undefined ? status : "warned" })} />
+                </td>
+                <td class="fit">
+                  <a href={to(["nodes", node])}>{node}</a>
+                </td>
+                <td class="name">
+                  {status === "no_copy" ? null : (
+                    <a class="job" href={to(["jobs", id])} title={id}>
+                      {id}
+                    </a>
+                  )}
+                </td>
+                <RunCells job={jobs.get(id)} why={reason ?? warning} />
               </tr>
-            </thead>
-            <tbody>
-              {nodes.map(({ node_id: node, job_id: id, status, reason, warning }) => (
-                <tr key={node}>
-                  <td class="fit">
-                    <State {...(looks[status] ?? { state: warning === undefined ? status : "warned" })} />
-                  </td>
-                  <td class="fit">
-                    <a href={to(["nodes", node])}>{node}</a>
-                  </td>
-                  <td class="name">
-                    {status === "no_copy" ? null : (
-                      <a class="job" href={to(["jobs", id])} title={id}>
-                        {id}
-                      </a>
-                    )}
-                  </td>
-                  <RunCells job={jobs.get(id)} why={reason ?? warning} />
-                </tr>
-              ))}
-            </tbody>
-          </table>
+            ))}
+          </DataTable>
         )}
       </Section>
     </div>

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { option } from "../ui/filter.tsx";
 import { typeable } from "../../base/values.ts";
 import { change, Problem, textOf } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
@@ -29,11 +30,7 @@ export function Compare({ job, numbers }: { readonly job: Job; readonly numbers:
           <label key={label}>
             {label} revision{" "}
             <select value={value} onChange={(event) => pick({ ...picked, [label]: Number(event.currentTarget.value) })}>
-              {numbers.map((number) => (
-                <option key={number} value={number}>
-                  {number}
-                </option>
-              ))}
+              {numbers.map((number) => option([number, number]))}
             </select>
           </label>
         ))}

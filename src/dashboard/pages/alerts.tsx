@@ -7,7 +7,7 @@ import { pagesOf } from "../overview/failing-jobs.ts";
 import { useHeld, useOwnChange } from "../app/stable-list.ts";
 import { returns } from "../app/live-stats.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Head, Waiting } from "../ui/page-layout.tsx";
 import { NewAlert } from "../alerts/alert-form.tsx";
@@ -120,14 +120,11 @@ type TableProps = {
 function Table({ alerts, gone, defined, again }: TableProps) {
   return (
     <section>
-      <table class="stack alerts">
-        <Columns ascending="Alert" names={["State", "Alert", "Notifies", "When", "Last sent", "Next"]} hasActions />
-        <tbody>
-          {alerts.map((alert) => (
-            <Row key={alert.job_id} alert={alert} defined={defined.get(alert.job_id)} isGone={gone.has(alert.job_id)} again={again} />
-          ))}
-        </tbody>
-      </table>
+      <DataTable class="stack alerts" ascending="Alert" names={["State", "Alert", "Notifies", "When", "Last sent", "Next"]} hasActions>
+        {alerts.map((alert) => (
+          <Row key={alert.job_id} alert={alert} defined={defined.get(alert.job_id)} isGone={gone.has(alert.job_id)} again={again} />
+        ))}
+      </DataTable>
     </section>
   );
 }

@@ -7,7 +7,7 @@ import { BOOKS, auditCommand, auditQuery, fieldOf, linkedWords, wayWords, whatWo
 import { notice } from "../actions/run-action.ts";
 import { useHeld } from "../app/stable-list.ts";
 import { instantIn } from "../format/timestamps.ts";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Filter } from "../ui/filter.tsx";
 import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
@@ -136,28 +136,25 @@ function Save({ query }: { readonly query: URLSearchParams }) {
 function Table({ records }: { readonly records: readonly AuditRecord[] }) {
   return (
     <section>
-      <table class="stack audit">
-        <Columns descending="When" names={["When", "Who", "What", "How", "Record"]} numbers={["Record"]} />
-        <tbody>
-          {records.map((record) => (
-            <tr key={numberOf(record)}>
-              <td class="fit when">
-                <Time at={record.at} seconds />
-              </td>
-              <td class="name" title={record.principal}>
-                <a href={to(["audit"], { ...Object.fromEntries(place.value.query), who: record.principal, cursor: undefined })}>
-                  <b>{record.principal}</b>
-                </a>
-              </td>
-              <td class="cut" title={whatWords(record)}>
-                <What record={record} />
-              </td>
-              <td class="fit soft later">{wayWords(record)}</td>
-              <td class="fit num soft later">{record.number}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <DataTable class="stack audit" descending="When" names={["When", "Who", "What", "How", "Record"]} numbers={["Record"]}>
+        {records.map((record) => (
+          <tr key={numberOf(record)}>
+            <td class="fit when">
+              <Time at={record.at} seconds />
+            </td>
+            <td class="name" title={record.principal}>
+              <a href={to(["audit"], { ...Object.fromEntries(place.value.query), who: record.principal, cursor: undefined })}>
+                <b>{record.principal}</b>
+              </a>
+            </td>
+            <td class="cut" title={whatWords(record)}>
+              <What record={record} />
+            </td>
+            <td class="fit soft later">{wayWords(record)}</td>
+            <td class="fit num soft later">{record.number}</td>
+          </tr>
+        ))}
+      </DataTable>
     </section>
   );
 }

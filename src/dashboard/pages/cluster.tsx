@@ -3,7 +3,7 @@
 import { clusterActions, memberActions, nodeActions } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { EndingCertificates } from "../cluster/certificates.tsx";
 import { Head, Section, Waiting } from "../ui/page-layout.tsx";
@@ -160,63 +160,61 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
   const { members, leader_id: leader } = cluster;
   return (
     <Section title="Members" note={`Term ${cluster.term}, entry ${cluster.commit_index.toLocaleString("en")}, ID ${cluster.cluster_id}`}>
-      <table class="stack">
-        <Columns
-          ascending="Member"
-          names={["State", "Member", "Role", "Slots", "Tags", "Lag", "Clock", "Version", "API"]}
-          numbers={["Lag", "Clock"]}
-          hasActions
-        />
-        <tbody>
-          {byName(members, ({ id }) => id).map(({ id, role, state, healthy, lag, clock_skew_ms: skew, version, api }) => {
-            const node = nodes.find(({ node_id: name }) => name === id);
-            return (
-              <tr key={id}>
-                <td class="fit">
-                  {healthy && node !== undefined && node.draining !== null ? (
-                    <State state="paused" word="Drained" />
-                  ) : (
-                    <State state={healthy ? "up" : state === "unreachable" ? "down" : "retrying"} word={words[state] ?? state} />
-                  )}
-                </td>
-                <td class="fit">
-                  <a class="job" href={to(["nodes", id])}>
-                    {id}
-                  </a>
-                </td>
-                <td class="fit">{role}</td>
-                <td class="slot">
-                  {node === undefined ? null : (
-                    <>
-                      <Slots busy={node.running} of={node.slots} />{" "}
-                      <span class="soft">
-                        {node.running} of {node.slots}
-                      </span>
-                    </>
-                  )}
-                </td>
-                <td class="soft">{node?.tags.join(", ")}</td>
-                <td class="fit num later">{lag === null ? "" : lag === 0 ? "none" : count(lag, "entry", "entries")}</td>
-                <td class={Math.abs(skew ?? 0) > SKEW_MS ? "fit num failed" : "fit num soft later"}>
-                  {skew === null ? "" : skew === 0 ? "in sync" : `${duration(Math.abs(skew))} ${skew > 0 ? "ahead" : "behind"}`}
-                </td>
-                <td class="fit soft later">{version}</td>
-                <td class="fit soft later">
-                  <code>{api}</code>
-                </td>
-                <td class="fit num">
-                  {node === undefined ? null : (
-                    <Act action={node.draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
-                  )}{" "}
-                  {role === "voter" && healthy ? <Act action={memberActions.lead} ids={[id]} after={again} look="small" /> : null}
-                  {role === "learner" ? <Act action={memberActions.promote} ids={[id]} after={again} look="small" /> : null}{" "}
-                  {members.length > 1 && id !== leader ? <Act action={memberActions.remove} ids={[id]} after={again} look="plain" /> : null}
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <DataTable
+        class="stack"
+        ascending="Member"
+        names={["State", "Member", "Role", "Slots", "Tags", "Lag", "Clock", "Version", "API"]}
+        numbers={["Lag", "Clock"]}
+        hasActions
+      >
+        {byName(members, ({ id }) => id).map(({ id, role, state, healthy, lag, clock_skew_ms: skew, version, api }) => {
+          const node = nodes.find(({ node_id: name }) => name === id);
+          return (
+            <tr key={id}>
+              <td class="fit">
+                {healthy && node !== undefined && node.draining !== null ? (
+                  <State state="paused" word="Drained" />
+                ) : (
+                  <State state={healthy ? "up" : state === "unreachable" ? "down" : "retrying"} word={words[state] ?? state} />
+                )}
+              </td>
+              <td class="fit">
+                <a class="job" href={to(["nodes", id])}>
+                  {id}
+                </a>
+              </td>
+              <td class="fit">{role}</td>
+              <td class="slot">
+                {node === undefined ? null : (
+                  <>
+                    <Slots busy={node.running} of={node.slots} />{" "}
+                    <span class="soft">
+                      {node.running} of {node.slots}
+                    </span>
+                  </>
+                )}
+              </td>
+              <td class="soft">{node?.tags.join(", ")}</td>
+              <td class="fit num later">{lag === null ? "" : lag === 0 ? "none" : count(lag, "entry", "entries")}</td>
+              <td class={Math.abs(skew ?? 0) > SKEW_MS ? "fit num failed" : "fit num soft later"}>
+                {skew === null ? "" : skew === 0 ? "in sync" : `${duration(Math.abs(skew))} ${skew > 0 ? "ahead" : "behind"}`}
+              </td>
+              <td class="fit soft later">{version}</td>
+              <td class="fit soft later">
+                <code>{api}</code>
+              </td>
+              <td class="fit num">
+                {node === undefined ? null : (
+                  <Act action={node.draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
+                )}{" "}
+                {role === "voter" && healthy ? <Act action={memberActions.lead} ids={[id]} after={again} look="small" /> : null}
+                {role === "learner" ? <Act action={memberActions.promote} ids={[id]} after={again} look="small" /> : null}{" "}
+                {members.length > 1 && id !== leader ? <Act action={memberActions.remove} ids={[id]} after={again} look="plain" /> : null}
+              </td>
+            </tr>
+          );
+        })}
+      </DataTable>
     </Section>
   );
 }

@@ -8,7 +8,7 @@ import { Problem, ask, change, textOf } from "../app/api.ts";
 import { obstacle, notice } from "../actions/run-action.ts";
 import { definitionCommand } from "../editor/cli-command.ts";
 import { changesOf, definitionOf, differences, lineOf, rebased, textIn, type Fields } from "../editor/draft.ts";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { refusalsIn, refuse, unreadable } from "../editor/text-field.tsx";
 import { FORM_ID, Form } from "../editor/job-form.tsx";
@@ -257,24 +257,21 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
   if (found.length === 0) return null;
   return (
     <Section title={title} note={count(found.length, "field")}>
-      <table class="stack changes">
-        <Columns names={["Field", "Before", "After"]} />
-        <tbody>
-          {found.map(({ field, was: before, now: after }) => (
-            <tr key={field}>
-              <td class="fit">
-                <b>{field}</b>
-              </td>
-              <td>
-                <del>{before ?? "not set"}</del>
-              </td>
-              <td>
-                <ins>{after ?? "not set"}</ins>
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <DataTable class="stack changes" names={["Field", "Before", "After"]}>
+        {found.map(({ field, was: before, now: after }) => (
+          <tr key={field}>
+            <td class="fit">
+              <b>{field}</b>
+            </td>
+            <td>
+              <del>{before ?? "not set"}</del>
+            </td>
+            <td>
+              <ins>{after ?? "not set"}</ins>
+            </td>
+          </tr>
+        ))}
+      </DataTable>
     </Section>
   );
 }

@@ -5,7 +5,7 @@ import { useAnswer } from "../app/use-query.ts";
 import { atMoment, clock, date } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { Among, notable } from "../overview/job-sample.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
 import { Spreading } from "../overview/jitter-advice.tsx";
 import { Time } from "../ui/timestamp.tsx";
@@ -143,27 +143,24 @@ function Busiest({ coming }: { readonly coming: Coming }) {
   const note = coming.whole ? "A chain counts in the minute of its first job" : "Estimated from a sample of the jobs";
   return (
     <Section title="Busiest minutes" note={note}>
-      <table class="stack">
-        <Columns descending="Starts" names={["Due", "From now", "Starts", "Including"]} />
-        <tbody>
-          {notable(coming.busiest, coming).map(({ at, count: due, jobs }) => (
-            <tr key={at}>
-              <td class="fit">
-                <Time at={at} />
-              </td>
-              <td class="fit soft">
-                <Time at={at} relative />
-              </td>
-              <td class="fit">
-                <b>{due.toLocaleString("en")}</b> <span class="narrow">starts</span>
-              </td>
-              <td class="cut">
-                <Among jobs={jobs} of={due} />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <DataTable class="stack" descending="Starts" names={["Due", "From now", "Starts", "Including"]}>
+        {notable(coming.busiest, coming).map(({ at, count: due, jobs }) => (
+          <tr key={at}>
+            <td class="fit">
+              <Time at={at} />
+            </td>
+            <td class="fit soft">
+              <Time at={at} relative />
+            </td>
+            <td class="fit">
+              <b>{due.toLocaleString("en")}</b> <span class="narrow">starts</span>
+            </td>
+            <td class="cut">
+              <Among jobs={jobs} of={due} />
+            </td>
+          </tr>
+        ))}
+      </DataTable>
       {coming.busiest.map((minute) => (
         <Spreading key={minute.at} minute={minute} />
       ))}

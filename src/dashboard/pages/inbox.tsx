@@ -1,6 +1,7 @@
 // Owns: the inbox of `pawl dev`: the list of caught mails, and one mail. Only nodes with an inbox have these pages.
 
 import type { Static } from "typebox";
+import { DataTable } from "../ui/data-table.tsx";
 import type { listedMails, wholeMail } from "../../api/routes/inbox.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { Command } from "../ui/copy-command.tsx";
@@ -38,33 +39,23 @@ export function Inbox() {
 function Mails({ mails }: { readonly mails: ListedMails }) {
   return (
     <section>
-      <table class="stack emails">
-        <thead>
-          <tr>
-            <th>Email</th>
-            <th>Subject</th>
-            <th>To</th>
-            <th aria-sort="descending">Received</th>
+      <DataTable class="stack emails" descending="Received" names={["Email", "Subject", "To", "Received"]}>
+        {mails.map(({ mail_id: id, subject, to: recipients, received_at: at }) => (
+          <tr key={id}>
+            <td class="fit soft">{id}</td>
+            <td class="cut subject">
+              <a href={to(["inbox", String(id)])}>{subject.trim() || "(no subject)"}</a>
+            </td>
+            <td class="cut soft">
+              <span class="narrow">to </span>
+              {recipients.join(", ")}
+            </td>
+            <td class="fit when">
+              <Time at={at} seconds />
+            </td>
           </tr>
-        </thead>
-        <tbody>
-          {mails.map(({ mail_id: id, subject, to: recipients, received_at: at }) => (
-            <tr key={id}>
-              <td class="fit soft">{id}</td>
-              <td class="cut subject">
-                <a href={to(["inbox", String(id)])}>{subject.trim() || "(no subject)"}</a>
-              </td>
-              <td class="cut soft">
-                <span class="narrow">to </span>
-                {recipients.join(", ")}
-              </td>
-              <td class="fit when">
-                <Time at={at} seconds />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </DataTable>
     </section>
   );
 }

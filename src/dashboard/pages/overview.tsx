@@ -18,7 +18,7 @@ import { lastRun } from "../jobs/last-run.ts";
 import type { FailingJob } from "../overview/failing-jobs.ts";
 import { ELECTING, isWithheld, live, nowMs, standing } from "../app/live-stats.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Among, notable } from "../overview/job-sample.tsx";
 import { EndingCertificates } from "../cluster/certificates.tsx";
@@ -246,14 +246,11 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
   }
   return (
     <Section title="Needs you" note="Latest run failed, or its outcome is unknown" more={toFailures}>
-      <table class="stack">
-        <Columns descending="When" names={["State", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions />
-        <tbody>
-          {failing.map((job) => (
-            <FailingRow key={job.job_id} job={job} again={again} />
-          ))}
-        </tbody>
-      </table>
+      <DataTable class="stack" descending="When" names={["State", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions>
+        {failing.map((job) => (
+          <FailingRow key={job.job_id} job={job} again={again} />
+        ))}
+      </DataTable>
     </Section>
   );
 }
@@ -362,27 +359,24 @@ function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
     >
       {forecast !== undefined && rows.length === 0 ? <Empty>Nothing is due in the period shown.</Empty> : null}
       {rows.length === 0 ? null : (
-        <table class="coming">
-          <Columns ascending="Due" names={["Due", "From now", "Starts", "Including"]} numbers={["Starts"]} />
-          <tbody>
-            {rows.map(({ at, count: due }) => (
-              <tr key={at}>
-                <td class="fit">
-                  <Time at={at} />
-                </td>
-                <td class="fit soft">
-                  <Time at={at} relative />
-                </td>
-                <td class="fit num">
-                  <b>{due.toLocaleString("en")}</b>
-                </td>
-                <td class="cut">
-                  <Among jobs={named.get(at) ?? []} of={due} />
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+        <DataTable class="coming" ascending="Due" names={["Due", "From now", "Starts", "Including"]} numbers={["Starts"]}>
+          {rows.map(({ at, count: due }) => (
+            <tr key={at}>
+              <td class="fit">
+                <Time at={at} />
+              </td>
+              <td class="fit soft">
+                <Time at={at} relative />
+              </td>
+              <td class="fit num">
+                <b>{due.toLocaleString("en")}</b>
+              </td>
+              <td class="cut">
+                <Among jobs={named.get(at) ?? []} of={due} />
+              </td>
+            </tr>
+          ))}
+        </DataTable>
       )}
     </Section>
   );
@@ -399,33 +393,30 @@ function Nodes() {
         </a>
       }
     >
-      <table>
-        <Columns ascending="Node" names={["State", "Node", "Slots", "Busy"]} numbers={["Busy"]} />
-        <tbody>
-          {byName(nodes ?? [], ({ node_id: id }) => id).map((node) => {
-            const { node_id: id, slots, running } = node;
-            return (
-              <tr key={id}>
-                <td class="fit">
-                  <NodeState node={node} />
-                </td>
-                <td class="name">
-                  <a class="bare" href={to(["nodes", id])} title={id}>
-                    <b>{id}</b>
-                  </a>{" "}
-                  <span class="soft">{standing.value?.leaderId === id ? "leader" : ""}</span>
-                </td>
-                <td>
-                  <Slots busy={running} of={slots} />
-                </td>
-                <td class="fit num">
-                  {running} of {slots}
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <DataTable ascending="Node" names={["State", "Node", "Slots", "Busy"]} numbers={["Busy"]}>
+        {byName(nodes ?? [], ({ node_id: id }) => id).map((node) => {
+          const { node_id: id, slots, running } = node;
+          return (
+            <tr key={id}>
+              <td class="fit">
+                <NodeState node={node} />
+              </td>
+              <td class="name">
+                <a class="bare" href={to(["nodes", id])} title={id}>
+                  <b>{id}</b>
+                </a>{" "}
+                <span class="soft">{standing.value?.leaderId === id ? "leader" : ""}</span>
+              </td>
+              <td>
+                <Slots busy={running} of={slots} />
+              </td>
+              <td class="fit num">
+                {running} of {slots}
+              </td>
+            </tr>
+          );
+        })}
+      </DataTable>
     </Section>
   );
 }

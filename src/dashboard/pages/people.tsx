@@ -5,7 +5,7 @@ import { tokenStanding, userStanding } from "../access/grants.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
 import { Groups } from "../access/oidc-groups.tsx";
@@ -91,76 +91,70 @@ function May({ grants }: { readonly grants: readonly string[] }) {
 
 function Users({ users, again }: { readonly users: readonly User[]; readonly again: () => void }) {
   return (
-    <table class="stack people">
-      <Columns ascending="User" names={["State", "User", "Permissions", "Created"]} hasActions />
-      <tbody>
-        {users.map((user) => {
-          const { set, code, remove } = userActions(user);
-          const shared = { ids: [user.name], after: again, look: "small", over: grantObstacle(rights.value, user.grants) };
-          return (
-            <tr key={user.name}>
-              <td class="fit">
-                <State {...userStanding(user, nowMs.value)} />
-              </td>
-              <td class="name" title={user.name}>
-                <b>{user.name}</b>
-              </td>
-              <td class="cut">
-                <May grants={user.grants} />
-              </td>
-              <td class="fit soft later">
-                <Time at={user.made_at} /> by {user.made_by}
-              </td>
-              <td class="fit num">
-                {user.company === true ? null : (
-                  <>
-                    <Act action={set} {...shared} /> <Act action={code} {...shared} />{" "}
-                  </>
-                )}
-                <Act action={remove} {...shared} />
-              </td>
-            </tr>
-          );
-        })}
-      </tbody>
-    </table>
+    <DataTable class="stack people" ascending="User" names={["State", "User", "Permissions", "Created"]} hasActions>
+      {users.map((user) => {
+        const { set, code, remove } = userActions(user);
+        const shared = { ids: [user.name], after: again, look: "small", over: grantObstacle(rights.value, user.grants) };
+        return (
+          <tr key={user.name}>
+            <td class="fit">
+              <State {...userStanding(user, nowMs.value)} />
+            </td>
+            <td class="name" title={user.name}>
+              <b>{user.name}</b>
+            </td>
+            <td class="cut">
+              <May grants={user.grants} />
+            </td>
+            <td class="fit soft later">
+              <Time at={user.made_at} /> by {user.made_by}
+            </td>
+            <td class="fit num">
+              {user.company === true ? null : (
+                <>
+                  <Act action={set} {...shared} /> <Act action={code} {...shared} />{" "}
+                </>
+              )}
+              <Act action={remove} {...shared} />
+            </td>
+          </tr>
+        );
+      })}
+    </DataTable>
   );
 }
 
 function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; readonly again: () => void }) {
   const own = me.value?.name;
   return (
-    <table class="stack people">
-      <Columns ascending="Token" names={["State", "Token", "Permissions", "Created", "Expires"]} hasActions />
-      <tbody>
-        {tokens.map((token) => (
-          <tr key={token.id}>
-            <td class="fit">
-              <State {...tokenStanding(token, nowMs.value)} />
-            </td>
-            <td class="name" title={token.name}>
-              <b>{token.name}</b>
-            </td>
-            <td class="cut">{token.owner === null ? <May grants={token.grants} /> : `same as ${token.owner}`}</td>
-            <td class="fit soft later">
-              <Time at={token.made_at} /> by {token.made_by}
-            </td>
-            <td class="fit when">
-              <span class="narrow">expires </span>
-              <Time at={token.expires_at} none="never" />
-            </td>
-            <td class="fit num">
-              <Act
-                action={removingToken(token, own)}
-                ids={[token.name]}
-                after={again}
-                look="small"
-                over={token.owner === own ? undefined : grantObstacle(rights.value, token.owner === null ? token.grants : [])}
-              />
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <DataTable class="stack people" ascending="Token" names={["State", "Token", "Permissions", "Created", "Expires"]} hasActions>
+      {tokens.map((token) => (
+        <tr key={token.id}>
+          <td class="fit">
+            <State {...tokenStanding(token, nowMs.value)} />
+          </td>
+          <td class="name" title={token.name}>
+            <b>{token.name}</b>
+          </td>
+          <td class="cut">{token.owner === null ? <May grants={token.grants} /> : `same as ${token.owner}`}</td>
+          <td class="fit soft later">
+            <Time at={token.made_at} /> by {token.made_by}
+          </td>
+          <td class="fit when">
+            <span class="narrow">expires </span>
+            <Time at={token.expires_at} none="never" />
+          </td>
+          <td class="fit num">
+            <Act
+              action={removingToken(token, own)}
+              ids={[token.name]}
+              after={again}
+              look="small"
+              over={token.owner === own ? undefined : grantObstacle(rights.value, token.owner === null ? token.grants : [])}
+            />
+          </td>
+        </tr>
+      ))}
+    </DataTable>
   );
 }

@@ -5,7 +5,7 @@ import { useAnswer } from "../app/use-query.ts";
 import { useHeld } from "../app/stable-list.ts";
 import { nowMs, standing } from "../app/live-stats.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Head, Waiting } from "../ui/page-layout.tsx";
 import { Halted } from "../cluster/pause-banner.tsx";
@@ -82,19 +82,17 @@ type TableProps = { readonly queues: readonly Queue[]; readonly gone: ReadonlySe
 function Table({ queues, gone, again }: TableProps) {
   return (
     <section>
-      <table class="stack queues">
-        <Columns
-          ascending="Queue"
-          names={["State", "Queue", "Running", "Waiting", "Reason", "Oldest due", "Rate limit", "Weight"]}
-          numbers={["Running", "Waiting", "Oldest due", "Weight"]}
-          hasActions
-        />
-        <tbody>
-          {queues.map((queue) => (
-            <Row key={queue.name} queue={queue} isGone={gone.has(queue.name)} again={again} />
-          ))}
-        </tbody>
-      </table>
+      <DataTable
+        class="stack queues"
+        ascending="Queue"
+        names={["State", "Queue", "Running", "Waiting", "Reason", "Oldest due", "Rate limit", "Weight"]}
+        numbers={["Running", "Waiting", "Oldest due", "Weight"]}
+        hasActions
+      >
+        {queues.map((queue) => (
+          <Row key={queue.name} queue={queue} isGone={gone.has(queue.name)} again={again} />
+        ))}
+      </DataTable>
     </section>
   );
 }

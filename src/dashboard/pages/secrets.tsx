@@ -8,7 +8,7 @@ import { change } from "../app/api.ts";
 import { useAnswer } from "../app/use-query.ts";
 import { obstacle, type Notice } from "../actions/run-action.ts";
 import { Act } from "../actions/buttons.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { Filter } from "../ui/filter.tsx";
@@ -76,44 +76,42 @@ function headline(secrets: readonly Secret[], isMore: boolean) {
 function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readonly again: () => void }) {
   return (
     <section>
-      <table class="stack secrets">
-        <Columns
-          ascending="Namespace"
-          names={["State", "Secret", "Namespace", "Updated", "By", "Revision"]}
-          numbers={["Revision"]}
-          hasActions
-        />
-        <tbody>
-          {secrets.map((secret) => {
-            const { name, namespace, readable, updated_at: at, updated_by: by, revision } = secret;
-            const { replace, remove } = secretActions(secret);
-            const shared = { ids: [name], spaces: namespace, after: again, look: "small" };
-            return (
-              <tr key={`${namespace}/${name}`}>
-                <td class="fit">{readable ? <State state="up" word="Ready" /> : <State state="failed" word="Unreadable" />}</td>
-                <td class="name" title={name}>
-                  <b>{name}</b>
-                </td>
-                <td class="fit">
-                  <span class="narrow soft">in </span>
-                  {namespace}
-                </td>
-                <td class="fit when">
-                  <Time at={at} />
-                </td>
-                <td class="cut soft">
-                  <span class="narrow">by </span>
-                  {by}
-                </td>
-                <td class="fit num later">{revision}</td>
-                <td class="fit num">
-                  <Act action={replace} {...shared} /> <Act action={remove} {...shared} />
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <DataTable
+        class="stack secrets"
+        ascending="Namespace"
+        names={["State", "Secret", "Namespace", "Updated", "By", "Revision"]}
+        numbers={["Revision"]}
+        hasActions
+      >
+        {secrets.map((secret) => {
+          const { name, namespace, readable, updated_at: at, updated_by: by, revision } = secret;
+          const { replace, remove } = secretActions(secret);
+          const shared = { ids: [name], spaces: namespace, after: again, look: "small" };
+          return (
+            <tr key={`${namespace}/${name}`}>
+              <td class="fit">{readable ? <State state="up" word="Ready" /> : <State state="failed" word="Unreadable" />}</td>
+              <td class="name" title={name}>
+                <b>{name}</b>
+              </td>
+              <td class="fit">
+                <span class="narrow soft">in </span>
+                {namespace}
+              </td>
+              <td class="fit when">
+                <Time at={at} />
+              </td>
+              <td class="cut soft">
+                <span class="narrow">by </span>
+                {by}
+              </td>
+              <td class="fit num later">{revision}</td>
+              <td class="fit num">
+                <Act action={replace} {...shared} /> <Act action={remove} {...shared} />
+              </td>
+            </tr>
+          );
+        })}
+      </DataTable>
     </section>
   );
 }

@@ -6,7 +6,7 @@ import { partOf } from "./dead-letters.ts";
 import { to } from "../app/router.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
 import { Among } from "../overview/job-sample.tsx";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { LastLine, wantsLine } from "./last-line.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
@@ -35,29 +35,26 @@ export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["error
     .filter(wantsLine)
     .slice(0, GROUPS_MAX);
   return (
-    <table class="stack errors">
-      <Columns descending="Jobs" names={["Jobs", "Error", "Latest", "Including"]} numbers={["Jobs"]} />
-      <tbody>
-        {errors.map(({ error, count, newest_at: newest, jobs }) => (
-          <tr key={error}>
-            <td class="fit">
-              <b class="failed">{count.toLocaleString("en")}</b>
-            </td>
-            <td class="cut" title={error}>
-              <a class="bare" href={to(["failures"], { error: partOf(error) })}>
-                {error === "" ? "No reason given" : error}
-              </a>
-              {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
-            </td>
-            <td class="fit when">
-              <Time at={newest} relative />
-            </td>
-            <td class="cut soft some">
-              <Among jobs={jobs.slice(0, NAMED_MAX).map((id) => ({ job_id: id, count: 1 }))} of={count} noun="job" />
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <DataTable class="stack errors" descending="Jobs" names={["Jobs", "Error", "Latest", "Including"]} numbers={["Jobs"]}>
+      {errors.map(({ error, count, newest_at: newest, jobs }) => (
+        <tr key={error}>
+          <td class="fit">
+            <b class="failed">{count.toLocaleString("en")}</b>
+          </td>
+          <td class="cut" title={error}>
+            <a class="bare" href={to(["failures"], { error: partOf(error) })}>
+              {error === "" ? "No reason given" : error}
+            </a>
+            {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
+          </td>
+          <td class="fit when">
+            <Time at={newest} relative />
+          </td>
+          <td class="cut soft some">
+            <Among jobs={jobs.slice(0, NAMED_MAX).map((id) => ({ job_id: id, count: 1 }))} of={count} noun="job" />
+          </td>
+        </tr>
+      ))}
+    </DataTable>
   );
 }

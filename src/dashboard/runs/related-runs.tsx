@@ -4,7 +4,7 @@
 import type { ComponentChildren } from "preact";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
-import { Columns } from "../ui/table-header.tsx";
+import { DataTable } from "../ui/data-table.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
@@ -44,30 +44,27 @@ function Json({ value, label }: { readonly value: unknown; readonly label: strin
 function Before({ upstream }: { readonly upstream: NonNullable<Execution["upstream"]> }) {
   return (
     <Section title="Upstream runs">
-      <table class="stack">
-        <Columns names={["State", "Job", "Run", "Result"]} />
-        <tbody>
-          {upstream.map(({ job_id: job, execution_id: id, status, result }) => {
-            const told = result === undefined ? "" : JSON.stringify(result);
-            return (
-              <tr key={job}>
-                <td class="fit">
-                  <State state={status} />
-                </td>
-                <td class="name">
-                  <a class="job" href={to(["jobs", job])} title={job}>
-                    {job}
-                  </a>
-                </td>
-                <td class="fit">{id === null ? "no longer known" : <LinkTo id={id} />}</td>
-                <td class="cut" title={told}>
-                  <code>{told}</code>
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <DataTable class="stack" names={["State", "Job", "Run", "Result"]}>
+        {upstream.map(({ job_id: job, execution_id: id, status, result }) => {
+          const told = result === undefined ? "" : JSON.stringify(result);
+          return (
+            <tr key={job}>
+              <td class="fit">
+                <State state={status} />
+              </td>
+              <td class="name">
+                <a class="job" href={to(["jobs", job])} title={job}>
+                  {job}
+                </a>
+              </td>
+              <td class="fit">{id === null ? "no longer known" : <LinkTo id={id} />}</td>
+              <td class="cut" title={told}>
+                <code>{told}</code>
+              </td>
+            </tr>
+          );
+        })}
+      </DataTable>
     </Section>
   );
 }

@@ -20,11 +20,7 @@ export function Filter({ label, name, value, words, any = "any" }: FilterProps) 
       <span>{label}</span>
       <select value={value} onChange={(event) => refine({ [name]: event.currentTarget.value, cursor: undefined })}>
         <option value="">{any}</option>
-        {Object.entries(shown).map(([each, word]) => (
-          <option key={each} value={each}>
-            {word}
-          </option>
-        ))}
+        {Object.entries(shown).map(option)}
       </select>
     </label>
   );
@@ -32,4 +28,12 @@ export function Filter({ label, name, value, words, any = "any" }: FilterProps) 
 
 function isList(words: FilterProps["words"]): words is readonly string[] {
   return Array.isArray(words);
+}
+
+export function option([value, label]: readonly [string | number, string | number]) {
+  return (
+    <option key={value} value={value}>
+      {label}
+    </option>
+  );
 }
