@@ -71,7 +71,9 @@ async function slash({ page }: Scene): Promise<void> {
   await page.sees(/1 job found.*report ?finance/);
 }
 
-const WATCH = `window.said = new Set(); new MutationObserver(() => said.add(document.querySelector("h1").textContent.trim()))
+/** Records the headings from the moment that the search has changed. */
+const WATCH = `window.said = new Set();
+new MutationObserver(() => location.search.includes("nowhere") || said.add(document.querySelector("h1").textContent.trim()))
   .observe(document.body, { subtree: true, childList: true, characterData: true })`;
 
 async function searching({ page }: Scene): Promise<void> {

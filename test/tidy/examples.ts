@@ -37,7 +37,7 @@ export const examples: readonly Example[] = [
   example(layer, 1, { "src/api/a.ts": 'const b = await import("../cluster/b.ts");' }),
   example(layer, 1, { "src/api/a.ts": 'import b from "../../test/b.ts";' }),
   example(layer, 1, { "src/utils/a.ts": "" }),
-  example(layer, 1, { "src/dashboard/a.ts": 'import { b } from "../client/client.ts"; import { c } from "../client/alertforms.ts";' }),
+  example(layer, 1, { "src/dashboard/a.ts": 'import { b } from "../client/client.ts"; import { c } from "../client/alert-channels.ts";' }),
   example(layer, 2, { "src/jobs/a.ts": 'import "node:zlib"; import { c } from "luxon";' }),
   example(layer, 1, { "src/cluster/a.ts": 'import fs from "node:fs";' }),
   example(layer, 1, { "src/worker/a.ts": 'import { connect } from "node:http2";' }),
